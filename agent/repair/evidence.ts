@@ -137,6 +137,14 @@ export interface ClusterEvidence {
   readonly respondingNodes: readonly number[];
   /** The QDevice server, if it is in the host list. */
   readonly qnetd: QnetdEvidence | null;
+  /** How HA is disarmed; null except on Proxmox VE. `isPerNode`: the commands run on every node, and not once. */
+  readonly disarming: {
+    readonly isPerNode: boolean;
+    readonly disarm: string;
+    readonly arm: string;
+    /** Says what happens to the guests of a node that fails meanwhile. */
+    readonly warning: string;
+  } | null;
   /** A change of corosync.conf waits for its confirmation, or is being rolled back. */
   readonly hasOpenTrial: boolean;
 }

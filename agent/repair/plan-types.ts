@@ -73,6 +73,15 @@ export type RepairAction =
   | { readonly kind: 'wait-for-members' | 'expect-votes' | 'prefer-data'; readonly count: number }
   | { readonly kind: 'remove-nodes'; readonly names: readonly string[] };
 
+/** The app runs these with a timer on each node, which arms HA again if the app dies. `hostIds`: the quorate nodes. */
+type HaAction = { readonly kind: 'disarm-ha'; readonly hostIds: readonly string[] } | { readonly kind: 'arm-ha' };
+
+interface NodeCommand {
+  readonly where: string;
+  readonly hostId: string;
+  readonly command: string;
+}
+
 export interface RepairStep {
   readonly id: string;
   readonly title: string;
@@ -82,8 +91,10 @@ export interface RepairStep {
   /** POSIX shell, run as root exactly as it stands here. */
   readonly command: string;
   /** A command on another node whose output is this step's standard input. The authkey travels this way, and is never shown. */
-  readonly input: { readonly where: string; readonly hostId: string; readonly command: string } | null;
-  readonly action: RepairAction;
+  readonly input: NodeCommand | null;
+  /** For a step on several nodes: what the script runs in place of `command`. */
+  readonly parts?: readonly NodeCommand[];
+  readonly action: RepairAction | HaAction;
 }
 
 interface ProposedConf {

@@ -7,6 +7,7 @@ import { planKey } from './authkey.ts';
 import { chooseConf, fitVersion, fixQDeviceVotes, type BaseConf } from './choose-conf.ts';
 import { compareNodes } from './compare-nodes.ts';
 import { findErrors, haveSameSettings, isCopyOf, isValid, recoverRunningConfs } from './conf-files.ts';
+import { planDisarming } from './disarm.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import { findFileCauses } from './file-causes.ts';
 import { forecastHa } from './ha-forecast.ts';
@@ -103,8 +104,9 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
   const known = [...findFileCauses(base, members, running, evidence), ...moved.causes, ...(key.causes ?? [])];
   const isExplained = ({ name }: Member): boolean => known.some(({ nodes }) => nodes.includes(name));
   const refused = members.filter((member) => isRefusedByCorosync(member, text) && !isExplained(member));
+  const disarming = planDisarming(members, restarts.starting, evidence);
   const decisions = { evidence, text, backupDirectory, members, services, key, restarts, qdevice, majority, merge };
-  const steps = listSteps({ ...decisions, removed: nodeNames(removed) });
+  const steps = listSteps({ ...decisions, disarming, removed: nodeNames(removed) });
 
   const wakesHa =
     majority.willBeQuorate &&
@@ -135,6 +137,7 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
     restarts,
     choice === 'wait' && roster.missing.length > 0 ? checkNewerNodes(text, restarts.starting) : {},
     checkServices(services, members, evidence, (member) => isExplained(member) || refused.includes(member)),
+    disarming,
     qdevice,
     majority,
     checkPreconditions(survey, members, installs ? text : null),

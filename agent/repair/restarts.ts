@@ -143,10 +143,6 @@ function findStopObstacles({ name, node }: Member, { agentProgram, kind }: Clust
     return [
       `${subject}, where Pacemaker is running. First run "${agentProgram} service stop pacemaker" on that node to move or shut down its HA guests. After the repair, run "${agentProgram} service start pacemaker".`,
     ];
-  if (node.ha?.isWatchdogArmed === true && node.ring?.isQuorate === true)
-    return [
-      `${subject}, whose HA watchdog resets the node after 60 s without quorum. First run "systemctl stop pve-ha-lrm" on every node, then "systemctl stop pve-ha-crm". The guests keep running. Start both services after the repair.`,
-    ];
   return [];
 }
 

@@ -8,13 +8,18 @@ export const COMMAND_PREAMBLE = 'export PATH="$PATH:/usr/local/sbin:/usr/sbin:/s
 
 const comment = (text: string): string => `# ${text.replace(/\s+/g, ' ')}`;
 
-function formatStep({ command, input, title, where }: RepairStep, index: number): string {
+function formatRun({ command, where }: Pick<RepairStep, 'command' | 'where'>): string {
+  let end = 'END';
+  while (command.includes(end)) end += '_';
+  return `run ${quote(where)} <<'${end}'\n${command}\n${end}`;
+}
+
+function formatStep(step: RepairStep, index: number): string {
+  const { command, input, parts = [step], title, where } = step;
   const heading = `echo ${quote(`${index + 1}. ${where}: ${title}`)}`;
   if (input !== null)
     return `${heading}\non ${quote(input.where)} ${quote(input.command)} </dev/null | on ${quote(where)} ${quote(command)}`;
-  let end = 'END';
-  while (command.includes(end)) end += '_';
-  return `${heading}\nrun ${quote(where)} <<'${end}'\n${command}\n${end}`;
+  return [heading, ...parts.map(formatRun)].join('\n');
 }
 
 /** The parentheses keep a failure from closing the terminal that the script was pasted into. */
@@ -26,7 +31,7 @@ export function formatScript(
 ): string {
   if (steps.length === 0) return '';
   const hosts = new Map(
-    steps.flatMap((step) => [step, step.input ?? step]).map(({ hostId, where }) => [where, hostId]),
+    steps.flatMap((step) => step.parts ?? [step, step.input ?? step]).map(({ hostId, where }) => [where, hostId]),
   );
   const cases = [...hosts].flatMap(([name, hostId]) => {
     const login = logins.find((candidate) => candidate.hostId === hostId);
@@ -35,6 +40,11 @@ export function formatScript(
   });
   const confirm = `confirm() { printf '%s\\nType yes to confirm: ' "$1"; read -r answer; [ "$answer" = yes ]; }
 ${confirmations.map(({ text }) => `confirm ${quote(text)}\n`).join('')}`;
+  const arm = steps.find(({ action }) => action.kind === 'arm-ha');
+  const reminder =
+    arm === undefined
+      ? ''
+      : `remind() { [ $? = 0 ] || echo ${quote(`HA may still be disarmed. When the cluster has quorum, run on ${arm.where}: ${arm.command}`)}; }\ntrap remind EXIT\n`;
   return `${[`Repairs the cluster ${clusterName}. Run it on a machine that can log in to the nodes. It stops at the first failure.`, ...warnings, ...notes].map(comment).join('\n')}
 (
 set -e
@@ -45,7 +55,7 @@ ${cases.join('\n')}
   esac
 }
 run() { script=$(cat); on "$1" "$script" </dev/null; }
-${confirmations.length === 0 ? '' : confirm}
+${confirmations.length === 0 ? '' : confirm}${reminder}
 ${steps.map(formatStep).join('\n\n')}
 )
 `;

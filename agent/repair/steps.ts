@@ -7,6 +7,7 @@ import { counted } from '../counted.ts';
 import { hasHiddenKey, type KeyRepair } from './authkey.ts';
 import { formatCommand, formatQnetdCommand, formatReadKeyCommand, type CommandContext } from './commands.ts';
 import { isCopyOf } from './conf-files.ts';
+import type { Disarming } from './disarm.ts';
 import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
 import type { Majority } from './majority.ts';
@@ -25,6 +26,7 @@ interface Decisions extends CommandContext {
   readonly qdevice: QDeviceRepair;
   readonly majority: Majority;
   readonly merge: Merge;
+  readonly disarming: Disarming;
   /** The nodes that leave the cluster for good. */
   readonly removed: readonly string[];
 }
@@ -145,9 +147,10 @@ function listChangeTasks(decisions: Decisions): Task[] {
 }
 
 export function listSteps(decisions: Decisions): RepairStep[] {
-  const { evidence, key, members, qdevice, text } = decisions;
-  const changes = [...listPreparations(decisions), ...listChangeTasks(decisions)];
-  const isChanging = changes.some(([, { kind }]) => !kind.startsWith('wait-'));
+  const { disarming, evidence, key, members, qdevice, text } = decisions;
+  const preparations = listPreparations(decisions);
+  const changes = listChangeTasks(decisions);
+  const isChanging = [...preparations, ...changes].some(([, { kind }]) => !kind.startsWith('wait-'));
   const { qnetd } = evidence;
   const startsServer = qdevice.startsServer && qnetd !== null;
   if (!isChanging && !startsServer) return [];
@@ -179,9 +182,14 @@ export function listSteps(decisions: Decisions): RepairStep[] {
         },
       ]
     : [];
-  return [...when(isChanging, on(members, { kind: 'back-up' })).map(toStep), ...server, ...changes.map(toStep)].map(
-    (step, index) => ({ id: `${index + 1}-${step.action.kind}`, ...step }),
-  );
+  return [
+    ...when(isChanging, on(members, { kind: 'back-up' })).map(toStep),
+    ...server,
+    ...preparations.map(toStep),
+    ...disarming.before,
+    ...changes.map(toStep),
+    ...disarming.after,
+  ].map((step, index) => ({ id: `${index + 1}-${step.action.kind}`, ...step }));
 }
 
 const BACKED_UP: Readonly<Record<ClusterEvidence['kind'], string>> = {

@@ -8,6 +8,7 @@ import { isMembershipChanging, matchNodes } from '../../../agent/repair/members.
 import { findRemainingFaults } from '../../../agent/repair/outcome.ts';
 import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
 import { formatScript } from '../../../agent/repair/script.ts';
+import { DISARM_COMMANDS } from '../../../electron/host/drivers/adopted/disarm.ts';
 import { FAULTS, SimulatedCluster, withTypo } from './simulated-cluster.ts';
 
 const kindsOf = ({ causes }: RepairPlan): string[] => causes.map(({ kind }) => kind);
@@ -93,8 +94,6 @@ test('a changed address is proposed, a service address is not, and stale lines o
     plan.warnings.filter((text) => text.includes('/etc/hosts')),
     ['/etc/hosts on n1 maps n3 to 192.0.2.3, which n3 does not have. Correct that line.'],
   );
-  const armed = cluster.evidence(() => ({ ha: { resources: [], hasFencing: true, isWatchdogArmed: true } }));
-  assert.match(cluster.plan({}, armed).blockers.join(), /must restart on n1, whose HA watchdog/);
   assert.match(
     cluster
       .plan(
@@ -489,4 +488,34 @@ test('a repair that raises the version while a node is off says how to bring it 
   for (const fixed of ['3.1.10-pve3', '3.1.10-pve12+bpo12', '3.2.0-pve1']) assert.equal(advice('proxmox', fixed), '');
   // This file has no config_version.
   assert.equal(advice('pacemaker', null), '');
+});
+
+test('HA is disarmed around the restart of a quorate partition, and the plan names the nodes where it cannot be', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  const armedOn = (...names: string[]) =>
+    cluster.evidence(({ hostname }) => ({
+      ha: { resources: [], hasFencing: true, isWatchdogArmed: names.includes(hostname) },
+    }));
+  FAULTS['one address'](cluster, cluster.node(2));
+  assert.doesNotMatch(changesOf(cluster.plan({}, armedOn())).join(), /arm-ha/);
+
+  const plan = cluster.plan({}, armedOn('n2'));
+  assert.deepEqual([plan.blockers, changesOf(plan)[0], changesOf(plan).at(-1)], [[], 'n1 disarm-ha', 'n1 arm-ha']);
+  assert.match(plan.script, /disarm-ha freeze\n.*run n2 <<'END'\n[^']*watchdog-mux.*stop corosync.* arm-ha\nEND\n\)/s);
+  assert.doesNotMatch(plan.warnings.join(), /cannot be disarmed/);
+
+  const disarming = { ...DISARM_COMMANDS['proxmox-services'], isPerNode: true, warning: '' };
+  const { script } = cluster.plan({}, { ...armedOn('n2'), disarming });
+  assert.deepEqual(
+    [...script.matchAll(/^run (\w+) <<'END'\nsystemctl (.*pve-ha.*)$/gm)].map(([, node, verb]) => `${node} ${verb}`),
+    ['stop pve-ha-lrm', 'stop pve-ha-crm', 'start pve-ha-crm pve-ha-lrm'].flatMap((verb) => [
+      `n1 ${verb}`,
+      `n2 ${verb}`,
+    ]),
+  );
+
+  FAULTS['all addresses'](cluster);
+  const inquorate = cluster.plan({}, armedOn('n1', 'n2'));
+  assert.doesNotMatch(changesOf(inquorate).join(), /arm-ha/);
+  assert.match(inquorate.warnings.join(), /armed on n1 and n2, which are without quorum, so HA cannot be disarmed/);
 });

@@ -7,6 +7,7 @@ import { pmxcfsVersionOf } from '../../../agent/conf/pmxcfs-version.ts';
 import type { ClusterEvidence, ClusterKind, NodeEvidence, ServiceName } from '../../../agent/repair/evidence.ts';
 import type { RepairPlan, RepairRequest, RepairStep } from '../../../agent/repair/plan-types.ts';
 import { planRepair } from '../../../agent/repair/plan.ts';
+import { DISARM_COMMANDS } from '../../../electron/host/drivers/adopted/disarm.ts';
 
 interface Store {
   generation: number;
@@ -256,6 +257,10 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       nodes: nodes.map((node) => ({ ...node, ...change(node) })),
       respondingNodes: [],
       qnetd: null,
+      disarming:
+        this.kind === 'proxmox'
+          ? { ...DISARM_COMMANDS.proxmox, isPerNode: false, warning: 'Guests stay frozen.' }
+          : null,
       hasOpenTrial: false,
     };
   }

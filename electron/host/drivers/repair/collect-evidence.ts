@@ -22,6 +22,8 @@ import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { dialectOf } from '../../inspect/read-versions.ts';
+import { DISARM_COMMANDS } from '../adopted/disarm.ts';
+import { disarmMethodOf, WHILE_DISARMED } from '../adopted/proxmox/fencing.ts';
 import { listLookupQuestions, listStateQuestions, SERVICES_SCRIPT, type Lookups } from './questions.ts';
 import { hasSystemd, readEvidence, readQnetdClients, readService } from './read-evidence.ts';
 
@@ -132,6 +134,11 @@ async function inspectQnetd(fleet: Fleet, address: string, clusterName: string):
   return { ...describeLogin(host), hasSystemd: hasSystemd(output), hostname: host.entry.name, service, clients };
 }
 
+function describeDisarming(hosts: readonly RemoteHost[]): ClusterEvidence['disarming'] {
+  const by = disarmMethodOf(hosts.flatMap(({ adopted }) => (adopted === null ? [] : { facts: adopted })));
+  return { ...DISARM_COMMANDS[by], isPerNode: by === 'proxmox-services', warning: WHILE_DISARMED };
+}
+
 /** `draft`: the administrator's edit, whose host names are resolved too. */
 export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: string): Promise<ClusterEvidence> {
   const view = fleet.cluster(clusterId);
@@ -177,6 +184,7 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
       hostId !== null && !stopped.includes(nodeId) && isUp(fleet.host(hostId)) ? nodeId : [],
     ),
     qnetd: null,
+    disarming: kind === 'proxmox' ? describeDisarming(hosts) : null,
     hasOpenTrial: view.apply !== null && view.trial?.phase !== 'stalled',
   };
   const lookups = listLookups(partial, draft, stopped);

@@ -13,6 +13,7 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import type { Executed } from '../../ssh/command.ts';
 import { BACKUP_DIRECTORY } from '../adopted/membership/backup.ts';
 import { prepareProcedure, type HostStep } from '../adopted/membership/procedure.ts';
+import { HaHold } from '../adopted/proxmox/disarm.ts';
 import { until } from '../adopted/wait.ts';
 import type { DriverContext } from '../driver.ts';
 import { collectEvidence } from './collect-evidence.ts';
@@ -79,10 +80,7 @@ export function startRepair(
               : `All steps are done, but the cluster is not healthy. ${faults.join(' ')}`;
           }),
       };
-      const steps = plan.steps.map((planned): HostStep => ({
-        ...planned,
-        run: ({ log }) => runStep(fleet, planned, log),
-      }));
+      const steps = toHostSteps(fleet, plan.steps, before);
       const { run } = prepareProcedure({ tool: null, confirmations: plan.confirmations, steps: [...steps, check] });
       try {
         await run({ onStep: step, signal, author: author() }, { confirmed, passwords: {} });
@@ -91,6 +89,20 @@ export function startRepair(
       }
     },
   );
+}
+
+/** "Arm HA again" becomes the release of "Disarm HA", so that it also runs after a failure. */
+function toHostSteps(fleet: Fleet, steps: readonly RepairStep[], { disarming }: ClusterEvidence): HostStep[] {
+  const arm = steps.find(({ action }) => action.kind === 'arm-ha');
+  return steps.flatMap((planned): HostStep | [] => {
+    const { action } = planned;
+    if (planned === arm) return [];
+    if (action.kind !== 'disarm-ha' || arm === undefined)
+      return { ...planned, run: ({ log }) => runStep(fleet, planned, log) };
+    const nodes = action.hostIds.map((id) => fleet.host(id)).map((link) => ({ name: link.entry.name, link }));
+    const hold = new HaHold(nodes, disarming?.isPerNode === true ? 'proxmox-services' : 'proxmox');
+    return { ...planned, run: ({ log }) => hold.disarm(log), release: { ...arm, run: ({ log }) => hold.arm(log) } };
+  });
 }
 
 async function execute(

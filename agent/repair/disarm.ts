@@ -1,0 +1,73 @@
+/** Decides whether HA of Proxmox VE is disarmed for a repair, and says what happens where it cannot be. */
+import { listed } from '../conf/named-node.ts';
+import { isOrAre } from '../counted.ts';
+import type { ClusterEvidence } from './evidence.ts';
+import { nodeNames, type Member } from './members.ts';
+import type { Findings, RepairStep } from './plan-types.ts';
+
+type Step = Omit<RepairStep, 'id'>;
+
+export interface Disarming extends Findings {
+  /** Each has one step, or none. */
+  readonly before: readonly Step[];
+  readonly after: readonly Step[];
+}
+
+/** The manager finishes migrations and recoveries first, and a new manager waits 120 s for the lock of a dead one. */
+const WAIT_UNTIL_CLOSED = `for _ in $(seq 200); do
+  [ -d /run/watchdog-mux.active ] || exit 0
+  sleep 1
+done
+echo 'The watchdog is still armed.'; exit 1`;
+
+const isArmed = ({ node }: Member): boolean => node.ha?.isWatchdogArmed === true;
+const isQuorate = ({ node }: Member): boolean => node.ring?.isQuorate === true;
+
+const describeResets = (names: readonly string[]): string =>
+  `The HA watchdog is armed on ${listed(names)}, which ${isOrAre(names)} without quorum, so HA cannot be disarmed there. The watchdog resets a node about 60 s after it lost quorum, unless quorum returns first. A reset stops the guests on that node and interrupts the repair: regenerate the plan after the boot.`;
+
+/** `starting`: the members on which Corosync starts or restarts. */
+export function planDisarming(
+  members: readonly Member[],
+  starting: readonly Member[],
+  { disarming }: ClusterEvidence,
+): Disarming {
+  const doomed = nodeNames(members.filter((member) => isArmed(member) && !isQuorate(member)));
+  const warnings = doomed.length === 0 ? [] : [describeResets(doomed)];
+  // A partition restarts as a whole or not at all.
+  const held = starting.filter(isQuorate);
+  const [first] = held;
+  if (disarming === null || first === undefined || !held.some(isArmed)) return { before: [], after: [], warnings };
+  const runners = disarming.isPerNode ? held : [first];
+  const on = (some: readonly Member[], command: string) =>
+    some.map(({ name, node }) => ({ where: name, hostId: node.hostId, command }));
+  const step = { where: listed(nodeNames(runners)), hostId: first.node.hostId, input: null };
+  return {
+    before: [
+      {
+        ...step,
+        title: 'Disarm HA',
+        command: disarming.disarm,
+        action: { kind: 'disarm-ha', hostIds: held.map(({ node }) => node.hostId) },
+        // Each command ends on all nodes before the next begins.
+        parts: [
+          ...disarming.disarm.split('; ').flatMap((command) => on(runners, command)),
+          ...on(held, WAIT_UNTIL_CLOSED),
+        ],
+      },
+    ],
+    after: [
+      {
+        ...step,
+        title: 'Arm HA again',
+        command: disarming.arm,
+        action: { kind: 'arm-ha' },
+        parts: on(runners, disarming.arm),
+      },
+    ],
+    warnings: [
+      `HA is disarmed while Corosync restarts, and the guests keep running. ${disarming.warning}`,
+      ...warnings,
+    ],
+  };
+}
