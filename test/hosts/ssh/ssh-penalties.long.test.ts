@@ -65,7 +65,7 @@ describe("sshd's penalties", { skip, timeout: 600_000 }, () => {
   test('logins that must be tried and fail are paced, so that no ban begins', async () => {
     const tryFromApp = async (): Promise<void> => {
       for (let round = 0; round < 5; round += 1) {
-        const connection = await openConnection(target(), options());
+        const connection = await openConnection(target(), { ...options(), secrets: () => 'wrong' });
         assert.match(JSON.stringify(connection), /refused the login of root/);
       }
     };
@@ -74,7 +74,7 @@ describe("sshd's penalties", { skip, timeout: 600_000 }, () => {
         assert.equal(await findTrustedNode([from], server.address, null), null);
     };
     await Promise.all([tryFromApp(), tryFromNode()]);
-    assert.match(await readLog(), /deferred penalty/);
+    assert.equal((await readLog()).match(/deferred penalty of 5 seconds/g)?.length, 2);
     assert.doesNotMatch(await readLog(), /activ|drop connection/);
   });
 

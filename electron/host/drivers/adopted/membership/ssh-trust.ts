@@ -236,7 +236,7 @@ case $address in '' | 127.* | ::1) exit 0 ;; esac
 /** Whether a login by key can succeed, as far as the files tell. A failed login would count towards a ban. */
 export async function mayLogIn(from: TrialHost, address: string, to: TrialHost | null): Promise<boolean> {
   const script = `name=$(known_hosts_name ${quote(address)})
-for known_hosts in $(ssh -G ${quote(`root@${address}`)} 2>/dev/null </dev/null | sed -n 's/^\(user\|global\)knownhostsfile //p' | sed 's|~/|/root/|g'); do
+for known_hosts in $(ssh -G ${quote(`root@${address}`)} 2>/dev/null </dev/null | sed -nE 's/^(user|global)knownhostsfile //p' | sed 's|~/|/root/|g'); do
   [ ! -e "$known_hosts" ] || ssh-keygen -F "$name" -f "$known_hosts" 2>/dev/null
 done
 exit 0`;
