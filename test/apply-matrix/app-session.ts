@@ -5,12 +5,27 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/result.ts';
-import type { ClusterView, ConfPlan, HostAddress, OperationView, Step } from '../../electron/host/api.ts';
+import type {
+  ClusterView,
+  ConfPlan,
+  HostAddress,
+  OperationView,
+  ProcedurePlan,
+  Step,
+} from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import { hasReported } from '../hosts/app-on-host.ts';
 import type { Target } from './target.ts';
 
+/** The default of the dialog's check box. */
+export const disarmsByDefault = ({ ha }: ConfPlan): boolean => ha !== null && (ha.needsDisarm ?? ha.canDisarm);
+
+const announcesDisarm = (plan: ProcedurePlan | undefined): boolean =>
+  plan?.checks.some(({ detail, state }) => state === 'warn' && /frozen/.test(detail)) === true;
+
 export class AppSession {
+  /** The last plan that was started has said that the guests of a dead node stay frozen until the administrator acts. */
+  hasWarnedOfFrozenGuests = false;
   readonly #target: Target;
   readonly #settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
   #app: HostApp;
@@ -59,8 +74,10 @@ export class AppSession {
   }
 
   /** Starts the apply with the defaults of the dialog, and resolves to the id of its operation. */
-  async apply({ baseDigest, method, text, version }: ConfPlan, confirmWithinMs: number): Promise<string> {
-    const request = { text, baseDigest, method, version, confirmWithinMs, disarmHa: true };
+  async apply(plan: ConfPlan, confirmWithinMs: number, disarmHa = disarmsByDefault(plan)): Promise<string> {
+    const { baseDigest, method, text, version } = plan;
+    this.hasWarnedOfFrozenGuests = disarmHa && plan.ha?.warningWhileDisarmed !== undefined;
+    const request = { text, baseDigest, method, version, confirmWithinMs, disarmHa };
     return (await this.#app.api.applyConf(this.#clusterId, request)).operation;
   }
 
@@ -77,11 +94,12 @@ export class AppSession {
     const find = () => this.#app.snapshot().hosts.find(({ host, report }) => host.name === name && report !== null);
     await until(() => find() !== undefined, 60_000, 100);
     const hostIds = [find()?.id ?? assert.fail(`the app has no report of ${name}`)];
-    const { checks } = await this.#app.api.preflightJoin(this.#clusterId, hostIds);
+    const { checks, procedure } = await this.#app.api.preflightJoin(this.#clusterId, hostIds);
     assert.deepEqual(
       checks.filter(({ state }) => state === 'fail'),
       [],
     );
+    this.hasWarnedOfFrozenGuests = announcesDisarm(procedure);
     return (await this.#app.api.join(this.#clusterId, hostIds)).operation;
   }
 
@@ -97,6 +115,7 @@ export class AppSession {
     };
     assert.ok(await until(canRemove, timeoutMs / 2, 2000), `the removal is refused: ${obstacle}`);
     const plan = await this.#app.api.planRemoval(this.#clusterId, findIds());
+    this.hasWarnedOfFrozenGuests = announcesDisarm(plan?.procedure);
     const answers = { confirmed: plan?.procedure?.confirmations.map(({ id }) => id) ?? [], passwords: {} };
     return (await this.#app.api.removeNodes(this.#clusterId, findIds(), false, answers)).operation;
   }
@@ -106,6 +125,24 @@ export class AppSession {
     // Our agent installs itself and checks both sides in its first steps.
     const isChanging = ({ id, state }: Step): boolean => state !== 'waiting' && !/install|check|network/.test(id);
     return view?.state !== 'running' || view.steps.some(isChanging);
+  }
+
+  /** The alarm that offers to recover the guests of this node. */
+  findRecoveryOffer(name: string): { message: string; nodeId: number } | null {
+    for (const { message, remedy } of this.#cluster().findings) {
+      const action = remedy?.action;
+      if (action?.kind === 'recover-guests' && action.name === name) return { message, nodeId: action.nodeId };
+    }
+    return null;
+  }
+
+  /** Confirms that the node is off, and resolves to the id of the operation. */
+  async recoverGuests(nodeId: number): Promise<string> {
+    return (await this.#app.api.recoverGuests(this.#clusterId, nodeId, true)).operation;
+  }
+
+  isBusy(): boolean {
+    return this.#app.snapshot().operations.some(({ state }) => state === 'running');
   }
 
   cancel(operation: string): Promise<void> {

@@ -1,4 +1,5 @@
 /** The invariant of the apply matrix: a cluster is as it was before the apply, plus what a kept edit promised. Pure. */
+import type { Availability } from './availability.ts';
 import type { Facts, NodeState } from './node-state.ts';
 import { MARKER } from './scenario.ts';
 
@@ -6,8 +7,10 @@ import { MARKER } from './scenario.ts';
 export type Outcome = 'kept' | 'rolled back' | 'refused';
 
 export interface Report {
-  readonly outcome: Outcome;
+  /** `aborted`: a step of the matrix has thrown. */
+  readonly outcome: Outcome | 'aborted';
   readonly violations: readonly string[];
+  readonly availability: Availability;
 }
 
 export interface Expectation {

@@ -102,3 +102,15 @@ async function readNode({ factsScript, sharedConf }: Target, node: TargetNode): 
 
 export const readNodes = (target: Target): Promise<NodeState[]> =>
   Promise.all(target.nodes.map((node) => readNode(target, node)));
+
+/** Corosync exits when it starts with an older config_version than the cluster has, and may leave a ghost member behind. */
+export async function findOutdatedStarts(nodes: readonly TargetNode[], sinceMs: number): Promise<string[]> {
+  const script = `journalctl --quiet --output=cat --unit=corosync --since=@${Math.floor(sinceMs / 1000)} |
+    grep -m 1 'is different than my config version'`;
+  const logs = await Promise.all(
+    nodes.map(async (node) => ({ node, line: (await node.attempt(script)).stdout.trim() })),
+  );
+  return logs.flatMap(({ line, node }) =>
+    line === '' ? [] : `${node.name} started with an older config_version: ${line}`,
+  );
+}

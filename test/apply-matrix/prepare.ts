@@ -10,7 +10,7 @@ import type { Target, TargetNode } from './target.ts';
 
 const READY_MS = 150_000;
 
-async function runOn(nodes: readonly TargetNode[], script: string): Promise<void> {
+export async function runOn(nodes: readonly TargetNode[], script: string): Promise<void> {
   const results = await Promise.all(nodes.map((node) => node.attempt(script)));
   for (const { code, stderr } of results) assert.equal(code, 0, `${script}\n${stderr}`);
 }
@@ -36,10 +36,15 @@ elif [ -s /run/ringmaster-trial.pid ]; then kill "$(cat /run/ringmaster-trial.pi
 rm -rf ${TRIAL_FILES}`;
 
 /** Resolves to the state of the nodes once the cluster is ready and has stopped changing. */
-export async function resetTarget(target: Target, { deadPort, ready, start }: Scenario): Promise<NodeState[]> {
+export async function resetTarget(
+  target: Target,
+  { deadPort, ready, start }: Scenario,
+  needsSpare = false,
+): Promise<NodeState[]> {
   await Promise.all(target.nodes.map((node) => node.attempt(CLEAN_UP)));
-  await target.spare?.reset();
-  await target.spare?.node.attempt('nft delete table inet matrix');
+  // A spare that is off loses its port blocks, and takes no processor time.
+  await target.spare?.node.cutPower();
+  if (needsSpare) await target.spare?.reset();
   await target.reset(start);
   if (deadPort !== null) await blockPorts(target.nodes, 'dead', String(deadPort));
   const expected = {

@@ -2,14 +2,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/result.ts';
-import { AppSession } from './app-session.ts';
+import { AppSession, disarmsByDefault } from './app-session.ts';
+import { AvailabilityMonitor } from './availability-monitor.ts';
 import type { Combination } from './combinations.ts';
 import { findLeftovers, findRestarts, findViolations, type Outcome, type Report } from './invariant.ts';
-import { LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
+import { findOutdatedStarts, LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
 import { waitUntilClean } from './wait-until-clean.ts';
+import { chooseVictim, losePower } from './power-loss.ts';
 import { blockPorts, breakFile, resetTarget, unblockPorts } from './prepare.ts';
 import { buildScenario, MARKER, type Scenario } from './scenario.ts';
-import type { Target } from './target.ts';
+import type { Target, TargetNode } from './target.ts';
 
 /** The countdown of `rollback` outlasts the check, so that it cannot hide a Roll back that does nothing. */
 const COUNTDOWN_MS: Readonly<Record<Combination['fault'], number>> = {
@@ -17,6 +19,7 @@ const COUNTDOWN_MS: Readonly<Record<Combination['fault'], number>> = {
   rollback: 900_000,
   'app-killed': 5000,
   'node-rebooted': 20_000,
+  'node-loses-power': 60_000,
   'port-blocked': 30_000,
   'countdown-expired': 5000,
 };
@@ -30,6 +33,7 @@ interface Run {
   readonly combination: Combination;
   readonly scenario: Scenario;
   readonly app: AppSession;
+  readonly monitor: AvailabilityMonitor;
   /** The limit for an apply, and for the recovery after it. */
   readonly timeoutMs: number;
   readonly violations: string[];
@@ -72,9 +76,9 @@ async function waitForCountdown({ app, log, timeoutMs, violations }: Run, operat
 
 /** The edit itself is harmless, so it may be kept if the block came too late to matter. */
 async function applyWithBlockedNode(run: Run, operation: string): Promise<Outcome> {
-  const { app, log, target } = run;
+  const { app, log, monitor, target } = run;
   const node = target.nodes[2];
-  await blockPorts([node], 'fault', '5405-5420');
+  await monitor.hit(node.name, () => blockPorts([node], 'fault', '5405-5420'));
   log(`blocked Corosync's ports on ${node.name}`);
   const lifted = sleep(BLOCK_MS).then(async () => {
     await unblockPorts(node, 'fault');
@@ -85,19 +89,29 @@ async function applyWithBlockedNode(run: Run, operation: string): Promise<Outcom
   return isKept ? 'kept' : 'rolled back';
 }
 
+async function rollBackWithoutNode(run: Run, victim: TargetNode): Promise<Outcome> {
+  const others = run.target.nodes.filter((node) => node !== victim);
+  const script = `grep -q "${MARKER}" ${LOCAL_CONF} || echo restored`;
+  const hasRolledBack = async (): Promise<boolean> =>
+    (await Promise.all(others.map((node) => node.attempt(script)))).every(({ stdout }) => stdout === 'restored\n');
+  await losePower(run, victim, async () => !run.app.isBusy() && (await hasRolledBack()));
+  return 'rolled back';
+}
+
 async function actDuringCountdown(run: Run): Promise<Outcome> {
-  const { app, combination, log, mayRestart, scenario, target, violations } = run;
-  const { fault } = combination;
+  const { app, combination, log, mayRestart, monitor, scenario, target, violations } = run;
+  const { fault, powerLoss } = combination;
   const isHarmful = scenario.deadPort !== null;
   if (isHarmful || fault === 'none') {
     const isKept = await press(run, 'Keep', app.keep());
     if (isKept === isHarmful) violations.push(isKept ? 'a harmful change was kept' : 'a harmless change was not kept');
     if (isKept) return 'kept';
   }
+  if (powerLoss !== undefined) return rollBackWithoutNode(run, await chooseVictim(run, powerLoss));
   if (fault === 'node-rebooted') {
     const node = target.nodes[1];
     mayRestart.push(node.name);
-    await node.reboot();
+    await monitor.hit(node.name, () => node.reboot());
     log(`rebooted ${node.name}`);
   } else if (fault !== 'countdown-expired') await press(run, 'Roll back', app.rollBack());
   return 'rolled back';
@@ -105,7 +119,7 @@ async function actDuringCountdown(run: Run): Promise<Outcome> {
 
 async function applyEdit(run: Run): Promise<Outcome> {
   const { app, combination, log, mayRestart, scenario, target, violations } = run;
-  const { fault } = combination;
+  const { fault, powerLoss } = combination;
   const isHarmful = scenario.deadPort !== null;
   const staysBroken = combination.state === 'broken-file' && target.breakFileScript !== undefined;
   // A refusal needs a cause. Otherwise an app that refuses everything would pass every combination.
@@ -114,10 +128,14 @@ async function applyEdit(run: Run): Promise<Outcome> {
     mayRestart.length = 0;
     return 'refused';
   };
+  // Chosen beforehand, because the search would delay the fault.
+  const earlyVictim = powerLoss?.moment === 'new-file' ? await chooseVictim(run, powerLoss) : null;
   let operation: string;
   try {
     const plan = await app.plan(scenario.edited);
-    log(`plan: ${plan.method}`);
+    log(
+      `plan: ${plan.method}${plan.ha === null ? '' : `, HA ${disarmsByDefault(plan) ? 'is disarmed' : 'stays armed'}`}`,
+    );
     if (plan.method !== 'reload') mayRestart.push(...target.nodes.map(({ name }) => name));
     operation = await app.apply(plan, COUNTDOWN_MS[fault]);
   } catch (error) {
@@ -125,6 +143,7 @@ async function applyEdit(run: Run): Promise<Outcome> {
     return refuse();
   }
   const isInstalled = await waitForNewFile(run, operation);
+  if (isInstalled && earlyVictim !== null) return rollBackWithoutNode(run, earlyVictim);
   if (isInstalled && fault === 'app-killed') {
     app.kill();
     log('killed the app');
@@ -134,11 +153,14 @@ async function applyEdit(run: Run): Promise<Outcome> {
   if (await waitForCountdown(run, operation)) return actDuringCountdown(run);
   if (!isInstalled) return refuse();
   if (!isHarmful) violations.push('a harmless change failed before any fault');
+  // A harmful change may never reach its countdown. The node then dies during the rollback.
+  if (powerLoss !== undefined) return rollBackWithoutNode(run, await chooseVictim(run, powerLoss));
   return 'rolled back';
 }
 
 async function checkInvariant(run: Run, before: readonly NodeState[], outcome: Outcome): Promise<void> {
-  const { app, combination, log, mayRestart, scenario, target, timeoutMs, violations } = run;
+  const { app, combination, log, mayRestart, monitor, scenario, target, timeoutMs, violations } = run;
+  await monitor.waitForRecovery();
   const expectation = { before, outcome, promised: scenario.promised };
   // A combination that has failed already need not wait long for a recovery.
   const recoveryMs = violations.length > 0 ? 30_000 : timeoutMs;
@@ -154,11 +176,9 @@ async function checkInvariant(run: Run, before: readonly NodeState[], outcome: O
     ];
     violations.push(...(await waitUntilClean(target, LEFTOVERS_MS, findAll)));
   }
-  const fenced = target.listFenced?.() ?? [];
-  violations.push(...findRestarts(await readNodes(target), before, [...mayRestart, ...fenced]));
-  const faulty = { 'node-rebooted': target.nodes[1].name, 'port-blocked': target.nodes[2].name };
-  const excused = Object.entries(faulty).find(([fault]) => fault === combination.fault)?.[1];
-  for (const name of fenced) if (name !== excused) violations.push(`${name} was fenced`);
+  const reset = (await monitor.evaluate()).resets.map(({ node }) => node);
+  violations.push(...findRestarts(await readNodes(target), before, [...mayRestart, ...reset]));
+  violations.push(...(await findOutdatedStarts(target.nodes, monitor.startMs)));
 }
 
 /** `version`: the config_version to start from. Rejects when the starting state cannot be reached. */
@@ -172,14 +192,22 @@ export async function runCombination(
   let before = await resetTarget(target, scenario);
   if (combination.state === 'broken-file') before = await breakFile(target, scenario.start.conf);
   log('reached the starting state');
+  const monitor = new AvailabilityMonitor(target, scenario.start.conf);
   const app = new AppSession(target);
+  const violations: string[] = [];
   try {
     await app.connect();
     const timeoutMs = combination.state === 'token-30000' ? 480_000 : 240_000;
-    const run: Run = { target, combination, scenario, app, timeoutMs, violations: [], mayRestart: [], log };
+    const run: Run = { target, combination, scenario, app, monitor, timeoutMs, violations, mayRestart: [], log };
     const outcome = await applyEdit(run);
     await checkInvariant(run, before, outcome);
-    return { outcome, violations: run.violations };
+    return { outcome, violations, availability: await monitor.evaluate() };
+  } catch (error) {
+    return {
+      outcome: 'aborted',
+      violations: [...violations, messageOf(error)],
+      availability: await monitor.evaluate(),
+    };
   } finally {
     app.close();
   }

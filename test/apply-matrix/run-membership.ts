@@ -7,12 +7,14 @@ import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/result.ts';
 import type { OperationView } from '../../electron/host/api.ts';
 import { AppSession } from './app-session.ts';
-import type { MembershipCombination } from './combinations.ts';
+import { AvailabilityMonitor } from './availability-monitor.ts';
+import type { MembershipCombination, PowerLoss } from './combinations.ts';
 import { findDisturbances, findLeftovers, findRestarts, findRoundTripChanges, type Report } from './invariant.ts';
-import { LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
+import { findOutdatedStarts, LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
+import { chooseVictim, losePower } from './power-loss.ts';
 import { blockPorts, resetTarget, unblockPorts } from './prepare.ts';
 import { buildScenario } from './scenario.ts';
-import type { Spare, Target } from './target.ts';
+import type { Spare, Target, TargetNode } from './target.ts';
 import { waitUntilClean } from './wait-until-clean.ts';
 
 type Fault = MembershipCombination['fault'];
@@ -21,9 +23,13 @@ interface Trip {
   readonly target: Target;
   readonly spare: Spare;
   readonly app: AppSession;
+  readonly monitor: AvailabilityMonitor;
+  readonly powerLoss: PowerLoss | undefined;
+  readonly isEnabledAtBoot: boolean;
   readonly before: readonly NodeState[];
   readonly timeoutMs: number;
   readonly violations: string[];
+  readonly mayRestart: string[];
   readonly log: (line: string) => void;
 }
 
@@ -36,13 +42,14 @@ async function runWithFault(
   trip: Trip,
   operation: string,
   fault: Fault,
+  victim: TargetNode | null,
   willBeListed: boolean,
 ): Promise<OperationView | null> {
   const { app, log, spare, timeoutMs } = trip;
   if (fault === 'port-blocked') {
     // The first step begins after the preflight, which would otherwise refuse the join.
     await until(() => app.hasBegun(operation), timeoutMs, 50);
-    await blockPorts([spare.node], 'fault', '5405-5420');
+    await trip.monitor.hit(spare.node.name, () => blockPorts([spare.node], 'fault', '5405-5420'));
     log(`blocked Corosync's ports on ${spare.node.name}`);
   } else if (fault !== 'none') {
     await until(
@@ -52,7 +59,12 @@ async function runWithFault(
     );
     log(`${fault}${app.findEnded(operation) === null ? '' : ', after the operation has ended'}`);
     if (fault === 'cancelled') await app.cancel(operation).catch((error: unknown) => log(messageOf(error)));
-    if (fault === 'node-rebooted') await spare.node.reboot();
+    if (fault === 'node-rebooted') await trip.monitor.hit(spare.node.name, () => spare.node.reboot());
+    if (victim !== null) {
+      await losePower(trip, victim, () => !app.isBusy());
+      // Only a trial starts services that are not enabled. Without one, that is up to the administrator.
+      if (!trip.isEnabledAtBoot) await victim.attempt(trip.target.startScript);
+    }
     if (fault === 'app-killed') {
       app.kill();
       return null;
@@ -67,11 +79,16 @@ async function runWithFault(
 
 /** Resolves to whether the operation was reported as done. */
 async function changeMembership(trip: Trip, isJoin: boolean, fault: Fault): Promise<boolean> {
-  const { app, before, log, spare, target, timeoutMs, violations } = trip;
+  const { app, before, log, monitor, powerLoss, spare, target, timeoutMs, violations } = trip;
   const what = isJoin ? 'join' : 'removal';
-  if (!isJoin && app.removesOnlyOfflineNodes()) await spare.cutPower();
+  // After a failover the spare may run guests or resources, which have to move.
+  if (!isJoin) {
+    await monitor.hit(spare.node.name, async () => app.removesOnlyOfflineNodes() && spare.node.cutPower());
+    await monitor.waitForRecovery();
+  }
+  const victim = fault === 'node-loses-power' && powerLoss !== undefined ? await chooseVictim(trip, powerLoss) : null;
   const operation = await (isJoin ? app.join(spare.node.name) : app.remove(spare.node.name, timeoutMs));
-  const ended = await runWithFault(trip, operation, fault, isJoin);
+  const ended = await runWithFault(trip, operation, fault, victim, isJoin);
   const isDone = ended?.state === 'done';
   if (fault === 'none' && !isDone) violations.push(`the ${what} failed without a fault`);
   if (fault === 'port-blocked' && isDone) violations.push('a join through a closed port was reported as done');
@@ -107,19 +124,43 @@ export async function runMembership(
   version: number,
   log: (line: string) => void,
 ): Promise<Report> {
-  const { state } = combination;
+  const { powerLoss, state } = combination;
   const spare = target.spare ?? assert.fail('the target was opened without a spare host');
-  const before = await resetTarget(target, buildScenario({ change: 'comment', fault: 'none', state }, target, version));
+  const scenario = buildScenario({ change: 'comment', fault: 'none', state }, target, version);
+  const { conf, isEnabledAtBoot } = scenario.start;
+  const before = await resetTarget(target, scenario, true);
   log('reached the starting state');
+  const monitor = new AvailabilityMonitor(target, conf);
   const app = new AppSession(target);
+  const violations: string[] = [];
   try {
     await app.connect([spare.node.login]);
     const timeoutMs = state === 'token-30000' ? 480_000 : 300_000;
-    const trip: Trip = { target, spare, app, before, timeoutMs, violations: [], log };
+    const trip: Trip = {
+      target,
+      spare,
+      app,
+      monitor,
+      powerLoss,
+      isEnabledAtBoot,
+      before,
+      timeoutMs,
+      violations,
+      mayRestart: [],
+      log,
+    };
     const outcome = await travel(trip, combination);
-    const fenced = (target.listFenced?.() ?? []).filter((name) => name !== spare.node.name);
-    const restarts = findRestarts(await readNodes(target), before, []);
-    return { outcome, violations: [...trip.violations, ...restarts, ...fenced.map((name) => `${name} was fenced`)] };
+    violations.push(...findRestarts(await readNodes(target), before, trip.mayRestart));
+    // A member that has lost power boots with whatever file it had.
+    const stayedOn = [...target.nodes, spare.node].filter(({ name }) => !trip.mayRestart.includes(name));
+    violations.push(...(await findOutdatedStarts(stayedOn, monitor.startMs)));
+    return { outcome, violations, availability: await monitor.evaluate() };
+  } catch (error) {
+    return {
+      outcome: 'aborted',
+      violations: [...violations, messageOf(error)],
+      availability: await monitor.evaluate(),
+    };
   } finally {
     app.close();
   }

@@ -109,7 +109,7 @@ export function buildScenario(combination: Combination, target: Shape, version: 
     'link 1': !hasTwoLinks ? '' : needsLink1 ? 'disconnected disconnected' : CONNECTED,
     'QDevice votes': hasQDevice ? '3' : '0',
   };
-  const start = { conf, hasQDevice, isEnabledAtBoot: state !== 'not-enabled' };
+  const start = { conf, hasQDevice, isEnabledAtBoot: state !== 'not-enabled', hasHaGuests: state === 'ha-armed' };
   return { start, edited: `${MARKER}\n${edited}`, ready, promised, deadPort };
 }
 

@@ -6,7 +6,8 @@ import { COMMIT } from '../../build/test-run/environment.ts';
 import { lotOf } from '../../build/test-run/turns.ts';
 import { messageOf } from '../../agent/result.ts';
 import { chooseMemberships, chooseRun, formatCombination, isMembership, parseCombination } from './combinations.ts';
-import type { AnyCombination } from './combinations.ts';
+import { COMMON_STATES, type AnyCombination } from './combinations.ts';
+import type { Report } from './invariant.ts';
 import { runCombination } from './run-combination.ts';
 import { runMembership } from './run-membership.ts';
 import type { Target, TargetDefinition } from './target.ts';
@@ -21,23 +22,29 @@ function readNumber(name: string, defaultValue: number): number {
   return text === '' ? defaultValue : Number(text);
 }
 
-function selectCombinations({ allowsNoConfigVersion, name }: TargetDefinition): [string, AnyCombination[]] {
+function selectCombinations({ extraStates, name }: TargetDefinition): [string, AnyCombination[]] {
   const only = process.env['APPLY_MATRIX_ONLY'] ?? '';
   if (only === '' || only === 'membership') {
     const seed = readNumber('APPLY_MATRIX_SEED', lotOf(process.env[COMMIT] ?? '', name) % 100_000);
     const count = readNumber('APPLY_MATRIX_COUNT', DEFAULT_COUNT);
     const choose = only === '' ? chooseRun : chooseMemberships;
-    return [`seed ${seed}`, choose(seed, count, allowsNoConfigVersion)];
+    return [`seed ${seed}`, choose(seed, count, extraStates)];
   }
   const combinations = only.split(',').map(parseCombination);
-  if (!allowsNoConfigVersion && combinations.some(({ state }) => state === 'no-config-version'))
-    throw new Error(`The target ${name} always has a config_version.`);
+  const foreign = combinations.find(({ state }) => ![...COMMON_STATES, ...extraStates].includes(state));
+  if (foreign !== undefined) throw new Error(`The target ${name} does not have the state ${foreign.state}.`);
   return ['selected combinations', combinations];
 }
 
 async function readLogs({ logsScript, nodes }: Target): Promise<string[]> {
   return Promise.all(nodes.map(async (node) => `--- ${node.name}\n${(await node.attempt(logsScript)).stdout}`));
 }
+
+const toAbortedReport = (error: unknown): Report => ({
+  outcome: 'aborted',
+  violations: [messageOf(error)],
+  availability: { violations: [], longestOutageMs: 0, resets: [] },
+});
 
 export function describeApplyMatrix(definition: TargetDefinition): void {
   const [selection, combinations] = selectCombinations(definition);
@@ -69,13 +76,14 @@ export function describeApplyMatrix(definition: TargetDefinition): void {
         const running = isMembership(combination)
           ? runMembership(target, combination, version, log)
           : runCombination(target, combination, version, log);
-        const { outcome, violations } = await running.catch((error: unknown) => ({
-          outcome: 'failed' as const,
-          violations: [messageOf(error)],
-        }));
-        const hasPassed = violations.length === 0;
+        const report = await running.catch(toAbortedReport);
+        const { availability, outcome } = report;
+        const violations = [...availability.violations, ...report.violations];
+        const hasPassed = violations.length === 0 && outcome !== 'aborted';
         counts[hasPassed ? outcome : 'failed'] += 1;
-        console.log(`${hasPassed ? 'ok' : 'FAILED'} ${name}: ${outcome}, ${elapsed()}`);
+        const outage = `longest outage ${(availability.longestOutageMs / 1000).toFixed(0)} s`;
+        const resets = `resets: ${availability.resets.map(({ node }) => node).join(' ') || 'none'}`;
+        console.log(`${hasPassed ? 'ok' : 'FAILED'} ${name}: ${outcome}, ${elapsed()}, ${outage}, ${resets}`);
         if (hasPassed) return;
         const replay = `APPLY_MATRIX_ONLY=${name} node build/runtime.cjs ${relative('.', process.argv[1] ?? '')}`;
         console.log([...violations, ...steps, ...(await readLogs(target))].join('\n'));

@@ -6,6 +6,8 @@
  */
 import type { HostAddress } from '../../electron/host/api.ts';
 import type { Ran } from '../../electron/lab/run.ts';
+import type { History } from './availability.ts';
+import type { State } from './combinations.ts';
 
 export interface TargetNode {
   /** Its name in corosync.conf. On every node it resolves to the address of link 0. */
@@ -18,6 +20,9 @@ export interface TargetNode {
   attempt(script: string): Promise<Ran>;
   /** Resolves when the node runs scripts again. Only what is enabled at boot starts. */
   reboot(): Promise<void>;
+  cutPower(): Promise<void>;
+  /** Resolves when the node runs scripts. Does nothing else to a node that is on. */
+  powerOn(): Promise<void>;
 }
 
 export interface StartingPoint {
@@ -28,6 +33,8 @@ export interface StartingPoint {
   readonly conf: string;
   readonly hasQDevice: boolean;
   readonly isEnabledAtBoot: boolean;
+  /** Proxmox VE only: each node runs an HA guest, so all watchdogs are armed. */
+  readonly hasHaGuests: boolean;
 }
 
 /** A host that can join, as after a fresh installation. */
@@ -35,7 +42,15 @@ export interface Spare {
   readonly node: TargetNode;
   /** Makes it fresh again from any state, also when it is off. */
   reset(): Promise<void>;
-  cutPower(): Promise<void>;
+}
+
+/** The part of a cluster that recovers guests or resources. */
+export interface ResourceManager {
+  /** The longest outage after a node has died in a cluster that nobody is changing, without Corosync's timeouts. */
+  readonly failoverMs: number;
+  /** Resolves to the name of the CRM master or the DC, or to '' when there is none. */
+  findMaster(): Promise<string>;
+  readHistory(): Promise<History>;
 }
 
 export interface Target {
@@ -58,6 +73,8 @@ export interface Target {
   readonly factsScript: string;
   /** Lines that `factsScript` prints on every node once the cluster has started. The matrix waits for them after a reset. */
   readonly readyFacts: readonly string[];
+  /** A shell script that starts the cluster's services on a node that has booted without them. */
+  readonly startScript: string;
   /** A shell script that prints the recent logs of the cluster's services and of Ringmaster. */
   readonly logsScript: string;
   /**
@@ -70,8 +87,7 @@ export interface Target {
    * quorum, disarmed HA. The matrix has lifted its port blocks and ended a leftover rollback timer, and waits for quorum afterwards.
    */
   reset(start: StartingPoint): Promise<void>;
-  /** The names of the nodes that were fenced since the last reset. Missing when the cluster has no fencing. */
-  listFenced?(): readonly string[];
+  readonly resourceManager?: ResourceManager;
   close(): Promise<void>;
 }
 
@@ -82,7 +98,7 @@ export interface TargetDefinition {
   readonly name: TargetName;
   /** False, or why this machine cannot run it. */
   readonly skip: string | false;
-  /** False where every file has a config_version. The matrix then leaves out the state without one. */
-  readonly allowsNoConfigVersion: boolean;
+  /** The starting states that only this kind of cluster has. */
+  readonly extraStates: readonly State[];
   open(hasSpare: boolean): Promise<Target>;
 }

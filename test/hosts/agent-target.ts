@@ -4,7 +4,7 @@ import type { StartingPoint, Target } from '../apply-matrix/target.ts';
 import { connect, installAgent, presentAgent } from './app-on-host.ts';
 import { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
-import { setEnabled, toTargetNode, toTargetNodes, unitFacts, unitLogs } from './matrix-hosts.ts';
+import { mapNodes, setEnabled, toTargetNode, unitFacts, unitLogs } from './matrix-hosts.ts';
 
 const STACK = 'ringmaster-pmxcfs corosync-qdevice corosync';
 const HOME = '/var/lib/ringmaster';
@@ -68,7 +68,7 @@ export async function openAgentTarget(hasSpare = false): Promise<Target> {
     const nodes = [hp1, hp2, hp3] as const;
     return {
       conf: await createCluster(lab, nodes, qnetd),
-      nodes: toTargetNodes(lab, nodes),
+      nodes: mapNodes(nodes, (host) => toTargetNode(lab, host)),
       ...(spare !== undefined && {
         spare: {
           node: toTargetNode(lab, spare),
@@ -76,7 +76,6 @@ export async function openAgentTarget(hasSpare = false): Promise<Target> {
             await spare.start();
             await spare.run(RESET_SPARE);
           },
-          cutPower: () => spare.cutPower(),
         },
       }),
       knownHostsFile: lab.knownHostsFile,
@@ -85,6 +84,7 @@ export async function openAgentTarget(hasSpare = false): Promise<Target> {
       sharedConf: SHARED_CONF,
       factsScript: unitFacts(STACK),
       readyFacts: ['ringmaster-pmxcfs runs=yes', 'corosync runs=yes'],
+      startScript: 'systemctl start corosync',
       logsScript: unitLogs(STACK),
       // The agent refuses a typo in /etc/pve, and replaces a local copy that has one within seconds.
       breakFileScript: `mkdir -p /etc/corosync/uidgid.d; printf 'uidgid {\\n  gid: \\n}\\n' > ${BROKEN_FILE}`,

@@ -10,16 +10,18 @@ export const toTargetNode = ({ identityFile }: HostLab, host: Host): TargetNode 
   login: { name: host.name, address: host.address, port: 22, user: 'root', identityFile },
   attempt: (script) => host.attempt(script),
   reboot: () => host.reboot(),
+  cutPower() {
+    // The app must notice the loss by its own timeouts, as with a real server.
+    host.isPowerCutSilent = true;
+    return host.cutPower();
+  },
+  powerOn: () => host.start(),
 });
 
-export const toTargetNodes = (
-  lab: HostLab,
+export const mapNodes = (
   [first, second, third]: readonly [Host, Host, Host],
-): [TargetNode, TargetNode, TargetNode] => [
-  toTargetNode(lab, first),
-  toTargetNode(lab, second),
-  toTargetNode(lab, third),
-];
+  toNode: (host: Host) => TargetNode,
+): [TargetNode, TargetNode, TargetNode] => [toNode(first), toNode(second), toNode(third)];
 
 /** A script that prints two facts for each unit: whether it runs, and whether it is enabled. */
 export const unitFacts = (units: string): string => `

@@ -15,6 +15,7 @@ import { until } from '../../agent/os/wait.ts';
 import { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 import { PowerSwitch } from './power-switch.ts';
+import { LOG_ALL_STOPPED } from './resource-log.ts';
 
 const PACKAGES = [
   'pcs',
@@ -26,7 +27,7 @@ const PACKAGES = [
   'corosync-qnetd',
 ];
 export const PASSWORD = 'only-for-tests';
-const FIRST_CIB = '/root/first-cib.xml';
+export const FIRST_CIB = '/root/first-cib.xml';
 const FIRST_KEYS = '/root/first-keys.tar';
 const EXAMPLE_CONF = '/root/example-corosync.conf';
 const STACK = 'pacemaker corosync-qdevice corosync';
@@ -37,7 +38,8 @@ systemctl stop --no-block ${STACK}
 systemctl kill --signal=KILL ${STACK} 2>/dev/null
 systemctl stop ${STACK}
 systemctl reset-failed
-rm -rf /dev/shm/qb-* /run/Dummy-*.state /run/Stateful-*.state /var/lib/pacemaker/cib/*`;
+rm -rf /dev/shm/qb-* /run/Dummy-*.state /run/Stateful-*.state /var/lib/pacemaker/cib/*
+${LOG_ALL_STOPPED}`;
 
 /** Debian's packages start an example cluster of one node, which is in the way of pcs. */
 export const PREPARE = `${KILL_STACK}

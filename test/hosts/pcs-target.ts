@@ -1,22 +1,49 @@
 /** The cluster that pcs created, as a target of the apply matrix. */
-import type { Target } from '../apply-matrix/target.ts';
-import { setEnabled, toTargetNode, toTargetNodes, unitFacts, unitLogs } from './matrix-hosts.ts';
-import { PACEMAKER_FACTS, PACEMAKER_READY, type PcsCluster } from './pcs-cluster.ts';
+import type { Reset } from '../apply-matrix/availability.ts';
+import type { Target, TargetNode } from '../apply-matrix/target.ts';
+import type { Host } from './lab/host.ts';
+import { mapNodes, setEnabled, toTargetNode, unitFacts, unitLogs } from './matrix-hosts.ts';
+import { FIRST_CIB, PACEMAKER_FACTS, PACEMAKER_READY, type PcsCluster } from './pcs-cluster.ts';
+import { LOG_RESOURCES } from './resource-log.ts';
 
 const STACK = 'corosync corosync-qdevice pacemaker';
+/** For an election, the fencing and the starts, on a busy machine. */
+const FAILOVER_MS = 30_000;
+/** The default of RHEL 9. Without it, resources would also move whenever a node joins or returns. */
+const SET_STICKINESS = `pcs -f ${FIRST_CIB} resource defaults update resource-stickiness=1`;
+const FIND_DC = `timeout 10 crm_mon -1 --output-as=xml | sed -n 's/.*<current_dc .* name="\\([^"]*\\)".*/\\1/p'`;
 
 export async function toPcsTarget(cluster: PcsCluster, hasSpare = false): Promise<Target> {
   const { lab, nodes, power, qnetd } = cluster;
   const conf = await nodes[0].run('cat /etc/corosync/corosync.conf');
   // pcsd takes many seconds of processor time at each boot, and only pcs itself talks to it.
-  await Promise.all(nodes.map((host) => host.run(setEnabled('pcsd pcsd-ruby', false))));
+  await Promise.all(nodes.map((host) => host.run(`${setEnabled('pcsd pcsd-ruby', false)}\n${SET_STICKINESS}`)));
+  await Promise.all([...nodes, ...(hasSpare ? [cluster.spare] : [])].map((host) => host.run(LOG_RESOURCES)));
+  const resets: Reset[] = [];
+  power.onFence = ({ name }) => resets.push({ node: name, atMs: Date.now(), by: 'fence device' });
+  const toNode = (host: Host): TargetNode => {
+    const node = toTargetNode(lab, host);
+    return {
+      ...node,
+      cutPower() {
+        power.withoutSupply.add(host);
+        return node.cutPower();
+      },
+      powerOn() {
+        power.withoutSupply.delete(host);
+        return node.powerOn();
+      },
+    };
+  };
   return {
-    nodes: toTargetNodes(lab, nodes),
+    nodes: mapNodes(nodes, toNode),
     ...(hasSpare && {
       spare: {
-        node: toTargetNode(lab, cluster.spare),
-        reset: () => cluster.resetSpare(),
-        cutPower: () => cluster.spare.cutPower(),
+        node: toNode(cluster.spare),
+        reset() {
+          power.withoutSupply.delete(cluster.spare);
+          return cluster.resetSpare();
+        },
       },
     }),
     knownHostsFile: lab.knownHostsFile,
@@ -26,6 +53,7 @@ export async function toPcsTarget(cluster: PcsCluster, hasSpare = false): Promis
     sharedConf: null,
     factsScript: unitFacts(STACK) + PACEMAKER_FACTS,
     readyFacts: PACEMAKER_READY,
+    startScript: 'systemctl start corosync pacemaker',
     logsScript: unitLogs(`${STACK} ringmaster-trial`),
     async reset({ conf: text, hasQDevice, isEnabledAtBoot }) {
       await cluster.restart(text);
@@ -33,9 +61,12 @@ export async function toPcsTarget(cluster: PcsCluster, hasSpare = false): Promis
         setEnabled('corosync pacemaker', isEnabledAtBoot) +
         setEnabled('corosync-qdevice', isEnabledAtBoot && hasQDevice);
       await Promise.all(nodes.map((host) => host.run(atBoot)));
-      power.fenced.length = 0;
     },
-    listFenced: () => power.fenced,
+    resourceManager: {
+      failoverMs: FAILOVER_MS,
+      findMaster: async () => (await nodes[0].attempt(FIND_DC)).stdout.trim(),
+      readHistory: async () => ({ ids: ['address', 'app', 'db'], runs: await lab.readRuns(), resets }),
+    },
     close: () => cluster.down(),
   };
 }

@@ -21,6 +21,9 @@ export class PowerSwitch {
   readonly fenced: string[] = [];
   /** While false, every request fails. */
   isEnabled = true;
+  /** These hosts have lost their power supply. Fencing them succeeds, and they stay off. */
+  readonly withoutSupply = new Set<Host>();
+  onFence: (host: Host) => void = () => undefined;
   readonly #hosts: readonly Host[];
   readonly #server: Server;
   #booting: Promise<unknown> = Promise.resolve();
@@ -62,9 +65,11 @@ export class PowerSwitch {
     const host = this.#hosts.find((candidate) => candidate.name === name);
     if (host === undefined || !this.isEnabled) return false;
     this.fenced.push(host.name);
+    this.onFence(host);
     await host.cutPower();
     // A host that is fenced again while it boots fails its first start.
-    if (action === 'reboot') this.#booting = Promise.allSettled([this.#booting, host.start()]);
+    if (action === 'reboot' && !this.withoutSupply.has(host))
+      this.#booting = Promise.allSettled([this.#booting, host.start()]);
     return true;
   }
 }

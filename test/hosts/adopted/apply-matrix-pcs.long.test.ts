@@ -7,6 +7,6 @@ import { toPcsTarget } from '../pcs-target.ts';
 describeApplyMatrix({
   name: 'pcs',
   skip: whyNoHosts(),
-  allowsNoConfigVersion: true,
+  extraStates: ['no-config-version'],
   open: async (hasSpare) => toPcsTarget(await PcsCluster.up({ hasSpare }), hasSpare),
 });

@@ -3,4 +3,4 @@ import { describeApplyMatrix } from '../../apply-matrix/suite.ts';
 import { openAgentTarget } from '../agent-target.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 
-describeApplyMatrix({ name: 'agent', skip: whyNoHosts(), allowsNoConfigVersion: false, open: openAgentTarget });
+describeApplyMatrix({ name: 'agent', skip: whyNoHosts(), extraStates: [], open: openAgentTarget });

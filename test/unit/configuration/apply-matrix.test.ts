@@ -1,7 +1,7 @@
 /** The pure parts of the apply matrix: its choice of combinations, and that its invariant can fail. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { CHANGES, chooseCombinations, FAULTS, STATES } from '../../apply-matrix/combinations.ts';
+import { CHANGES, chooseCombinations, COMMON_STATES, FAULTS } from '../../apply-matrix/combinations.ts';
 import {
   chooseMemberships,
   chooseRun,
@@ -15,27 +15,41 @@ import type { NodeState } from '../../apply-matrix/node-state.ts';
 import { MARKER } from '../../apply-matrix/scenario.ts';
 
 describe('the combinations of the apply matrix', () => {
-  test('the first ten of a seed have every value, and twenty are all different', () => {
+  test('the first twelve of a seed have every value, and twenty are all different', () => {
     for (let seed = 0; seed < 200; seed += 1) {
-      const chosen = chooseCombinations(seed, 20, true);
-      const first = chooseCombinations(seed, 10, true);
-      assert.deepEqual(first, chosen.slice(0, 10));
-      assert.deepEqual(new Set(first.flatMap(Object.values)), new Set([...CHANGES, ...FAULTS, ...STATES]));
+      const extraStates = seed % 2 === 0 ? (['no-config-version'] as const) : (['ha-armed'] as const);
+      const chosen = chooseCombinations(seed, 20, extraStates);
+      const first = chooseCombinations(seed, 12, extraStates);
+      assert.deepEqual(first, chosen.slice(0, 12));
+      assert.deepEqual(
+        new Set(first.flatMap(({ change, fault, state }) => [change, fault, state])),
+        new Set([...CHANGES, ...FAULTS, ...COMMON_STATES, ...extraStates]),
+      );
       assert.equal(new Set(chosen.map(formatCombination)).size, 20);
     }
   });
 
-  test('a target that always has a config_version gets all other states', () => {
-    const all = chooseCombinations(1, 1000, false);
-    assert.equal(all.length, CHANGES.length * FAULTS.length * (STATES.length - 1));
-    assert.ok(all.every(({ state }) => state !== 'no-config-version'));
+  test('a target gets no state of another', () => {
+    const all = chooseCombinations(1, 1000, []);
+    assert.equal(all.length, CHANGES.length * FAULTS.length * COMMON_STATES.length);
+    assert.ok(all.every(({ state }) => state !== 'no-config-version' && state !== 'ha-armed'));
   });
 
-  test('every fourth combination of a run is a join or removal, and eight of these have every fault', () => {
+  test('HA is armed in a run of two, and four power losses have every victim at every moment', () => {
     for (let seed = 0; seed < 50; seed += 1) {
-      assert.equal(chooseRun(seed, 20, true).filter(isMembership).length, 5);
-      const chosen = chooseMemberships(seed, 8, true);
-      assert.equal(new Set(chosen.map(({ change, fault }) => `${change}/${fault}`)).size, 8);
+      assert.ok(chooseRun(seed, 2, ['ha-armed']).some(({ state }) => state === 'ha-armed'));
+      const chosen = chooseCombinations(seed, 30, ['ha-armed']);
+      const losses = chosen.flatMap(({ powerLoss }) => (powerLoss === undefined ? [] : JSON.stringify(powerLoss)));
+      assert.equal(new Set(losses.slice(0, 4)).size, 4);
+      assert.deepEqual(chosen.map(formatCombination).map(parseCombination), chosen);
+    }
+  });
+
+  test('every fourth combination of a run is a join or removal, and ten of these have every fault', () => {
+    for (let seed = 0; seed < 50; seed += 1) {
+      assert.equal(chooseRun(seed, 20, []).filter(isMembership).length, 5);
+      const chosen = chooseMemberships(seed, 10, ['ha-armed']);
+      assert.equal(new Set(chosen.map(({ change, fault }) => `${change}/${fault}`)).size, 10);
       assert.deepEqual(chosen.map(formatCombination).map(parseCombination), chosen);
     }
   });
@@ -43,6 +57,12 @@ describe('the combinations of the apply matrix', () => {
   test('a name is read back, and a wrong one lists the values', () => {
     assert.equal(formatCombination(parseCombination('port/app-killed/qdevice')), 'port/app-killed/qdevice');
     assert.throws(() => parseCombination('port/killed/qdevice'), /Part 2 is one of: none, rollback/);
+    assert.deepEqual(parseCombination('token/node-loses-power/ha-armed').powerLoss, {
+      victim: 'master',
+      moment: 'countdown',
+    });
+    assert.throws(() => parseCombination('join/node-loses-power/plain/other/countdown'), /Part 5 is one of: new-file/);
+    assert.throws(() => parseCombination('token/none/plain/other'), /is not CHANGE/);
   });
 });
 
