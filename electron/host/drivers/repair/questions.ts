@@ -6,6 +6,7 @@ import { CIB_FILE, PVE_DATABASE, UNITS } from '../../../../agent/repair/commands
 import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
 import { DISK_FILE, SHARED_FILE } from '../../../../agent/repair/file-causes.ts';
 import { quote, quoteAll } from '../../../../agent/shell-word.ts';
+import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 
 /** The exit code of a question whose file does not exist. */
 export const NO_FILE = 44;
@@ -108,7 +109,8 @@ export interface Lookups {
   readonly qnetd: { readonly host: string; readonly port: number } | null;
 }
 
-const CONNECT = `connect() { timeout 3 bash -c ': > "/dev/tcp/$0/$1"' "$1" "$2" 2>&1; }`;
+/** Every plan waits for the nodes that are off, so the probe gets only 3 s. */
+const PROBE = `limited() { shift; timeout 3 "$@"; }\n${PROBE_TCP_SHELL}`;
 
 /** These depend on what the files of all nodes say. */
 export const listLookupQuestions = ({ keyFile, names, qnetd, silentAddresses }: Lookups): Question[] => [
@@ -122,10 +124,12 @@ done; wait`,
   {
     // A refused connection also comes from a running host.
     name: 'responding',
-    command: `${CONNECT}
+    command: `${PROBE}
 for address in ${quoteAll(silentAddresses)}; do
-  { { ping -c 1 -W 2 "$address" >/dev/null 2>&1 || { connect "$address" 22 && echo refused; } | grep -q refused; } && echo "$address"; } &
+  { { ping -c 1 -W 2 "$address" >/dev/null 2>&1 || probe_tcp "$address" 22 2>/dev/null | grep -qE '^(open|refused)$'; } && echo "$address"; } &
 done; wait`,
   },
-  ...(qnetd === null ? [] : [{ name: 'qnetd', command: `${CONNECT}\nconnect ${quote(qnetd.host)} ${qnetd.port}` }]),
+  ...(qnetd === null
+    ? []
+    : [{ name: 'qnetd', command: `${PROBE}\nprobe_tcp ${quote(qnetd.host)} ${qnetd.port} | grep -qx open` }]),
 ];
