@@ -1,0 +1,137 @@
+/** Trials on a cluster that the real pcs created: with a slow sbd, with an edit by pcs, and while a node is off. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { until } from '../../../agent/os/wait.ts';
+import type { ClusterView, OperationView } from '../../../electron/host/api.ts';
+import type { HostApp } from '../../../electron/host/app.ts';
+import { toDeafPort as toOtherPort } from '../../node/app-on-cluster.ts';
+import { appWith } from '../app-on-host.ts';
+import { whyNoHosts } from '../lab/host-lab.ts';
+import { PcsCluster } from '../pcs-cluster.ts';
+
+const CONF = '/etc/corosync/corosync.conf';
+
+/** Has the dependencies of sbd's src/sbd.service.in, and only sleeps. The real sbd needs a watchdog. */
+const SLOW_SBD = `set -e
+printf 'SBD_DEVICE=/dev/null\\nSBD_DELAY_START=125\\n' > /etc/default/sbd
+cat > /etc/systemd/system/sbd.service <<'END'
+[Unit]
+Before=pacemaker.service
+PartOf=corosync.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+EnvironmentFile=/etc/default/sbd
+ExecStart=/bin/sleep $SBD_DELAY_START
+[Install]
+RequiredBy=corosync.service pacemaker.service
+END
+systemctl enable --quiet sbd`;
+const NO_SBD =
+  'systemctl disable --quiet sbd; rm /etc/default/sbd /etc/systemd/system/sbd.service; systemctl daemon-reload';
+
+describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
+  const settings = mkdtempSync(join(tmpdir(), 'ringmaster-trial-'));
+  let cluster: PcsCluster;
+  let app: HostApp;
+
+  const view = (): ClusterView | undefined => app.snapshot().clusters.find(({ name }) => name === 'web');
+  const id = (): string => view()?.id ?? assert.fail('the app shows no cluster');
+  const onAll = (script: string): Promise<string[]> => Promise.all(cluster.nodes.map((host) => host.run(script)));
+  const waitFor = async (what: string, isDone: () => boolean, ms = 120_000): Promise<void> =>
+    assert.ok(await until(isDone, ms, 250), `timed out waiting for ${what}`);
+  const showsOnline = (count: number): Promise<void> =>
+    waitFor(`${count} nodes`, () => {
+      const online = view()?.members.filter(({ diskVersion, state }) => state === 'member' && diskVersion !== null);
+      return online?.length === count && view()?.apply === null;
+    });
+
+  async function apply(change: (text: string) => string): Promise<{ warnings: string; log: string[] }> {
+    const { file } = await app.api.openConf(id());
+    const { baseDigest, method, text, warnings } = await app.api.planConf(id(), change(file.text), file.digest);
+    const request = { text, baseDigest, method, confirmWithinMs: 300_000, disarmHa: method !== 'reload' };
+    const { operation } = await app.api.applyConf(id(), request);
+    const find = (): OperationView | undefined => app.snapshot().operations.find((entry) => entry.id === operation);
+    await waitFor('the apply', () => find()?.state !== 'running', 600_000);
+    assert.equal(find()?.state, 'done', find()?.error ?? '');
+    return { warnings: warnings.join('\n'), log: find()?.steps.flatMap(({ output }) => output) ?? [] };
+  }
+
+  /** Runs the work, and checks that the DC began to stop Pacemaker only after the other nodes had stopped it. */
+  async function checkDcStopsLast(work: () => Promise<unknown>): Promise<void> {
+    const dc = /hp\d/.exec(await cluster.nodes[0].run('crmadmin --dc_lookup'))?.[0];
+    const since = Math.floor(Date.now() / 1000);
+    await work();
+    const journals = await onAll(`journalctl -o short-unix --since @${since} _PID=1 UNIT=pacemaker.service`);
+    const times = cluster.nodes.map(({ name }, index) => {
+      const pattern = name === dc ? /^([\d.]+) .*Stopping/m : /^([\d.]+) .*Stopped/m;
+      return { name, seconds: Number(pattern.exec(journals[index] ?? '')?.[1] ?? assert.fail(journals[index])) };
+    });
+    const dcSeconds = times.find(({ name }) => name === dc)?.seconds ?? 0;
+    // The controller leaves its CPG group shortly before systemd logs the stop.
+    for (const { name, seconds } of times) assert.ok(seconds <= dcSeconds + 5, `${name} stopped after the DC ${dc}`);
+  }
+
+  before(async () => {
+    cluster = await PcsCluster.up();
+    await cluster.restart(setConfigVersion(await cluster.nodes[0].run(`cat ${CONF}`), 3));
+    await cluster.waitForResources();
+    app = appWith(cluster.lab, settings);
+    for (const { address, name } of cluster.nodes)
+      await app.api.addHost({ name, address, port: 22, user: 'root', identityFile: cluster.lab.identityFile });
+  });
+  after(async () => {
+    app?.close();
+    await cluster?.down();
+    rmSync(settings, { recursive: true, force: true });
+  });
+
+  test('a restart of all nodes and its rollback stop the DC last, and outwait SBD_DELAY_START', async (t) => {
+    await showsOnline(3);
+    await onAll(SLOW_SBD);
+    t.after(() => onAll(NO_SBD));
+    await checkDcStopsLast(async () => {
+      const { log } = await apply(toOtherPort);
+      assert.match(log.join('\n'), /waiting for Pacemaker to stop on hp\d \(the DC\)/);
+    });
+    await checkDcStopsLast(() => app.api.revertConf(id()));
+    await cluster.waitForResources();
+    assert.deepEqual(cluster.power.fenced, []);
+    for (const journal of await onAll('journalctl -u corosync')) assert.doesNotMatch(journal, /my config version/);
+    for (const version of await onAll('corosync-cmapctl -g totem.config_version')) assert.match(version, /= 3$/m);
+  });
+
+  test('the history does not call it rolled back when pcs has edited the file', async () => {
+    await showsOnline(3);
+    await apply((text) => setValue(text, 'totem', 'token', '4000'));
+    await cluster.nodes[0].run('pcs cluster config update totem join=60');
+    await assert.rejects(app.api.revertConf(id()), /not complete.*edited during the trial/);
+    for (const text of await onAll(`cat ${CONF}`)) assert.match(text, /token: 4000/);
+    assert.match((await app.api.confHistory(id()))[0]?.incomplete ?? '', /edited during the trial/);
+  });
+
+  test('a node that was off during a change has a finding until it is back with the new file', async () => {
+    const [hp1, , hp3] = cluster.nodes;
+    const missed = () => view()?.findings.find((found) => found.id === 'missed-change');
+    await showsOnline(3);
+    await hp3.run('systemctl disable --quiet corosync pacemaker && systemctl stop pacemaker corosync');
+    await hp3.cutPower();
+    await showsOnline(2);
+    assert.equal(missed(), undefined);
+    const { warnings } = await apply((text) => setValue(text, 'totem', 'token', '5000'));
+    assert.match(warnings, /hp3 is offline and will miss this change/);
+    await app.api.confirmConf(id());
+    app.close();
+    app = appWith(cluster.lab, settings);
+    await waitFor('the finding', () => missed() !== undefined);
+    const source = /scp root@([\d.]+):(\S+) /.exec(missed()?.remedy?.text ?? '')?.[2];
+    await hp3.start();
+    await hp3.run(`cat > ${CONF} <<'END'\n${await hp1.run(`cat ${source}`)}END\nsystemctl start pacemaker`);
+    await showsOnline(3);
+    assert.equal(missed(), undefined);
+  });
+});
