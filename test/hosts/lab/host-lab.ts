@@ -33,7 +33,6 @@ const NEEDS = [
   { command: 'debootstrap', debianPackage: 'debootstrap' },
   { command: 'systemd-nspawn', debianPackage: 'systemd-container' },
   { command: 'ip', debianPackage: 'iproute2' },
-  { command: 'pgrep', debianPackage: 'procps' },
   { command: 'ssh', debianPackage: 'openssh-client' },
 ] as const;
 

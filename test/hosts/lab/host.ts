@@ -4,7 +4,7 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { lstatSync } from 'node:fs';
+import { lstatSync, readFileSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
@@ -54,14 +54,16 @@ systemd-nspawn --quiet --directory="$disk/root" --machine="$name" --boot --regis
 exit $?
 `;
 
-/** Runs the script $2 in the namespaces of the host's init, which descends from process $1. */
-const CONSOLE = `
-script=$2 pid=$1
-until [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = systemd ]; do
-  pid=$(pgrep --parent "$pid" --newest --exact 'sh|systemd|systemd-nspawn' 2>/dev/null) || { echo 'the host is not running' >&2; exit 255; }
-done
-exec nsenter --target="$pid" --all env -i --chdir=/root HOME=/root PATH=${SYSTEM_PATH} bash -c "$script"
-`;
+/** Returns the host's init, which descends from this process; null before it has started and after it has ended. */
+function findInit(pid: string): string | null {
+  try {
+    if (readFileSync(`/proc/${pid}/comm`, 'utf8') === 'systemd\n') return pid;
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
+    return children.map(findInit).find((init) => init !== null) ?? null;
+  } catch {
+    return null;
+  }
+}
 
 export interface HostAccess {
   readonly identityFile: string;
@@ -245,8 +247,11 @@ export class Host {
   }
 
   /** Like `attempt`, but needs neither the network nor a login, and costs less. The code is 255 when the host is off. */
-  attemptOnConsole(script: string): Promise<Ran> {
-    return run('sh', ['-c', CONSOLE, 'sh', `${this.#machine?.pid ?? 'none'}`, script]);
+  async attemptOnConsole(script: string): Promise<Ran> {
+    const init = this.#machine === null ? null : findInit(`${this.#machine.pid}`);
+    if (init === null) return { code: 255, stdout: '', stderr: 'the host is not running' };
+    const shell = ['env', '-i', '--chdir=/root', 'HOME=/root', `PATH=${SYSTEM_PATH}`, 'bash', '-c', script];
+    return run('nsenter', [`--target=${init}`, '--all', ...shell]);
   }
 
   async runOnConsole(script: string): Promise<string> {

@@ -1,4 +1,4 @@
-/** Writes Proxmox VE onto the disk of a host that is off, as its installer would: with keys of its own, and trusting no other host. */
+/** Installs Proxmox VE on a host, as its installer would: with keys of its own, and trusting no other host. */
 import { appendFile, copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { must } from '../../../electron/lab/run.ts';
@@ -7,51 +7,54 @@ import type { Programs } from './programs.ts';
 
 export const ROOT_PASSWORD = 'only-for-tests';
 
+export const RSA_KEYS = ['/etc/ssh/ssh_host_rsa_key', '/root/.ssh/id_rsa'];
+
 const STAND_INS = '/usr/local/share/pve';
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
-const UNITS = 'pve-cluster pvedaemon pveproxy pvestatd pve-ha-crm pve-ha-lrm pve-guests';
+const UNITS = 'pvedaemon pveproxy pvestatd pve-ha-crm pve-ha-lrm pve-guests';
 
-/** Debian's package has an example cluster of one node. The kernel is this machine's, so a host loads no modules. */
+/** pveproxy links root's keys into /etc/pve. */
+export const START_SERVICES = `set -e
+systemctl --quiet enable ${UNITS}
+systemctl start multi-user.target
+test -L /root/.ssh/authorized_keys`;
+
+/**
+ * Debian's package has an example cluster of one node. The kernel is this machine's, so a host loads no modules. A real node has only
+ * itself in /etc/hosts; without a name server the lookup of another fails at once.
+ */
 const configure = (name: string): string => `
 rm -f /etc/corosync/corosync.conf ${WANTS}/corosync-q*
-for unit in ${UNITS}; do ln -s /usr/lib/systemd/system/$unit.service ${WANTS}/; done
+ln -s /usr/lib/systemd/system/pve-cluster.service ${WANTS}/
 ln -s /dev/null /etc/systemd/system/systemd-modules-load.service
 mkdir -p /etc/pve /var/lib/pve-cluster /var/log/pve/tasks /etc/cron.d
 sed -i '/example.com/{/ ${name}$/!d}' /etc/hosts
+: > /etc/resolv.conf
 sed -i 's/^#PermitRootLogin.*/PermitRootLogin yes/' /etc/ssh/sshd_config
 sed -i "s|^root:[^:]*|root:$(openssl passwd -6 ${ROOT_PASSWORD})|" /etc/shadow`;
 
 /** A new installation has the storages local and local-lvm, and the user root@pam. */
-const FIRST_BOOT = String.raw`set -e
-systemctl start pve-ha-lrm pveproxy
-test -L /root/.ssh/authorized_keys
+const FIRST_BOOT = String.raw`${START_SERVICES}
 printf 'dir: local\n\tpath /var/lib/vz\n\tcontent iso,vztmpl,backup\n\nlvmthin: local-lvm\n\tthinpool data\n\tvgname pve\n\tcontent rootdir,images\n' > /etc/pve/storage.cfg
 echo 'user:root@pam:1:0:::root@example.com::' > /etc/pve/user.cfg`;
 
-/** Resolves when the host runs as a standalone node. */
+/** Resolves when the host, which must be off and have a fresh disk, runs as a standalone node. */
 export async function installProxmox(host: Host, programs: Programs): Promise<void> {
+  await installPrograms(host, programs);
+  // pvecm knows only RSA keys. The 4096 bits of its own would take seconds.
+  for (const key of RSA_KEYS)
+    await must('ssh-keygen', ['-qt', 'rsa', '-b', '2048', '-N', '', '-C', `root@${host.name}`, '-f', host.path(key)]);
+  await host.start();
+  await host.runOnConsole(FIRST_BOOT);
+}
+
+/** Only pve-cluster and Corosync start at boot until `START_SERVICES` has run. */
+export async function installPrograms(host: Host, programs: Programs): Promise<void> {
   const trees = ['always', programs.isReal ? 'real' : 'stand-ins'];
   await must('cp', ['-R', ...trees.map((tree) => `${import.meta.dirname}/node-files/${tree}/.`), host.path('/')]);
   if (!programs.isReal) await installStandIns(host, programs);
   await recordVersions(host, programs.versions);
   await must('chroot', [host.path('/'), 'sh', '-ec', configure(host.name)]);
-  // pvecm knows only RSA keys. The 4096 bits of its own would take seconds.
-  for (const key of ['/etc/ssh/ssh_host_rsa_key', '/root/.ssh/id_rsa'])
-    await must('ssh-keygen', [
-      '-q',
-      '-t',
-      'rsa',
-      '-b',
-      '2048',
-      '-N',
-      '',
-      '-C',
-      `root@${host.name}`,
-      '-f',
-      host.path(key),
-    ]);
-  await host.start();
-  await host.runOnConsole(FIRST_BOOT);
 }
 
 async function installScript(host: Host, path: string, command: string): Promise<void> {

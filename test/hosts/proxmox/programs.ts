@@ -23,6 +23,8 @@ export interface Programs {
   readonly packages: readonly string[];
   /** The directories that lie over Debian, the uppermost first. */
   readonly overlays: readonly string[];
+  /** Holds all files of pvecm. */
+  readonly pvecmDirectory: string;
   /** The packages that dpkg is to list, with their versions. */
   readonly versions: Readonly<Record<string, string>>;
 }
@@ -32,7 +34,9 @@ export function choosePrograms(release: Release): Programs {
   const versions = VERSIONS[release];
   if (directory === '') {
     const description = `the stand-ins for Proxmox VE ${release} (${VARIABLE} is not set)`;
-    return { isReal: false, description, release, debian: debianOfRun(), packages: PACKAGES, overlays: [], versions };
+    const pvecmDirectory = join(import.meta.dirname, 'pvecm-stand-in');
+    const debian = debianOfRun();
+    return { isReal: false, description, release, debian, packages: PACKAGES, overlays: [], pvecmDirectory, versions };
   }
   const find = (name: string): string => {
     const path = join(resolve(directory), name);
@@ -48,6 +52,7 @@ export function choosePrograms(release: Release): Programs {
     debian: 13,
     packages: [...PACKAGES, ...readLines('packages')],
     overlays: [find(`release-${release}`), find('root')],
+    pvecmDirectory: find('root'),
     versions: { ...versions, ...Object.fromEntries(replaced) },
   };
 }

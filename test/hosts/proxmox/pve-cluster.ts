@@ -1,5 +1,5 @@
 /**
- * The Proxmox VE cluster "virt" on hosts with systemd, with HA, watchdogs and guests. `pvecm create` and `pvecm add` form it.
+ * The Proxmox VE cluster "virt" on hosts with systemd, with HA, watchdogs and guests. It is a copy of one that `pvecm` has formed.
  *
  *     const cluster = await PveCluster.up();
  *     const [hp1, hp2] = cluster.nodes;
@@ -12,19 +12,16 @@
  * password work while pmxcfs is down. A power cut closes no connection.
  */
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { until } from '../../../agent/os/wait.ts';
-import { knownHostsLine } from '../../../electron/lab/keys.ts';
 import { must } from '../../../electron/lab/run.ts';
 import { HostLab } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
-import { PRIVATE_NETWORKS } from '../lab/rack.ts';
+import { bootCopy, ensureFormedCopy } from './formed-copy.ts';
 import { installProxmox } from './installation.ts';
+import { readLogs, waitUntilWritable } from './node-state.ts';
 import { choosePrograms, type Programs, type Release } from './programs.ts';
 import { Watchdogs, type WatchdogReset } from './watchdogs.ts';
 
-const CLUSTER_NAME = 'virt';
-const QUORUM_MS = 120_000;
 /** A new master may have to wait two minutes for the lock of a dead one, and as long again to fence a node. */
 const HA_MS = 300_000;
 
@@ -77,6 +74,7 @@ export class PveCluster {
     const { nodeCount = 3, spareCount = 0, hasQnetd = false, hasSecondLink = false, release = 9 } = options;
     const programs = choosePrograms(release);
     console.log(`Proxmox VE hosts: Debian ${programs.debian}, ${programs.description}`);
+    const copy = nodeCount === 0 ? null : await ensureFormedCopy(programs, nodeCount, hasSecondLink);
     const count = nodeCount + spareCount;
     const releases = Array.from({ length: count + Number(hasQnetd) }, () => programs.debian);
     const lab = await HostLab.install(releases, programs.packages, ({ number }) =>
@@ -84,10 +82,11 @@ export class PveCluster {
     );
     const cluster = new PveCluster(lab, programs, nodeCount, spareCount);
     try {
-      await Promise.all(
-        lab.hosts.map((host) => (host.number <= count ? installProxmox(host, programs) : startQnetd(host))),
-      );
-      await cluster.#form(hasSecondLink);
+      await Promise.all([
+        copy === null ? null : bootCopy(copy, cluster.members, programs),
+        ...cluster.spares.map((host) => installProxmox(host, programs)),
+        hasQnetd ? startQnetd(cluster.qnetd) : null,
+      ]);
       return cluster;
     } catch (error) {
       await cluster.down();
@@ -168,14 +167,8 @@ ${isHa ? `ha-manager add vm:${vmid} --state started` : ''}`);
   }
 
   /** `nodes`: all members that are online. */
-  async waitUntilWritable(nodes: readonly Host[] = this.members): Promise<void> {
-    const probe = `[ "$(grep -c '"online": 1' /etc/pve/.members)" = ${nodes.length} ] &&
-      timeout 10 sh -c 'echo > "$0" && rm "$0"' "/etc/pve/probe-$(uname -n)"`;
-    for (const node of nodes) {
-      const isWritable = async (): Promise<boolean> => (await node.attemptOnConsole(probe)).code === 0;
-      if (!(await until(isWritable, QUORUM_MS, 300)))
-        assert.fail(`/etc/pve is not writable on ${node.name}:\n${await readLogs(node)}`);
-    }
+  waitUntilWritable(nodes: readonly Host[] = this.members): Promise<void> {
+    return waitUntilWritable(nodes);
   }
 
   /** Resolves when each HA guest is `started` and runs on its node, and the watchdog of that node is armed. */
@@ -203,26 +196,6 @@ ${isHa ? `ha-manager add vm:${vmid} --state started` : ''}`);
     await this.#watchdogs.close();
     await this.lab.down();
   }
-
-  async #form(hasSecondLink: boolean): Promise<void> {
-    const [first, ...others] = this.members;
-    if (first === undefined) return;
-    const links = ({ address, number }: Host): string =>
-      `--link0 ${address}${hasSecondLink ? ` --link1 ${PRIVATE_NETWORKS.net10}.${number}` : ''}`;
-    await first.runOnConsole(`pvecm create ${CLUSTER_NAME} ${links(first)}`);
-    const hostKey = await readFile(first.path('/etc/ssh/ssh_host_ed25519_key.pub'), 'utf8');
-    for (const [index, node] of others.entries()) {
-      await this.waitUntilWritable(this.members.slice(0, index + 1));
-      const key = await readFile(node.path('/root/.ssh/id_rsa.pub'), 'utf8');
-      await first.runOnConsole(`echo '${key.trim()}' >> /etc/pve/priv/authorized_keys`);
-      // A join through the API, which is the usual way, leaves no known_hosts.
-      await node.runOnConsole(`set -e
-echo '${knownHostsLine([first.address], 22, hostKey).trim()}' > /root/.ssh/known_hosts
-timeout 180 pvecm add ${first.address} ${links(node)} --use_ssh 1
-rm -f /root/.ssh/known_hosts*`);
-    }
-    await this.waitUntilWritable();
-  }
 }
 
 async function startQnetd(host: Host): Promise<void> {
@@ -230,8 +203,4 @@ async function startQnetd(host: Host): Promise<void> {
     '/etc/corosync/corosync.conf /etc/systemd/system/multi-user.target.wants/corosync{,-qdevice}.service';
   await must('chroot', [host.path('/'), 'bash', '-c', `rm -f ${unwanted}`]);
   await host.start();
-}
-
-async function readLogs(host: Host): Promise<string> {
-  return (await host.attemptOnConsole('journalctl --quiet --no-pager --no-hostname --lines=60')).stdout;
 }
