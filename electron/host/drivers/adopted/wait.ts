@@ -1,4 +1,5 @@
 /** Looks at the nodes of an adopted cluster until something is as it should be. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { until as poll } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/result.ts';
@@ -8,6 +9,9 @@ import type { PlacedStep } from '../../operations.ts';
 import type { SurveyedNode } from './survey.ts';
 
 const POLL_MS = 400;
+
+/** The pause before the next poll. It grows with the wait, because each poll costs the nodes CPU time that HA may need. */
+export const pollDelayMs = (waitedMs: number): number => Math.min(5000, Math.max(POLL_MS, waitedMs / 10));
 
 /** Looks at all nodes at once; null, or the first thing that is missing. */
 export async function firstMissing<Node extends Pick<SurveyedNode, 'link' | 'name'>>(
@@ -43,14 +47,16 @@ export class RolledBack extends Error {
 /** Looks until nothing is missing. Rejects with what was, and at once when a node has rolled back. */
 export async function until(withinMs: number, look: () => Promise<string | null>): Promise<void> {
   let missing: string | null = null;
+  const started = performance.now();
   const isThere = async (): Promise<boolean> => {
+    if (missing !== null) await sleep(pollDelayMs(performance.now() - started));
     missing = await look().catch((error: unknown) => {
       if (error instanceof RolledBack) throw error;
       return messageOf(error);
     });
     return missing === null;
   };
-  await poll(isThere, withinMs, POLL_MS);
+  await poll(isThere, withinMs, 0);
   if (missing !== null) throw new Error(`${missing} (waited ${Math.round(withinMs / 1000)} s)`);
 }
 

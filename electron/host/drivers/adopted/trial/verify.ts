@@ -6,6 +6,7 @@ import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import type { TrialBaseline } from '../../../inspect/trial-state.ts';
 import { inspectNodes, type SurveyedNode } from '../survey.ts';
+import { pollDelayMs } from '../wait.ts';
 import { takeSnapshot, type Depth } from './health.ts';
 
 export type Stage = 'trial' | 'rollback';
@@ -26,7 +27,6 @@ export async function compareWithBaseline(
 
 /** Pacemaker waits 20 s for a DC and then probes its resources. HA of Proxmox VE works in rounds of 10 s. */
 const HA_SETTLE_MS = 120_000;
-const POLL_MS = 500;
 
 const waitsForHa = ({ key }: Loss): boolean => /^(ha|service:pve-ha|workloads|guest|resource|promoted)\b/.test(key);
 
@@ -63,7 +63,7 @@ export async function compareUntilSettled(
   settleMs: number,
   isHaAffected: boolean,
 ): Promise<HealthComparison> {
-  for (const started = performance.now(); ; await sleep(POLL_MS)) {
+  for (const started = performance.now(); ; await sleep(pollDelayMs(performance.now() - started))) {
     const elapsed = performance.now() - started;
     const comparison = await compare();
     const { losses } = comparison;
