@@ -56,10 +56,12 @@ wait_until_disarmed() {
 arm_ha() {
   case $ha in
     proxmox)
-      limited 5 grep -qs '"quorate": *1' /etc/pve/.members || return 1
+      # A node without quorum has an old copy of /etc/pve. One that has left the cluster reports no quorum at all.
+      members=$(limited 5 cat /etc/pve/.members 2>/dev/null) || return 1
+      case $members in *'"quorate": 0'*) return 1 ;; esac
       if [ -n "$id" ]; then
         limited 5 grep -qsx "$id" "$ha_claim"
-        case $? in 0) ;; 1 | 2) limited 5 test -d /etc/pve/ha; return ;; *) return 1 ;; esac
+        case $? in 0) ;; 1 | 2) limited 5 test -e /etc/pve/.members; return ;; *) return 1 ;; esac
       fi
       crm_command arm-ha >/dev/null && limited 5 rm -f "$ha_claim" ;;
     proxmox-services)
