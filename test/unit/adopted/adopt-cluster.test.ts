@@ -1,65 +1,17 @@
 /** An adopted cluster as a picture: reports from answers, findings by comparison, plans. */
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { newConf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
 import { adoptedCluster } from '../../../electron/host/inspect/adopted-cluster.ts';
 import { asReport } from '../../../electron/host/inspect/as-report.ts';
 import { readFacts, readStanding, withRetransmits } from '../../../electron/host/inspect/facts.ts';
 import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
-import { findMissedChanges, noteVersions } from '../../../electron/host/drivers/adopted/missed-changes.ts';
-import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { whyNotChanged, type Survey } from '../../../electron/host/drivers/adopted/survey.ts';
 import { whyNotRemoved } from '../../../electron/host/drivers/adopted/proxmox/removal-rules.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-
-const recorded = (name: string): string =>
-  readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
-const digest = (text: string): string => createHash('sha256').update(text).digest('hex');
-const said = (text: string, code = 0): Answer => ({ kind: 'said', code, text });
-
-const NAMES = ['db1', 'db2', 'db3'];
-const listed = NAMES.map((name, index) => {
-  return { name, nodeId: index + 1, votes: 1, addresses: [{ link: 0, address: `10.243.114.${index + 1}` }] };
-});
-const conf = newConf({ clusterName: 'payroll', transport: 'knet', nodes: listed, secauth: 'on' });
-
-/** The answers of db1 as recorded; `more` puts others in their place. */
-function facts(name: string, more: Readonly<Record<string, Answer | null>> = {}): AdoptedFacts {
-  const id = NAMES.indexOf(name) + 1;
-  // This node would have reported it like this.
-  const own = (text: string): string =>
-    text
-      .replace(/Node ID: +1/, `Node ID: ${id}`)
-      .replace(/this_node_id \(u32\) = 1/, `this_node_id (u32) = ${id}`)
-      .replace(/local_node_pos \(u32\) = 0/, `local_node_pos (u32) = ${id - 1}`);
-  const answers = new Map<string, Answer>([
-    ['now', said('1700000000\n1000.5 3\n')],
-    ['hostname', said(`${name}\n`)],
-    ['os', said('Debian GNU/Linux 12 (bookworm)')],
-    ['addresses', said(`2: eth0    inet 10.243.114.${id}/24 brd 10.243.114.255 scope global eth0\n`)],
-    ['corosync-version', said("Corosync Cluster Engine, version '3.1.7'\n")],
-    ['packages', said('corosync 3.1.7-1+deb12u2 install ok installed\n')],
-    ['running', said('corosync\n')],
-    ['conf', said(conf)],
-    ['cmap', said(own(recorded('knet.cmap')))],
-    ['stats', said(recorded('knet.stats'))],
-    ['quorum', said(own(recorded('knet.quorum-s')))],
-    ['links', said(recorded('knet.cfg-s'))],
-  ]);
-  for (const [question, answer] of Object.entries(more)) {
-    if (answer === null) answers.delete(question);
-    else answers.set(question, answer);
-  }
-  const found = readFacts(answers, readStanding(answers));
-  assert.ok(found !== null);
-  return found;
-}
+import { conf, digest, facts, NAMES, recorded, said } from './recorded-cluster.ts';
 
 function adopted(nodes: readonly { readonly name: string; readonly facts: AdoptedFacts; readonly live?: boolean }[]) {
   const asked = nodes.map(({ name, facts: own, live = true }) => ({ hostId: `host-${name}`, name, facts: own, live }));
@@ -315,34 +267,6 @@ describe('a change of an adopted cluster', () => {
     const plan = planAdopted(survey(own), wanted(setValue(conf, 'quorum', 'auto_tie_breaker', '1')), [], digest);
     assert.ok(plan.ok);
     assert.match(plan.value.warnings.join(' '), /maintenance mode/);
-  });
-  test('says how to bring an offline node back, and a finding says so until it is back, also after restarts', (t) => {
-    const own = survey(facts('db1'));
-    const members = own.status.members.map((member) =>
-      member.nodeId === 3 ? { ...member, state: 'absent' as const } : member,
-    );
-    const edit = wanted(setValue(conf, 'totem', 'token', '9000'));
-    const plan = planAdopted({ ...own, status: { ...own.status, members } }, edit, [], digest);
-    assert.ok(plan.ok);
-    const copy = /systemd\.mask=corosync\.service.*scp root@10\.243\.114\.1:\/etc\/corosync\/corosync\.conf/;
-    assert.match(plan.value.warnings.find((warning) => warning.startsWith('db3 is offline')) ?? '', copy);
-
-    const folder = mkdtempSync(join(tmpdir(), 'ringmaster-history-'));
-    t.after(() => rmSync(folder, { recursive: true }));
-    const history = (): AdoptedHistory => new AdoptedHistory(folder, assert.fail);
-    const cluster = { name: 'payroll', members: members.map((member) => ({ ...member, name: member.name ?? '' })) };
-    // A Corosync that has restarted knows nothing of db3.
-    const cmap = said(recorded('knet.cmap').replace(/^runtime\.members\.3\..*\n/gm, ''));
-    const changed = facts('db1', { conf: said(plan.value.text), cmap });
-    noteVersions(history(), facts('db1'));
-    assert.deepEqual(findMissedChanges(history(), cluster, [facts('db1')]), []);
-    noteVersions(history(), changed);
-    const [found, ...others] = findMissedChanges(history(), cluster, [changed]);
-    assert.deepEqual([found?.nodes, others], [['db3'], []]);
-    assert.match(found?.message ?? '', /from version 1 to 2/);
-    assert.match(found?.remedy?.text ?? '', copy);
-    noteVersions(history(), facts('db3', { conf: said(plan.value.text) }));
-    assert.deepEqual(findMissedChanges(history(), cluster, [changed]), []);
   });
   test('of Proxmox VE waits for nodes that are off, and renames none', () => {
     const own = survey(facts('db1'));

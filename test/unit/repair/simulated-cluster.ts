@@ -334,3 +334,11 @@ export const FAULTS = {
   'stopped service': (cluster, node) => void node.running.delete(cluster.kind === 'pacemaker' ? 'pacemaker' : 'pmxcfs'),
   'powered off': (cluster, node) => void (node.nodeId > 1 && cluster.powerOff(node)),
 } satisfies Record<string, (cluster: SimulatedCluster, node: SimulatedNode) => void>;
+
+/** The steps that change something. */
+export const changesOf = ({ steps }: RepairPlan): string[] =>
+  steps.flatMap(({ action, where }) =>
+    /^(wait-|back-up|check-)/.test(action.kind)
+      ? []
+      : `${where} ${action.kind}${'service' in action ? ` ${action.service}` : ''}`,
+  );

@@ -7,7 +7,6 @@ import { UNITS } from '../../../../agent/repair/commands.ts';
 import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
 import { draftConfFromCib } from '../../../../agent/repair/conf-from-cib.ts';
 import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../../../../agent/repair/evidence.ts';
-import { shortName } from '../../../../agent/repair/members.ts';
 import type { NodeReport } from '../../../../agent/rpc/api.ts';
 import { visibleText } from '../../../../agent/visible-text.ts';
 import { readQuorumTool } from '../../inspect/read-tools.ts';

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setValue } from '../../../agent/conf/index.ts';
+import { findMissedChanges, noteVersions } from '../../../electron/host/drivers/adopted/missed-changes.ts';
+import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
+import { asReport } from '../../../electron/host/inspect/as-report.ts';
+import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
+import { conf, digest, facts, NAMES, recorded, said } from './recorded-cluster.ts';
+
+test('the plan says how to bring an offline node back, and a finding says so until it is back, also after restarts', (t) => {
+  const status = asReport(facts('db1')).engine ?? assert.fail();
+  const nodes = NAMES.map((name, index) => ({ name, nodeId: index + 1, facts: facts(name) }));
+  const own = { manager: 'plain' as const, nodes, status, present: conf };
+  const members = own.status.members.map((member) =>
+    member.nodeId === 3 ? { ...member, state: 'absent' as const } : member,
+  );
+  const edit = { text: setValue(conf, 'totem', 'token', '9000'), baseDigest: digest(conf), editedMs: null };
+  const plan = planAdopted({ ...own, status: { ...own.status, members } }, edit, [], digest);
+  assert.ok(plan.ok);
+  const copy = /systemd\.mask=corosync\.service.*scp root@10\.243\.114\.1:\/etc\/corosync\/corosync\.conf/;
+  assert.match(plan.value.warnings.find((warning) => warning.startsWith('db3 is offline')) ?? '', copy);
+
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-history-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const history = (): AdoptedHistory => new AdoptedHistory(folder, assert.fail);
+  const cluster = { name: 'payroll', members: members.map((member) => ({ ...member, name: member.name ?? '' })) };
+  // A Corosync that has restarted knows nothing of db3.
+  const cmap = said(recorded('knet.cmap').replace(/^runtime\.members\.3\..*\n/gm, ''));
+  const changed = facts('db1', { conf: said(plan.value.text), cmap });
+  noteVersions(history(), facts('db1'));
+  assert.deepEqual(findMissedChanges(history(), cluster, [facts('db1')]), []);
+  noteVersions(history(), changed);
+  const [found, ...others] = findMissedChanges(history(), cluster, [changed]);
+  assert.deepEqual([found?.nodes, others], [['db3'], []]);
+  assert.match(found?.message ?? '', /from version 1 to 2/);
+  assert.match(found?.remedy?.text ?? '', copy);
+  noteVersions(history(), facts('db3', { conf: said(plan.value.text) }));
+  assert.deepEqual(findMissedChanges(history(), cluster, [changed]), []);
+});

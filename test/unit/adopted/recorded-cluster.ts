@@ -1,0 +1,51 @@
+/** The cluster "payroll", from the answers that a real Corosync gave (test/fixtures/adopt). */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { newConf } from '../../../agent/conf/index.ts';
+import type { Answer } from '../../../agent/health/readers/sections.ts';
+import { readFacts, readStanding, type AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
+
+export const recorded = (name: string): string =>
+  readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
+export const digest = (text: string): string => createHash('sha256').update(text).digest('hex');
+export const said = (text: string, code = 0): Answer => ({ kind: 'said', code, text });
+
+export const NAMES = ['db1', 'db2', 'db3'];
+export const listed = NAMES.map((name, index) => {
+  return { name, nodeId: index + 1, votes: 1, addresses: [{ link: 0, address: `10.243.114.${index + 1}` }] };
+});
+export const conf = newConf({ clusterName: 'payroll', transport: 'knet', nodes: listed, secauth: 'on' });
+
+/** The answers of db1 as recorded; `more` puts others in their place. */
+export function facts(name: string, more: Readonly<Record<string, Answer | null>> = {}): AdoptedFacts {
+  const id = NAMES.indexOf(name) + 1;
+  // This node would have reported it like this.
+  const own = (text: string): string =>
+    text
+      .replace(/Node ID: +1/, `Node ID: ${id}`)
+      .replace(/this_node_id \(u32\) = 1/, `this_node_id (u32) = ${id}`)
+      .replace(/local_node_pos \(u32\) = 0/, `local_node_pos (u32) = ${id - 1}`);
+  const answers = new Map<string, Answer>([
+    ['now', said('1700000000\n1000.5 3\n')],
+    ['hostname', said(`${name}\n`)],
+    ['os', said('Debian GNU/Linux 12 (bookworm)')],
+    ['addresses', said(`2: eth0    inet 10.243.114.${id}/24 brd 10.243.114.255 scope global eth0\n`)],
+    ['corosync-version', said("Corosync Cluster Engine, version '3.1.7'\n")],
+    ['packages', said('corosync 3.1.7-1+deb12u2 install ok installed\n')],
+    ['running', said('corosync\n')],
+    ['conf', said(conf)],
+    ['cmap', said(own(recorded('knet.cmap')))],
+    ['stats', said(recorded('knet.stats'))],
+    ['quorum', said(own(recorded('knet.quorum-s')))],
+    ['links', said(recorded('knet.cfg-s'))],
+  ]);
+  for (const [question, answer] of Object.entries(more)) {
+    if (answer === null) answers.delete(question);
+    else answers.set(question, answer);
+  }
+  const found = readFacts(answers, readStanding(answers));
+  assert.ok(found !== null);
+  return found;
+}

@@ -1,0 +1,83 @@
+/** What a repair does so that a start of Corosync harms neither the running nodes nor HA. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DISARM_COMMANDS } from '../../../electron/host/drivers/adopted/disarm.ts';
+import { changesOf, FAULTS, SimulatedCluster } from './simulated-cluster.ts';
+
+test('pve-cluster, which starts Corosync too, waits for the turn of its node', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  for (const node of cluster.nodes) {
+    cluster.stop(node);
+    node.running.clear();
+  }
+  const plan = cluster.plan();
+  for (const step of plan.steps) {
+    assert.ok(cluster.apply(step, plan));
+    if (step.action.kind === 'wait-for-members')
+      assert.equal(cluster.nodes.filter(({ loaded }) => loaded !== null).length, step.action.count);
+  }
+  assert.ok(cluster.isQuorate(cluster.node(2)));
+});
+
+test('Corosync is not started again beside unreachable nodes that had a newer version', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  cluster.stop(cluster.node(0));
+  for (const node of cluster.nodes.slice(1)) cluster.powerOff(node);
+  // The message of cmap_sync_activate in Corosync's exec/cmap.c.
+  const log = ['[CMAP  ] Received config version (6) is different than my config version (5)! Exiting'];
+  const evidence = cluster.evidence(() => ({ log }));
+  assert.ok(changesOf(cluster.plan()).includes('n1 start corosync'));
+  assert.match(cluster.plan({}, evidence).blockers.join(), /another node had config_version 6/);
+  assert.deepEqual(cluster.plan({ missingNodes: 'temporary' }, evidence).blockers, []);
+});
+
+test('a repair that raises the version while a node is off says how to bring it back, unless Corosync has the fix', () => {
+  const advice = (kind: 'proxmox' | 'pacemaker', corosyncPackage: string | null): string => {
+    const cluster = new SimulatedCluster(kind, 5);
+    cluster.powerOff(cluster.node(4));
+    FAULTS['typo while running'](cluster);
+    const { warnings } = cluster.plan(
+      {},
+      cluster.evidence(() => ({ corosyncPackage })),
+    );
+    return warnings.find((warning) => warning.includes('systemd.mask')) ?? '';
+  };
+  for (const affected of [null, '3.1.9-pve4', '3.1.10-pve2', '3.1.11-1'])
+    assert.match(
+      advice('proxmox', affected),
+      /^n5 is offline.*"scp root@192\.0\.2\.1:\/etc\/pve\/corosync\.conf \/etc\/corosync\//,
+    );
+  for (const fixed of ['3.1.10-pve3', '3.1.10-pve12+bpo12', '3.2.0-pve1']) assert.equal(advice('proxmox', fixed), '');
+  // This file has no config_version.
+  assert.equal(advice('pacemaker', null), '');
+});
+
+test('HA is disarmed around the restart of a quorate partition, and the plan names the nodes where it cannot be', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  const armedOn = (...names: string[]) =>
+    cluster.evidence(({ hostname }) => ({
+      ha: { resources: [], hasFencing: true, isWatchdogArmed: names.includes(hostname) },
+    }));
+  FAULTS['one address'](cluster, cluster.node(2));
+  assert.doesNotMatch(changesOf(cluster.plan({}, armedOn())).join(), /arm-ha/);
+
+  const plan = cluster.plan({}, armedOn('n2'));
+  assert.deepEqual([plan.blockers, changesOf(plan)[0], changesOf(plan).at(-1)], [[], 'n1 disarm-ha', 'n1 arm-ha']);
+  assert.match(plan.script, /disarm-ha freeze\n.*run n2 <<'END'\n[^']*watchdog-mux.*stop corosync.* arm-ha\nEND\n\)/s);
+  assert.doesNotMatch(plan.warnings.join(), /cannot be disarmed/);
+
+  const disarming = { ...DISARM_COMMANDS['proxmox-services'], isPerNode: true, warning: '' };
+  const { script } = cluster.plan({}, { ...armedOn('n2'), disarming });
+  assert.deepEqual(
+    [...script.matchAll(/^run (\w+) <<'END'\nsystemctl (.*pve-ha.*)$/gm)].map(([, node, verb]) => `${node} ${verb}`),
+    ['stop pve-ha-lrm', 'stop pve-ha-crm', 'start pve-ha-crm pve-ha-lrm'].flatMap((verb) => [
+      `n1 ${verb}`,
+      `n2 ${verb}`,
+    ]),
+  );
+
+  FAULTS['all addresses'](cluster);
+  const inquorate = cluster.plan({}, armedOn('n1', 'n2'));
+  assert.doesNotMatch(changesOf(inquorate).join(), /arm-ha/);
+  assert.match(inquorate.warnings.join(), /armed on n1 and n2, which are without quorum, so HA cannot be disarmed/);
+});
