@@ -148,6 +148,8 @@ export class HostLab {
   }
 
   async down(): Promise<void> {
+    // A connection that is never closed would keep the test's process alive.
+    for (const host of this.hosts) host.isPowerCutSilent = false;
     await Promise.all(this.hosts.map((host) => host.cutPower()));
     this.#mirror.close();
     await this.#rack.close();
