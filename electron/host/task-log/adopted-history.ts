@@ -30,7 +30,7 @@ const end = trial.extend({
 });
 /** Number of the stored format: raised when an older app would misread a line. The first release wrote none. */
 const format = z.literal(1).optional();
-const nodeVersion = z.object({ nodeId: z.number(), version: z.number() });
+const nodeVersion = z.object({ address: z.string(), version: z.number() });
 const line = z.union([
   z.object({ format, cluster: z.string(), ended: end }),
   z.object({
@@ -101,12 +101,12 @@ export class AdoptedHistory {
       this.#append({ format: 1, cluster, incomplete: { id, reason } });
   }
 
-  /** The last known config_version of each node, by its id. */
-  nodeVersions(cluster: string): ReadonlyMap<number, number> {
+  /** The last known config_version of each node, by its first address: two clusters may have the same name. */
+  nodeVersions(cluster: string): ReadonlyMap<string, number> {
     const all = this.#read().flatMap((entry) =>
       'nodeVersions' in entry && entry.cluster === cluster ? entry.nodeVersions : [],
     );
-    return new Map(all.map(({ nodeId, version }) => [nodeId, version]));
+    return new Map(all.map(({ address, version }) => [address, version]));
   }
 
   recordNodeVersions(cluster: string, nodeVersions: z.infer<typeof nodeVersion>[]): void {

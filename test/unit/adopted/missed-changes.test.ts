@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setValue } from '../../../agent/conf/index.ts';
+import { setConfigVersion, setValue } from '../../../agent/conf/index.ts';
 import { findMissedChanges, noteVersions } from '../../../electron/host/drivers/adopted/missed-changes.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { asReport } from '../../../electron/host/inspect/as-report.ts';
@@ -39,4 +39,19 @@ test('the plan says how to bring an offline node back, and a finding says so unt
   assert.match(found?.remedy?.text ?? '', copy);
   noteVersions(history(), facts('db3', { conf: said(plan.value.text) }));
   assert.deepEqual(findMissedChanges(history(), cluster, [changed]), []);
+});
+
+test('hosts that disagree do not make the history grow with each inspection', (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-history-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const history = new AdoptedHistory(folder, assert.fail);
+  const records = t.mock.method(history, 'recordNodeVersions');
+  const current = setConfigVersion(conf, 7);
+  const hosts = [
+    facts('db1', { conf: said(current) }),
+    facts('db1', { running: said(''), cmap: null, quorum: null }),
+    facts('db1', { conf: said(conf.replaceAll('10.243.114.', '10.243.115.')) }),
+  ];
+  for (const host of [...hosts, ...hosts, ...hosts]) noteVersions(history, host);
+  assert.equal(records.mock.callCount(), 2);
 });

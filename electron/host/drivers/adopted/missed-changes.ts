@@ -9,6 +9,9 @@ import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 
+const addressOf = ({ addresses, name }: ReturnType<typeof model>['nodelist'][number]): string =>
+  addresses[0]?.address ?? name ?? '';
+
 /** Corosync knows the version of a member that has left, but only until it restarts. */
 export function noteVersions(history: AdoptedHistory, facts: AdoptedFacts): void {
   const status = asReport(facts).engine;
@@ -16,14 +19,18 @@ export function noteVersions(history: AdoptedHistory, facts: AdoptedFacts): void
   if (status === null || version === null) return;
   const known = history.nodeVersions(status.clusterName);
   const members = runtimeMembers(facts.cmap);
-  const changed = status.members.flatMap(({ local, nodeId }) => {
-    const member = members.find((candidate) => candidate.nodeId === nodeId);
+  const changed = model(parse(facts.conf ?? '')).nodelist.flatMap((entry) => {
+    const member = members.find(({ nodeId }) => nodeId === entry.nodeId);
     const seen = member?.configVersion ?? null;
-    const recorded = known.get(nodeId);
+    const address = addressOf(entry);
+    const recorded = known.get(address);
+    const isLocal = entry.nodeId === status.localNode;
+    const current = isLocal ? Math.max(version, seen ?? 0) : member?.joined === true ? (seen ?? 0) : 0;
     // A node that was never seen misses at least the changes from now on.
-    const other = recorded === undefined ? (seen ?? version) : Math.max(recorded, member?.joined ? (seen ?? 0) : 0);
-    const latest = local ? Math.max(version, seen ?? 0) : other;
-    return latest === recorded ? [] : { nodeId, version: latest };
+    if (recorded === undefined) return { address, version: Math.max(current, seen ?? version) };
+    // Only a quorate node lowers its own version, as after a rollback. A removed host takes itself for node 1.
+    const isNew = isLocal && status.quorum.quorate ? current !== recorded : current > recorded;
+    return isNew ? { address, version: current } : [];
   });
   if (changed.length > 0) history.recordNodeVersions(status.clusterName, changed);
 }
@@ -60,9 +67,10 @@ export function findMissedChanges(
     .find(({ outcome, version }) => isProxmox && outcome === 'reverted' && version + 1 === totem.configVersion);
   return absent.flatMap((member) => {
     const isMember = ({ nodeId }: { readonly nodeId: number | null }): boolean => nodeId === member.nodeId;
-    if (nodes.some(isMember) || !nodelist.some(isMember)) return [];
+    const entry = nodelist.find(isMember);
+    if (entry === undefined || nodes.some(isMember)) return [];
     const versions = seen.filter(isMember).map(({ configVersion }) => configVersion ?? 0);
-    const last = Math.max(recorded.get(member.nodeId) ?? 0, ...versions);
+    const last = Math.max(recorded.get(addressOf(entry)) ?? 0, ...versions);
     return last === rolledBack?.version ? [] : findMissedChange(member.name, last, { isProxmox, conf, online });
   });
 }
