@@ -10,16 +10,19 @@ import { until } from './lab-nodes.ts';
 
 export const LOCAL_CONF = 'etc/corosync/corosync.conf';
 
+/** The hosts may be namespaces or containers. */
+type Hosts = Pick<CorosyncHosts, 'path' | 'remove'> & { readonly paths: { readonly knownHosts: string } };
+
 export class AppOnCluster {
   app: HostApp;
   readonly #settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
-  readonly #hosts: CorosyncHosts;
+  readonly #hosts: Hosts;
   readonly #clusterName: string;
 
   readonly #App: typeof HostApp;
 
   /** `App`: the class of an earlier release, in place of the present one. */
-  constructor(hosts: CorosyncHosts, clusterName: string, App = HostApp) {
+  constructor(hosts: Hosts, clusterName: string, App = HostApp) {
     this.#App = App;
     this.#hosts = hosts;
     this.#clusterName = clusterName;
