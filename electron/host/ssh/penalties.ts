@@ -2,6 +2,7 @@
  * Paces the connections that may not end in a login, so that sshd never bans their source. Since OpenSSH 9.8, each of them adds a
  * penalty, penalties run down in real time, and a total above 15 s is a ban (sshd_config(5), PerSourcePenalties).
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 
 /** sshd's defaults. */
 export const PENALTY_MS = { noauth: 1000, authfail: 5000 } as const;
@@ -31,7 +32,7 @@ export class Penalties {
     for (;;) {
       const excessMs = (this.#endMs.get(this.#servers.get(route) ?? route) ?? 0) - performance.now() - ALLOWED_MS;
       if (excessMs <= 0) return;
-      await new Promise((resolve) => setTimeout(resolve, excessMs));
+      await sleep(excessMs);
     }
   }
 }

@@ -55,7 +55,8 @@ test('the rollback of a pcs join reloads the old node list on the survivor, and 
 });
 
 test('a rollback with crmsh skips the dead member, and does the rest', async () => {
-  const [dead, survivor] = [new PlayedHost(1, null), new PlayedHost(2, confOf(2))];
+  const dead = new PlayedHost(1, null);
+  const survivor = new PlayedHost(2, confOf(2));
   const undo = chainActions({ id: 'undo', title: 'Undo', where: dead.name }, [dead, survivor], (survivors) => [
     reloadStep('on-dead', [dead]),
     reloadStep('on-survivors', survivors),

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { newConf, setValue, withDevice } from '../../../agent/conf/index.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
-import { predictJoins, whyQuorumAtRisk } from '../../../electron/host/drivers/adopted/proxmox/join-forecast.ts';
+import { whyQuorumAtRisk } from '../../../electron/host/drivers/adopted/proxmox/join-forecast.ts';
 import { planRejoin } from '../../../electron/host/drivers/adopted/proxmox/join-former-node.ts';
 import { describeHostLosses } from '../../../electron/host/drivers/adopted/proxmox/join-losses.ts';
 import { reportProgress } from '../../../electron/host/drivers/adopted/proxmox/join-progress.ts';
