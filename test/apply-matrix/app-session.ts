@@ -141,8 +141,10 @@ export class AppSession {
     return (await this.#app.api.recoverGuests(this.#clusterId, nodeId, true)).operation;
   }
 
-  isBusy(): boolean {
-    return this.#app.snapshot().operations.some(({ state }) => state === 'running');
+  /** One entry for each operation that runs. */
+  listRunningSteps(): string[] {
+    const running = this.#app.snapshot().operations.filter(({ state }) => state === 'running');
+    return running.map(({ steps, title }) => steps.find(({ state }) => state === 'running')?.title ?? title);
   }
 
   cancel(operation: string): Promise<void> {

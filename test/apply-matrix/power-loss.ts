@@ -51,13 +51,13 @@ async function recoverFrozenGuests(context: Context, { name }: TargetNode, endMs
   await until(isHandled, endMs - Date.now(), 5000);
 }
 
-/** `isSettled`: whether the other nodes have finished the change or its rollback. Resolves when the node is on again. */
+/** `hasRolledBack`: whether the other nodes have restored the old file, if they must. Resolves when the node is on again. */
 export async function losePower(
   context: Context,
   node: TargetNode,
-  isSettled: () => boolean | Promise<boolean>,
+  hasRolledBack: () => Promise<boolean> | true = () => true,
 ): Promise<void> {
-  const { log, mayRestart, monitor } = context;
+  const { app, log, mayRestart, monitor } = context;
   const endMs = Date.now() + monitor.recoveryMs;
   mayRestart.push(node.name);
   await monitor.hit(node.name, () => node.cutPower());
@@ -66,7 +66,9 @@ export async function losePower(
     await recoverFrozenGuests(context, node, endMs);
     await monitor.waitForRecovery();
     log(`still stopped: ${(await monitor.listStopped()).join(', ') || 'nothing'}`);
-    await until(isSettled, endMs - Date.now(), 1000);
+    const isOver = async (): Promise<boolean> => app.listRunningSteps().length === 0 && (await hasRolledBack());
+    if (!(await until(isOver, endMs - Date.now(), 1000)))
+      log(`not finished: ${app.listRunningSteps().join('; ') || 'the rollback on the other nodes'}`);
   } finally {
     await node.powerOn();
   }

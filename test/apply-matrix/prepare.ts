@@ -60,7 +60,7 @@ export async function resetTarget(
     missing = nodes.flatMap((node, index) => compareFacts(node, { ...earlier[index]?.facts, ...expected }));
     return earlier.length > 0 && missing.length === 0;
   };
-  assert.ok(await until(isReady, READY_MS, 1000), `the starting state was not reached:\n${missing.join('\n')}`);
+  assert.ok(await until(isReady, READY_MS, 2000), `the starting state was not reached:\n${missing.join('\n')}`);
   return nodes;
 }
 

@@ -94,7 +94,7 @@ async function rollBackWithoutNode(run: Run, victim: TargetNode): Promise<Outcom
   const script = `grep -q "${MARKER}" ${LOCAL_CONF} || echo restored`;
   const hasRolledBack = async (): Promise<boolean> =>
     (await Promise.all(others.map((node) => node.attempt(script)))).every(({ stdout }) => stdout === 'restored\n');
-  await losePower(run, victim, async () => !run.app.isBusy() && (await hasRolledBack()));
+  await losePower(run, victim, hasRolledBack);
   return 'rolled back';
 }
 
@@ -143,7 +143,11 @@ async function applyEdit(run: Run): Promise<Outcome> {
     return refuse();
   }
   const isInstalled = await waitForNewFile(run, operation);
-  if (isInstalled && earlyVictim !== null) return rollBackWithoutNode(run, earlyVictim);
+  if (isInstalled && earlyVictim !== null) {
+    await rollBackWithoutNode(run, earlyVictim);
+    await waitForCountdown(run, operation);
+    return 'rolled back';
+  }
   if (isInstalled && fault === 'app-killed') {
     app.kill();
     log('killed the app');

@@ -33,8 +33,10 @@ interface Trip {
   readonly log: (line: string) => void;
 }
 
-async function isListed({ spare, target }: Trip): Promise<boolean> {
-  return (await target.nodes[0].attempt(`grep -qw '${spare.node.name}' ${LOCAL_CONF}`)).code === 0;
+const findSpare = ({ spare }: Trip): string => `grep -qw ${spare.node.name} ${LOCAL_CONF}`;
+
+async function isListed(trip: Trip): Promise<boolean> {
+  return (await trip.target.nodes[0].attempt(findSpare(trip))).code === 0;
 }
 
 /** Injects the fault as soon as a node has the new file. Resolves to null when the app was killed. */
@@ -52,16 +54,19 @@ async function runWithFault(
     await trip.monitor.hit(spare.node.name, () => blockPorts([spare.node], 'fault', '5405-5420'));
     log(`blocked Corosync's ports on ${spare.node.name}`);
   } else if (fault !== 'none') {
-    await until(
-      async () => app.findEnded(operation) !== null || (await isListed(trip)) === willBeListed,
-      timeoutMs,
-      200,
+    // The node waits by itself, because a login for each poll would slow the operation down.
+    const script = `timeout 2 sh -c 'until ${willBeListed ? '' : '! '}${findSpare(trip)}; do sleep 0.1; done'`;
+    const isDue = async (): Promise<boolean> =>
+      app.findEnded(operation) !== null || (await trip.target.nodes[0].attempt(script)).code === 0;
+    assert.ok(
+      await until(isDue, timeoutMs, 0),
+      `no new file after ${timeoutMs / 1000} s: ${app.listRunningSteps().join()}`,
     );
     log(`${fault}${app.findEnded(operation) === null ? '' : ', after the operation has ended'}`);
     if (fault === 'cancelled') await app.cancel(operation).catch((error: unknown) => log(messageOf(error)));
     if (fault === 'node-rebooted') await trip.monitor.hit(spare.node.name, () => spare.node.reboot());
     if (victim !== null) {
-      await losePower(trip, victim, () => !app.isBusy());
+      await losePower(trip, victim);
       // Only a trial starts services that are not enabled. Without one, that is up to the administrator.
       if (!trip.isEnabledAtBoot) await victim.attempt(trip.target.startScript);
     }

@@ -5,6 +5,8 @@ import type { Target } from './target.ts';
 
 /** With `token: 30000`, an idle ring passes the token every 6 s. */
 const TOKEN_MS = 15_000;
+/** Each reading starts about a hundred processes. */
+const POLL_MS = 3000;
 
 /** Resolves to nothing once `find` has found nothing twice in a row and the token has arrived since; else to its last findings. */
 export async function waitUntilClean(
@@ -22,6 +24,6 @@ export async function waitUntilClean(
     return found.length === 0;
   };
   // The proof that the token arrives needs a second reading, also when the first clean one was the last in time.
-  if (!(await until(isClean, timeoutMs, 1500)) && firstClean !== null) await until(isClean, TOKEN_MS, 1500);
+  if (!(await until(isClean, timeoutMs, POLL_MS)) && firstClean !== null) await until(isClean, TOKEN_MS, POLL_MS);
   return found;
 }

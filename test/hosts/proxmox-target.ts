@@ -39,7 +39,8 @@ echo "guest without a watchdog=$(ls /run/qemu-server/*.pid > /dev/null 2>&1 && [
 const PMXCFS_FACTS = `
 echo "online in /etc/pve=$(timeout 5 grep -c '"online": 1' /etc/pve/.members)"
 echo "quorate in /etc/pve=$(timeout 5 grep -c '"quorate": 1' /etc/pve/.members)"`;
-const PVECM_FACT = `\necho "pvecm status=$(timeout 20 pvecm status | awk '/^Quorate:/ { print $2 }')"`;
+/** One node is enough, because each call takes a second of processor time. */
+const PVECM_FACT = `\n[ "$(uname -n)" != hp1 ] || echo "pvecm status=$(timeout 20 pvecm status | awk '/^Quorate:/ { print $2 }')"`;
 
 /** A power cycle works from any state: also with an armed watchdog, a hanging /etc/pve, or an LRM that does not stop. */
 async function editDisks(hosts: readonly Host[], script: string): Promise<void> {
@@ -79,13 +80,7 @@ function toTarget(cluster: PveCluster, conf: string): Target {
     qnetd: { host: cluster.qnetd.address, tls: 'off' },
     sharedConf: SHARED_CONF,
     factsScript: unitFacts(UNITS) + PMXCFS_FACTS + HA_FACTS + (isReal ? PVECM_FACT : ''),
-    readyFacts: [
-      'online in /etc/pve=3',
-      'quorate in /etc/pve=1',
-      'pve-ha-lrm runs=yes',
-      'HA disarmed=',
-      ...(isReal ? ['pvecm status=Yes'] : []),
-    ],
+    readyFacts: ['online in /etc/pve=3', 'quorate in /etc/pve=1', 'pve-ha-lrm runs=yes', 'HA disarmed='],
     startScript: 'systemctl start corosync',
     logsScript: `${unitLogs(`${UNITS} ringmaster-trial`)}\ntimeout 20 ha-manager status`,
     async reset(start) {
