@@ -11,7 +11,7 @@ export const FROZEN_GUESTS = 'ha-frozen';
 function describeRecovery({ isOn, name }: NodeFacts, isDisarmed: boolean): string {
   const arm = isDisarmed ? ' HA must be armed before it can recover them.' : '';
   return isOn === true
-    ? `${name} is still running, and so may its guests. Bring it back into the cluster, or power it off and recover the guests.${arm}`
+    ? `${name} is still on, and its guests may be running. Bring it back into the cluster, or power it off and recover the guests.${arm}`
     : `Start ${name}, or make sure that it is powered off and recover the guests.${arm}`;
 }
 
@@ -31,7 +31,7 @@ const frozenGuests: Rule<Facts> = (facts) => {
     };
     const frozen = `${listed(guests)} ${isOrAre(guests)} frozen`;
     if (state === 'away') {
-      const message = `${frozen} on ${name}, which is offline: HA will not recover ${guests.length === 1 ? 'it' : 'them'}.`;
+      const message = `${frozen} on ${name}, which is ${node.isOn === true ? 'cut off' : 'offline'}: HA will not recover ${guests.length === 1 ? 'it' : 'them'}.`;
       const remedy = {
         text: describeRecovery(node, isDisarmed),
         action: { kind: 'recover-guests', nodeId, name },

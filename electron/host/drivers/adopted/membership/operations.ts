@@ -37,6 +37,8 @@ interface Operation {
   readonly clusterId?: string;
   readonly hostIds: readonly string[];
   readonly canRetry?: false;
+  /** In place of the cluster and the hosts. */
+  readonly locks?: readonly string[];
 }
 
 export function startProcedure(
@@ -54,7 +56,7 @@ export function startProcedure(
     {
       ...described,
       cancellable: true,
-      locks: clusterId === undefined ? hostIds : [clusterId, ...hostIds],
+      locks: operation.locks ?? (clusterId === undefined ? hostIds : [clusterId, ...hostIds]),
       ...(canRetry && { again: () => startProcedure(context, operation, prepare, answers) }),
     },
     async ({ addToResult, signal, step }) => {

@@ -28,9 +28,12 @@ export const recoverGuests: Starts<'recoverGuests'> = (context, clusterId, nodeI
     result: `HA manages the guests of ${name} again.`,
     clusterId,
     hostIds: [],
+    // The operation in which the node died may wait minutes for it. The guests must not wait for that.
+    locks: [`${clusterId}/guests-of-${nodeId}`],
+    // A retry would reuse the confirmation that the node is off.
+    canRetry: false,
   } as const;
-  // A retry would reuse the confirmation that the node is off.
-  return startProcedure(context, { ...operation, canRetry: false }, () => planRecovery(fleet, clusterId, nodeId, name));
+  return startProcedure(context, operation, () => planRecovery(fleet, clusterId, nodeId, name));
 };
 
 const stillRunning = (sign: string): Error =>

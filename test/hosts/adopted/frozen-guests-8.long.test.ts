@@ -1,0 +1,3 @@
+import { describeFrozenGuests } from './frozen-guests-suite.ts';
+
+describeFrozenGuests(8);
