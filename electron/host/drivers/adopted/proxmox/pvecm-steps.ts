@@ -2,10 +2,13 @@
 import { model, parse } from '../../../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
+import { fullSentence } from '../../../../../agent/procedure.ts';
+import { messageOf } from '../../../../../agent/result.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import type { StepContext } from '../membership/procedure.ts';
 import { treeUnread, type SurveyedNode } from '../survey.ts';
+import { renewLease } from '../trial/lease.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { firstMissing, until } from '../wait.ts';
 
@@ -42,6 +45,17 @@ export function whyStillThere(
 
 export const deleteNodeCommand = (name: string): string => `pvecm delnode ${quote(name)}`;
 
+/**
+ * Only the node that has written the file asks Corosync to reload it (dcdb_sync_corosync_conf in src/pmxcfs/dcdb.c). If that node
+ * dies first, the others still expect the removed vote, and may lose quorum until their watchdogs reset them.
+ */
+async function reloadIfBehind({ host, link }: Member, name: string): Promise<void> {
+  const { cmap, conf = null } = (await link.inspect()) ?? {};
+  if (conf === null || cmap === undefined || model(parse(conf)).nodelist.map(proxmoxName).includes(name)) return;
+  if (Number(cmap.get('totem.config_version')) !== versionOf(conf))
+    await host.shell('limited 10 corosync-cfgtool -R 2>&1', 15_000);
+}
+
 /** Runs "pvecm delnode" on `member`, and waits until Corosync on all of `members` has reloaded. */
 export async function deleteNode(
   member: Member,
@@ -50,9 +64,22 @@ export async function deleteNode(
   log: StepContext['log'],
 ): Promise<void> {
   await waitForWritable(member.host);
-  const command = `limited ${PVECM_S} ${deleteNodeCommand(name)} </dev/null 2>&1`;
-  const output = await member.host.shell(command, (PVECM_S + 15) * 1000);
-  // pvecm tries to stop Corosync on the node, which fails when the node is off.
-  if (output !== '') log(/CS_ERR_NOT_EXIST/.test(output) ? `${name} was already offline.` : output);
-  await until(SETTLE_MS, () => firstMissing(members, (node, facts) => whyStillThere(node.name, facts, name)));
+  const others = members.filter((other) => other.name !== member.name);
+  const findUnfinished = (nodes: readonly Member[]): Promise<string | null> =>
+    firstMissing(nodes, (node, facts) => whyStillThere(node.name, facts, name));
+  const endReloads = renewLease(others, (other) => reloadIfBehind(other, name));
+  try {
+    const command = `limited ${PVECM_S} ${deleteNodeCommand(name)} </dev/null 2>&1`;
+    const output = await member.host.shell(command, (PVECM_S + 15) * 1000);
+    // pvecm tries to stop Corosync on the node, which fails when the node is off.
+    if (output !== '') log(/CS_ERR_NOT_EXIST/.test(output) ? `${name} was already offline.` : output);
+    await until(SETTLE_MS, () => findUnfinished(members));
+  } catch (error) {
+    await Promise.allSettled(others.map((other) => reloadIfBehind(other, name)));
+    const isRemoved = others.length > 0 && (await findUnfinished(others).catch(messageOf)) === null;
+    if (!isRemoved) throw error;
+    log(`${fullSentence(error)} The other members have removed ${name}.`);
+  } finally {
+    void endReloads();
+  }
 }
