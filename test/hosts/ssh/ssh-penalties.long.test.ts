@@ -73,9 +73,11 @@ describe("sshd's penalties", { skip, timeout: 600_000 }, () => {
       for (let round = 0; round < 5; round += 1)
         assert.equal(await findTrustedNode([from], server.address, null), null);
     };
+    await from.shell(`ssh-keygen -q -t rsa -N '' -f /root/.ssh/id_rsa`, 60_000);
     await Promise.all([tryFromApp(), tryFromNode()]);
-    assert.equal((await readLog()).match(/deferred penalty of 5 seconds/g)?.length, 2);
-    assert.doesNotMatch(await readLog(), /activ|drop connection/);
+    const log = await readLog();
+    assert.equal(new Set(log.match(/\S+ deferred penalty of 5 seconds/g)).size, 2, log);
+    assert.doesNotMatch(log, /activ|drop connection/);
   });
 
   test('a ban is named as such', async () => {
@@ -91,7 +93,7 @@ describe("sshd's penalties", { skip, timeout: 600_000 }, () => {
     );
     await from.shell(`ssh-keyscan -t ed25519 ${server.address}`, 30_000);
     await openConnection(target(), { ...options(), knownHostsFiles: [] });
-    assert.ok(await until(async () => (await readLog()).match(/new active penalty/g)?.length === 2, 30_000, 200));
+    assert.ok(await until(async () => (await readLog()).match(/ active penalty of 120/g)?.length === 2, 30_000, 200));
     await assert.rejects(async () => steps.at(-1)?.run(context), /^Error: sshd on hp1 has temporarily banned hp2 /);
     assert.match(JSON.stringify(await connect(lab, server)), /has temporarily banned your address/);
   });
