@@ -26,6 +26,13 @@ cat > ${LOCAL_CONF} <<'END'\n${conf.trimEnd()}\nEND
 ${setEnabled('corosync', isEnabledAtBoot)}
 ${setEnabled('corosync-qdevice', isEnabledAtBoot && hasQDevice)}`;
 
+/** A node of Proxmox VE resolves only its own name, so a file with host names needs these entries. */
+function setHostEntries(nodes: readonly Host[], { conf }: StartingPoint): string {
+  const needed = nodes.filter(({ name }) => conf.includes(`ring0_addr: ${name}\n`));
+  const additions = needed.map(({ address, name }) => `echo '${address} ${name} # matrix' >> /etc/hosts`);
+  return [`sed -i '/ # matrix$/d' /etc/hosts`, ...additions].join('\n');
+}
+
 const HA_FACTS = String.raw`
 timeout 5 cat /etc/pve/ha/manager_status | python3 -c '
 import json, sys, time
@@ -84,7 +91,8 @@ function toTarget(cluster: PveCluster, conf: string): Target {
     startScript: 'systemctl start corosync',
     logsScript: `${unitLogs(`${UNITS} ringmaster-trial`)}\ntimeout 20 ha-manager status`,
     async reset(start) {
-      await editDisks(nodes, installStart(start));
+      await editDisks(nodes, `${installStart(start)}\n${setHostEntries(nodes, start)}`);
+      for (const spare of cluster.spares) if (spare.isOn) await spare.runOnConsole(setHostEntries(nodes, start));
       await Promise.all(nodes.map((host) => host.start()));
       if (start.hasQDevice)
         await Promise.all(nodes.map((host) => host.runOnConsole('systemctl start corosync-qdevice')));
