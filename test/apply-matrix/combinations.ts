@@ -158,3 +158,16 @@ export function chooseRun(seed: number, count: number, extraStates: readonly Sta
     (_, index) => (index % 4 === seed % 4 ? memberships : edits).shift() ?? [],
   ).flat();
 }
+
+/** test/README.md says why these run only with a seed or by their name. */
+function needsRequest(combination: AnyCombination): boolean {
+  const { change, fault, state } = combination;
+  if (fault === 'node-loses-power') return isMembership(combination) || change === 'port' || change === 'wait-for-all';
+  return fault === 'node-rebooted' && state === 'ha-armed';
+}
+
+/** The combinations of a run whose seed comes from the commit. */
+export const chooseDefaultRun = (seed: number, count: number, extraStates: readonly State[]): AnyCombination[] =>
+  chooseRun(seed, 2 * count + 10, extraStates)
+    .filter((combination) => !needsRequest(combination))
+    .slice(0, count);

@@ -5,8 +5,8 @@ import { after, before, describe, test } from 'node:test';
 import { COMMIT } from '../../build/test-run/environment.ts';
 import { lotOf } from '../../build/test-run/turns.ts';
 import { messageOf } from '../../agent/result.ts';
-import { chooseMemberships, chooseRun, formatCombination, isMembership, parseCombination } from './combinations.ts';
-import { COMMON_STATES, type AnyCombination } from './combinations.ts';
+import { formatCombination, isMembership, parseCombination } from './combinations.ts';
+import { chooseDefaultRun, chooseMemberships, chooseRun, COMMON_STATES, type AnyCombination } from './combinations.ts';
 import type { Report } from './invariant.ts';
 import { runCombination } from './run-combination.ts';
 import { runMembership } from './run-membership.ts';
@@ -27,8 +27,9 @@ function selectCombinations({ extraStates, name }: TargetDefinition): [string, A
   if (only === '' || only === 'membership') {
     const seed = readNumber('APPLY_MATRIX_SEED', lotOf(process.env[COMMIT] ?? '', name) % 100_000);
     const count = readNumber('APPLY_MATRIX_COUNT', DEFAULT_COUNT);
-    const choose = only === '' ? chooseRun : chooseMemberships;
-    return [`seed ${seed}`, choose(seed, count, extraStates)];
+    const hasSeed = (process.env['APPLY_MATRIX_SEED'] ?? '') !== '';
+    const choose = only !== '' ? chooseMemberships : hasSeed ? chooseRun : chooseDefaultRun;
+    return [hasSeed ? `seed ${seed}` : 'chosen by the commit', choose(seed, count, extraStates)];
   }
   const combinations = only.split(',').map(parseCombination);
   const foreign = combinations.find(({ state }) => ![...COMMON_STATES, ...extraStates].includes(state));

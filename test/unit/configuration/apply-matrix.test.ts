@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { CHANGES, chooseCombinations, COMMON_STATES, FAULTS } from '../../apply-matrix/combinations.ts';
 import {
+  chooseDefaultRun,
   chooseMemberships,
   chooseRun,
   formatCombination,
@@ -52,6 +53,17 @@ describe('the combinations of the apply matrix', () => {
       assert.equal(new Set(chosen.map(({ change, fault }) => `${change}/${fault}`)).size, 10);
       assert.deepEqual(chosen.map(formatCombination).map(parseCombination), chosen);
     }
+  });
+
+  test('a run without a seed has its count, and a power loss only in a reload', () => {
+    const runs = Array.from({ length: 500 }, (_, seed) => chooseDefaultRun(seed, 2, ['ha-armed']));
+    assert.ok(runs.every((run) => run.length === 2));
+    const changes = runs.flat().flatMap(({ change, powerLoss }) => (powerLoss === undefined ? [] : change));
+    assert.ok(changes.includes('token'));
+    assert.deepEqual(
+      changes.filter((change) => /^(join|remove-node|port|wait-for-all)$/.test(change)),
+      [],
+    );
   });
 
   test('a name is read back, and a wrong one lists the values', () => {
