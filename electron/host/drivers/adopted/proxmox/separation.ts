@@ -88,7 +88,7 @@ async function askNode(
   node: SurveyedNode,
   informed: SurveyedNode,
   others: readonly string[],
-): Promise<Pick<ProcedurePlan, 'checks' | 'confirmations' | 'losses'>> {
+): Promise<Pick<ProcedurePlan, 'checks' | 'confirmations' | 'losses'> & { readonly accepted: readonly string[] }> {
   const ask = async ({ host }: SurveyedNode) =>
     rules.readSeparationAnswers(await host.shell(rules.SEPARATION_QUESTIONS, ASK_MS));
   const [own, { guests: clusterGuests, haResourcesCfg, replicationCfg }] = await Promise.all([
@@ -101,6 +101,8 @@ async function askNode(
     checks: rules.checkSeparation(facts),
     confirmations: rules.confirmSharedStorages(facts),
     losses: rules.describeSeparationLosses(facts),
+    // The node takes its guests along, so the health check must not miss them.
+    accepted: own.guests.flatMap(({ id, node: owner }) => (owner === name ? `guest:${id}` : [])),
   };
 }
 
@@ -126,8 +128,8 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
   const others = rest.map((node) => proxmoxName(node) ?? `node ${node.nodeId}`);
   // Nothing is left to do in the cluster for its last node, or for one that it has removed already.
   if (entry === undefined || rest.length === 0) {
-    const findings = await askNode(leaving, survey.nodes[0] ?? leaving, others);
-    return prepareProcedure({ tool: 'pvecm', ...findings, steps: [separateStep(leaving, survey)] });
+    const { checks, confirmations, losses } = await askNode(leaving, survey.nodes[0] ?? leaving, others);
+    return prepareProcedure({ tool: 'pvecm', checks, confirmations, losses, steps: [separateStep(leaving, survey)] });
   }
 
   const isOnline = (id: number): boolean =>
@@ -189,7 +191,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
     confirmations: [...findings.confirmations, ...qdevice.confirmations],
     losses: [...findings.losses, ...qdevice.losses, ...describeLostComments(present)],
     tolerance: compareTolerance(present, qdevice.after, isMember ? [] : [nodeId]),
-    health: guardHealth(survey, { after: qdevice.after }),
+    health: guardHealth(survey, { after: qdevice.after, accepted: findings.accepted }),
     steps: [
       backupStep(first.host, 'separation', [LOCAL_CONF]),
       ...qdevice.prepare,
