@@ -27,7 +27,7 @@ const listHaResources = ({ texts }: Pick<PveContents, 'texts'>): string[] =>
 export function checkStaleHa(name: string, host: Pick<PveContents, 'texts'>, cluster: PveContents): Check[] {
   if (!listHaResources(host).some((id) => listHaResources(cluster).includes(id))) return [];
   const detail = `The HA configuration on ${name} lists guests that the cluster's HA manages too. If it is a copy, ${name} starts these guests a second time within minutes. The join deletes it. If you do not join now, run on ${name}: mv /etc/pve/ha/resources.cfg /root/`;
-  return [{ id: 'stale-ha', title: "It has no copy of the cluster's HA configuration", state: 'warn', detail }];
+  return [{ id: 'stale-ha', title: 'Stale HA configuration', state: 'warn', detail }];
 }
 
 /** An HA manager that is active during the join would lose its lock, and the watchdog would then reset the new node. */

@@ -122,5 +122,5 @@ export function checkGuests(name: string, { doubtful, own, runningTwice, stale }
   );
   if (check.state === 'fail' || stale.length === 0) return check;
   const detail = `${name} has stale copies of the cluster's ${describeGuests(stale.map(({ vmid }) => vmid))}. The join backs up and deletes these configuration files. Do not destroy the guests on ${name}: that would delete the cluster's disks.`;
-  return { ...check, state: 'warn', detail };
+  return { ...check, title: 'Stale guest configurations', state: 'warn', detail };
 }
