@@ -156,7 +156,8 @@ ${isHa ? `ha-manager add vm:${vmid} --state started` : ''}`);
   }
 
   async readManagerStatus(host: Host): Promise<ManagerStatus> {
-    const { stdout } = await host.attemptOnConsole('timeout 10 cat /etc/pve/ha/manager_status');
+    // pmxcfs reads by path, so a second read, which cat makes, can return the tail of a newer and longer file.
+    const { stdout } = await host.attemptOnConsole('timeout 10 dd if=/etc/pve/ha/manager_status bs=128K count=1');
     return JSON.parse(stdout || '{}') as ManagerStatus;
   }
 
