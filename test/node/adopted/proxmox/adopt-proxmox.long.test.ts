@@ -34,15 +34,22 @@ awk -v name="$2" '
   { print }' /etc/pve/corosync.conf > /etc/pve/corosync.conf.new && mv /etc/pve/corosync.conf.new /etc/pve/corosync.conf
 `;
 
-/** Prints the lines about quorum and fencing of fixtures/adopt/proxmox-ha.json, as src/PVE/CLI/ha_manager.pm joins them. */
+/** Does at once what takes the real manager and its LRMs some rounds. The keys are those of ha-stand-in/manager.py. */
 const HA_MANAGER = `#!/bin/sh
-state=/root/ha
-[ "$2" = node-maintenance ] && { echo "$3 $4" >> /root/maintenance.log; exit 0; }
-[ "$1" = crm-command ] && { echo "$2" >> /root/ha.log; [ "$2" = disarm-ha ] && echo disarmed > $state || echo armed > $state; }
-[ "$1" = status ] && { echo 'quorum OK'; grep -q disarmed $state &&
-  echo 'fencing disarmed, resource mode: freeze (CRM watchdog released)' || echo 'fencing armed (CRM watchdog active)'; }
-exit 0
+status=/etc/pve/ha/manager_status
+case $2 in
+  node-maintenance) echo "$3 $4" >> /root/maintenance.log ;;
+  disarm-ha) echo '{"disarm":{"mode":"freeze","state":"disarmed"}}' > $status.$$ && mv $status.$$ $status ;;
+  arm-ha) echo '{}' > $status.$$ && mv $status.$$ $status ;;
+esac
 `;
+/** Keeps the watchdog of this node armed unless HA is disarmed. */
+const WATCHDOG = `while sleep 0.3; do
+  if grep -q disarmed /etc/pve/ha/manager_status; then rm -rf /run/watchdog-mux.active; else mkdir -p /run/watchdog-mux.active; fi
+done </dev/null >/dev/null 2>&1 &`;
+const DPKG_QUERY = '#!/bin/sh\necho pve-ha-manager 5.1.3 install ok installed\n';
+/** systemd keeps this link while the unit is active. */
+const RUN_LRM = 'mkdir -p /run/systemd/units && ln -s lrm /run/systemd/units/invocation:pve-ha-lrm.service';
 
 /** Gives the recorded answers. Without them it fails as PVE::Cluster does while pve-cluster is stopped. */
 const PVESH = `#!/bin/sh
@@ -56,7 +63,7 @@ echo "$*" >> /root/qm.log
 echo "Requesting HA migration for VM $2 to node $3"
 `;
 
-describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 400_000 }, () => {
+describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 900_000 }, () => {
   let hosts: CorosyncHosts;
   let on: AppOnCluster;
   /** The id of the host pve4. */
@@ -107,8 +114,8 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
       writeFileSync(hosts.path(name, 'usr/local/bin/ha-manager'), HA_MANAGER, { mode: 0o755 });
       writeFileSync(hosts.path(name, 'usr/local/bin/pvesh'), PVESH, { mode: 0o755 });
       writeFileSync(hosts.path(name, 'usr/local/bin/qm'), QM, { mode: 0o755 });
-      writeFileSync(hosts.path(name, 'usr/local/bin/dpkg-query'), '#!/bin/sh\necho 5.1.3\n', { mode: 0o755 });
-      writeFileSync(hosts.path(name, 'root/ha'), 'disarmed\n');
+      writeFileSync(hosts.path(name, 'usr/local/bin/dpkg-query'), DPKG_QUERY, { mode: 0o755 });
+      await hosts.run(name, RUN_LRM);
     }
     for (const [file, text] of [
       ['pveversion', PVEVERSION],
@@ -264,7 +271,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
   test('HA migrates the guests of a node away while the node is in standby', async () => {
     const member = () => on.cluster.members.find(({ name }) => name === 'pve2');
     show('pause', 4);
-    await assert.rejects(on.app.api.setStandby(on.cluster.id, 2, true), /HA is in maintenance mode/);
+    await assert.rejects(on.app.api.setStandby(on.cluster.id, 2, true), /HA is disarmed/);
     assert.equal(member()?.maintenanceMs, null);
     show('maintenance', 0);
     const begun = on.app.api.setStandby(on.cluster.id, 2, true);
@@ -343,23 +350,34 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     });
   });
 
+  const countArmed = async (): Promise<number> => {
+    const answers = await Promise.all(NAMES.map((name) => hosts.on(name, 'test -d /run/watchdog-mux.active')));
+    return answers.filter(({ code }) => code === 0).length;
+  };
+  const waitUntilArmed = (): Promise<boolean> => until('armed HA', 60_000, async () => (await countArmed()) === 2);
+
   test('HA is disarmed while a change waits for its confirmation; then the nodes arm it again', async () => {
-    for (const name of NAMES) writeFileSync(hosts.path(name, 'root/ha'), 'armed\n');
+    await hosts.run('pve1', 'ha-manager crm-command arm-ha');
+    // The recorded answers would go on saying that HA is armed.
+    for (const name of NAMES)
+      await hosts.run(name, `echo '[]' | tee /root/pvesh/current > /root/pvesh/resources\n${WATCHDOG}`);
+    await waitUntilArmed();
     const plan = await withToken(3500);
     assert.deepEqual([plan.ha?.canDisarm, plan.ha?.advice], [true, null]);
     await on.succeeded(await on.apply(plan, 5_000, true));
-    const states = (): string => NAMES.map((name) => read(name, 'root/ha').trim()).join(' ');
-    assert.match(states(), /disarmed/);
-    await until('armed HA, and the old settings', 60_000, () => states() === 'armed armed' && token('pve1') === '3000');
+    assert.equal(await countArmed(), 0);
+    await waitUntilArmed();
+    assert.equal(token('pve1'), '3000');
+    await until('the end of the trial', 60_000, () => on.cluster.apply === null);
   });
 
   test('a confirmation ends when HA is armed again; a trial that HA would outrun is refused', async () => {
     await on.succeeded(await on.apply(await withToken(3200), 60_000, true));
     assert.match(await on.app.api.confirmConf(on.cluster.id), /HA is armed again/);
-    assert.equal(NAMES.map((name) => read(name, 'root/ha').trim()).join(), 'armed,armed');
+    await waitUntilArmed();
     const slow = await on.plan((text) => toDeafPort(setValue(text, 'totem', 'token', '15000')));
     const { error } = await on.ended((await on.apply(slow, 30_000)).operation, 30_000);
-    assert.match(error ?? '', /HA may fence a node.*Put HA into maintenance mode for the duration/);
+    assert.match(error ?? '', /HA fences a node.*Disarm HA for this change/);
     assert.equal(token('pve1'), '3200');
   });
 
@@ -371,10 +389,10 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     try {
       const plan = await on.plan(toDeafPort);
       assert.equal(plan.method, 'whole-restart');
-      const { operation } = await on.apply(plan, 30_000);
+      const { operation } = await on.apply(plan, 30_000, true);
       await until('the loss of quorum', 60_000, async () => !(await quorumOf('pve1')));
-      // The watchdog of Proxmox VE resets a node 60 s after it lost quorum.
-      await until('quorum again', 40_000, () => quorumOf('pve1'));
+      assert.equal(await countArmed(), 0);
+      await until('quorum again', 60_000, () => quorumOf('pve1'));
       const view = await on.ended(operation, 150_000);
       assert.notEqual(view.state, 'done', JSON.stringify(view, null, 1));
       await until('quorum, and the old settings in /etc/pve', 60_000, async () => {
@@ -383,6 +401,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
         );
       });
       for (const name of NAMES) assert.equal(read(name, LOCAL_CONF), readSharedConf());
+      await waitUntilArmed();
     } finally {
       for (const name of NAMES) await hosts.on(name, 'nft delete table inet deaf');
     }
