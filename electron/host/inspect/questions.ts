@@ -46,7 +46,8 @@ export const BRIEF: readonly Question[] = [
   { name: 'ha-commands', command: HA_COMMANDS_SHELL },
   {
     name: 'standby',
-    command: `if [ -d /etc/pve/ha ]; then cat /etc/pve/ha/manager_status 2>/dev/null || :; else pidof -s pacemakerd >/dev/null && { ${CIB_STANDBY}; }; fi`,
+    // One read: the manager replaces the file every round, and a second read could return the tail of the new one.
+    command: `if [ -d /etc/pve/ha ]; then dd if=/etc/pve/ha/manager_status bs=1M count=1 2>/dev/null || :; else pidof -s pacemakerd >/dev/null && { ${CIB_STANDBY}; }; fi`,
   },
   { name: 'ha-node', command: haNodeShell(TRIAL_DIRECTORY) },
   {
