@@ -30,11 +30,11 @@ const inNodeMenu = inMenu((page) => page.locator('[data-node="3"]').first().clic
 const inHostMenu = inMenu((page) => page.getByRole('button', { name: 'Actions for spare1' }).click());
 
 const inPalette =
-  (text: string): Way['entry'] =>
+  (text: string, entry: string | RegExp = text): Way['entry'] =>
   async (page) => {
     await page.getByTestId('open-palette').click();
     await page.getByRole('combobox', { name: 'Search or run a command' }).fill(text);
-    return page.getByRole('option').filter({ hasText: text }).first();
+    return page.getByRole('option').filter({ hasText: entry }).first();
   };
 
 const button =
@@ -111,6 +111,6 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   files: { entry: inSidebar('Files'), reached: testId('files'), reasonOn: 'page' },
   storage: { entry: inSidebar('Storage'), reached: (page) => page.getByText('tank').first(), reasonOn: 'page' },
   storageEditing: action(inPalette('Add storage'), dialog(/^Add storage/)),
-  haControl: action(inPalette('Put HA into maintenance mode'), dialog(/^Put HA into/)),
+  haControl: action(inPalette('disarm', /Disarm HA|Put HA into maintenance mode/), dialog(/^(Disarm HA|Put HA into)/)),
   haSetup: action(inPalette('Set up fencing'), dialog(/^Set up fencing/)),
 };
