@@ -160,11 +160,8 @@ export function chooseRun(seed: number, count: number, extraStates: readonly Sta
 }
 
 /** test/README.md says why these run only with a seed or by their name. */
-function needsRequest(combination: AnyCombination): boolean {
-  const { change, fault, state } = combination;
-  if (fault === 'node-loses-power') return isMembership(combination) || change === 'port' || change === 'wait-for-all';
-  return fault === 'node-rebooted' && state === 'ha-armed';
-}
+const needsRequest = ({ fault, state }: AnyCombination): boolean =>
+  fault === 'node-loses-power' || (fault === 'node-rebooted' && state === 'ha-armed');
 
 /** The combinations of a run whose seed comes from the commit. */
 export const chooseDefaultRun = (seed: number, count: number, extraStates: readonly State[]): AnyCombination[] =>

@@ -27,6 +27,8 @@ const COUNTDOWN_MS: Readonly<Record<Combination['fault'], number>> = {
 const BLOCK_MS = 15_000;
 /** After its cluster has recovered, a rollback timer keeps its report for some seconds. */
 const LEFTOVERS_MS = 60_000;
+/** A node that returns after the end of the trial may have no app read its report, and then keeps it for 120 s. */
+const UNREAD_LEFTOVERS_MS = 180_000;
 
 interface Run {
   readonly target: Target;
@@ -178,7 +180,8 @@ async function checkInvariant(run: Run, before: readonly NodeState[], outcome: O
       ...findViolations(nodes, expectation),
       ...findLeftovers(nodes),
     ];
-    violations.push(...(await waitUntilClean(target, LEFTOVERS_MS, findAll)));
+    const leftoversMs = combination.powerLoss === undefined ? LEFTOVERS_MS : UNREAD_LEFTOVERS_MS;
+    violations.push(...(await waitUntilClean(target, leftoversMs, findAll)));
   }
   const reset = (await monitor.evaluate()).resets.map(({ node }) => node);
   violations.push(...findRestarts(await readNodes(target), before, [...mayRestart, ...reset]));

@@ -33,8 +33,9 @@ function setHostEntries(nodes: readonly Host[], { conf }: StartingPoint): string
   return [`sed -i '/ # matrix$/d' /etc/hosts`, ...additions].join('\n');
 }
 
+/** One read, because a second one could return the tail of a newer file. */
 const HA_FACTS = String.raw`
-timeout 5 cat /etc/pve/ha/manager_status | python3 -c '
+timeout 5 dd if=/etc/pve/ha/manager_status bs=128K count=1 | python3 -c '
 import json, sys, time
 status = json.loads(sys.stdin.read() or "{}")
 services = sorted(status.get("service_status", {}).items())

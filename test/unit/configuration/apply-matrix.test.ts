@@ -55,15 +55,11 @@ describe('the combinations of the apply matrix', () => {
     }
   });
 
-  test('a run without a seed has its count, and a power loss only in a reload', () => {
+  test('a run without a seed has its count, and no power loss', () => {
     const runs = Array.from({ length: 500 }, (_, seed) => chooseDefaultRun(seed, 2, ['ha-armed']));
     assert.ok(runs.every((run) => run.length === 2));
-    const changes = runs.flat().flatMap(({ change, powerLoss }) => (powerLoss === undefined ? [] : change));
-    assert.ok(changes.includes('token'));
-    assert.deepEqual(
-      changes.filter((change) => /^(join|remove-node|port|wait-for-all)$/.test(change)),
-      [],
-    );
+    assert.ok(runs.flat().every(({ fault }) => fault !== 'node-loses-power'));
+    assert.ok(runs.flat().some(({ state }) => state === 'ha-armed'));
   });
 
   test('a name is read back, and a wrong one lists the values', () => {
