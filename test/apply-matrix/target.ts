@@ -45,7 +45,7 @@ export interface Spare {
 }
 
 /** The part of a cluster that recovers guests or resources. */
-export interface ResourceManager {
+interface ResourceManager {
   /** The longest outage after a node has died in a cluster that nobody is changing, without Corosync's timeouts. */
   readonly failoverMs: number;
   /** Resolves to the name of the CRM master or the DC, or to '' when there is none. */

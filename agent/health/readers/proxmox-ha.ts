@@ -21,7 +21,7 @@ export const haNodeShell = (trialDirectory: string): string => `${WATCHDOG_SHELL
 
 export const HA_COMMANDS_SHELL = 'cat /etc/pve/ha/crm_commands 2>/dev/null; exit 0';
 
-export interface HaService {
+interface HaService {
   /** vm:100 or ct:101 */
   readonly sid: string;
   readonly node: string;

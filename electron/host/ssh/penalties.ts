@@ -17,7 +17,7 @@ export function hasPenalties(version: string): boolean {
 }
 
 /** Keeps the same account as sshd. A route is any name for the way from one source to one address. */
-export class Penalties {
+class Penalties {
   readonly #endMs = new Map<string, number>();
   readonly #servers = new Map<string, string>();
 

@@ -13,7 +13,7 @@ export const digest = (text: string): string => createHash('sha256').update(text
 export const said = (text: string, code = 0): Answer => ({ kind: 'said', code, text });
 
 export const NAMES = ['db1', 'db2', 'db3'];
-export const listed = NAMES.map((name, index) => {
+const listed = NAMES.map((name, index) => {
   return { name, nodeId: index + 1, votes: 1, addresses: [{ link: 0, address: `10.243.114.${index + 1}` }] };
 });
 export const conf = newConf({ clusterName: 'payroll', transport: 'knet', nodes: listed, secauth: 'on' });
