@@ -10,7 +10,7 @@ import type { Target, TargetNode } from './target.ts';
 
 const READY_MS = 150_000;
 
-async function runOn(nodes: readonly TargetNode[], script: string): Promise<void> {
+export async function runOn(nodes: readonly TargetNode[], script: string): Promise<void> {
   const results = await Promise.all(nodes.map((node) => node.attempt(script)));
   for (const { code, stderr } of results) assert.equal(code, 0, `${script}\n${stderr}`);
 }
