@@ -197,6 +197,8 @@ module.exports = {
           '^agent/node/task-log/(task|task-files)\\.ts$',
           // The app follows the record of a rolling update, and logs its own runs as the nodes do.
           '^agent/node/rolling-run\\.ts$',
+          // The app and the agent recognize a ban by sshd in the same way.
+          '^agent/os/ssh-ban\\.ts$',
           // A rolling update on Proxmox VE reads the files of its guests.
           '^agent/guests/conf/(cloud-init|guest-conf|lxc-lines|named-volumes|properties|sizes)\\.ts$',
           '^agent/engine/(allowance|engine|startup-settings|read-back)\\.ts$',

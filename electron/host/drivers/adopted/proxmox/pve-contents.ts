@@ -1,5 +1,4 @@
 /** Reads the /etc/pve of a host before a join or a removal. Changes nothing. */
-import type { GuestKind } from '../../../../../agent/guests/guest-files.ts';
 import { STANDALONE_SHELL } from '../../../node-scripts/scripts.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { OWN_KEYS } from './clean-up.ts';
@@ -27,7 +26,7 @@ interface GuestPath {
   /** Relative to /etc/pve. */
   readonly path: string;
   readonly node: string;
-  readonly kind: GuestKind;
+  readonly kind: 'vm' | 'container';
   readonly vmid: number;
 }
 
