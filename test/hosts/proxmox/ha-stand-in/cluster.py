@@ -30,8 +30,9 @@ def is_quorate():
 
 def read(path):
     try:
-        with open(f'/etc/pve/{path}') as file:
-            return file.read()
+        # One system call: a second one could return the tail of a file that has replaced this one.
+        with open(f'/etc/pve/{path}', 'rb', buffering=0) as file:
+            return file.read(1 << 20).decode()
     except FileNotFoundError:
         require_mount()
         return ''
