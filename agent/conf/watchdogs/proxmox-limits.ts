@@ -59,7 +59,7 @@ const MARGIN_S = 5;
  * The longest time for which the watchdog is not fed when a reload breaks the ring. Corosync notices that after token + consensus,
  * the rollback timer waits `graceS`, and the old ring forms again within one token timeout.
  */
-export function worstRollbackS(confs: readonly string[], graceS: number): number {
+function worstRollbackS(confs: readonly string[], graceS: number): number {
   const ringS = confs.map((conf) => fencingTimes({ conf }).ringS + effectiveTimers(parse(conf)).token / 1000);
   return Object.values(ROLLBACK_S).reduce((sum, seconds) => sum + seconds, Math.ceil(Math.max(...ringS)) + graceS);
 }
