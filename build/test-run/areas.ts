@@ -69,7 +69,7 @@ const FORMER_ROOMS: Readonly<Record<string, string>> = {
   guests: 'rolling bridge storage',
   ha: 'pacemaker gate container changes',
   health: 'probe network metrics incidents may-stop ceph link-history',
-  adopted: 'pacemaker',
+  adopted: 'pacemaker proxmox',
   app: 'e2e ssh lab web host',
   installation: 'build updates cli test-run os',
 };
