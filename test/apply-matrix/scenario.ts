@@ -105,6 +105,7 @@ export function buildScenario(combination: Combination, target: Shape, version: 
     members: '1 2 3',
     quorate: 'Yes',
     votes: hasQDevice ? '5' : '3',
+    'expected votes': hasQDevice ? '5' : '3',
     'link 0': CONNECTED,
     'link 1': !hasTwoLinks ? '' : needsLink1 ? 'disconnected disconnected' : CONNECTED,
     'QDevice votes': hasQDevice ? '3' : '0',

@@ -35,6 +35,10 @@ systemctl start ringmaster-pmxcfs`;
 const WRITE_SHARED_CONF = `timeout 90 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *3" &&
   cp /root/start.conf ${SHARED_CONF}.new && mv ${SHARED_CONF}.new ${SHARED_CONF}; do sleep 0.5; done'`;
 
+/** The first database has a QDevice. If the agent loads that file first, Corosync keeps expecting its votes after the next reload. */
+const LOWER_EXPECTED_VOTES = `timeout 90 sh -c 'until ! corosync-cmapctl quorum.device.net. | grep -q .; do sleep 0.5; done'
+corosync-quorumtool -s | grep -q '^Expected votes: *3 *$' || corosync-quorumtool -e 3`;
+
 /** Resolves to corosync.conf as it was before the QDevice was set up. Its certificates stay in the database. */
 async function createCluster(lab: HostLab, nodes: readonly [Host, Host, Host], qnetd: Host): Promise<string> {
   const [first, ...others] = nodes;
@@ -93,6 +97,7 @@ export async function openAgentTarget(hasSpare = false): Promise<Target> {
         await hp1.run('cp /etc/corosync/corosync.conf /root/start.conf');
         await Promise.all(nodes.map((host) => host.run('systemctl start corosync ringmaster-pmxcfs')));
         await hp1.run(WRITE_SHARED_CONF);
+        if (!start.hasQDevice) await hp1.run(LOWER_EXPECTED_VOTES);
       },
       close: () => lab.down(),
     };
