@@ -61,6 +61,9 @@ const pageFloors = [
   'design|routing|words',
 ];
 
+/** The drivers of clusters without our agent, and the code that they share. */
+const ADOPTED = 'adopted|proxmox|pacemaker';
+
 /** @param {string} name @param {string} comment @param {object} from @param {object} to */
 const forbid = (name, comment, from, to) => ({ name, comment, severity: 'error', from, to });
 
@@ -136,21 +139,27 @@ module.exports = {
     forbid(
       'drivers-do-not-know-each-other',
       'What both drivers need stands beside them in drivers/, or below them.',
-      { path: '^electron/host/drivers/(agent|adopted)/' },
-      { path: '^electron/host/drivers/(agent/|adopted/|pick-driver)', pathNot: '^electron/host/drivers/$1/' },
+      { path: `^electron/host/drivers/(${ADOPTED})/` },
+      { path: '^electron/host/drivers/(agent/|pick-driver)' },
+    ),
+    forbid(
+      'agent-driver-knows-no-other',
+      'What all drivers need stands beside them in drivers/, or below them.',
+      { path: '^electron/host/drivers/agent/' },
+      { path: `^electron/host/drivers/((${ADOPTED})/|pick-driver)` },
     ),
     forbid(
       'proxmox-and-pacemaker-stay-apart',
       'What Proxmox VE and Pacemaker both need stands beside them in drivers/adopted/.',
-      { path: '^electron/host/drivers/adopted/(proxmox|pacemaker)/' },
-      { path: '^electron/host/drivers/adopted/(proxmox|pacemaker)/', pathNot: '^electron/host/drivers/adopted/$1/' },
+      { path: '^electron/host/drivers/(proxmox|pacemaker)/' },
+      { path: '^electron/host/drivers/(proxmox|pacemaker)/', pathNot: '^electron/host/drivers/$1/' },
     ),
     forbid(
       'one-switch-picks-the-driver',
       'Calls reach a cluster through drivers/pick-driver.ts.',
       { path: '^electron/host/(calls/|drivers/[^/]+$)', pathNot: '^electron/host/drivers/pick-driver\\.ts$' },
       {
-        path: '^electron/host/drivers/(agent|adopted)/',
+        path: `^electron/host/drivers/(agent|${ADOPTED})/`,
         // These serve a host, which may be in no cluster.
         pathNot: '^electron/host/drivers/agent/(single-host|file-history)\\.ts$',
       },

@@ -1,9 +1,9 @@
 /** The one place that asks what kind a cluster is. */
 import type { ClusterState, ClusterType } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { corosyncAloneDriver, crmDriver, pacemakerDriver, pcsDriver } from './adopted/pacemaker/driver.ts';
-import { proxmoxDriver } from './adopted/proxmox/driver.ts';
-import { proxmoxFiles } from './adopted/proxmox/host-files.ts';
+import { corosyncAloneDriver, crmDriver, pacemakerDriver, pcsDriver } from './pacemaker/driver.ts';
+import { proxmoxDriver } from './proxmox/driver.ts';
+import { proxmoxFiles } from './proxmox/host-files.ts';
 import { agentDriver, agentFiles } from './agent/driver.ts';
 import { simulatedDriver } from './agent/simulated-driver.ts';
 import type { ClusterDriver, HostFiles } from './driver.ts';

@@ -16,7 +16,7 @@ export function pacemakerStandby(printed: string): Standby[] {
     nodeId,
     sinceMs: null,
     by: null,
-    // drivers/adopted/pacemaker/standby.ts sets this attribute beside its own standby.
+    // drivers/pacemaker/standby.ts sets this attribute beside its own standby.
     isForeign: !elements.every(([element]) => element.includes('name="ringmaster-standby"')),
   }));
 }

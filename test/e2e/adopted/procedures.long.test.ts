@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { TABLE_COLUMNS } from '../../../build/procedure-table.ts';
 import type { BackendApi, Snapshot, Unavailable } from '../../../electron/host/api.ts';
-import { leftoversOf } from '../../../electron/host/drivers/adopted/proxmox/leftovers.ts';
+import { leftoversOf } from '../../../electron/host/drivers/proxmox/leftovers.ts';
 import { capabilitiesOf } from '../../../electron/host/drivers/capabilities.ts';
 import { DRIVERS } from '../../../electron/host/drivers/pick-driver.ts';
 import { PROCEDURE_IDS } from '../../../electron/host/drivers/procedures.ts';

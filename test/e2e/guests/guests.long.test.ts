@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
 import { obstaclesOf } from '../../../agent/guests/gate/obstacles.ts';
 import type { BackendApi, BridgeRequest, NodeBridgePlan } from '../../../electron/host/api.ts';
-import { proxmoxHaView } from '../../../electron/host/drivers/adopted/proxmox/ha-view.ts';
+import { proxmoxHaView } from '../../../electron/host/drivers/proxmox/ha-view.ts';
 import { withHaState } from '../../../electron/host/drivers/agent/list-guests.ts';
 import { stateAt } from '../../unit/adopted/recorded-proxmox.ts';
 import { openPage, type OpenPage } from '../app.ts';

@@ -7,7 +7,7 @@ import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
 import type { OperationView, ProcedurePlan } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
-import { formatHold } from '../../../electron/host/drivers/adopted/pacemaker/membership/standby-steps.ts';
+import { formatHold } from '../../../electron/host/drivers/pacemaker/membership/standby-steps.ts';
 import { NODE_SHELL, TIMER_FILES, TIMER_SERVICE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { appOn } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';

@@ -8,7 +8,7 @@ import { runProgram } from '../../../agent/os/run-program.ts';
 import {
   forecastResources,
   unknownForecast,
-} from '../../../electron/host/drivers/adopted/pacemaker/membership/resource-forecast.ts';
+} from '../../../electron/host/drivers/pacemaker/membership/resource-forecast.ts';
 import { MEMBERSHIP_SHELL, NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 
 const skip = !existsSync('/usr/sbin/crm_simulate')

@@ -8,7 +8,7 @@ import { readFacts, readStanding, withRetransmits } from '../../../electron/host
 import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { whyNotChanged, type Survey } from '../../../electron/host/drivers/adopted/survey.ts';
-import { whyNotRemoved } from '../../../electron/host/drivers/adopted/proxmox/removal-rules.ts';
+import { whyNotRemoved } from '../../../electron/host/drivers/proxmox/removal-rules.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { conf, digest, facts, NAMES, recorded, said } from './recorded-cluster.ts';

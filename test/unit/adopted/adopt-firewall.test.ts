@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { rulesInForce } from '../../../agent/firewall/rules/in-force.ts';
 import { reached } from '../../../agent/firewall/rules/reaches.ts';
-import { lockOf } from '../../../electron/host/drivers/adopted/proxmox/file-locks.ts';
+import { lockOf } from '../../../electron/host/drivers/proxmox/file-locks.ts';
 import {
   localNetworkOf,
   proxmoxPlan,
   readLoading,
   readStatus,
-} from '../../../electron/host/drivers/adopted/proxmox/firewall-rules.ts';
+} from '../../../electron/host/drivers/proxmox/firewall-rules.ts';
 
 const FILE = '[OPTIONS]\nenable: 1\n[IPSET management]\n10.9.0.7\n[RULES]\nIN DROP -p tcp -dport 3128\n';
 

@@ -6,9 +6,9 @@ import {
   checkJoiningHost,
   type JoiningHost,
   whyLinksRefused,
-} from '../../../electron/host/drivers/adopted/proxmox/join-rules.ts';
-import { findPvecmError } from '../../../electron/host/drivers/adopted/proxmox/pvecm-output.ts';
-import { describeGuestsLeft } from '../../../electron/host/drivers/adopted/proxmox/removal-rules.ts';
+} from '../../../electron/host/drivers/proxmox/join-rules.ts';
+import { findPvecmError } from '../../../electron/host/drivers/proxmox/pvecm-output.ts';
+import { describeGuestsLeft } from '../../../electron/host/drivers/proxmox/removal-rules.ts';
 import { reachResult } from '../../../electron/host/drivers/adopted/reach-members.ts';
 
 const nodes = [1, 2, 3].map((id) => {

@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { setConfigVersion } from '../../../agent/conf/index.ts';
 import { nodeNamed } from '../../../agent/conf/named-node.ts';
 import { HA_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
-import { forgetCommand } from '../../../electron/host/drivers/adopted/pacemaker/membership/removal-guards.ts';
-import { whyStillThere } from '../../../electron/host/drivers/adopted/proxmox/pvecm-steps.ts';
+import { forgetCommand } from '../../../electron/host/drivers/pacemaker/membership/removal-guards.ts';
+import { whyStillThere } from '../../../electron/host/drivers/proxmox/pvecm-steps.ts';
 import { confOf } from '../ha/sbd-cluster.ts';
 
 void test('a node of Proxmox VE is removed when a member runs the file without it', () => {

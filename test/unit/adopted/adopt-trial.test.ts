@@ -9,7 +9,7 @@ import { newConf, setConfigVersion, setValue } from '../../../agent/conf/index.t
 import { readFacts, readStanding } from '../../../electron/host/inspect/facts.ts';
 import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
 import { isFinished } from '../../../electron/host/inspect/trial-state.ts';
-import { fencingOfPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/fencing.ts';
+import { fencingOfPacemaker } from '../../../electron/host/drivers/pacemaker/fencing.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { NODE_SHELL, TIMER_SERVICE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts';

@@ -1,7 +1,7 @@
 /** The choice between pcs, crmsh and our own procedures must not take a missing answer for a missing tool. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { askTool } from '../../../electron/host/drivers/adopted/pacemaker/membership/ask-tool.ts';
+import { askTool } from '../../../electron/host/drivers/pacemaker/membership/ask-tool.ts';
 
 const printing = (output: string) => ({ shell: () => Promise.resolve(output) });
 const silent = { shell: () => Promise.reject(new Error('hp2 is not responding.')) };

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { checkCib } from '../../../electron/host/drivers/adopted/pacemaker/membership/cib-check.ts';
+import { checkCib } from '../../../electron/host/drivers/pacemaker/membership/cib-check.ts';
 
 const cib = (epoch: number, resources = '', adminEpoch = 0): string =>
   `<cib crm_feature_set="3.16.2" admin_epoch="${adminEpoch}"\n  epoch="${epoch}" num_updates="0">\n<configuration><resources>${resources}</resources></configuration></cib>`;

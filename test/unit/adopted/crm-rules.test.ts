@@ -1,10 +1,10 @@
 /** The checks, commands and losses of a join and a removal with crmsh. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { parseCrmFacts, type CrmFacts } from '../../../electron/host/drivers/adopted/pacemaker/crm/facts.ts';
-import * as rules from '../../../electron/host/drivers/adopted/pacemaker/crm/join-rules.ts';
-import { findRemovalProblems } from '../../../electron/host/drivers/adopted/pacemaker/crm/removal-rules.ts';
-import * as settings from '../../../electron/host/drivers/adopted/pacemaker/crm/settings.ts';
+import { parseCrmFacts, type CrmFacts } from '../../../electron/host/drivers/pacemaker/crm/facts.ts';
+import * as rules from '../../../electron/host/drivers/pacemaker/crm/join-rules.ts';
+import { findRemovalProblems } from '../../../electron/host/drivers/pacemaker/crm/removal-rules.ts';
+import * as settings from '../../../electron/host/drivers/pacemaker/crm/settings.ts';
 import { chooseTool } from '../../../electron/host/inspect/cluster-tool.ts';
 
 /** Shortened from the output of crm-facts.sh on Debian 13 after `crm cluster init`. Later lines override earlier ones. */

@@ -1,5 +1,5 @@
 /** An invented node that was removed from a cluster of Proxmox VE, with the files in the forms that its sources write. */
-import type { FormerNode } from '../../../electron/host/drivers/adopted/proxmox/leftovers.ts';
+import type { FormerNode } from '../../../electron/host/drivers/proxmox/leftovers.ts';
 
 export const keyOf = (name: string): string => `ssh-rsa AAAAB3NzaC1yc2EAAAADAQAB${name}`;
 

@@ -3,14 +3,10 @@ import { makePlan } from '../../../agent/rolling/lead.ts';
 import { err, ok } from '../../../agent/result.ts';
 import type { InquiryReply, Question, SeenCluster } from '../../../agent/rolling/facts.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
-import { confOf } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
-import {
-  whyNoMigration,
-  whyNoStart,
-  type AskNode,
-} from '../../../electron/host/drivers/adopted/proxmox/rolling-checks.ts';
-import * as facts from '../../../electron/host/drivers/adopted/proxmox/rolling-facts.ts';
-import { readState } from '../../../electron/host/drivers/adopted/proxmox/state.ts';
+import { confOf } from '../../../electron/host/drivers/proxmox/guests.ts';
+import { whyNoMigration, whyNoStart, type AskNode } from '../../../electron/host/drivers/proxmox/rolling-checks.ts';
+import * as facts from '../../../electron/host/drivers/proxmox/rolling-facts.ts';
+import { readState } from '../../../electron/host/drivers/proxmox/state.ts';
 import { observerOf, REQUEST } from '../../sim/rolling/runs.ts';
 import { GIB, World } from '../../sim/rolling/world.ts';
 import { listedGuest } from './recorded-proxmox.ts';

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setConfigVersion } from '../../../agent/conf/edits.ts';
-import { chainActions, reloadStep } from '../../../electron/host/drivers/adopted/pacemaker/crm/steps.ts';
-import { stopNodeStep } from '../../../electron/host/drivers/adopted/pacemaker/membership/own-removal.ts';
-import { releaseStep } from '../../../electron/host/drivers/adopted/pacemaker/membership/standby-steps.ts';
-import { stopPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/pcs/remove.ts';
-import { restoreConf } from '../../../electron/host/drivers/adopted/pacemaker/pcs/steps.ts';
+import { chainActions, reloadStep } from '../../../electron/host/drivers/pacemaker/crm/steps.ts';
+import { stopNodeStep } from '../../../electron/host/drivers/pacemaker/membership/own-removal.ts';
+import { releaseStep } from '../../../electron/host/drivers/pacemaker/membership/standby-steps.ts';
+import { stopPacemaker } from '../../../electron/host/drivers/pacemaker/pcs/remove.ts';
+import { restoreConf } from '../../../electron/host/drivers/pacemaker/pcs/steps.ts';
 import { TrialHost } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
 import type { SshConnection } from '../../../electron/host/ssh/connection.ts';
 import { confOf } from '../configuration/numbered-nodes.ts';

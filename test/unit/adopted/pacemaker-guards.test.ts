@@ -6,21 +6,15 @@ import { judgeFenceability, type FenceTarget } from '../../../agent/pacemaker/fe
 import { readSbd } from '../../../agent/pacemaker/fencing/sbd.ts';
 import { describeNodeReferences } from '../../../agent/pacemaker/node-references.ts';
 import type { Result } from '../../../agent/result.ts';
-import { findBootUnits } from '../../../electron/host/drivers/adopted/pacemaker/membership/member-facts.ts';
-import {
-  predictJoin,
-  predictRemoval,
-} from '../../../electron/host/drivers/adopted/pacemaker/membership/predict-conf.ts';
+import { findBootUnits } from '../../../electron/host/drivers/pacemaker/membership/member-facts.ts';
+import { predictJoin, predictRemoval } from '../../../electron/host/drivers/pacemaker/membership/predict-conf.ts';
 import {
   checkJoinQuorum,
   checkRemovalQuorum,
   checkTwoNode,
-} from '../../../electron/host/drivers/adopted/pacemaker/membership/quorum-checks.ts';
-import {
-  checkHostSbd,
-  checkTieBreaker,
-} from '../../../electron/host/drivers/adopted/pacemaker/membership/sbd-checks.ts';
-import { describeStandby } from '../../../electron/host/drivers/adopted/pacemaker/membership/standby-steps.ts';
+} from '../../../electron/host/drivers/pacemaker/membership/quorum-checks.ts';
+import { checkHostSbd, checkTieBreaker } from '../../../electron/host/drivers/pacemaker/membership/sbd-checks.ts';
+import { describeStandby } from '../../../electron/host/drivers/pacemaker/membership/standby-steps.ts';
 import { chooseTool } from '../../../electron/host/inspect/cluster-tool.ts';
 import { confOf, made, nodeOf, statusOf } from '../configuration/numbered-nodes.ts';
 

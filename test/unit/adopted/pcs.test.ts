@@ -8,16 +8,16 @@ import {
   checkVersions,
   describeRewrite,
   skipOffline,
-} from '../../../electron/host/drivers/adopted/pacemaker/pcs/checks.ts';
+} from '../../../electron/host/drivers/pacemaker/pcs/checks.ts';
 import {
   readPcsFacts,
   type PcsFacts,
   type PcsHost,
   type PcsdStatus,
-} from '../../../electron/host/drivers/adopted/pacemaker/pcs/facts.ts';
-import * as qdevice from '../../../electron/host/drivers/adopted/pacemaker/pcs/qdevice-checks.ts';
-import { formatRemoval } from '../../../electron/host/drivers/adopted/pacemaker/pcs/remove.ts';
-import { planTrust, type Trust } from '../../../electron/host/drivers/adopted/pacemaker/pcs/trust.ts';
+} from '../../../electron/host/drivers/pacemaker/pcs/facts.ts';
+import * as qdevice from '../../../electron/host/drivers/pacemaker/pcs/qdevice-checks.ts';
+import { formatRemoval } from '../../../electron/host/drivers/pacemaker/pcs/remove.ts';
+import { planTrust, type Trust } from '../../../electron/host/drivers/pacemaker/pcs/trust.ts';
 import { TrialHost } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
 import type { SshConnection } from '../../../electron/host/ssh/connection.ts';
 import { confOf, nodeOf } from '../configuration/numbered-nodes.ts';

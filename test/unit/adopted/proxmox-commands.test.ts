@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { tryProgram } from '../../../agent/os/run-program.ts';
-import { conntrackOption } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
-import { commandOfRun } from '../../../electron/host/drivers/adopted/proxmox/rolling.ts';
+import { conntrackOption } from '../../../electron/host/drivers/proxmox/guests.ts';
+import { commandOfRun } from '../../../electron/host/drivers/proxmox/rolling.ts';
 import { InventedProxmox } from './invented-proxmox.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ringmaster-tools-'));

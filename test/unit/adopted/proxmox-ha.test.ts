@@ -8,15 +8,15 @@ import { verdictOf } from '../../../agent/health/verdict.ts';
 import { HA_RULES } from '../../../agent/health/cluster/ha-rules.ts';
 import { applyRules } from '../../../agent/health/finding.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
-import { planDisarm } from '../../../electron/host/drivers/adopted/proxmox/disarm.ts';
+import { planDisarm } from '../../../electron/host/drivers/proxmox/disarm.ts';
 import {
   disarmMethodOf,
   findManager,
   isHaArmed,
   isHaDisarmed,
   whyNotArmed,
-} from '../../../electron/host/drivers/adopted/proxmox/fencing.ts';
-import { recoveryProgress } from '../../../electron/host/drivers/adopted/proxmox/recover-guests.ts';
+} from '../../../electron/host/drivers/proxmox/fencing.ts';
+import { recoveryProgress } from '../../../electron/host/drivers/proxmox/recover-guests.ts';
 import { checkTimers, whyNotWhileArmed } from '../../../electron/host/drivers/adopted/self-fencing.ts';
 import type { Survey, SurveyedNode } from '../../../electron/host/drivers/adopted/survey.ts';
 import { asReport } from '../../../electron/host/inspect/as-report.ts';

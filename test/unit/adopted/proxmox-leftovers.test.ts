@@ -1,13 +1,9 @@
 /** Tests what is found of a node that was removed from Proxmox VE, and what the app would do about it. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import {
-  hasConfOf,
-  nodesNamedIn,
-  proxmoxMembers,
-} from '../../../electron/host/drivers/adopted/proxmox/former-nodes.ts';
-import { KEYS, KNOWN_HOSTS, leftoversOf } from '../../../electron/host/drivers/adopted/proxmox/leftovers.ts';
-import type { FormerNode } from '../../../electron/host/drivers/adopted/proxmox/leftovers.ts';
+import { hasConfOf, nodesNamedIn, proxmoxMembers } from '../../../electron/host/drivers/proxmox/former-nodes.ts';
+import { KEYS, KNOWN_HOSTS, leftoversOf } from '../../../electron/host/drivers/proxmox/leftovers.ts';
+import type { FormerNode } from '../../../electron/host/drivers/proxmox/leftovers.ts';
 import { FORMER_NODE, keyOf } from './former-node.ts';
 
 const all = (prefix: string, other: Partial<FormerNode> = {}) =>

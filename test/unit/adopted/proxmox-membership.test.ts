@@ -4,18 +4,18 @@ import { describe, test } from 'node:test';
 import { newConf, setValue, withDevice } from '../../../agent/conf/index.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
-import { whyQuorumAtRisk } from '../../../electron/host/drivers/adopted/proxmox/join-forecast.ts';
-import { planRejoin } from '../../../electron/host/drivers/adopted/proxmox/join-former-node.ts';
-import { describeHostLosses } from '../../../electron/host/drivers/adopted/proxmox/join-losses.ts';
-import { reportProgress } from '../../../electron/host/drivers/adopted/proxmox/join-progress.ts';
-import { formatAddCommand } from '../../../electron/host/drivers/adopted/proxmox/join-steps.ts';
-import type { HostState } from '../../../electron/host/drivers/adopted/proxmox/pve-contents.ts';
+import { whyQuorumAtRisk } from '../../../electron/host/drivers/proxmox/join-forecast.ts';
+import { planRejoin } from '../../../electron/host/drivers/proxmox/join-former-node.ts';
+import { describeHostLosses } from '../../../electron/host/drivers/proxmox/join-losses.ts';
+import { reportProgress } from '../../../electron/host/drivers/proxmox/join-progress.ts';
+import { formatAddCommand } from '../../../electron/host/drivers/proxmox/join-steps.ts';
+import type { HostState } from '../../../electron/host/drivers/proxmox/pve-contents.ts';
 import {
   describeLeftBehind,
   describeStaleVotes,
   planDeletions,
   whyQuorumIsLost,
-} from '../../../electron/host/drivers/adopted/proxmox/removal-rules.ts';
+} from '../../../electron/host/drivers/proxmox/removal-rules.ts';
 
 const toNode = (id: number) => ({
   name: `pve${id}`,

@@ -4,9 +4,9 @@ import { describe, test } from 'node:test';
 import { planText } from '../../../agent/rolling/words.ts';
 import { guestFindings } from '../../../agent/may-stop/guests.ts';
 import { stopFacts } from '../../../agent/may-stop/collect.ts';
-import { reasonIn } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
-import { mayChoose } from '../../../electron/host/drivers/adopted/proxmox/ha-rules.ts';
-import { limitsOf } from '../../../electron/host/drivers/adopted/proxmox/may-stop.ts';
+import { reasonIn } from '../../../electron/host/drivers/proxmox/guests.ts';
+import { mayChoose } from '../../../electron/host/drivers/proxmox/ha-rules.ts';
+import { limitsOf } from '../../../electron/host/drivers/proxmox/may-stop.ts';
 import { InventedProxmox, type Invention } from './invented-proxmox.ts';
 
 const SHARED = 'scsi0: nas:100/vm-100-disk-0.raw\n';

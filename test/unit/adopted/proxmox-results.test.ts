@@ -3,12 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { spread } from '../../../agent/may-stop/spread.ts';
 import { askMembers, type Member } from '../../../electron/host/inspect/ask-members.ts';
-import {
-  confOf,
-  readResources,
-  reasonIn,
-  type ProxmoxRequest,
-} from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
+import { confOf, readResources, reasonIn, type ProxmoxRequest } from '../../../electron/host/drivers/proxmox/guests.ts';
 import {
   queued,
   SEEN,
@@ -16,11 +11,11 @@ import {
   type Clock,
   type Progress,
 } from '../../../electron/host/drivers/adopted/until-seen.ts';
-import { progressOf, taskError, whyRefused } from '../../../electron/host/drivers/adopted/proxmox/guest-progress.ts';
-import { readState, type ProxmoxState } from '../../../electron/host/drivers/adopted/proxmox/state.ts';
-import { proxmoxHaView } from '../../../electron/host/drivers/adopted/proxmox/ha-view.ts';
-import { limitsOf } from '../../../electron/host/drivers/adopted/proxmox/may-stop.ts';
-import { proxmoxBegins, proxmoxEnds } from '../../../electron/host/drivers/adopted/proxmox/standby.ts';
+import { progressOf, taskError, whyRefused } from '../../../electron/host/drivers/proxmox/guest-progress.ts';
+import { readState, type ProxmoxState } from '../../../electron/host/drivers/proxmox/state.ts';
+import { proxmoxHaView } from '../../../electron/host/drivers/proxmox/ha-view.ts';
+import { limitsOf } from '../../../electron/host/drivers/proxmox/may-stop.ts';
+import { proxmoxBegins, proxmoxEnds } from '../../../electron/host/drivers/proxmox/standby.ts';
 import { stateOf } from '../../../renderer/words/guest-facts.ts';
 import { resourceWords, ruleWords } from '../../../renderer/ha/ha-words.ts';
 import { listedGuest, stateAt, statesOf, type Play } from './recorded-proxmox.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SeenNode } from '../../../agent/rolling/facts.ts';
-import { confOf } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
-import * as checks from '../../../electron/host/drivers/adopted/proxmox/rolling-checks.ts';
-import * as facts from '../../../electron/host/drivers/adopted/proxmox/rolling-facts.ts';
+import { confOf } from '../../../electron/host/drivers/proxmox/guests.ts';
+import * as checks from '../../../electron/host/drivers/proxmox/rolling-checks.ts';
+import * as facts from '../../../electron/host/drivers/proxmox/rolling-facts.ts';
 import { World } from '../../sim/rolling/world.ts';
 import { stateAt, type Play } from './recorded-proxmox.ts';
 

@@ -5,10 +5,10 @@ import { cmapOf, newConf, setNodeKey, setValue, withDevice, withoutDevice } from
 import type { CreateRequest } from '../../../agent/rpc/api.ts';
 import type { Check } from '../../../electron/host/api.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
-import * as creation from '../../../electron/host/drivers/adopted/proxmox/creation-rules.ts';
-import * as qdevice from '../../../electron/host/drivers/adopted/proxmox/qdevice-rules.ts';
-import { restoreDeviceSection } from '../../../electron/host/drivers/adopted/proxmox/qdevice-steps.ts';
-import * as separation from '../../../electron/host/drivers/adopted/proxmox/separation-rules.ts';
+import * as creation from '../../../electron/host/drivers/proxmox/creation-rules.ts';
+import * as qdevice from '../../../electron/host/drivers/proxmox/qdevice-rules.ts';
+import { restoreDeviceSection } from '../../../electron/host/drivers/proxmox/qdevice-steps.ts';
+import * as separation from '../../../electron/host/drivers/proxmox/separation-rules.ts';
 
 const failures = (checks: readonly Check[]): string =>
   checks.flatMap(({ detail, state }) => (state === 'fail' ? detail : [])).join(' ');

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readState, type ProxmoxState } from '../../../electron/host/drivers/adopted/proxmox/state.ts';
+import { readState, type ProxmoxState } from '../../../electron/host/drivers/proxmox/state.ts';
 
 export type Play =
   | 'against-priority'

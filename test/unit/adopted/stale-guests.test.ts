@@ -1,9 +1,9 @@
 /** Which guests of a joining Proxmox VE host are stale copies. The files are written for these tests. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkStaleHa, planStaleFiles } from '../../../electron/host/drivers/adopted/proxmox/join-stale-files.ts';
-import { checkGuests, classifyGuests } from '../../../electron/host/drivers/adopted/proxmox/join-stale-guests.ts';
-import { listGuestPaths } from '../../../electron/host/drivers/adopted/proxmox/pve-contents.ts';
+import { checkStaleHa, planStaleFiles } from '../../../electron/host/drivers/proxmox/join-stale-files.ts';
+import { checkGuests, classifyGuests } from '../../../electron/host/drivers/proxmox/join-stale-guests.ts';
+import { listGuestPaths } from '../../../electron/host/drivers/proxmox/pve-contents.ts';
 
 type Files = Readonly<Record<string, string>>;
 

@@ -110,8 +110,8 @@ fails('a driver may not import the other one', 'drivers-do-not-know-each-other',
   'electron/host/drivers/adopted/add-node.ts': "import '../agent/join.ts';\n",
 });
 fails('Pacemaker may not import Proxmox VE', 'proxmox-and-pacemaker-stay-apart', {
-  'electron/host/drivers/adopted/proxmox/ha.ts': 'export const ha = 1;\n',
-  'electron/host/drivers/adopted/pacemaker/ha.ts': "import '../proxmox/ha.ts';\n",
+  'electron/host/drivers/proxmox/ha.ts': 'export const ha = 1;\n',
+  'electron/host/drivers/pacemaker/ha.ts': "import '../proxmox/ha.ts';\n",
 });
 fails('what reads a host may not know a driver', 'host-inspect-knows-no-folder-above-it', {
   'electron/host/drivers/adopted/plan.ts': 'export const plan = 1;\n',

@@ -22,7 +22,7 @@ test('no decision names a kind of storage', async () => {
     '/^nfs$/.test(type)',
   ];
   for (const code of decisions) assert.ok(await isRefused(code), code);
-  assert.ok(await isRefused("type === 'lvm'", 'electron/host/drivers/adopted/proxmox/new.ts'));
+  assert.ok(await isRefused("type === 'lvm'", 'electron/host/drivers/proxmox/new.ts'));
 });
 
 test('a value, and the arguments of a program, may', async () => {

@@ -11,7 +11,7 @@ import { toBase64 } from '../../../agent/node/tree/tree-files.ts';
 import { guestMaterial } from '../../../agent/guests/storages/volumes.ts';
 import { GuestReporter } from '../../../agent/guests/reports/report-guests.ts';
 import type { GuestRunner } from '../../../agent/guests/guest-runner.ts';
-import { proxmoxCommand, readResources } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
+import { proxmoxCommand, readResources } from '../../../electron/host/drivers/proxmox/guests.ts';
 import { mergeGuests } from '../../../electron/host/drivers/agent/list-guests.ts';
 import { uploadScript } from '../../../electron/host/guests/uploads.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';

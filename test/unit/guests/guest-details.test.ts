@@ -11,7 +11,7 @@ import { newGuest } from '../../../agent/guests/conf/guest-conf.ts';
 import { typedOptions } from '../../../agent/guests/conf/typed-options.ts';
 import { readArpTable, readDomifaddr } from '../../../agent/guests/details/addresses.ts';
 import { describeGuest, type GuestFacts } from '../../../agent/guests/details/describe-guest.ts';
-import { readBackups, readDetails } from '../../../electron/host/drivers/adopted/proxmox/guest-details.ts';
+import { readBackups, readDetails } from '../../../electron/host/drivers/proxmox/guest-details.ts';
 import { changeGuests } from '../../../electron/host/drivers/agent/change-guests.ts';
 import { publicKeys } from '../../../electron/host/guests/public-keys.ts';
 import { loginProblems } from '../../../renderer/guests/create/login.ts';

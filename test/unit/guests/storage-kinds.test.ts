@@ -6,7 +6,7 @@ import { USABLE_KINDS } from '../../../agent/conf/storage-kinds.ts';
 import { storageServers } from '../../../agent/firewall/rules/service-flows.ts';
 import { findVolume, readStorages, storageNotes } from '../../../agent/guests/conf/storage-conf.ts';
 import { ownStoragesIn } from '../../../agent/guests/storages/own-storages.ts';
-import { whyVolumesStay } from '../../../electron/host/drivers/adopted/proxmox/guest-volumes.ts';
+import { whyVolumesStay } from '../../../electron/host/drivers/proxmox/guest-volumes.ts';
 
 const FILE = `dir: local
 	path /var/lib/vz

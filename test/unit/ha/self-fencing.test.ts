@@ -20,7 +20,7 @@ import { fencingTimes } from '../../../agent/conf/watchdogs/times.ts';
 import type { Result } from '../../../agent/result.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { withSbd } from '../../../electron/host/drivers/adopted/fencing.ts';
-import { fencingOfPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/fencing.ts';
+import { fencingOfPacemaker } from '../../../electron/host/drivers/pacemaker/fencing.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 
 const ONE = confOf(1);

@@ -7,7 +7,7 @@ import { readConfiguration } from '../../../agent/pacemaker/configuration.ts';
 import { readMonitor } from '../../../agent/pacemaker/monitor.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ClusterState, ClusterView } from '../../../electron/host/api.ts';
-import { proxmoxHaView } from '../../../electron/host/drivers/adopted/proxmox/ha-view.ts';
+import { proxmoxHaView } from '../../../electron/host/drivers/proxmox/ha-view.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 import { haVerdict } from '../../../renderer/ha/ha-verdict.ts';

@@ -15,7 +15,7 @@ import {
 } from '../../../agent/conf/index.ts';
 import { twoQuorumsOf } from '../../../agent/conf/two-quorums.ts';
 import type { Result } from '../../../agent/result.ts';
-import { checkVotes } from '../../../electron/host/drivers/adopted/proxmox/join-rules.ts';
+import { checkVotes } from '../../../electron/host/drivers/proxmox/join-rules.ts';
 
 const nodeOf = (nodeId: number, votes = 1) => ({
   nodeId,

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import type { HostView, OperationView } from '../../../electron/host/api.ts';
-import { leftoversOf } from '../../../electron/host/drivers/adopted/proxmox/leftovers.ts';
+import { leftoversOf } from '../../../electron/host/drivers/proxmox/leftovers.ts';
 import { removalSteps } from '../../../agent/changes/remove/remove-node.ts';
 import { runbook } from '../../../renderer/operation/runbook.ts';
 import { FORMER_NODE } from '../adopted/former-node.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { StopKind } from '../../../agent/may-stop/facts.ts';
 import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
 import type { AdoptedCluster, GuestView, OperationView, StopDetails } from '../../../electron/host/api.ts';
-import { readProxmox } from '../../../electron/host/drivers/adopted/proxmox/may-stop.ts';
+import { readProxmox } from '../../../electron/host/drivers/proxmox/may-stop.ts';
 import { factsOf } from '../../../renderer/may-stop/facts-of.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';

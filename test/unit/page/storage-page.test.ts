@@ -1,7 +1,7 @@
 /** Tests what the page Storage makes of the nodes' answers and of its fields. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readStorageContent, readStorageResources } from '../../../electron/host/drivers/adopted/proxmox/storages.ts';
+import { readStorageContent, readStorageResources } from '../../../electron/host/drivers/proxmox/storages.ts';
 import { placesOf, readChecksum, shownStorages } from '../../../renderer/storage/storage-facts.ts';
 import { changedOptions, formOf } from '../../../renderer/storage/storage-form.ts';
 

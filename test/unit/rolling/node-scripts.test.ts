@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Run } from '../../../agent/rolling/run.ts';
 import type { Fleet } from '../../../electron/host/fleet/fleet.ts';
-import { pacemakerWorkloads } from '../../../electron/host/drivers/adopted/pacemaker/rolling.ts';
+import { pacemakerWorkloads } from '../../../electron/host/drivers/pacemaker/rolling.ts';
 import { nodeQuestions, readNode } from '../../../electron/host/drivers/adopted/rolling/node-scripts.ts';
 import { CephNode } from '../ceph/ceph-node.ts';
 

@@ -17,7 +17,7 @@ import { isApplyingConf } from '../follow-trial.ts';
 import type { Fencing } from './active-ha.ts';
 import { askFencing, withSbd } from './fencing.ts';
 import { nextVersionOf, planAdopted } from './plan.ts';
-import { holdAgainstFirewall } from './proxmox/firewall-flows.ts';
+import { holdAgainstFirewall } from '../proxmox/firewall-flows.ts';
 import { askSbd, checkTimers, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { digestOf, surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import { applyOf } from './open-trial.ts';

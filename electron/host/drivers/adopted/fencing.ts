@@ -5,8 +5,8 @@
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import type { Fencing } from './active-ha.ts';
 import { onAnyNode } from './on-nodes.ts';
-import { askPacemakerFencing } from './pacemaker/fencing.ts';
-import { fencingOfProxmox } from './proxmox/fencing.ts';
+import { askPacemakerFencing } from '../pacemaker/fencing.ts';
+import { fencingOfProxmox } from '../proxmox/fencing.ts';
 import { unconnectedOf, type Survey, type SurveyedNode } from './survey.ts';
 
 type Asked = Pick<Survey, 'manager' | 'nodes'>;

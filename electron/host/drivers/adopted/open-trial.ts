@@ -9,7 +9,7 @@ import type { TrialMeta } from '../../inspect/trial-state.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
 import type { DriverContext } from '../driver.ts';
 import { askFencing, onNodeWithHa } from './fencing.ts';
-import { waitUntilArmed } from './proxmox/disarm.ts';
+import { waitUntilArmed } from '../proxmox/disarm.ts';
 import { inspectNodes, surveyCluster, type Survey } from './survey.ts';
 import { sortedNodeNames } from './trial/file-state.ts';
 import { takeSnapshot } from './trial/health.ts';

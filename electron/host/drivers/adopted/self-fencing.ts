@@ -10,7 +10,7 @@ import {
   type FencingRisk,
 } from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
-import { findManager, isHaArmed } from './proxmox/fencing.ts';
+import { findManager, isHaArmed } from '../proxmox/fencing.ts';
 import { unconnectedOf, type Survey } from './survey.ts';
 import { graceS } from './trial/timer-settings.ts';
 import type { TrialHost } from './trial/trial-host.ts';

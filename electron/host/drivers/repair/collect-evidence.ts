@@ -23,7 +23,7 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { dialectOf } from '../../inspect/read-versions.ts';
 import { DISARM_COMMANDS } from '../adopted/disarm.ts';
-import { disarmMethodOf, WHILE_DISARMED } from '../adopted/proxmox/fencing.ts';
+import { disarmMethodOf, WHILE_DISARMED } from '../proxmox/fencing.ts';
 import { listLookupQuestions, listStateQuestions, SERVICES_SCRIPT, type Lookups } from './questions.ts';
 import { hasSystemd, readEvidence, readQnetdClients, readService } from './read-evidence.ts';
 

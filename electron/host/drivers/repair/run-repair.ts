@@ -13,7 +13,7 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import type { Executed } from '../../ssh/command.ts';
 import { BACKUP_DIRECTORY } from '../adopted/membership/backup.ts';
 import { prepareProcedure, type HostStep } from '../adopted/membership/procedure.ts';
-import { HaHold } from '../adopted/proxmox/disarm.ts';
+import { HaHold } from '../proxmox/disarm.ts';
 import { until } from '../adopted/wait.ts';
 import type { DriverContext } from '../driver.ts';
 import { collectEvidence } from './collect-evidence.ts';

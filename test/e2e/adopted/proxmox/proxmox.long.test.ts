@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { finding } from '../../../../agent/health/finding.ts';
 import type { AdoptedCluster, Snapshot } from '../../../../electron/host/api.ts';
-import { leftoversOf } from '../../../../electron/host/drivers/adopted/proxmox/leftovers.ts';
+import { leftoversOf } from '../../../../electron/host/drivers/proxmox/leftovers.ts';
 import { FORMER_NODE, keyOf } from '../../../unit/adopted/former-node.ts';
 import { SimulatedCluster } from '../../../unit/repair/simulated-cluster.ts';
 import { openPage, type OpenPage } from '../../app.ts';

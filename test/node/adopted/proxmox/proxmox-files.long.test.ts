@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import * as files from '../../../../electron/host/drivers/adopted/proxmox/files.ts';
+import * as files from '../../../../electron/host/drivers/proxmox/files.ts';
 import type { FileOutcome } from '../../../../electron/host/api.ts';
 import { openConnection, type SshConnection } from '../../../../electron/host/ssh/connection.ts';
 import { LabNodes, until, whyNoLab } from '../../lab-nodes.ts';

@@ -8,7 +8,7 @@ import { after, before, describe, test } from 'node:test';
 import { deviceOf, model, parse, raiseConfigVersion } from '../../../../agent/conf/index.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import type { HostView, OperationView, PlanAnswers, ProcedurePlan } from '../../../../electron/host/api.ts';
-import { readQnetd } from '../../../../electron/host/drivers/adopted/proxmox/qdevice-rules.ts';
+import { readQnetd } from '../../../../electron/host/drivers/proxmox/qdevice-rules.ts';
 import { NODE_SHELL, QDEVICE_SHELL, STACK_SHELL } from '../../../../electron/host/node-scripts/scripts.ts';
 import { AppOnCluster } from '../../app-on-cluster.ts';
 import { until } from '../../lab-nodes.ts';

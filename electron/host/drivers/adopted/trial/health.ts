@@ -18,10 +18,10 @@ import { askMembers, type Member } from '../../../inspect/ask-members.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import { isFinished } from '../../../inspect/trial-state.ts';
 import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
-import { askPacemakerHaOn } from '../pacemaker/ha.ts';
-import { isHaDisarmed } from '../proxmox/fencing.ts';
-import { proxmoxHaView } from '../proxmox/ha-view.ts';
-import { readState, stateScript } from '../proxmox/state.ts';
+import { askPacemakerHaOn } from '../../pacemaker/ha.ts';
+import { isHaDisarmed } from '../../proxmox/fencing.ts';
+import { proxmoxHaView } from '../../proxmox/ha-view.ts';
+import { readState, stateScript } from '../../proxmox/state.ts';
 import type { SurveyedNode } from '../survey.ts';
 import { sameSettings } from './file-state.ts';
 

@@ -14,7 +14,7 @@ import {
   TRIAL_DIRECTORY,
 } from '../../../node-scripts/scripts.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
-import { PACEMAKER_STOP_S } from '../pacemaker/stop-shell.ts';
+import { PACEMAKER_STOP_S } from '../../pacemaker/stop-shell.ts';
 import type { Disarmed } from '../active-ha.ts';
 import { firewallSettingsFile, haSettingsFile, settingsFile, type TimerSettings } from './timer-settings.ts';
 

@@ -1,0 +1,57 @@
+/** The drivers of clusters that run Corosync with Pacemaker, or alone. */
+import { askForecast } from '../../inspect/ask-forecast.ts';
+import type { ClusterDriver } from '../driver.ts';
+import { adoptedDriver } from '../adopted/driver.ts';
+import { membersOf } from '../adopted/members.ts';
+import { changeQDeviceWith, joinWith, removeWith } from '../adopted/membership/operations.ts';
+import { expectVotesThrough } from '../adopted/operations.ts';
+import { setMaintenanceMode } from '../adopted/maintenance-mode.ts';
+import { AdoptedEdge } from '../adopted/rolling/edge.ts';
+import { standbyThrough } from '../adopted/standby.ts';
+import { askPacemakerHa, clearHaError, NO_HA, pacemakerHa } from './ha.ts';
+import { planJoinByTool, planRemovalByTool } from './membership/by-tool.ts';
+import { pcsQDevicePlanners } from './pcs/qdevice.ts';
+import { pacemakerWorkloads } from './rolling.ts';
+import { requestPacemakerStandby } from './standby.ts';
+
+/** Joins, removals and standby inspect the nodes again, and leave out the steps for Pacemaker where there is none. */
+export const corosyncAloneDriver: ClusterDriver = {
+  ...adoptedDriver,
+  type: 'corosync',
+  expectVotes: expectVotesThrough('corosync-quorumtool -e'),
+  askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, false),
+  haState: async () => NO_HA,
+  standby: standbyThrough(requestPacemakerStandby),
+
+  join: joinWith(planJoinByTool),
+
+  removal: removeWith(planRemovalByTool),
+};
+
+/** Pacemaker with neither pcs nor crmsh. */
+export const pacemakerDriver: ClusterDriver = {
+  ...corosyncAloneDriver,
+  type: 'pacemaker',
+  traits: { ...adoptedDriver.traits, standbyBy: 'Pacemaker' },
+  askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, true),
+  haState: ({ fleet }, clusterId) => pacemakerHa(fleet, clusterId),
+  haControl: {
+    clearHaError,
+    pauseHa: ({ fleet }, clusterId, isPaused) => setMaintenanceMode(() => askPacemakerHa(fleet, clusterId), isPaused),
+  },
+  rolling: {
+    ledBy: 'app',
+    edge: ({ fleet }, clusterId) => new AdoptedEdge(fleet, clusterId, pacemakerWorkloads(fleet, clusterId)),
+  },
+};
+
+export const pcsDriver: ClusterDriver = {
+  ...pacemakerDriver,
+  type: 'pcs',
+  qdevice: changeQDeviceWith(pcsQDevicePlanners),
+};
+
+export const crmDriver: ClusterDriver = {
+  ...pacemakerDriver,
+  type: 'crm',
+};

@@ -1,0 +1,170 @@
+/** Creates a cluster on a standalone Proxmox VE host with "pvecm create". */
+import { familyOf } from '../../../../agent/conf/address.ts';
+import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
+import { readWatchdog, WATCHDOG_SHELL } from '../../../../agent/health/readers/proxmox-ha.ts';
+import type { CreateRequest } from '../../../../agent/rpc/api.ts';
+import { quote, quoteAll } from '../../../../agent/shell-word.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { isConfigured } from '../../inspect/facts.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../inspect/questions.ts';
+import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
+import type { Features } from '../driver.ts';
+import { backupStep, type Backup } from '../adopted/membership/backup.ts';
+import { startProcedure } from '../adopted/membership/operations.ts';
+import { commandStep, prepareProcedure } from '../adopted/membership/procedure.ts';
+import type { HostAction, HostStep, PreparedProcedure } from '../adopted/membership/procedure.ts';
+import { until } from '../adopted/wait.ts';
+import { checkCreation, formatCreateCommand } from './creation-rules.ts';
+import { findPvecmError } from './pvecm-output.ts';
+import { connectTo, runSeparationScript } from './separation-script.ts';
+
+const ASK_MS = 30_000;
+const CREATE_MS = 300_000;
+const QUORUM_MS = 60_000;
+
+const AUTHKEY = '/etc/corosync/authkey';
+
+/** One short command, because the page asks while the administrator types. */
+const questionsFor = (names: readonly string[]): string => `limited 3 test -e /etc/pve/.members && echo mounted
+limited 3 test -e ${TREE_CONF} && echo in-cluster
+${WATCHDOG_SHELL}
+[ "$(readlink /etc/systemd/system/corosync.service)" != /dev/null ] || echo masked
+for file in ${AUTHKEY} ${LOCAL_CONF}; do [ ! -e $file ] || echo $file; done
+grep -Eq '^PermitRootLogin[[:space:]]+yes[[:space:]]*$' /etc/ssh/sshd_config || echo restricts-root
+ip -o address show scope global | awk '{ sub("/.*", "", $4); print "address", $4 }'
+for name in ${quoteAll(names)}; do
+  limited 2 getent ahosts -- "\${name:-$(uname -n)}" | while read -r address _; do echo "resolved $address $name"; done
+done
+exit 0`;
+
+/** Takes back a creation that failed at any point, also the deletion of old files before it. */
+function undoCreation(link: RemoteHost, backup: Backup): HostAction {
+  return {
+    id: 'create-undo',
+    title: 'Make the host standalone again',
+    where: link.entry.name,
+    command: null,
+    async run({ log }) {
+      const state = await connectTo(link).shell(
+        `[ -e /etc/pve/.members ] && [ ! -e ${TREE_CONF} ] || echo changed`,
+        ASK_MS,
+      );
+      if (state !== '') await runSeparationScript(link, log);
+      const archive = quote(backup.archive() ?? '');
+      const restore = `rm -f ${AUTHKEY}
+! tar -tzf ${archive} etc/corosync >/dev/null 2>&1 || tar -xzf ${archive} -C / etc/corosync 2>&1`;
+      await connectTo(link).shell(restore, ASK_MS);
+    },
+  };
+}
+
+async function waitForCluster(link: RemoteHost, clusterName: string): Promise<void> {
+  await until(QUORUM_MS, async () => {
+    const facts = await link.inspect();
+    if (model(parse(facts?.treeConf ?? '')).totem.clusterName !== clusterName) return `${TREE_CONF} cannot be read`;
+    if (facts?.cmap.get('totem.cluster_name') !== clusterName) return 'Corosync is not running the new corosync.conf';
+    if (facts.quorum?.quorate !== true) return 'The new cluster has no quorum';
+    const script = `${HEALTH_SHELL}\n! limited 5 grep -q '"quorate": 1' /etc/pve/.members || print_writable`;
+    return (await connectTo(link).shell(script, ASK_MS)) === 'writable yes' ? null : '/etc/pve is read-only';
+  });
+}
+
+function createStep(link: RemoteHost, request: CreateRequest): HostAction {
+  const host = connectTo(link);
+  const command = formatCreateCommand(request);
+  const step = commandStep(host, { id: 'create', title: 'Create the cluster', command, timeoutMs: CREATE_MS });
+  return {
+    ...step,
+    async run({ log, passwords }) {
+      const lines: string[] = [];
+      const remember = (line: string): void => {
+        lines.push(line);
+        log(line);
+      };
+      await step.run({ passwords, log: remember });
+      // pvecm runs the creation in a worker, and exits with 0 even when that has failed.
+      const isRunning = `limited 5 test -s ${TREE_CONF} && pidof corosync >/dev/null && echo yes; exit 0`;
+      if ((await connectTo(link).shell(isRunning, ASK_MS)) === 'yes') return;
+      const reason = findPvecmError(lines.join('\n')) ?? 'Corosync is not running. See "journalctl -u corosync" there.';
+      throw new Error(`pvecm create failed on ${host.name}: ${reason}`);
+    },
+  };
+}
+
+async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequest): Promise<PreparedProcedure> {
+  const link = fleet.host(hostId);
+  const host = connectTo(link);
+  const names =
+    request.links.length === 0
+      ? ['']
+      : request.links
+          .map(({ address }) => address)
+          .filter((address) => familyOf(address) === null && isHostName(address));
+  const lines = (await host.shell(questionsFor(names), ASK_MS)).split('\n');
+  const valuesOf = (key: string): string[][] =>
+    lines.map((line) => line.split(' ')).flatMap(([first, ...values]) => (first === key ? [values] : []));
+  const resolve = (name: string): string[] =>
+    valuesOf('resolved').flatMap(([address = '', of = '']) => (of === name ? address : []));
+  const checks = checkCreation(
+    {
+      name: host.name,
+      version: link.adopted?.versions.proxmox ?? null,
+      isMounted: lines.includes('mounted'),
+      isInCluster: lines.includes('in-cluster') || (link.adopted !== null && isConfigured(link.adopted)),
+      isWatchdogArmed: readWatchdog(lines.join('\n')) !== false,
+      addresses: valuesOf('address').flat(),
+      resolved: new Map(names.map((name) => [name, resolve(name)])),
+      clusterNames: fleet.clusters().map(({ name }) => name),
+    },
+    request,
+  );
+  // pvecm would reuse the key of an earlier cluster, and pmxcfs keeps a local file that has a higher config_version.
+  const oldFiles = [AUTHKEY, LOCAL_CONF].filter((file) => lines.includes(file));
+  const backup = backupStep(host, 'before-creation', ['/etc/corosync', '/etc/ssh/sshd_config']);
+  const optional = (isNeeded: boolean, id: string, title: string, command: string): HostStep[] =>
+    isNeeded ? [commandStep(host, { id, title, command })] : [];
+  const changes: HostStep[] = [
+    ...optional(oldFiles.length > 0, 'old-files', 'Delete old Corosync files', `rm ${oldFiles.join(' ')}`),
+    ...optional(lines.includes('masked'), 'unmask', 'Unmask Corosync', 'systemctl unmask corosync'),
+    createStep(link, request),
+    {
+      id: 'verify',
+      title: 'Check that the cluster has quorum and that /etc/pve is writable',
+      where: host.name,
+      command: 'pvecm status',
+      run: () => waitForCluster(link, request.clusterName),
+    },
+  ];
+  return prepareProcedure({
+    tool: 'pvecm',
+    checks,
+    losses: [
+      ...oldFiles.map((file) => `${file} is backed up and replaced.`),
+      ...(lines.includes('restricts-root')
+        ? ['pvecm sets "PermitRootLogin yes" in /etc/ssh/sshd_config. The backup keeps the old file.']
+        : []),
+    ],
+    steps: [
+      backup,
+      ...changes.map((step, index) => (index === 0 ? { ...step, undo: undoCreation(link, backup) } : step)),
+    ],
+  });
+}
+
+export const proxmoxCreation: Features['creation'] = {
+  planCreation: async ({ fleet }, hostId, request) => (await prepareCreation(fleet, hostId, request)).plan,
+  createCluster(context, hostId, request) {
+    const link = context.fleet.host(hostId);
+    const operation = {
+      kind: 'create',
+      title: `Create the cluster ${request.clusterName}`,
+      result: `Cluster ${request.clusterName} created, with ${link.entry.name} as its first node.`,
+      hostIds: [hostId],
+    } as const;
+    return startProcedure(context, operation, async () => {
+      await link.inspect();
+      return prepareCreation(context.fleet, hostId, request);
+    });
+  },
+};

@@ -1,0 +1,108 @@
+/** Disarms HA of Proxmox VE for a join, a removal or a repair. A timer on each node arms it again when the app is gone. */
+import { randomUUID } from 'node:crypto';
+import { listed } from '../../../../agent/conf/named-node.ts';
+import type { Say } from '../../../../agent/procedure.ts';
+import { messageOf } from '../../../../agent/result.ts';
+import type { Check } from '../../api.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import type { ProxmoxDisarming } from '../adopted/active-ha.ts';
+import { DISARM_COMMANDS, disarmHa, HA_STEP_MS } from '../adopted/disarm.ts';
+import type { HostStep } from '../adopted/membership/procedure.ts';
+import { inspectNodes, unconnectedOf, type Survey } from '../adopted/survey.ts';
+import { LEASE_S, renewLease } from '../adopted/trial/lease.ts';
+import { onAll } from '../adopted/on-nodes.ts';
+import { TrialHost } from '../adopted/trial/trial-host.ts';
+import { until } from '../adopted/wait.ts';
+import { disarmMethodOf, isHaArmed, WHILE_DISARMED, whyNotArmed } from './fencing.ts';
+
+interface HeldNode {
+  readonly name: string;
+  readonly link: RemoteHost;
+}
+
+/** If the manager's node has died, the next manager waits 120 s for its lock. */
+const ARM_MS = 180_000;
+
+export const waitUntilArmed = (links: readonly RemoteHost[], withinMs = ARM_MS): Promise<void> =>
+  until(withinMs, async () => whyNotArmed(await inspectNodes(links)));
+
+/** Uses the current connection, because the first one may be lost during the procedure. */
+function hostOf({ link: { ssh }, name }: HeldNode): TrialHost {
+  if (ssh === null) throw new Error(`${name} is unreachable.`);
+  return new TrialHost(name, 0, ssh);
+}
+
+export class HaHold {
+  readonly #id = randomUUID();
+  readonly #nodes: readonly HeldNode[];
+  readonly #by: ProxmoxDisarming;
+  #endLease: (() => Promise<void>) | null = null;
+
+  /** `nodes`: all members of the quorate partition. */
+  constructor(nodes: readonly HeldNode[], by: ProxmoxDisarming) {
+    this.#nodes = nodes;
+    this.#by = by;
+  }
+
+  /** Call `arm` afterwards in any case, also when this has failed. */
+  async disarm(log: Say): Promise<void> {
+    const id = this.#id;
+    this.#endLease = renewLease(this.#nodes, async (node) => hostOf(node).postpone(id, LEASE_S));
+    await onAll(this.#nodes, async (node) => hostOf(node).startHaTimer(id, { by: this.#by }, LEASE_S));
+    log(`Each node arms HA again if it does not hear from this app for ${LEASE_S} s.`);
+    await disarmHa(this.#by, this.#nodes, async (node, command) => hostOf(node).runHa(id, command, HA_STEP_MS));
+    log(`The watchdog is closed on ${listed(this.#nodes.map(({ name }) => name))}.`);
+  }
+
+  async arm(log: Say): Promise<void> {
+    if (this.#endLease === null) return;
+    await this.#endLease();
+    this.#endLease = null;
+    // A timer that misses this fires when its lease ends.
+    await Promise.allSettled(this.#nodes.map(async (node) => hostOf(node).confirm(this.#id)));
+    await waitUntilArmed(this.#nodes.map(({ link }) => link)).catch((error: unknown) => {
+      const advice = 'The nodes keep trying to arm it: check the High availability page.';
+      throw new Error(`${messageOf(error)}. ${advice}`, { cause: error });
+    });
+    log('HA is armed again.');
+  }
+}
+
+/**
+ * The step that disarms HA, and the check that announces it. Neither is needed without a `reason` (a sentence), or where no
+ * watchdog is armed. `leaving`: the ids of the online nodes that stop their own HA services.
+ */
+export function planDisarm(
+  survey: Pick<Survey, 'nodes' | 'status'>,
+  reason: string | null,
+  leaving: readonly number[] = [],
+): { checks: Check[]; steps: HostStep[] } {
+  const unconnected = unconnectedOf(survey);
+  if (reason === null || !isHaArmed(survey.nodes, unconnected.length > 0)) return { checks: [], steps: [] };
+  const check = { id: 'disarm-ha', title: 'HA is disarmed for this change' };
+  const why = `${reason} HA fences a node 60 s after it loses quorum.`;
+  if (unconnected.length > 0) {
+    const detail = `${why} To disarm HA, this app must be connected to ${listed(unconnected)}. Add every node as a host first.`;
+    return { checks: [{ ...check, title: 'HA can be disarmed', state: 'fail', detail }], steps: [] };
+  }
+  const isOnline = (id: number): boolean =>
+    survey.status.members.some(({ nodeId, state }) => nodeId === id && state === 'member');
+  const nodes = survey.nodes.filter(({ nodeId }) => isOnline(nodeId) && !leaving.includes(nodeId));
+  const by = disarmMethodOf(survey.nodes);
+  const hold = new HaHold(nodes, by);
+  const where = listed(nodes.slice(0, by === 'proxmox' ? 1 : undefined).map(({ name }) => name));
+  const { arm, disarm } = DISARM_COMMANDS[by];
+  return {
+    checks: [{ ...check, state: 'warn', detail: `${why} ${WHILE_DISARMED}` }],
+    steps: [
+      {
+        id: 'disarm-ha',
+        title: 'Disarm HA',
+        where,
+        command: disarm,
+        run: ({ log }) => hold.disarm(log),
+        release: { id: 'arm-ha', title: 'Arm HA again', where, command: arm, run: ({ log }) => hold.arm(log) },
+      },
+    ],
+  };
+}

@@ -1,0 +1,83 @@
+/** The driver of clusters of Proxmox VE, which are changed through /etc/pve and its own tools. */
+import { sanitized } from '../../agent/received.ts';
+import { author } from '../../author.ts';
+import type { ClusterDriver } from '../driver.ts';
+import { adoptedDriver } from '../adopted/driver.ts';
+import { changeQDeviceWith, joinWith, removeWith } from '../adopted/membership/operations.ts';
+import { expectVotesThrough } from '../adopted/operations.ts';
+import { AdoptedEdge } from '../adopted/rolling/edge.ts';
+import { standbyThrough } from '../adopted/standby.ts';
+import { bringBack } from './bring-back.ts';
+import { changeGuests, openGuestConsole, openGuestScreen } from './change-guest.ts';
+import { cleanUp, removedNodes } from './clean-up.ts';
+import { proxmoxCreation } from './creation.ts';
+import { applyProxmoxFirewall } from './firewall-operation.ts';
+import { confirmFirewallTrial, rollBackFirewall } from './firewall-trial-end.ts';
+import { firewallState, reaches } from './firewall.ts';
+import { guestBackups, guestDetails } from './guest-details.ts';
+import { guestsOnProxmox } from './guests.ts';
+import { askProxmoxHa, clearHaError, pauseHa } from './ha.ts';
+import { planProxmoxJoin } from './join.ts';
+import { askProxmox } from './may-stop.ts';
+import { proxmoxQDevice } from './qdevice.ts';
+import { recoverGuests } from './recover-guests.ts';
+import { planProxmoxRemoval } from './remove-node.ts';
+import { proxmoxWorkloads } from './rolling.ts';
+import { proxmoxSeparation } from './separation.ts';
+import { requestProxmoxStandby } from './standby.ts';
+import { contentOnProxmox, storagesOnProxmox } from './storages.ts';
+
+export const proxmoxDriver: ClusterDriver = {
+  ...adoptedDriver,
+  type: 'proxmox',
+  traits: {
+    ...adoptedDriver.traits,
+    joinProxmoxHosts: true,
+    removal: 'must-be-off',
+    shareFiles: true,
+    proxmoxConfRules: true,
+    standbyBy: 'Proxmox VE',
+  },
+
+  expectVotes: expectVotesThrough('pvecm expected'),
+  askBeforeStop: async ({ fleet }, clusterId, { name }) => sanitized(await askProxmox(fleet, clusterId, name)),
+  haState: async ({ fleet }, clusterId) => (await askProxmoxHa(fleet, clusterId)).view,
+  standby: standbyThrough(requestProxmoxStandby),
+
+  join: joinWith(planProxmoxJoin),
+  removal: removeWith(planProxmoxRemoval),
+  leftovers: { leftovers: ({ fleet }, clusterId) => removedNodes(fleet, clusterId), cleanUp },
+  creation: proxmoxCreation,
+  separation: proxmoxSeparation,
+  qdevice: changeQDeviceWith(proxmoxQDevice),
+
+  bringBack,
+  recoverGuests,
+  rolling: {
+    ledBy: 'app',
+    edge: ({ fleet }, clusterId) => new AdoptedEdge(fleet, clusterId, proxmoxWorkloads(fleet, clusterId)),
+  },
+  firewall: {
+    program: 'pve-firewall',
+    firewall: ({ fleet }, clusterId) => firewallState(fleet, clusterId),
+    applyFirewall: applyProxmoxFirewall,
+    confirmFirewall: ({ fleet }, clusterId) => confirmFirewallTrial(fleet, clusterId),
+    rollBackFirewall: ({ fleet }, clusterId) => rollBackFirewall(fleet, clusterId, author()),
+    reaches: ({ fleet }, clusterId, question) => reaches(fleet, clusterId, question),
+  },
+  guests: {
+    guests: async ({ fleet }, clusterId) => ({ guests: await guestsOnProxmox(fleet, clusterId), missing: [] }),
+    guestDetails,
+    guestBackups,
+    changeGuests,
+  },
+  guestConsoles: { openGuestConsole, openGuestScreen },
+  storage: {
+    storages: ({ fleet }, clusterId) => storagesOnProxmox(fleet, clusterId),
+    storageContent: ({ fleet }, clusterId, node, id) => contentOnProxmox(fleet, clusterId, node, id),
+  },
+  haControl: {
+    clearHaError,
+    pauseHa,
+  },
+};

@@ -1,0 +1,94 @@
+/** Decides from each node's own facts whether HA of Proxmox VE would fence a node that loses quorum. Pure. */
+import { listed } from '../../../../agent/conf/named-node.ts';
+import { isOrAre } from '../../../../agent/counted.ts';
+import { frozenOn, type HaManager } from '../../../../agent/health/readers/proxmox-ha.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+import type { Fencing, ProxmoxDisarming } from '../adopted/active-ha.ts';
+
+export interface HaNodeFacts {
+  readonly name: string;
+  readonly facts: Pick<AdoptedFacts, 'ha' | 'quorum' | 'versions'>;
+}
+
+const quorateOf = (nodes: readonly HaNodeFacts[]): HaNodeFacts[] =>
+  nodes.filter(({ facts }) => facts.quorum?.quorate === true);
+
+/** The manager's status as a quorate node has it. */
+export const findManager = (nodes: readonly HaNodeFacts[]): HaManager | null =>
+  quorateOf(nodes).flatMap(({ facts }) => facts.ha?.manager ?? [])[0] ?? null;
+
+/**
+ * Whether a watchdog is armed, or may be within HA's next rounds. A node that has not told counts as armed.
+ * `hasUnconnected`: a member is online, and missing from `nodes`.
+ */
+export function isHaArmed(nodes: readonly HaNodeFacts[], hasUnconnected = false): boolean {
+  if (nodes.some(({ facts: { ha } }) => !ha || ha.isWatchdogArmed)) return true;
+  // Without quorum the stored status is old, but HA acts on it as soon as quorum returns.
+  const manager = findManager(nodes) ?? nodes[0]?.facts.ha?.manager ?? null;
+  const runsLrm = hasUnconnected || nodes.some(({ facts }) => facts.ha?.runsLrm);
+  if (manager === null) return runsLrm;
+  if (manager.services.length === 0) return false;
+  const isArming = nodes.some(({ facts }) => facts.ha?.isArmPending);
+  return runsLrm && (manager.disarm !== 'disarmed' || isArming);
+}
+
+/** HA has guests, and is disarmed by either method. */
+export function isHaDisarmed(nodes: readonly HaNodeFacts[]): boolean {
+  const manager = findManager(nodes);
+  if (manager === null) return false;
+  const members = quorateOf(nodes);
+  const isConnected = (id: number): boolean => members.some(({ facts }) => facts.quorum?.localNode === id);
+  const areAllStopped = members.every(
+    ({ facts: { ha, quorum } }) => ha?.runsLrm === false && quorum?.members.every(({ nodeId }) => isConnected(nodeId)),
+  );
+  return manager.disarm !== null || (manager.services.length > 0 && areAllStopped);
+}
+
+/** Null once HA manages the guests of these nodes again; otherwise what is missing. */
+export function whyNotArmed(nodes: readonly HaNodeFacts[]): string | null {
+  const manager = findManager(nodes);
+  if (manager === null) return 'No quorate node has told the state of HA';
+  if (manager.disarm !== null) return 'HA is still disarmed';
+  const members = quorateOf(nodes);
+  const frozen = members.flatMap(({ name }) => frozenOn(manager, name));
+  if (frozen.length > 0) return `${listed(frozen)} ${isOrAre(frozen)} still frozen`;
+  const open = members.find(
+    ({ facts, name }) =>
+      facts.ha?.isWatchdogArmed !== true &&
+      manager.services.some(({ node, state }) => node === name && state === 'started'),
+  );
+  return open === undefined ? null : `The watchdog on ${open.name} is not armed yet`;
+}
+
+/** A manager that is older than 5.1.3 would drop the request, and an older LRM would keep its watchdog. */
+export const disarmMethodOf = (nodes: readonly Pick<HaNodeFacts, 'facts'>[]): ProxmoxDisarming =>
+  nodes.every(({ facts }) => isAtLeast(facts.versions.packages.get('pve-ha-manager') ?? '', [5, 1, 3]))
+    ? 'proxmox'
+    : 'proxmox-services';
+
+export const WHILE_DISARMED =
+  'If a node fails while HA is disarmed, its guests stay frozen: HA cannot tell whether they still run. An alarm then offers to recover them after you confirm that the node is off.';
+
+/** Null where no watchdog is armed. */
+export function fencingOfProxmox(nodes: readonly HaNodeFacts[], hasUnconnected: boolean): Fencing | null {
+  if (!isHaArmed(nodes, hasUnconnected)) return null;
+  const sentence = 'HA is armed: Proxmox VE fences (resets) a node 60 s after it loses quorum.';
+  return hasUnconnected
+    ? { sentence, advice: null, canDisarm: false, disarm: null }
+    : {
+        sentence,
+        advice: null,
+        canDisarm: true,
+        warningWhileDisarmed: WHILE_DISARMED,
+        disarm: { by: disarmMethodOf(nodes) },
+      };
+}
+
+function isAtLeast(version: string, least: readonly number[]): boolean {
+  const parts = version.split(/[.~+-]/).map(Number);
+  for (const [index, wanted] of least.entries()) {
+    const part = parts[index] ?? 0;
+    if (part !== wanted) return part > wanted;
+  }
+  return true;
+}

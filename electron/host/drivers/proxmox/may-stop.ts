@@ -1,0 +1,91 @@
+/** Asks Proxmox VE for the facts about a node that is to stop which only its nodes know. Changes nothing. */
+import { readGuest } from '../../../../agent/guests/conf/guest-conf.ts';
+import { isUnusedSlot } from '../../../../agent/guests/conf/named-volumes.ts';
+import { ownStoragesIn } from '../../../../agent/guests/storages/own-storages.ts';
+import { freeMemory } from '../../../../agent/may-stop/measured.ts';
+import { quote } from '../../../../agent/shell-word.ts';
+import type { GuestLimits, GuestView, StopDetails } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import { askMembers } from '../../inspect/ask-members.ts';
+import { membersOf } from '../adopted/members.ts';
+import { whyRefused } from './guest-progress.ts';
+import { judgeLines } from './guest-lines.ts';
+import { isLocal, replicasOf, volumesOf, whyVolumesStay } from './guest-volumes.ts';
+import { confOf, filesIn } from './guests.ts';
+import { mayChoose } from './ha-rules.ts';
+import { serviceOfGuest } from './ha-status.ts';
+import { proxmoxState } from './ha.ts';
+import type { ProxmoxState } from './state.ts';
+
+/** Finds what keeps a guest of Proxmox VE from leaving its node. `files`: of /etc/pve, by their paths. `others`: the other nodes. */
+export function limitsOf(
+  state: ProxmoxState,
+  guest: GuestView,
+  files: ReadonlyMap<string, string>,
+  others: readonly string[],
+): GuestLimits {
+  const { devices, unchecked } = judgeLines(readGuest(files.get(confOf(guest)) ?? ''), guest.kind);
+  const isOff = guest.state === 'off';
+  const blocking = devices.filter(({ isMapped }) => !isMapped || !isOff).map(({ key }) => key);
+  // Proxmox VE migrates more volumes of a guest that is off.
+  const refusals = others.map(
+    (target) =>
+      whyRefused(state, guest.vmid, { kind: 'move', target }) ?? (isOff ? null : whyVolumesStay(files, guest, target)),
+  );
+  const ofNodes = refusals.includes(null) ? null : [...new Set(refusals)].join(' ') || null;
+  const ofGuest = guest.lock === null ? null : `It is locked: ${guest.lock}.`;
+  const disks = volumesOf(files, guest).filter(
+    (one) => isLocal(one) && !one.isCdrom && !one.isSharedPath && one.snapshot === null && !isUnusedSlot(one.slot),
+  );
+  const isReplicated = disks.length > 0 && disks.every((one) => one.isReplicated);
+  const replicas = isReplicated ? replicasOf(files, guest.vmid).filter((node) => others.includes(node)) : [];
+  const service = serviceOfGuest(state.ha, guest.vmid);
+  const nodes = state.ha.nodes.filter(({ name }) => others.includes(name));
+  const choices = service === undefined ? others : mayChoose({ ...state.ha, nodes }, service);
+  // HA does not know where the replicas are.
+  const hasNode = choices.length > 0 && (!isReplicated || choices.every((node) => replicas.includes(node)));
+  return {
+    unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} on its node.` : (ofGuest ?? ofNodes),
+    barred: others.filter((_, index) => refusals[index] !== null),
+    canRestart: hasNode && !state.ha.isDisarmed && devices.every(({ isMapped }) => isMapped),
+    ...(replicas.length > 0 && { replicas }),
+    ...(unchecked.length > 0 && { unchecked }),
+  };
+}
+
+export async function askProxmox(fleet: Fleet, clusterId: string, node: string): Promise<StopDetails> {
+  const [printed, state] = await Promise.all([
+    askMembers(membersOf(fleet, clusterId), proxmoxScript(node), (text) => text),
+    proxmoxState(fleet, clusterId, true),
+  ]);
+  const files = filesIn(printed);
+  const others = fleet.cluster(clusterId).members.flatMap(({ name }) => (name === node ? [] : [name]));
+  const limits = state.guests
+    .filter((guest) => guest.node === node)
+    .map((guest) => [guest.vmid, limitsOf(state, guest, files, others)] as const);
+  return { ...readProxmox(printed), limits: Object.fromEntries(limits) };
+}
+
+/**
+ * Prints the files of the guests and storages. A form feed and its path come before each file, because no line of these files
+ * has a form feed.
+ */
+const proxmoxScript = (node: string): string =>
+  `cd /etc/pve && limited 5 ls nodes >/dev/null || exit 1
+for file in .rrd storage.cfg replication.cfg nodes/${quote(node)}/qemu-server/*.conf nodes/${quote(node)}/lxc/*.conf; do
+  [ -f "$file" ] && printf '\\f%s\\n' "$file" && timeout -k 1 5 cat "$file"
+done; exit 0`;
+
+export function readProxmox(printed: string): StopDetails {
+  const files = filesIn(printed);
+  const own = [...files].flatMap(([path, text]) => {
+    const [, folder, vmid] = /\/(qemu-server|lxc)\/(\d+)\.conf$/.exec(path) ?? [];
+    const kind = folder === 'lxc' ? 'container' : 'vm';
+    return vmid === undefined ? [] : [[vmid, ownStoragesIn(text, kind, files.get('storage.cfg') ?? '')] as const];
+  });
+  return {
+    pacemaker: null,
+    ownStorages: Object.fromEntries(own),
+    free: Object.fromEntries(freeMemory(files.get('.rrd') ?? '')),
+  };
+}
