@@ -11,6 +11,7 @@ import {
   isOpen,
   joiningOf,
   leavingOf,
+  loadTimeOf,
   stageOf,
   type NodeAnswer,
   type Outcome,
@@ -42,7 +43,8 @@ export interface Progress {
 
 /** The next change of the record. */
 export type Course =
-  | { readonly kind: 'stage'; readonly stage: number; readonly turn: number | null }
+  /** `startDelayMs` is added to the time of the stages `load`. */
+  | { readonly kind: 'stage'; readonly stage: number; readonly turn: number | null; readonly startDelayMs?: number }
   | { readonly kind: 'turn'; readonly turn: number | null }
   | { readonly kind: 'undo'; readonly by: string | null; readonly reason: string }
   | { readonly kind: 'end'; readonly outcome: Outcome['kind']; readonly by: string | null; readonly reason: string };
@@ -64,8 +66,7 @@ export function steer(rollout: Rollout, progress: Progress): Course | null {
   if (undo !== null) {
     // Does not wait for nodes outside the ring: they roll back by their own clocks.
     const waiting = nodes.filter((node) => ring.has(node) && answers.get(node)?.state !== 'back');
-    const loadMs = rollout.stages.find(({ name }) => name === 'load')?.withinMs ?? 0;
-    if (waiting.length > 0 && waited <= Math.max(ROLLBACK_MS, loadMs))
+    if (waiting.length > 0 && waited <= Math.max(ROLLBACK_MS, loadTimeOf(rollout)))
       return isInTurn(rollout) ? nextTurn(waiting) : null;
     return { kind: 'end', outcome: rollout.stage === 0 ? 'refused' : 'reverted', ...undo };
   }
@@ -90,7 +91,8 @@ export function steer(rollout: Rollout, progress: Progress): Course | null {
     return welcome(joining, lateMs, progress) ?? renewal(rollout, joining, progress);
   if (stage.name === 'confirm')
     return waited > stage.withinMs ? { kind: 'undo', by: null, reason: 'nobody confirmed it in time' } : null;
-  if (waiting.length === 0 && away.length === 0) return onward(rollout);
+  if (waiting.length === 0 && away.length === 0)
+    return onward(rollout, Math.max(0, ...nodes.map((node) => answers.get(node)?.startDelayMs ?? 0)));
   const turn = stage.inTurn === true && away.length === 0 ? nextTurn(waiting) : null;
   if (turn !== null || lateMs <= 0) return turn;
   return { kind: 'undo', by: null, reason: lateWords(stage, waiting, away, progress) };
@@ -129,9 +131,9 @@ function notJoined(joining: Joining, arrived: ReadonlySet<number>): string {
 const allowedMs = (joining: Joining, ring: ReadonlySet<number>): number =>
   joining.length > 0 && joining.every(({ nodeId }) => ring.has(nodeId)) ? SYNC_MS : 0;
 
-function onward({ stage, stages }: Rollout): Course {
+function onward({ stage, stages }: Rollout, startDelayMs = 0): Course {
   return stage + 1 < stages.length
-    ? { kind: 'stage', stage: stage + 1, turn: null }
+    ? { kind: 'stage', stage: stage + 1, turn: null, ...(startDelayMs > 0 && { startDelayMs }) }
     : { kind: 'end', outcome: 'confirmed', by: null, reason: 'it has been applied on every node' };
 }
 
@@ -256,8 +258,16 @@ const MARGIN_MS = 5_000;
 /** Applies `course` to the record. */
 export function steered(rollout: Rollout, course: Course, { by, atMs }: Pick<Outcome, 'by' | 'atMs'>): Rollout {
   switch (course.kind) {
-    case 'stage':
-      return { ...rollout, stage: course.stage, turn: course.turn };
+    case 'stage': {
+      const { stage, startDelayMs = 0, turn } = course;
+      const extend = (load: Stage): Stage => ({ ...load, withinMs: load.withinMs + startDelayMs });
+      return {
+        ...rollout,
+        stage,
+        turn,
+        stages: rollout.stages.map((next) => (next.name === 'load' ? extend(next) : next)),
+      };
+    }
     case 'turn':
       return { ...rollout, turn: course.turn };
     case 'undo':

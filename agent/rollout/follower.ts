@@ -37,7 +37,7 @@ const REST_MS = 2_000;
 const SOON_MS = { steering: 1, following: 25 };
 const FEW_NODES = 5;
 
-export type Said = Pick<NodeAnswer, 'state' | 'detail' | 'warnings'>;
+export type Said = Pick<NodeAnswer, 'state' | 'detail' | 'warnings' | 'startDelayMs'>;
 
 /** The present state, as this node sees it. */
 export interface Look extends SeenRollout {

@@ -113,6 +113,9 @@ export const stageOf = ({ stages, stage: index }: Rollout): Stage => {
   return found;
 };
 
+/** The time in which one node must run the change, and thus also its former state again. */
+export const loadTimeOf = ({ stages }: Rollout): number => stages.find(({ name }) => name === 'load')?.withinMs ?? 0;
+
 /** The state that a node publishes of its firewall. */
 const firewallFacts = z.object({
   isOn: z.boolean(),
@@ -142,6 +145,8 @@ const answer = z.object({
   detail: z.string(),
   /** Sentences for the person who confirms the change. */
   warnings: z.optional(z.array(z.string())),
+  /** In the stage `check`: for how long sbd will hold up Pacemaker after the restart of Corosync (SBD_DELAY_START). */
+  startDelayMs: z.optional(z.number()),
 });
 
 export type NodeAnswer = z.infer<typeof answer>;

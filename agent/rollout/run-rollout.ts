@@ -10,7 +10,7 @@ import { messageOf } from '../result.ts';
 import type { Node } from '../node/node.ts';
 import { Cancelled, throwIfCancelled, type PlannedStep, type Procedure, type Say } from '../procedure.ts';
 import { steered } from './decide.ts';
-import { isOpen, stageOf, type Outcome, wordsOf, type Rollout, type Stage } from './record.ts';
+import { isOpen, loadTimeOf, stageOf, type Outcome, wordsOf, type Rollout, type Stage } from './record.ts';
 import { allFacts, beginRollout, changeRecord, findRollout, readRecord } from './store.ts';
 
 const POLL_MS = 150;
@@ -114,9 +114,13 @@ export async function runRollout(
 /** The step of the procedure that shows this stage. All stages of one text of `between` share a step. */
 export const stepOf = ({ name, between }: Stage): string => (between === undefined ? name : `between-${between}`);
 
-/** Yields for each look. The last one begins after the deadline: the nodes may have finished while this process stood still. */
-async function* looks(clock: Ports['clock'], withinMs: number, signal?: AbortSignal): AsyncGenerator<void> {
-  for (const end = clock.monotonic() + withinMs; clock.monotonic() < end; await clock.sleep(POLL_MS, signal)) yield;
+/**
+ * Yields for each look. The last one begins after the deadline: the nodes may have finished while this process stood still.
+ * `withinMs` is asked each time, because the nodes may extend a stage.
+ */
+async function* looks(clock: Ports['clock'], withinMs: () => number, signal?: AbortSignal): AsyncGenerator<void> {
+  for (const start = clock.monotonic(); clock.monotonic() < start + withinMs(); await clock.sleep(POLL_MS, signal))
+    yield;
   yield;
 }
 
@@ -129,13 +133,15 @@ async function untilPast(
   say: Say,
 ): Promise<void> {
   const told = new Set<string>();
-  for await (const _ of looks(node.clock, (stages[index]?.withinMs ?? 0) * nodes.length + ROLLBACK_WAIT_MS, signal)) {
+  let stageMs = stages[index]?.withinMs ?? 0;
+  for await (const _ of looks(node.clock, () => stageMs * nodes.length + ROLLBACK_WAIT_MS, signal)) {
     throwIfCancelled(signal);
     // While the engine restarts the tree may not answer for a moment.
     const rollout = await findRollout(node.tree, id).catch(() => undefined);
     const facts = await allFacts(node.tree).catch(() => undefined);
     if (rollout === undefined || facts === undefined) continue;
     if (rollout === null) throw new Error('its record was removed from /etc/pve');
+    stageMs = rollout.stages[index]?.withinMs ?? stageMs;
     for (const { name, answer } of facts.values()) {
       const words = `${name}: ${answer?.detail ?? ''}`;
       if (answer?.id !== id || answer.stage !== index || answer.state !== 'done' || told.has(words)) continue;
@@ -150,7 +156,7 @@ async function untilPast(
 
 /** Waits until a rollout without a person's confirmation has ended. Rejects when the signal is aborted; it goes on then. */
 export async function untilEnded({ clock, tree }: Ports, id: string, signal: AbortSignal): Promise<Outcome> {
-  for await (const _ of looks(clock, ROLLBACK_WAIT_MS, signal)) {
+  for await (const _ of looks(clock, () => ROLLBACK_WAIT_MS, signal)) {
     throwIfCancelled(signal);
     const rollout = await findRollout(tree, id).catch(() => undefined);
     if (rollout === null) throw new Error('its record was removed from /etc/pve');
@@ -185,10 +191,14 @@ export async function requestRollback(
  */
 export async function untilRolledBack(node: Ports, id: string): Promise<string> {
   const { clock, tree } = node;
-  for await (const _ of looks(clock, ROLLBACK_WAIT_MS)) {
+  let withinMs = ROLLBACK_WAIT_MS;
+  for await (const _ of looks(clock, () => withinMs)) {
     const rollout = await findRollout(tree, id).catch(() => undefined);
     if (rollout === null) return 'The previous state is restored on all nodes.';
     if (rollout !== undefined && !isOpen(rollout)) return endWords(tree, rollout);
+    // Each node's turn includes the start of Pacemaker.
+    if (rollout?.stages.some(({ inTurn }) => inTurn) === true)
+      withinMs = Math.max(withinMs, loadTimeOf(rollout) * rollout.nodes.length);
   }
   return 'Not all nodes have reported the rollback; the remaining nodes roll back automatically when their timeout expires.';
 }

@@ -33,6 +33,7 @@ const answer = z.object({
       keyDigest: z.optional(z.nullable(z.string())),
       maskedServices: z.optional(z.array(z.string())),
       runsDlm: z.optional(z.boolean()),
+      sbdStart: z.optional(z.object({ delayS: z.number(), timeoutS: z.number() })),
     }),
   ),
 });

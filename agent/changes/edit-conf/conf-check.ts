@@ -32,7 +32,8 @@ export async function checkConf(
   const refusal = await whyNotHere(ports, rollout.change, await ports.machine?.(rollout.change), isByHand(rollout));
   if (refusal !== null) return refused(refusal);
   // Commands other than an apply, and files written by hand, have no plan that asks the nodes.
-  const nodes = [{ name: ports.self.name, facts: await readServiceFacts(ports) }];
+  const facts = await readServiceFacts(ports);
+  const nodes = [{ name: ports.self.name, facts }];
   const preflight = runPreflight({ ...rollout.change, nodes, needsQDeviceVote: false });
   if (!preflight.ok) return refused(preflight.error);
   // Note the present file as the last good one before the change: a rollback returns to it.
@@ -44,13 +45,15 @@ export async function checkConf(
   } catch (error) {
     return refused(cannotWrite(error));
   }
-  return { state: 'done', detail: 'it can be installed here' };
+  const startDelayMs = rollout.change.method === 'reload' ? 0 : (facts.sbdStart?.delayS ?? 0) * 1000;
+  return { state: 'done', detail: 'it can be installed here', ...(startDelayMs > 0 && { startDelayMs }) };
 }
 
 async function readServiceFacts({ stack }: ConfPartPorts): Promise<PreflightFacts> {
   if (stack === undefined) return {};
-  const [services, runsDlm] = await Promise.all([stack.list(), stack.runsDlm()]);
-  return { runsDlm, maskedServices: services.flatMap(({ masked, name, running }) => (masked && running ? name : [])) };
+  const [services, runsDlm, sbdStart] = await Promise.all([stack.list(), stack.runsDlm(), stack.readSbdStart()]);
+  const maskedServices = services.flatMap(({ masked, name, running }) => (masked && running ? name : []));
+  return { runsDlm, maskedServices, sbdStart };
 }
 
 /** A fault of the new file is not among them: `whyNotHere` refuses it, also towards older agents. */

@@ -12,6 +12,7 @@ import type { TrialDisk } from '../../rollout/trial-disk.ts';
 import type { Instant } from '../../os/stored-deadline.ts';
 import type { ShapeChange } from '../dependents/change.ts';
 import type { ClusterService } from '../../os/cluster-services.ts';
+import type { PreflightFacts } from '../../health/baseline/preflight.ts';
 import type { ClusterSnapshot } from '../../health/baseline/snapshot.ts';
 
 /** The state of HA, and its resources that run. Both are null without HA. */
@@ -25,6 +26,10 @@ export interface Stack {
   /** Empty when their state cannot be read. */
   list(): Promise<readonly ClusterService[]>;
   runsDlm(): Promise<boolean>;
+  /** Undefined where sbd does not run. */
+  readSbdStart(): Promise<PreflightFacts['sbdStart']>;
+  /** This node is Pacemaker's DC, and Pacemaker still runs on another node. False when that is unknown. */
+  isDcOfOthers(): Promise<boolean>;
   readHa(): Promise<HaAnswer>;
   /** Corosync's log since this time of the wall clock. */
   readLog(sinceMs: number): Promise<string>;

@@ -7,8 +7,15 @@ import { runProgram } from '../../os/run-program.ts';
 import type { Services } from '../../os/services.ts';
 import type { Stack } from './conf-ports.ts';
 import { readHa } from './health/local-health.ts';
+import { readSbdStart } from './sbd-start.ts';
 
 const LOG_MS = 5_000;
+const DC_MS = 5_000;
+
+/** Each running controller is a member of the CPG group crmd. */
+const DC_OF_OTHERS = String.raw`id=$(crm_node --cluster-id) &&
+cibadmin --query --no-children --xpath "/cib[@dc-uuid='$id']" >/dev/null &&
+corosync-cpgtool | awk -v id="$id" '/^[^ \t]/ { inside = /^crmd/; next } inside && $2 != id { found = 1 } END { exit !found }'`;
 
 export function openStack(layout: NodeLayout, services: Services, kind: () => EngineKind): Stack {
   const isCorosync = (): boolean => kind() === 'corosync';
@@ -16,6 +23,12 @@ export function openStack(layout: NodeLayout, services: Services, kind: () => En
     // The bundled engine runs inside pmxcfs, and nothing runs on top of it.
     list: async () => (isCorosync() ? listClusterServices(layout, services).catch(() => []) : []),
     runsDlm: async () => isCorosync() && runsDlm(),
+    readSbdStart: async () => (isCorosync() ? readSbdStart() : undefined),
+    isDcOfOthers: () =>
+      runProgram('sh', ['-c', DC_OF_OTHERS], { timeoutMs: DC_MS }).then(
+        () => true,
+        () => false,
+      ),
     readHa: () => readHa({ engine: kind() }),
     readLog: (sinceMs) => {
       const options = { timeoutMs: LOG_MS, env: { RINGMASTER_ROOT: layout.root } };

@@ -7,14 +7,25 @@ import { faultWords } from '../../rollout/last-good/choose-conf.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';
 
-type Ports = Pick<ConfPartPorts, 'engine' | 'log' | 'stack' | 'startFault'>;
+type Ports = Pick<ConfPartPorts, 'clock' | 'engine' | 'log' | 'monotonic' | 'stack' | 'startFault'>;
+
+/** Pacemaker stops within seconds, because it manages no resources during a restart. The DC needs the rest of the stage. */
+const OTHERS_STOP_MS = 15_000;
+const POLL_MS = 500;
 
 const isRunning = async ({ stack }: Ports, service: string): Promise<boolean> =>
   (await stack?.list())?.some(({ name, running }) => name === service && running) === true;
 
+/** The DC stops last, because an election among stopping nodes can stall for two minutes (election-timeout). */
+async function waitForOtherStops({ clock, monotonic, stack }: Ports): Promise<void> {
+  const end = monotonic() + OTHERS_STOP_MS;
+  while (monotonic() < end && (await stack?.isDcOfOthers()) === true) await clock.sleep(POLL_MS);
+}
+
 /** The trial notes it first, so that Pacemaker starts again even if this process ends. */
 export async function stopPacemaker(ports: Ports, trial: ConfTrial): Promise<void> {
   if (!(await isRunning(ports, 'pacemaker'))) return;
+  if (trial.present?.change.method === 'whole-restart') await waitForOtherStops(ports);
   trial.note({ stoppedPacemaker: true });
   await ports.stack?.stop('pacemaker');
 }

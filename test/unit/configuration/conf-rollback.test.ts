@@ -22,12 +22,15 @@ interface Situation {
   readonly reloadError?: Error;
   readonly reloadsAtS?: number;
   readonly cannotStart?: readonly string[];
+  /** This node is the DC, and Pacemaker runs on another node until this second. */
+  readonly othersStopAtS?: number;
 }
 
 /** Returns what the node did to its disk and its services. */
 async function rollBack({
   cannotStart = [],
   method,
+  othersStopAtS = 0,
   reloadError,
   reloadsAtS = Infinity,
 }: Situation): Promise<string[]> {
@@ -51,7 +54,8 @@ async function rollBack({
     startFault: async (text: string) => (cannotStart.includes(text) ? { reason: 'broken', line: null } : null),
     stack: {
       list: async () => ['pacemaker', 'corosync-qdevice'].map((name) => ({ name, running: true })),
-      stop: async (name: string) => steps.push(`stop ${name}`),
+      isDcOfOthers: async () => now < othersStopAtS * 1000,
+      stop: async (name: string) => steps.push(`stop ${name}${othersStopAtS > 0 ? ` at ${now / 1000} s` : ''}`),
       start: async (name: string) => steps.push(`start ${name}`),
     },
     engine: {
@@ -79,6 +83,13 @@ const RESTART = ['stop pacemaker', 'stop qdevice', 'restart corosync without a v
 test('the stack restarts in the order of pcs, and Pacemaker waits for the others after a restart of all nodes', async () => {
   assert.deepEqual(await rollBack({ method: 'rolling-restart' }), ['old file', ...RESTART, 'start pacemaker']);
   assert.deepEqual(await rollBack({ method: 'whole-restart' }), ['old file', ...RESTART]);
+});
+
+test('in a restart of all nodes the DC stops Pacemaker last, but does not wait for ever', async () => {
+  const stopOf = async (situation: Situation): Promise<string | undefined> => (await rollBack(situation))[1];
+  assert.equal(await stopOf({ method: 'whole-restart', othersStopAtS: 4 }), 'stop pacemaker at 4 s');
+  assert.equal(await stopOf({ method: 'whole-restart', othersStopAtS: Infinity }), 'stop pacemaker at 15 s');
+  assert.equal(await stopOf({ method: 'rolling-restart', othersStopAtS: 4 }), 'stop pacemaker at 0 s');
 });
 
 test('the rollback of a reload restarts no working engine, and outwaits a long token timeout', async () => {

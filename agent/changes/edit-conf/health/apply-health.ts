@@ -4,8 +4,8 @@ import { derivePromises, NO_PROMISES } from '../../../health/baseline/promises.t
 import type { ClusterSnapshot } from '../../../health/baseline/snapshot.ts';
 import { evidenceTimeouts } from '../../../health/baseline/timeouts.ts';
 import type { Node } from '../../../node/node.ts';
-import { isOfConf, stageOf, type ConfRollout } from '../../../rollout/record.ts';
-import { lastRollout } from '../../../rollout/store.ts';
+import { isOfConf, loadTimeOf, stageOf, type ConfRollout } from '../../../rollout/record.ts';
+import { findRollout, lastRollout } from '../../../rollout/store.ts';
 import { readBaseline, removeBaseline } from './baseline-file.ts';
 import { takeSnapshot, type HealthPorts } from './take-snapshot.ts';
 
@@ -99,7 +99,10 @@ export async function examineRollback(ports: HealthPorts, apply: BaselinedApply)
   const { clock, tree } = ports;
   const { after, before, method } = apply.rollout.change;
   const { membershipMs, settleMs } = evidenceTimeouts(before, after);
-  const startMs = (method === 'reload' ? 0 : ENGINE_START_MS) + (restartsHa(apply) ? HA_START_MS : 0);
+  // Only the stored record has the time for SBD_DELAY_START.
+  const stored = (await findRollout(tree, apply.rollout.id).catch(() => null)) ?? apply.rollout;
+  const engineMs = method === 'reload' ? 0 : ENGINE_START_MS;
+  const startMs = restartsHa(apply) ? Math.max(engineMs, loadTimeOf(stored)) + HA_START_MS : engineMs;
   const end = clock.monotonic() + Math.max(membershipMs, settleMs) + startMs;
   for (; ; await clock.sleep(RETRY_MS)) {
     const health = await compareNow(ports, apply, 'rollback', POLL_ANSWER_MS);
