@@ -2,6 +2,7 @@
  * Whether one corosync.conf, or two versions of it, could give quorum to two groups of nodes that share no node. A node may return to
  * an older version only if that is impossible; otherwise both groups could write to their trees.
  */
+import { majorityOf } from '../quorum/majority.ts';
 import type { CorosyncConf } from './model.ts';
 import type { Dialect } from './rules/report.ts';
 import { votingOf } from './voting.ts';
@@ -58,7 +59,7 @@ export function twoQuorumsOf(conf: CorosyncConf, dialect: Dialect): TwoQuorums |
   const ofWitness = device?.votes ?? 0;
   if (expected >= all + ofWitness) return null;
   // A part that starts alone expects the votes of the file, or its own if those are more. The witness votes for one part.
-  const needed = quorum.waitForAll ? expected : Math.floor(expected / 2) + 1;
+  const needed = quorum.waitForAll ? expected : majorityOf(expected);
   const parts = partsOf(nodelist).keys();
   if (![...parts].some((part) => part > 0 && part + ofWitness >= needed && all - part >= needed)) return null;
   return {
@@ -128,7 +129,7 @@ const expectedOf = ({ quorum }: CorosyncConf, votes: Votes): number =>
 /** votequorum(5): with wait_for_all, which two_node implies, a node that starts must have seen all nodes at once. */
 function quorumAtStart(conf: CorosyncConf, votes: Votes): number {
   const expected = expectedOf(conf, votes);
-  return conf.quorum.waitForAll || conf.quorum.twoNode ? Math.max(expected, 1) : Math.floor(expected / 2) + 1;
+  return conf.quorum.waitForAll || conf.quorum.twoNode ? Math.max(expected, 1) : majorityOf(expected);
 }
 
 /** The fewest votes with which a running group can keep quorum. */
@@ -136,5 +137,5 @@ function leastQuorum(conf: CorosyncConf, votes: Votes): number {
   const { twoNode, lastManStanding, allowDownscale, autoTieBreaker } = conf.quorum;
   if (twoNode || lastManStanding || allowDownscale) return 1;
   const expected = expectedOf(conf, votes);
-  return Math.max(1, autoTieBreaker ? Math.ceil(expected / 2) : Math.floor(expected / 2) + 1);
+  return Math.max(1, autoTieBreaker ? Math.ceil(expected / 2) : majorityOf(expected));
 }

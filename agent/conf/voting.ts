@@ -7,6 +7,7 @@ import type { Dialect } from './rules/report.ts';
 import { parse } from './syntax.ts';
 import type { NodeId } from '../totem/ids.ts';
 import { afterFailures, decidingOn, type Deciding, type Voter, type Votes } from '../quorum/failures.ts';
+import { majorityOf } from '../quorum/majority.ts';
 import { quorumSettingsOf, rulesOf, type TieBreaker } from '../quorum/settings.ts';
 
 export interface Reader {
@@ -45,7 +46,7 @@ export function votingOf(conf: CorosyncConf, { dialect, hasTree }: Reader): Voti
   const expectedVotes = Math.max(keys.expectedVotes ?? 0, rules.allVotes + configured);
   const twoNode = deciding === 'corosync' ? keys.twoNode && !keys.autoTieBreaker : rules.twoNode;
   const tieBreaker = twoNode ? null : rules.tieBreaker;
-  const needed = twoNode && ring.length <= 2 ? 1 : Math.floor(expectedVotes / 2) + 1;
+  const needed = twoNode && ring.length <= 2 ? 1 : majorityOf(expectedVotes);
   const flags = [
     ...(twoNode ? ['2Node'] : []),
     ...(tieBreaker === null ? [] : ['AutoTieBreaker']),

@@ -2,123 +2,14 @@
  * The interface of the two engines: the bundled Totem ring (engine/bundled) and the distribution's Corosync
  * (engine/corosync).
  */
-import type { EngineKind } from '../conf/engines.ts';
 import type { LinkReading } from '../health/link-history/reading.ts';
-import type { QuorumStatus as CountedVotes } from '../quorum/quorum.ts';
+import type { EngineStatus, MemberStatus } from '../health/observation/engine-status.ts';
 import type { NodeId, RingId } from '../totem/ids.ts';
 import type { StartupSettings } from './startup-settings.ts';
 
+export type * from '../health/observation/engine-status.ts';
+
 export type Unsubscribe = () => void;
-
-export type EngineState =
-  | { readonly kind: 'operational' }
-  | { readonly kind: 'forming' } // gather, commit or recovery
-  /** Another node has a newer corosync.conf: this one stays out of the ring until it has it too. */
-  | { readonly kind: 'outdated'; readonly reason: string }
-  /** The engine does not run, or cannot be reached. */
-  | {
-      readonly kind: 'down';
-      readonly reason: string;
-      /** When the engine's process last answered, in milliseconds since 1970. Only for a process that runs and is silent now. */
-      readonly silentSinceMs?: number;
-    };
-
-export interface MemberStatus {
-  readonly nodeId: NodeId;
-  /** `name` in the nodelist, or null where the configuration gives none. */
-  readonly name: string | null;
-  readonly votes: number;
-  /** ringX_addr of every configured link, in order of link number. */
-  readonly addresses: readonly { readonly link: number; readonly address: string }[];
-  /** `member`: in the current ring. `absent`: in the nodelist, not in the ring. */
-  readonly state: 'member' | 'absent';
-  readonly local: boolean;
-  /** The last departure of an absent node, if the engine has seen it since its start. */
-  readonly left?: Departure;
-}
-
-/** When and why a node left the ring. */
-export interface Departure {
-  /** Milliseconds since 1970. */
-  readonly atMs: number;
-  /** One clause without a full stop: "its engine was stopped". */
-  readonly reason: string;
-}
-
-export interface LinkStatus {
-  readonly link: number;
-  readonly peer: NodeId;
-  readonly address: string;
-  /** The same as `state` being up. */
-  readonly connected: boolean;
-  /** `untested`: there was neither an answer nor a timeout yet. */
-  readonly state: 'up' | 'down' | 'untested';
-  /** Since when, in milliseconds since 1970; null when the engine does not tell. */
-  readonly since: number | null;
-  /** Smoothed round trip in microseconds; null before the first measurement. */
-  readonly latencyUs: number | null;
-  /** Largest IP packet in bytes that is known to pass; null before it was measured, or when the engine does not tell. */
-  readonly mtu: number | null;
-  /** How often it failed since the engine started. */
-  readonly failures: number;
-  /** On Corosync: the peer has not answered on ACK_PORT for seconds, on any link. Missing where this node sends no direct acks. */
-  readonly areAcksBlocked?: boolean;
-}
-
-/** Two members that reach each other only through a third one, because no link between them works. */
-export interface DetourStatus {
-  readonly from: NodeId;
-  readonly to: NodeId;
-  readonly through: NodeId;
-}
-
-/** Votes as votequorum counts them. */
-export interface QuorumStatus extends CountedVotes {
-  /** Corosync, with auto_tie_breaker: the node whose half goes on when all nodes were together before. */
-  readonly tieNode?: NodeId;
-  /** Missing when corosync.conf names no witness. */
-  readonly witness?: WitnessStatus;
-}
-
-/** The quorum device of votequorum(5): a host outside of the cluster whose votes go to one part of it. */
-export interface WitnessStatus {
-  /** Its name or address in corosync.conf. */
-  readonly host: string;
-  /**
-   * The votes that it can give. They are in `totalVotes` while this node's part has them. 0 while it rests, because an odd number
-   * of votes needs no witness.
-   */
-  readonly votes: number;
-  /** The members of the ring, as corosync-quorumtool(8) shows them in its column Qdevice. */
-  readonly members: readonly WitnessContact[];
-}
-
-export interface WitnessContact {
-  readonly nodeId: NodeId;
-  /** `none`: the node has no client of the witness. `silent`: the client does not answer the engine. */
-  readonly client: 'none' | 'silent' | 'answers';
-  /** The witness votes for the node's part. */
-  readonly votes: boolean;
-}
-
-export interface EngineStatus {
-  readonly engine: EngineKind;
-  readonly state: EngineState;
-  readonly clusterName: string;
-  /** config_version the engine runs with, which may lag behind the file. */
-  readonly configVersion: number;
-  readonly transport: string;
-  /** The UDP port of the first link; missing when corosync.conf cannot be read, and in reports of older agents. */
-  readonly port?: number;
-  readonly localNode: NodeId;
-  readonly ringId: RingId | null;
-  /** Every configured node, and every member, in ring order (ascending node id). */
-  readonly members: readonly MemberStatus[];
-  readonly links: readonly LinkStatus[];
-  /** Missing when all members reach each other directly, and with Corosync, which has no detours. */
-  readonly detours?: readonly DetourStatus[];
-  readonly quorum: QuorumStatus;
-}
 
 export interface ReloadReport {
   readonly configVersion: number;

@@ -16,7 +16,7 @@ import { worstFirst, type Finding } from './finding.ts';
  * purpose, or there are warnings. `at-risk`: there is an error, although the ring may be whole. `degraded`: a node has failed, and
  * one more failure stops writes.
  */
-const LEVELS = ['good', 'notice', 'at-risk', 'degraded', 'read-only', 'unreachable'] as const;
+const LEVELS = ['good', 'notice', 'at-risk', 'degraded', 'read-only', 'split-brain', 'unreachable'] as const;
 export type Level = (typeof LEVELS)[number];
 
 export const isWorse = (level: Level, than: Level): boolean => LEVELS.indexOf(level) > LEVELS.indexOf(than);
@@ -27,7 +27,7 @@ export interface Verdict {
   readonly label: string;
   /** One line without a time: `Degraded: one more failure makes the cluster read-only.` */
   readonly headline: string;
-  /** All nodes and links work, and there is no error. There may be warnings. */
+  /** There is evidence that all nodes, links and resources work, and there is no error. There may be warnings. */
   readonly isSound: boolean;
   /** How many more members may fail, one after the other in the worst order, until the quorum is lost. */
   readonly survives: number;
@@ -44,7 +44,31 @@ type RingVerdict = Pick<Verdict, 'headline' | 'label' | 'level' | 'survives'> & 
   readonly fault?: string;
 };
 
-const HA_GAPS = new Set(['no-fencing', 'pacemaker-stopped', 'ha-stopped', 'ha-paused', 'ha-lacks', FROZEN_GUESTS]);
+const HA_GAPS = new Set([
+  'no-fencing',
+  'pacemaker-stopped',
+  'ha-stopped',
+  'ha-paused',
+  'ha-lacks',
+  'no-dc',
+  'no-ha-manager',
+  FROZEN_GUESTS,
+]);
+
+/** With one of these live warnings, the cluster is not known to do its work. Its summary becomes the label. */
+const UNSOUND = new Set([
+  'no-quorum-provider',
+  'forced-quorum',
+  'no-dc',
+  'no-ha-manager',
+  'no-fencing',
+  'ha-paused',
+  'ha-stopped',
+  'ha-not-running',
+  'unverified',
+  'changing',
+  FROZEN_GUESTS,
+]);
 
 /** `live`: the findings of the rules for clusters. `examined`: those that the last check-up has added, also when it is old. */
 export function verdictOf(cluster: ReportedFacts, live: readonly Finding[], examined: readonly Finding[]): Verdict {
@@ -63,8 +87,21 @@ export function verdictOf(cluster: ReportedFacts, live: readonly Finding[], exam
   const verdict = { ...ring, isSound: false, reset, risks, haGaps };
   if (!reporter.isLive) return verdict;
 
-  const urgent = [reset, ring.level === 'read-only' ? null : riskWords(risks)].filter((words) => words !== null);
-  if (isWorse(ring.level, 'notice')) return { ...verdict, headline: [ring.headline, ...urgent].join(' ') };
+  const sentenceOf = (id: string): string[] =>
+    live.flatMap((one) => (one.id === id ? firstSentence(one) : [])).slice(0, 1);
+  const [split] = sentenceOf('split-brain');
+  if (split !== undefined) {
+    const headline = [split, ...sentenceOf('running-twice'), ...sentenceOf('forced-quorum')].join(' ');
+    return { ...verdict, level: 'split-brain', label: 'Split brain', survives: 0, headline };
+  }
+  const [unknown] = sentenceOf('state-unknown');
+  if (unknown !== undefined)
+    return { ...verdict, level: 'at-risk', label: 'Unknown', headline: [unknown, reset ?? []].flat().join(' ') };
+
+  const told = ring.level === 'read-only' ? sentenceOf('running-twice') : (riskWords(risks) ?? []);
+  const urgent = [reset ?? [], told].flat();
+  const forced = sentenceOf('forced-quorum');
+  if (isWorse(ring.level, 'notice')) return { ...verdict, headline: [ring.headline, ...urgent, ...forced].join(' ') };
   if (urgent.length > 0) {
     const headline = ['At risk.', ...urgent, ...(fault === undefined ? [] : [`${fault}.`])].join(' ');
     return {
@@ -74,16 +111,21 @@ export function verdictOf(cluster: ReportedFacts, live: readonly Finding[], exam
       headline,
     };
   }
-  if (ring.level === 'notice') return verdict;
+  if (ring.level === 'notice') return { ...verdict, headline: [ring.headline, ...forced].join(' ') };
+  const doubt = live.find(({ id, severity }) => UNSOUND.has(id) && severity !== 'info');
+  if (doubt !== undefined)
+    return { ...verdict, level: 'notice', label: doubt.summary ?? 'HA is impaired', headline: firstSentence(doubt) };
   if (found.length === 0) return { ...verdict, isSound: true };
   const label = counted(found.length, 'warning');
   const headline = ring.headline.replace('.', `, with ${label}.`);
   return { ...verdict, isSound: true, level: 'notice', label, headline };
 }
 
+const firstSentence = ({ message }: Finding): string => message.split(/(?<=\.) /)[0] ?? '';
+
 function riskWords([first, ...others]: readonly Finding[]): string | null {
   if (first === undefined) return null;
-  const [sentence = ''] = first.message.split(/(?<=\.) /);
+  const sentence = firstSentence(first);
   return others.length === 0
     ? sentence
     : `${sentence.replace(/\.$/, '')} (and ${counted(others.length, 'more error')}).`;
@@ -206,6 +248,7 @@ function whyHalted({ deciding, nodes, quorum, reporter }: ReportedFacts): string
       : readOnly.reason;
     return `: ${reason.replace(/\.$/, '')}`;
   }
+  if (engine === 'operational' && quorum.quorum === 0) return ': Corosync runs without a quorum provider';
   if (engine === 'forming') return ' until the cluster membership has formed';
   if (quorum.totalVotes < quorum.quorum) {
     const missing = nodesMissing(nodes, quorum);

@@ -3,6 +3,7 @@ import { listNames } from '../conf/named-node.ts';
 import type { NodeFacts } from '../health/cluster/facts.ts';
 import type { Finding } from '../health/finding.ts';
 import { survivableFailures } from '../quorum/failures.ts';
+import { majorityOf } from '../quorum/majority.ts';
 import { partAfter, type PartLeft } from '../quorum/part-after.ts';
 import type { StopFacts } from './facts.ts';
 import { costs, fact, prevents } from './reasons.ts';
@@ -63,7 +64,7 @@ export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: Nod
   const sum = (some: readonly NodeFacts[]): number => some.reduce((total, { votes }) => total + votes, 0);
   const present = sum(others.filter(isWorking));
   const expected = sum(others);
-  const needed = Math.floor(expected / 2) + 1;
+  const needed = majorityOf(expected);
   const sentence = `Without ${name}, the cluster would have ${votesWords(present, expected, needed)}.`;
   // Without quorum this prevents nothing here, because the removal itself then asks the person.
   return present >= needed || !quorum.quorate

@@ -55,7 +55,7 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
   };
 }
 
-function nodeOf(element: Element): HaNode {
+export function nodeOf(element: Element): HaNode {
   const is = (name: string): boolean => valueOf(element, name) === 'true';
   const state = (): HaNode['state'] => {
     if (is('unclean')) return 'unclean';
@@ -107,7 +107,7 @@ const PENDING: Readonly<Record<string, HaResource['state']>> = {
   Demoting: 'stopping',
 };
 
-function seenIn(element: Element): ResourceStatus {
+export function seenIn(element: Element): ResourceStatus {
   const is = (name: string): boolean => valueOf(element, name) === 'true';
   const state = (): HaResource['state'] => {
     if (is('blocked')) return 'blocked';
@@ -133,7 +133,7 @@ function timeOf(text: string): number | null {
 const newestFirst = (one: { atMs: number | null }, other: { atMs: number | null }): number =>
   (other.atMs ?? Infinity) - (one.atMs ?? Infinity) || 0;
 
-function failuresIn(list: Element | null): { readonly resource: string; readonly failure: HaFailure }[] {
+export function failuresIn(list: Element | null): { readonly resource: string; readonly failure: HaFailure }[] {
   return childrenOf(list, 'failure')
     .map((element) => {
       // vm-100_migrate_to_0

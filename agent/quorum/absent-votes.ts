@@ -1,4 +1,5 @@
 /** Judges the votes of the nodes that are not in the ring. */
+import { isMajority } from './majority.ts';
 
 /** The part of an engine's status from which votes are counted. */
 export interface CountedVotes {
@@ -18,4 +19,4 @@ export const loweredVotes = ({ members, quorum }: CountedVotes): number | null =
 
 /** Whether the absent nodes have quorum by themselves, if they still run. Then two clusters could change the same files. */
 export const mayGoOnElsewhere = ({ members, quorum }: CountedVotes): boolean =>
-  sum(members.filter(({ state }) => state === 'absent')) * 2 > sum(members) + (quorum.witness?.votes ?? 0);
+  isMajority(sum(members.filter(({ state }) => state === 'absent')), sum(members) + (quorum.witness?.votes ?? 0));

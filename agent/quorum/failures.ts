@@ -1,5 +1,6 @@
 /** Computes what failures of nodes would do to the quorum of the cluster as it is now. */
 import { BUNDLED, type EngineKind } from './engine-kind.ts';
+import { majorityOf } from './majority.ts';
 
 export interface Voter {
   readonly nodeId: number;
@@ -131,7 +132,7 @@ function survivedInOrder(order: readonly Voter[], quorum: Votes, deciding: Decid
     if (!quorate) return survived;
     left = { ...left, totalVotes: votes };
     if (left.flags.includes('LastManStanding') && deciding !== 'tree')
-      left = { ...left, expectedVotes: votes, quorum: Math.floor(votes / 2) + 1 };
+      left = { ...left, expectedVotes: votes, quorum: majorityOf(votes) };
   }
   return 0;
 }

@@ -1,5 +1,6 @@
 /** The quorum of the nodes when a witness can give its vote to one of two halves (witness.ts). */
 import type { NodeId, RingId } from '../totem/ids.ts';
+import { isMajority } from './majority.ts';
 import { votesOf, type QuorumRules } from './settings.ts';
 
 interface Halves {
@@ -14,7 +15,7 @@ interface Halves {
 /** Exactly half of the votes are here, and the witness's vote makes them quorate. */
 export function isHalf({ expected, members, rules }: Halves): boolean {
   const votes = votesOf(rules, members);
-  return votes * 2 === rules.allVotes && (votes + rules.witness) * 2 > expected;
+  return votes * 2 === rules.allVotes && isMajority(votes + rules.witness, expected);
 }
 
 /** The matter on which a node asks the witness; null while its view is not decided, or without a witness. */

@@ -41,6 +41,7 @@ import {
   type HeldElectorate,
 } from './electorate.ts';
 import { isHalf } from './halves.ts';
+import { isMajority, majorityOf } from './majority.ts';
 import { rulesOf, votesOf, type QuorumRules, type QuorumSettings } from './settings.ts';
 import {
   followsTree,
@@ -196,7 +197,7 @@ export function stepQuorum(state: QuorumState, input: QuorumInput): Result<Quoru
     case 'expected':
       return forceExpected(state, input.votes);
     case 'cancelWait': {
-      const enough = votesOf(state.rules, state.members) * 2 > state.expected;
+      const enough = isMajority(votesOf(state.rules, state.members), state.expected);
       return ok(state.rules.waitForAll && !state.quorate && enough ? becomeQuorate(state, state.expected) : state);
     }
     case 'settings':
@@ -265,7 +266,7 @@ export function quorumStatus(state: QuorumState): QuorumStatus {
     expectedVotes,
     highestExpected: expectedVotes,
     totalVotes: votesOf(rules, members) + (isCounted ? rules.witness : 0),
-    quorum: rules.twoNode ? 1 : Math.floor(expectedVotes / 2) + 1,
+    quorum: rules.twoNode ? 1 : majorityOf(expectedVotes),
     flags,
     ...(state.forced !== null && { byHand: true }),
     ...(isWaiting(state) && { predecessors: predecessors(rules, earlierViews(state), members) }),
@@ -325,7 +326,7 @@ function onView(state: QuorumState, input: ViewInput): QuorumState {
 function hasPlainMajority(state: QuorumState, members: readonly NodeId[]): boolean {
   const { rules } = state;
   if (rules.lowersExpected || rules.tracking || (rules.waitForAll && state.base === null)) return false;
-  return votesOf(rules, members) * 2 > state.expected;
+  return isMajority(votesOf(rules, members), state.expected);
 }
 
 function onReport(state: QuorumState, node: NodeId, report: QuorumReport, now: number): QuorumState {
@@ -355,10 +356,10 @@ function decideView(state: QuorumState, reports: ReadonlyMap<NodeId, QuorumRepor
   const complete = members.filter((member) => reports.get(member)?.incomplete === false);
   const majority =
     forced !== null
-      ? total * 2 > forced
+      ? isMajority(total, forced)
       : rules.waitForAll
-        ? !rules.lowersExpected && isAnyFromQuorate && total * 2 > full
-        : votesOf(rules, rules.lowersExpected ? complete : members) * 2 > full;
+        ? !rules.lowersExpected && isAnyFromQuorate && isMajority(total, full)
+        : isMajority(votesOf(rules, rules.lowersExpected ? complete : members), full);
   const everyone = total + rules.witness >= full && total > 0;
   if (majority || everyone) {
     const expected = Math.max(forced !== null && !everyone ? forced : full, total);
@@ -477,7 +478,7 @@ function forceExpected(state: QuorumState, votes: number): Result<QuorumState, s
   if (!Number.isInteger(votes) || votes < 1 || votes > most)
     return err(`expected votes must be a whole number from 1 to ${most}, the total votes of all configured nodes`);
   if (votes < total) return err(`expected votes must be at least ${total}, the number of votes currently present`);
-  const enough = total * 2 > votes && (!rules.waitForAll || state.quorate || total >= votes);
+  const enough = isMajority(total, votes) && (!rules.waitForAll || state.quorate || total >= votes);
   if (state.quorate && !enough)
     return err(
       `with expected votes set to ${votes}, the votes currently present (${total}) would not be enough for quorum`,

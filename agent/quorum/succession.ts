@@ -8,6 +8,7 @@
  */
 import { sameRing, type NodeId, type RingId } from '../totem/ids.ts';
 import { isLaterRing, type Electorate } from './electorate.ts';
+import { majorityOf } from './majority.ts';
 import { votesOf, type QuorumRules } from './settings.ts';
 
 /** Whether the nodes can have quorum with half of all votes or fewer. Then the latest writes must be looked for (see above). */
@@ -37,7 +38,7 @@ export function predecessors(
 ): Predecessor[] {
   return earlier.map((electorate) => {
     const nodes = electorate.members.filter((node) => members.includes(node));
-    return { nodes, votes: Math.min(votesOf(rules, nodes), Math.floor(electorate.expected / 2) + 1) };
+    return { nodes, votes: Math.min(votesOf(rules, nodes), majorityOf(electorate.expected)) };
   });
 }
 
@@ -65,7 +66,7 @@ export const startingElectorate = (ring: RingId, members: readonly NodeId[], exp
  */
 export function withoutTreesOfLeavers(rules: QuorumRules, before: Electorate, rest: Electorate): Electorate {
   const total = votesOf(rules, before.members);
-  const stored = Math.min(total, Math.floor(before.expected / 2) + 1);
+  const stored = Math.min(total, majorityOf(before.expected));
   const ring = { ...before.ring, sequence: before.ring.sequence + 1 };
   return { ring, members: rest.members, expected: 2 * (total - stored) + 1 };
 }

@@ -8,6 +8,7 @@
  */
 import { BUNDLED, type EngineKind } from './engine-kind.ts';
 import { counted } from '../counted.ts';
+import { isMajority, majorityOf } from './majority.ts';
 interface Counted {
   readonly quorate: boolean;
   /** Votes needed, as the engine counts them. */
@@ -48,13 +49,13 @@ export function treeVotes(engine: EngineKind, quorum: Counted, voters: readonly 
   const byHand = quorum.byHand === true;
   if (quorum.witness !== undefined) return { quorate, needed: treeVotesNeeded(quorum, here), byHand, refused: null };
   // Half of the votes must all store a write: the next part may begin with any of them.
-  const needed = (expected: number): number => Math.min(here, Math.floor(expected / 2) + 1);
-  if (engine === BUNDLED || byHand || !quorate || here * 2 > all)
+  const needed = (expected: number): number => Math.min(here, majorityOf(expected));
+  if (engine === BUNDLED || byHand || !quorate || isMajority(here, all))
     return { quorate, needed: needed(engine === BUNDLED || byHand ? expectedVotes : all), byHand, refused: null };
   const tieNode = quorum.tieNode ?? Math.min(...voters.map(({ nodeId }) => nodeId));
   const breaksTie = has('2Node', 'AutoTieBreaker') && members.some(({ nodeId }) => nodeId === tieNode);
   if (here * 2 === all && breaksTie) return { quorate, needed: here, byHand, refused: null };
-  return { quorate: false, needed: Math.floor(all / 2) + 1, byHand, refused: whyRefused(here, all, has) };
+  return { quorate: false, needed: majorityOf(all), byHand, refused: whyRefused(here, all, has) };
 }
 
 function whyRefused(here: number, all: number, has: (...flags: readonly string[]) => boolean): string {
@@ -75,5 +76,5 @@ export function treeVotesNeeded(
 ): number {
   const ofWitness = totalVotes - nodes;
   if (ofWitness <= 0 || nodes >= quorum) return quorum;
-  return Math.max(quorum - ofWitness, Math.floor(nodes / 2) + 1);
+  return Math.max(quorum - ofWitness, majorityOf(nodes));
 }

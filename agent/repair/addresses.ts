@@ -2,8 +2,9 @@
 import { familyOf, isInSubnet, isLinkLocalIpv6, networkOf, plainAddress, specialOf } from '../conf/address.ts';
 import { linksOf, setNodeKey } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
+import { shortName } from '../health/observation/configured-cluster.ts';
 import type { NodeEvidence } from './evidence.ts';
-import { matchNodes, nodeNames, ownsAddress, shortName, type Member } from './members.ts';
+import { matchNodes, nodeNames, ownsAddress, type Member } from './members.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
 type Address = NodeEvidence['addresses'][number];

@@ -1,9 +1,10 @@
 /** Chooses the corosync.conf that a repair starts from, and gives the final file its config_version. */
 import { configVersionOf, model, parse, setConfigVersion, setValue } from '../conf/index.ts';
 import { neutralizeVersionComments, pmxcfsVersionOf } from '../conf/pmxcfs-version.ts';
-import { findErrors, fixSyntax, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
+import { fixSyntax, shortName } from '../health/observation/configured-cluster.ts';
+import { findErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
 import { hasSharedConf, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
-import { shortName, type Partition } from './members.ts';
+import { type Partition } from './members.ts';
 
 export interface BaseConf {
   readonly text: string;

@@ -9,6 +9,7 @@ import { splitAtHiddenKey } from './conf-files.ts';
 import type { ClusterEvidence, NodeEvidence, ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
 import type { RepairAction } from './plan-types.ts';
+import { COPY_DATABASE, PVE_DATABASE } from './pve-database.ts';
 
 export interface CommandContext {
   readonly evidence: ClusterEvidence;
@@ -16,7 +17,6 @@ export interface CommandContext {
   readonly backupDirectory: string;
 }
 
-export const PVE_DATABASE = '/var/lib/pve-cluster/config.db';
 export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
 const AGENT_DATABASE = '/var/lib/ringmaster/tree/config.db';
 
@@ -68,15 +68,11 @@ function formatBackup({ root }: NodeEvidence, { backupDirectory, evidence: { kin
         ]
       : []),
   ];
-  // pmxcfs holds no lock on its database, so sqlite3 would delete the live write-ahead log if it opened the original.
-  const database = `for _ in 1 2 3; do
-  if [ -e config.db ] || [ ! -e ${PVE_DATABASE} ]; then break; fi
-  rm -f copy.db copy.db-wal copy.db-shm
-  cat ${PVE_DATABASE} > copy.db || exit
-  [ ! -e ${PVE_DATABASE}-wal ] || cat ${PVE_DATABASE}-wal > copy.db-wal
-  [ "$(sqlite3 copy.db 'PRAGMA quick_check')" != ok ] || { sync copy.db && mv copy.db config.db; }
-done
-[ -e config.db ] || [ ! -e ${PVE_DATABASE} ] || { echo 'config.db could not be copied intact.'; exit 1; }
+  const database = `${COPY_DATABASE}if [ ! -e config.db ] && [ -e ${PVE_DATABASE} ]; then
+  copy_database copy.db || exit
+  [ "$(sqlite3 copy.db 'PRAGMA quick_check')" = ok ] || { echo 'config.db could not be copied intact.'; exit 1; }
+  sync copy.db && mv copy.db config.db || exit
+fi
 `;
   const directory = quote(root + backupDirectory);
   return `umask 077

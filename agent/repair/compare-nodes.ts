@@ -1,8 +1,9 @@
 /** Shows each node's files, running configuration and state side by side. */
 import { configVersionOf } from '../conf/index.ts';
+import { shortName } from '../health/observation/configured-cluster.ts';
 import { describeChanges, findErrors, haveSameSettings } from './conf-files.ts';
 import { hasSharedConf, type ClusterEvidence, type NodeEvidence, type ServiceName } from './evidence.ts';
-import { listNodes, shortName, type Roster } from './members.ts';
+import { listNodes, type Roster } from './members.ts';
 import { describeVersion } from './merge.ts';
 import type { FileComparison, NodeComparison } from './plan-types.ts';
 import { capitalize, describeService } from './services.ts';

@@ -1,9 +1,10 @@
 /** Validates, fixes and compares the copies of corosync.conf that a repair finds. */
 import { changesBetween } from '../conf/difference.ts';
-import { applyEdits, configVersionOf, findEngineErrors, parse, plannedChanges } from '../conf/index.ts';
+import { configVersionOf, findEngineErrors, parse, plannedChanges } from '../conf/index.ts';
 import { syntaxErrorOf, type Diagnostic, type Dialect } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { recoverRunningConf } from '../conf/running-conf.ts';
+import { fixSyntax } from '../health/observation/configured-cluster.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
 
 export const splitAtHiddenKey = (text: string): string[] => text.split(/(?<=^[ \t]*key[ \t]*:[ \t]*)\(hidden\)/m);
@@ -23,19 +24,6 @@ export function findErrors(text: string, { dialect, nodes }: ClusterEvidence): D
 
 export const isValid = (text: string | null, evidence: ClusterEvidence): text is string =>
   text !== null && text.trim() !== '' && findErrors(text, evidence).length === 0;
-
-const MAX_FIXES = 10;
-
-/** Applies the editor's quick fixes for syntax errors. Other fixes change settings, which is the administrator's decision. */
-export function fixSyntax(text: string, dialect: Dialect = 'corosync3'): string {
-  let fixed = text;
-  for (let round = 0; round < MAX_FIXES; round++) {
-    const fix = syntaxErrorOf(listErrors(fixed, dialect))?.fix ?? null;
-    if (fix === null) break;
-    fixed = applyEdits(fixed, fix.edits);
-  }
-  return fixed;
-}
 
 export const listChanges = (before: string, after: string): ReturnType<typeof changesBetween> =>
   changesBetween(parse(before), parse(after)).filter(

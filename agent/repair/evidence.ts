@@ -1,5 +1,6 @@
 /** The input of the repair planner: what each reachable host reports about itself. It holds no key, only digests. */
 import type { Dialect } from '../conf/index.ts';
+import type { StrayRole } from '../health/cluster/identify.ts';
 import type { InterfaceAddress } from '../health/readers/machine-questions.ts';
 
 /** `plain` is Corosync without Pacemaker. */
@@ -135,6 +136,8 @@ export interface ClusterEvidence {
   readonly nodes: readonly NodeEvidence[];
   /** The ids of nodes whose host responds to the app, although the app cannot log in. */
   readonly respondingNodes: readonly number[];
+  /** The listed nodes whose host is reachable, but is no node of this cluster any more. */
+  readonly strays?: readonly { readonly nodeId: number; readonly role: StrayRole }[];
   /** The QDevice server, if it is in the host list. */
   readonly qnetd: QnetdEvidence | null;
   /** How HA is disarmed; null except on Proxmox VE. `isPerNode`: the commands run on every node, and not once. */

@@ -5,9 +5,11 @@ import { fitVotes, model, parse, removeKey, removeNode, setValue, withoutDevice 
 import { listed } from '../conf/named-node.ts';
 import { couldHaveQuorum, twoQuorumsOf } from '../conf/two-quorums.ts';
 import { counted, isOrAre } from '../counted.ts';
+import { STRAY_STATES } from '../health/cluster/identify.ts';
+import { shortName } from '../health/observation/configured-cluster.ts';
 import { isValid, listChanges } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import { listNodes, matchNodes, nodeNames, ownsAddress, shortName, type ListedNode, type Roster } from './members.ts';
+import { listNodes, matchNodes, nodeNames, ownsAddress, type ListedNode, type Roster } from './members.ts';
 import type { Findings, MissingNodesChoice, RepairCause } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 
@@ -175,18 +177,30 @@ function describeMissing(
   evidence: ClusterEvidence,
 ): RepairCause {
   const nodes = nodeNames(missing);
-  const details = [...Map.groupBy(missing, (node) => findSignOfLife(node, evidence))].map(([sign, some]) => {
+  const roleOf = (node: ListedNode) => evidence.strays?.find(({ nodeId }) => nodeId === node.nodeId)?.role;
+  const strays = missing.flatMap((node) => {
+    const role = roleOf(node);
+    return role === undefined ? [] : { name: node.name, state: `${node.name} ${STRAY_STATES[role]}` };
+  });
+  const silent = missing.filter((node) => roleOf(node) === undefined);
+  const details = [...Map.groupBy(silent, (node) => findSignOfLife(node, evidence))].map(([sign, some]) => {
     const names = nodeNames(some);
     return sign === null
       ? `${listed(names)} may be powered off, or still running but disconnected from the network.`
       : `${listed(names)} ${isOrAre(names)} running (${sign}) but not in the cluster, and the app cannot log in there.`;
   });
-  const start = `Start ${listed(nodes)}, and make sure that the app can log in.`;
+  const start = [
+    ...(silent.length === 0 ? [] : [`Start ${listed(nodeNames(silent))}, and make sure that the app can log in.`]),
+    ...strays.map(({ name }) => `Remove ${name} from the cluster, then join it again.`),
+  ].join(' ');
   const votes = counted(
     missing.reduce((sum, { entry }) => sum + entry.votes, 0),
     'vote',
   );
-  const unreachable = `${listed(nodes)} ${isOrAre(nodes)} unreachable`;
+  const unreachable = [
+    ...(silent.length === 0 ? [] : [`${listed(nodeNames(silent))} ${isOrAre(nodeNames(silent))} unreachable`]),
+    ...strays.map(({ state }) => state),
+  ].join(', and ');
   return isLost
     ? {
         kind: 'no-majority',

@@ -1,7 +1,8 @@
 /** Matches the reachable hosts with the nodes of a corosync.conf, and finds the partitions that they form. */
 import { model, parse, plainAddress, type ConfNode } from '../conf/index.ts';
 import { proxmoxName } from '../conf/named-node.ts';
-import { fixSyntax } from './conf-files.ts';
+import { fixSyntax, shortName } from '../health/observation/configured-cluster.ts';
+import { isMajority } from '../quorum/majority.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
 
 export interface ListedNode {
@@ -29,8 +30,6 @@ export interface Partition {
   /** It has quorum by the votes of its configuration, and not only because the expected votes were lowered. */
   readonly hasMajority: boolean;
 }
-
-export const shortName = (name: string): string => (/^[\d.]+$/.test(name) ? name : name.replace(/\..*/, ''));
 
 export const nodeNames = (nodes: readonly { readonly name: string }[]): string[] => nodes.map(({ name }) => name);
 
@@ -138,5 +137,5 @@ function hasMajority({ ring }: NodeEvidence, text: string | undefined): boolean 
   if (text === undefined) return ring.members.length > 1;
   const { nodelist, quorum } = model(parse(text));
   const all = nodelist.reduce((sum, { votes }) => sum + votes, quorum.device?.votes ?? 0);
-  return ring.totalVotes * 2 > all || ring.expectedVotes >= all;
+  return isMajority(ring.totalVotes, all) || ring.expectedVotes >= all;
 }

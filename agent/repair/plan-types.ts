@@ -27,6 +27,8 @@ export type CauseKind =
   | 'no-majority'
   | 'qdevice'
   | 'unreachable'
+  /** A finding of the assessment. */
+  | 'finding'
   | 'unknown';
 
 export interface RepairCause {

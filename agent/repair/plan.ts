@@ -2,6 +2,7 @@
 import { configVersionOf, diagnose, withoutDevice } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { warnOfOfflineNodes } from '../health/cluster/missed-change.ts';
+import { shortName } from '../health/observation/configured-cluster.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
 import { planKey } from './authkey.ts';
 import { chooseConf, fitVersion, fixQDeviceVotes, type BaseConf } from './choose-conf.ts';
@@ -12,15 +13,7 @@ import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.t
 import { findFileCauses } from './file-causes.ts';
 import { forecastHa } from './ha-forecast.ts';
 import { planMajority, reachesMajority, removeNodes } from './majority.ts';
-import {
-  findPartitions,
-  matchNodes,
-  nodeNames,
-  selectClusterHosts,
-  shortName,
-  type ListedNode,
-  type Member,
-} from './members.ts';
+import { findPartitions, matchNodes, nodeNames, selectClusterHosts, type ListedNode, type Member } from './members.ts';
 import { planMerge } from './merge.ts';
 import type { Findings, RepairCause, RepairPlan, RepairRequest } from './plan-types.ts';
 import { planQDevice } from './qdevice.ts';

@@ -5,6 +5,7 @@
 import { listedNodes } from '../engine/settings.ts';
 import { type CountedVotes, loweredVotes } from '../quorum/absent-votes.ts';
 import type { Clock } from '../node/node.ts';
+import { isMajority } from '../quorum/majority.ts';
 
 interface Ports {
   readonly clock: Clock;
@@ -42,5 +43,5 @@ export async function regainVotes(engine: Pick<Ports, 'status' | 'setExpectedVot
   const { members, quorum } = engine.status();
   const all = listedNodes(text).nodes.reduce((sum, { votes }) => sum + votes, 0);
   const present = members.reduce((sum, { state, votes }) => sum + (state === 'member' ? votes : 0), 0);
-  if (!quorum.quorate && present * 2 > all) await engine.setExpectedVotes(all);
+  if (!quorum.quorate && isMajority(present, all)) await engine.setExpectedVotes(all);
 }

@@ -4,6 +4,7 @@
  */
 import type { FetchRuntime } from './agent/bootstrap.ts';
 import { worstFirst } from '../../agent/health/finding.ts';
+import { valueOf } from '../../agent/health/observation/observation.ts';
 import type { EventEntry } from '../../agent/rpc/api.ts';
 import { within } from '../../agent/os/wait.ts';
 import type { Lab } from '../lab/lab.ts';
@@ -82,7 +83,10 @@ export class HostApp {
     );
     const changed = (): void => this.changed();
     this.#operations = new Operations(
-      changed,
+      () => {
+        this.#fleet.reassess();
+        changed();
+      },
       (view) => this.#ownTasks.begin(view),
       (id) => this.#rolling.whyHeld(id),
     );
@@ -95,12 +99,12 @@ export class HostApp {
       haActivity: ({ id }) =>
         this.#fleet
           .adoptedMembers(id)
-          .flatMap(({ adopted }) => adopted?.haActivity ?? [])
+          .flatMap(({ adopted }) => JSON.stringify(adopted && valueOf(adopted.observation.pacemaker)?.resources))
           .sort()
           .join(),
       examine: (id) => checkCluster(this.#fleet, id),
       haState: async (id) =>
-        this.#fleet.cluster(id).engine === 'corosync'
+        this.#fleet.cluster(id).engine === 'corosync' && this.#fleet.cluster(id).adopted === null
           ? within(this.api.haState(id), HA_MS, `no response within ${HA_MS / 1000} s`)
           : null,
       keep: async (id, { news }) => {
@@ -124,6 +128,7 @@ export class HostApp {
         this.#operations.stepOfAgent(operation, { where: host.entry.name, hostId: host.id }, step),
       capabilities: (cluster) => capabilitiesOf(driverOf(cluster)),
       changing: (hostId) => this.#operations.changing(hostId) ?? this.#rolling.changing(hostId),
+      operationOn: (clusterId) => this.#operations.changingCluster(clusterId),
       mustStay: (hostId) => this.#rolling.mustStay(hostId),
       treeChanged: (clusterId, path) => {
         this.#renderers.treeChanged(clusterId, path);
@@ -219,6 +224,11 @@ export class HostApp {
       ...(this.#shell === 'electron' && { staysInTray: this.#fleet.tray.stays }),
       marks: this.#fleet.marks(),
     };
+  }
+
+  /** What is known about each host, as plain JSON without secrets. */
+  observations(): ReturnType<Fleet['observations']> {
+    return this.#fleet.observations();
   }
 
   /** Pushes the present state to every page soon. */

@@ -50,6 +50,9 @@ const MAX_ENDED = 30;
 
 const stillRunning = (title: string): string => `"${title}" is still running. Wait until it ends, or cancel it.`;
 
+export const changesNodes = ({ guests, kind, state }: Pick<OperationView, 'guests' | 'kind' | 'state'>): boolean =>
+  state === 'running' && guests === undefined && kind !== 'download-image';
+
 export class Operations {
   readonly #entries = new Map<string, Entry>();
   readonly #changed: () => void;
@@ -91,6 +94,14 @@ export class Operations {
       (one) => one.state === 'running' && (one.hostIds.includes(hostId) || isAtWork(one)),
     );
     return found?.title ?? null;
+  }
+
+  /** The title of the running operation that changes the nodes of this cluster. Work on guests may take hours, and changes none. */
+  changingCluster(clusterId: string): string | null {
+    return (
+      this.views().find((view) => view.clusterId === clusterId && changesNodes(view) && view.kind !== 'test-network')
+        ?.title ?? null
+    );
   }
 
   /** Returns a sentence that names the running operation which locks this host or cluster, or null when none does. */

@@ -15,13 +15,16 @@ const MAX_NAMES = 3;
 function describeVersion({ diskVersion, hostId, runningVersion, state }: ClusterMember): string {
   if (diskVersion === null && runningVersion === null)
     return state === 'absent' ? 'offline' : hostId === null ? 'not checked' : 'unreachable';
-  return `version ${runningVersion ?? '?'}${diskVersion === runningVersion ? '' : `, on disk ${diskVersion ?? '?'}`}`;
+  // Corosync runs a file without a config_version as version 0.
+  const isSame = (diskVersion ?? 0) === runningVersion;
+  return `version ${runningVersion ?? '?'}${isSame ? '' : `, on disk ${diskVersion ?? '?'}`}`;
 }
 
 const summary = computed(() => {
-  const current = `version ${version ?? '?'}`;
+  const current = `version ${version ?? 0}`;
   const others = cluster.members.filter((member) => describeVersion(member) !== current);
-  if (others.length === 0) return { differs: false, text: `All nodes run ${current}.` };
+  if (others.length === 0)
+    return { differs: false, text: version === null ? 'The file has no config_version.' : `All nodes run ${current}.` };
   const sentences = [...new Set(others.map(describeVersion))].map((state) => {
     const names = others.filter((member) => describeVersion(member) === state).map(({ name }) => name);
     return `${names.length > MAX_NAMES ? `${names.length} nodes` : listed(names)}: ${state}.`;

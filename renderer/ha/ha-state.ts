@@ -33,12 +33,13 @@ export function useHaState(clusterId: string): {
     if (isShown) timer = setTimeout(() => void ask(), state.value?.by === 'proxmox' ? PROXMOX_EVERY_MS : EVERY_MS);
   }
   // This page may see a fault come or go before the next check-up does, and the verdict on the cluster must follow it.
+  // Without our agent, the assessment has the state of HA itself.
   const fleet = useFleet();
   watch(
     () => {
       const cluster = fleet.clusters.find(({ id }) => id === clusterId);
       const last = cluster?.checkup.last ?? null;
-      if (cluster === undefined || last === null || state.value === null) return null;
+      if (cluster?.adopted !== null || last === null || state.value === null) return null;
       const seen = haFindings(state.value, cluster.facts, last.findings).map(({ message }) => message);
       const known = last.news.filter(({ id }) => id.startsWith('ha-')).map(({ message }) => message);
       return seen.toSorted().join() === known.toSorted().join() ? null : seen.join();

@@ -28,7 +28,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
   const { cluster, clusters } = useFleet();
   const isConnected = host.connection.kind === 'connected';
   const isUsable = isConnected && host.agent.kind !== 'installing';
-  const isFree = host.clusterId === null;
+  const isFree = host.clusterId === null && host.listedIn === undefined;
   // Such a host has its own cluster software, with which our agent would conflict.
   const isForeign = isAdopted(host) || host.foreign !== null;
   const joinIt: MenuEntry[] =

@@ -1,11 +1,24 @@
-/** Says how many votes a cluster has after a join, and which failures it then survives. Pure. */
+/** Says how many votes a cluster has after a join, and which failures it then survives. It predicts the same file as the plan. Pure. */
+import { BUNDLED } from '../../agent/conf/engines.ts';
+import {
+  deviceOf,
+  fitVotes,
+  hasHalves,
+  model,
+  newConf,
+  parse,
+  removeKey,
+  setValue,
+  withDevice,
+} from '../../agent/conf/index.ts';
+import { addNodes, fitPacemakerVotes, renewDevice } from '../../agent/conf/predicted-conf.ts';
+import { votingOf } from '../../agent/conf/voting.ts';
 import { survivableFailures } from '../../agent/quorum/failures.ts';
-import { quorumSettingsOf, rulesOf, type QuorumSettings } from '../../agent/quorum/settings.ts';
-import type { ClusterView } from '../../electron/host/api.ts';
+import type { AdoptedCluster, ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
 
 type Joined = Pick<ClusterView, 'facts' | 'members' | 'quorum'> & {
-  readonly capabilities: Pick<ClusterView['capabilities'], 'adjustsQDeviceVotes'>;
+  readonly adopted: Pick<AdoptedCluster, 'manager' | 'tool'> | null;
 };
 
 export interface Gain {
@@ -17,70 +30,104 @@ export interface Gain {
   readonly votes: string;
   /** `still survives one failure` */
   readonly survives: string;
-  /** A sentence about the witness; null where it makes no difference. */
+  /** A sentence about the QDevice; null where it makes no difference. */
   readonly witness: string | null;
 }
 
 const failures = (amount: number): string =>
   `${['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight', 'nine'][amount] ?? amount} ${amount === 1 ? 'failure' : 'failures'}`;
 
-/** Each host brings one vote. `hasWitnessJoining`: one of them is the cluster's witness, and stops being that. */
-export function gainOf(cluster: Joined, hosts: number, hasWitnessJoining = false): Gain {
-  const { facts, members, quorum } = cluster;
-  const highest = Math.max(0, ...members.map((one) => one.nodeId));
-  const newcomers = Array.from({ length: hosts }, (_, index) => ({ nodeId: highest + 1 + index, votes: 1 }));
-  const present = members.filter(({ state }) => state === 'member');
-  const ring = [...present, ...newcomers];
-  const all: ReadonlyMap<number, number> = new Map([...members, ...newcomers].map((one) => [one.nodeId, one.votes]));
-  const has = (flag: string): boolean => quorum.flags.some((one) => one === flag);
-  const keys = { autoTieBreaker: has('AutoTieBreaker'), waitForAll: has('WaitForAll'), device: {} };
-  const rules = rulesOf(quorumSettingsOf(all as QuorumSettings['votes'], keys));
+/** Names and addresses do not matter for the votes. */
+const placeholder = (nodeId: number) => ({
+  nodeId,
+  name: `n${nodeId}`,
+  addresses: [{ link: 0, address: `n${nodeId}` }],
+});
 
-  const after = (witness: number, doesVote = true) => {
-    const expected = rules.allVotes + witness;
-    const needed = Math.floor(expected / 2) + 1;
-    const totalVotes = ring.reduce((sum, { votes }) => sum + votes, doesVote ? witness : 0);
-    // two_node ends with the third node, and a witness excludes both other rules (votequorum(5)).
-    const flags = [
-      ...(witness === 0 && rules.tieBreaker !== null ? ['AutoTieBreaker'] : []),
-      ...(witness === 0 && has('LastManStanding') ? ['LastManStanding'] : []),
-    ];
-    const votes = { quorate: totalVotes >= needed, expectedVotes: expected, totalVotes, quorum: needed, flags };
-    return { expected, needed, present: totalVotes, survived: survivableFailures(ring, votes, facts.deciding) };
+const OPTIONS: Readonly<Record<string, string>> = {
+  '2Node': 'two_node',
+  WaitForAll: 'wait_for_all',
+  AutoTieBreaker: 'auto_tie_breaker',
+  LastManStanding: 'last_man_standing',
+};
+
+/** A file with the votes and quorum options that the cluster runs. */
+function toConf({ members, quorum: { flags, witness } }: Joined, hasDevice: boolean): string {
+  const nodes = members.map(({ nodeId, votes }) => ({ ...placeholder(nodeId), votes }));
+  const text = flags
+    .flatMap((flag) => OPTIONS[flag] ?? [])
+    .reduce(
+      (conf, key) => setValue(conf, 'quorum', key, '1'),
+      newConf({ clusterName: 'c', transport: 'knet', nodes, secauth: 'on' }),
+    );
+  if (witness === undefined || !hasDevice) return text;
+  const isLms = witness.algorithm === 'lms' || witness.votes > 1;
+  const device = setValue(withDevice(text, 'q'), 'quorum.device.net', 'algorithm', isLms ? 'lms' : 'ffsplit');
+  return isLms ? removeKey(device, 'quorum.device', 'votes') : setValue(device, 'quorum.device', 'votes', '1');
+}
+
+function fitAfterJoin({ adopted }: Joined, before: string, after: string): string {
+  if (adopted === null) return fitVotes(after);
+  if (adopted.manager === 'proxmox') return renewDevice(before, after);
+  return fitPacemakerVotes(after, adopted.manager === 'pacemaker' || Boolean(adopted.tool));
+}
+
+/** Each host brings one vote. `hasWitnessJoining`: one of them is the cluster's QDevice host, and stops being that. */
+export function gainOf(cluster: Joined, hosts: number, hasWitnessJoining = false): Gain {
+  const { adopted, facts, members, quorum } = cluster;
+  const highest = Math.max(0, ...members.map((one) => one.nodeId));
+  const before = toConf(cluster, !hasWitnessJoining);
+  const added = addNodes(
+    before,
+    Array.from({ length: hosts }, (_, index) => placeholder(highest + 1 + index)),
+  );
+  const after = fitAfterJoin(cluster, before, added.ok ? added.value : before);
+  const absent = members.flatMap(({ nodeId, state }) => (state === 'member' ? [] : nodeId));
+  const reader = {
+    dialect: facts.deciding === BUNDLED ? 'bundled' : 'corosync3',
+    hasTree: facts.deciding === 'tree',
+  } as const;
+
+  const countVotes = (text: string, doesVote = true) => {
+    const voting = votingOf(model(parse(text)), reader);
+    const ring = voting.ring.filter(({ nodeId }) => !absent.includes(nodeId));
+    const present = ring.reduce((sum, { votes }) => sum + votes, doesVote ? voting.witness : 0);
+    const { expectedVotes: expected, quorum: needed } = voting.quorum;
+    const votes = { ...voting.quorum, totalVotes: present, quorate: present >= needed };
+    return {
+      expected,
+      needed,
+      present,
+      given: voting.witness,
+      survived: survivableFailures(ring, votes, facts.deciding),
+    };
   };
 
   const witness = hasWitnessJoining ? undefined : quorum.witness;
-  const given = witness === undefined ? 0 : witnessVotes(cluster, witness.votes, rules.witness, all.size);
   const isSilent = witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
-  const { survived, ...votes } = after(given, !isSilent);
-  const before = survivableFailures(present, quorum, facts.deciding);
-  const helped = after(rules.witness).survived;
+  const { given, survived, ...votes } = countVotes(after, !isSilent);
+  const present = members.filter(({ state }) => state === 'member');
+  const now = survivableFailures(present, quorum, facts.deciding);
+
+  function describeDevice(): string | null {
+    if (witness === undefined) {
+      const helped = hasHalves(after) ? countVotes(withDevice(after, 'q')).survived : 0;
+      return helped > survived ? `With a QDevice, the cluster would tolerate ${failures(helped)}.` : null;
+    }
+    if (adopted !== null && deviceOf(after) === null)
+      return 'The QDevice will be removed, because there will be an odd number of nodes.';
+    if (given === 0 && witness.votes > 0)
+      return 'The QDevice will stop voting, because the nodes will have an odd number of votes.';
+    return given > 0 && witness.votes === 0 ? 'The QDevice will vote again after the join.' : null;
+  }
+
   return {
     ...votes,
     votes: `${count(votes.expected, 'vote')}, ${votes.needed} needed`,
     survives:
-      survived === before
+      survived === now
         ? `still tolerates ${failures(survived)}`
-        : `tolerates ${failures(survived)} instead of ${before === 0 ? 'none' : failures(before).split(' ')[0]}`,
-    witness:
-      witness === undefined
-        ? helped > survived
-          ? `With a QDevice, the cluster would tolerate ${failures(helped)}.`
-          : null
-        : given === 0 && witness.votes > 0
-          ? 'The QDevice will stop voting, because the nodes will have an odd number of votes.'
-          : given > 0 && witness.votes === 0
-            ? 'The QDevice will vote again after the join.'
-            : null,
+        : `tolerates ${failures(survived)} instead of ${now === 0 ? 'none' : failures(now).split(' ')[0]}`,
+    witness: describeDevice(),
   };
-}
-
-/**
- * Our agent lets the witness vote only while the nodes can divide into halves (conf/device.ts). Elsewhere its settings stay. The
- * algorithm lms has one vote less than there are nodes (corosync-qdevice(8)).
- */
-function witnessVotes({ capabilities }: Joined, now: number, forHalves: number, nodes: number): number {
-  if (capabilities.adjustsQDeviceVotes && forHalves > 0) return forHalves;
-  if (now > 1) return nodes - 1;
-  return capabilities.adjustsQDeviceVotes ? 0 : now;
 }

@@ -50,10 +50,7 @@ const about = computed(() =>
           :title="`${node.name}: ${node.words}`"
         ></span>
       </span>
-      <span class="votes"
-        >{{ cluster.reportedBy === null ? 'Last known: ' : '' }}{{ votesWords(cluster) }},
-        {{ cluster.quorum.quorum }} needed</span
-      >
+      <span class="votes">{{ cluster.reportedBy === null ? 'Last known: ' : '' }}{{ votesWords(cluster) }}</span>
       <span v-if="isOnTrial(cluster)" class="headline">Version {{ cluster.trial?.version }} is not confirmed yet.</span>
       <span v-else-if="!cluster.health.isSound" class="headline">{{ cluster.health.headline }}</span>
     </a>

@@ -20,14 +20,17 @@ const MISSING_CHOICES: readonly { value: MissingNodesChoice; text: string; hint:
   { value: 'permanent', text: 'Remove from the cluster', hint: 'Use this if the missing nodes will never return.' },
 ];
 
+const unseen = computed(() => plan.nodes.flatMap(({ hostId, name }) => (hostId === null ? name : [])));
 const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.startsWith('powered-off:')));
 </script>
 
 <template>
   <div class="stack">
     <Banner v-if="plan.causes.length === 0 && plan.blockers.length === 0" tone="quiet" data-testid="repair-healthy">
-      Nothing to repair: the files, keys, services and membership of the nodes are in order. The health check covers
-      other problems.
+      Nothing to repair: the files, keys, services and membership of
+      {{ unseen.length === 0 ? 'the nodes' : 'the connected nodes' }} are in order.
+      <template v-if="unseen.length > 0">Not checked: {{ listed(unseen) }}.</template> The health check covers other
+      problems.
     </Banner>
     <section v-for="(cause, index) in plan.causes" :key="index" class="stack-1" :data-testid="`cause-${cause.kind}`">
       <h3 class="heading">{{ cause.title }}</h3>

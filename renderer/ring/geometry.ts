@@ -360,6 +360,6 @@ export function voteBars({
   quorum,
 }: Pick<QuorumStatus, 'totalVotes' | 'expectedVotes' | 'quorum'>): VoteBar[] {
   const length = Math.max(expectedVotes, totalVotes);
-  if (length > MAX_BARS) return [];
+  if (length > MAX_BARS || quorum === 0) return [];
   return Array.from({ length }, (_, index) => ({ present: index < totalVotes, enough: index === quorum - 1 }));
 }

@@ -61,7 +61,7 @@ export function nodeFacts(
       guests,
       address: addresses[0]?.address ?? '',
       ...stateOf(member, cluster, links),
-      downSinceMs: down === null ? null : (member.maintenanceMs ?? down.sinceMs),
+      downSinceMs: down === null || down.role === 'unknown' ? null : (member.maintenanceMs ?? down.sinceMs),
       trouble: trouble?.part ?? null,
       links: links.length === 0 ? null : linkNames(links),
       latencyUs: latencies.get(nodeId) ?? null,
@@ -80,9 +80,18 @@ function fastest(links: readonly LinkStatus[]): Map<number, number> {
   return found;
 }
 
+const ROLE_LABELS = {
+  wiped: 'Not configured',
+  standalone: 'Standalone',
+  'other-cluster': 'Other cluster',
+  unknown: 'Unknown',
+};
+
 /** `Cut off`: the node runs, but the other nodes cannot reach it. */
-const downLabel = (down: MemberDown, trouble: ClusterMember['trouble']): string =>
-  down.ssh && trouble?.part !== 'engine' ? 'Cut off' : 'Down';
+function describeDown({ role, ssh }: MemberDown, trouble: ClusterMember['trouble']): readonly [Tone, string] {
+  if (role !== undefined) return [role === 'unknown' ? 'quiet' : 'bad', ROLE_LABELS[role]];
+  return ['bad', ssh && trouble?.part !== 'engine' ? 'Cut off' : 'Down'];
+}
 
 /** The most important fact about a node. */
 function stateOf(
@@ -98,7 +107,7 @@ function stateOf(
   if (changing !== undefined && (down !== null || trouble !== null))
     return fact('quiet', 'Changing', sentence(changing));
   if (down !== null) {
-    const [tone, label] = maintenanceMs === null ? (['bad', downLabel(down, trouble)] as const) : QUIET;
+    const [tone, label] = maintenanceMs === null ? describeDown(down, trouble) : QUIET;
     return fact(tone, label, sentence(down.why), sentence(label));
   }
   if (trouble !== null) {
@@ -169,6 +178,9 @@ export function matching(nodes: readonly NodeFacts[], search: string): readonly 
 /** The badge beside the name of a node. */
 export function ringStateOf({ down, maintenanceMs, state, trouble }: ClusterMember): { tone: Tone; words: string } {
   if (maintenanceMs !== null) return { tone: 'quiet', words: 'Standby' };
-  if (down !== null) return { tone: 'bad', words: downLabel(down, trouble) };
+  if (down !== null) {
+    const [tone, words] = describeDown(down, trouble);
+    return { tone, words };
+  }
   return { tone: state === 'member' ? 'good' : 'quiet', words: state === 'member' ? 'Online' : 'Offline' };
 }

@@ -100,7 +100,9 @@ const trouble = computed<Strip | null>(() => {
   // On the overview the card of the cluster says it.
   if (cluster === null || (route.value.screen === 'overview' && cluster.asOfMs === null)) return null;
   const { asOfMs, checkup, health } = cluster;
-  if ((health.isSound || isAsPlanned(cluster) || awaitsNewNodes(cluster)) && asOfMs === null) return null;
+  // The drawer shows the progress of a change that the app makes.
+  const isChanging = health.level === 'notice' && cluster.findings.some(({ id }) => id === 'changing');
+  if ((health.isSound || isChanging || isAsPlanned(cluster) || awaitsNewNodes(cluster)) && asOfMs === null) return null;
   const node = culprit(cluster);
   const { screen, rest } = route.value;
   const examined = checkup.last?.news.some(({ severity }) => severity === 'error') === true ? checkup.last : null;

@@ -36,6 +36,7 @@ export const useFleet = defineStore('fleet', () => {
   const freeHosts = computed(() =>
     hosts.value
       .filter((host) => (host.clusterId === null || host.leftCluster) && !(host.lab && lab.value?.starting === true))
+      .filter(({ listedIn }) => listedIn === undefined)
       .filter((host) => cluster.value === null || host.simulated === cluster.value.simulated),
   );
 

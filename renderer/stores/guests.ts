@@ -12,6 +12,10 @@ import { doingNow, keepSame, lastKnown, stateOf, type GuestState } from '../word
 const USUALLY_EVERY_MS = 2_000;
 /** Proxmox VE is asked less often: each answer takes its tool a second of a processor. */
 const WHOLE_LIST_FACTOR = 5;
+/** A page that only counts the guests of Proxmox VE learns of each start and stop from the snapshot. */
+const BACKGROUND_EVERY_MS = 600_000;
+/** pvestatd reports a change within 10 s. */
+const REPEAT_MS = 12_000;
 
 interface Known extends ClusterGuests {
   readonly clusterId: string;
@@ -69,18 +73,30 @@ export const useGuests = defineStore('guests', () => {
     }
   }
 
-  async function askAgain(): Promise<void> {
+  function pauseMs(hasChanged: boolean): number {
+    const wanted = Math.min(...pauses);
+    if (fleet.cluster?.capabilities.listGuestsByNode !== false) return wanted;
+    if (wanted <= USUALLY_EVERY_MS) return wanted * WHOLE_LIST_FACTOR;
+    return hasChanged || error.value !== null ? REPEAT_MS : BACKGROUND_EVERY_MS;
+  }
+
+  async function askAgain(hasChanged = false): Promise<void> {
     if (timer !== null) clearTimeout(timer);
     timer = null;
     if (!isHidden.value) await ask();
-    const factor = fleet.cluster?.capabilities.listGuestsByNode === false ? WHOLE_LIST_FACTOR : 1;
-    if (pauses.length > 0) timer ??= setTimeout(() => void askAgain(), Math.min(...pauses) * factor);
+    if (pauses.length > 0) timer ??= setTimeout(() => void askAgain(), pauseMs(hasChanged));
   }
 
   watch(
     // A new ring, or an operation that has ended, has changed something.
-    [() => fleet.cluster?.id, () => fleet.cluster?.ringId, () => doing.value.size, isHidden],
-    () => void (pauses.length > 0 && askAgain()),
+    [
+      () => fleet.cluster?.id,
+      () => fleet.cluster?.ringId,
+      () => fleet.cluster?.adopted?.guestsDigest,
+      () => doing.value.size,
+      isHidden,
+    ],
+    () => void (pauses.length > 0 && askAgain(true)),
   );
 
   /** To be called in the setup of a component that shows guests. */

@@ -14,6 +14,8 @@ const REPAIRABLE = new Set([
   'no-quorum',
   'no-tree',
   'pacemaker-stopped',
+  'restart-risk',
+  'split-brain',
   'stale',
   'stopped',
   'stranded',

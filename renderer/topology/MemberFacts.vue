@@ -32,6 +32,7 @@ function sinceWords(sinceMs: number): string {
 const versions = computed(() => {
   const { runningVersion, diskVersion } = member;
   if (runningVersion === null && diskVersion === null) return 'unknown (unreachable)';
+  if (runningVersion === 0 && diskVersion === null && cluster.configVersion === 0) return 'no config_version';
   const differs = runningVersion !== null && runningVersion !== cluster.configVersion;
   const running = runningVersion === null ? 'not running' : `${runningVersion}`;
   const disk = diskVersion === runningVersion ? '' : `, ${diskVersion ?? 'none'} on disk`;

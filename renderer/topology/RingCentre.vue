@@ -18,9 +18,12 @@ const { cluster, part, gain, ghosts } = defineProps<{
 }>();
 
 const words = computed(() => centreWords(cluster, part));
-const votes = computed(() => part?.votes ?? cluster.quorum.totalVotes);
 const quorate = computed(() => part?.quorate ?? cluster.quorum.quorate);
-const bars = computed(() => voteBars({ ...cluster.quorum, totalVotes: votes.value }));
+const bars = computed(() =>
+  voteBars(
+    part === null ? cluster.quorum : { totalVotes: part.votes, expectedVotes: part.expected, quorum: part.needed },
+  ),
+);
 const gained = computed(() => {
   if (gain === null) return null;
   const who = ghosts.length === 1 ? ghosts[0]?.name : count(ghosts.length, 'host');

@@ -105,7 +105,7 @@ const subtitle = computed(() => {
   return [
     `${count(shown.members.length, 'node')}${links > 1 ? ` on ${links} links` : ''}`,
     engine,
-    `config version ${shown.configVersion}`,
+    ...(shown.configVersion === 0 ? [] : [`config version ${shown.configVersion}`]),
   ].join(' · ');
 });
 

@@ -1,6 +1,6 @@
 /** The parts of a cluster, as they are drawn: one ring, or the islands of a divided cluster. Pure. */
 import type { ClusterView } from '../../electron/host/api.ts';
-import { clusterTone, quorumWords } from '../words/cluster-words.ts';
+import { clusterTone, isSplitBrain, NO_VOTES, quorumWords } from '../words/cluster-words.ts';
 import type { Tone } from '../words/host-words.ts';
 import { count } from '../words/time.ts';
 
@@ -11,6 +11,9 @@ export interface RingPart {
   readonly live: ReadonlySet<number>;
   readonly quorate: boolean;
   readonly votes: number;
+  /** As this part counts them. */
+  readonly expected: number;
+  readonly needed: number;
   /** The way by which the first part can still reach it; null for the first one itself. */
   readonly between: string | null;
 }
@@ -21,8 +24,9 @@ export function partsOf({ members, islands, quorum, reportedBy, engineState }: C
     members.filter(({ down, state }) => down === null && state === 'member').map((one) => one.nodeId),
   );
   const all = members.map(({ nodeId }) => nodeId);
-  const { quorate, totalVotes: votes } = quorum;
-  if (islands.length < 2) return [{ nodeIds: all, live: isUp ? ring : new Set(), quorate, votes, between: null }];
+  const { expectedVotes: expected, quorate, quorum: needed, totalVotes: votes } = quorum;
+  if (islands.length < 2)
+    return [{ nodeIds: all, live: isUp ? ring : new Set(), quorate, votes, expected, needed, between: null }];
   const placed = new Set(islands.flatMap(({ nodeIds }) => nodeIds));
   return islands.map((island, index): RingPart => {
     const live = new Set(island.nodeIds);
@@ -34,7 +38,9 @@ export function partsOf({ members, islands, quorum, reportedBy, engineState }: C
       nodeIds,
       live,
       quorate: island.quorate,
-      votes: index === 0 ? votes : own.reduce((sum, one) => sum + one.votes, 0),
+      votes: island.votes.total,
+      expected: island.votes.expected,
+      needed: island.votes.needed,
       between: index === 0 ? null : (why ?? 'the other nodes cannot reach it'),
     };
   });
@@ -46,12 +52,23 @@ export function centreWords(
   part: RingPart | null,
 ): { tone: Tone; state: string; votes: string; needed: string } {
   const { expectedVotes, quorum, totalVotes } = cluster.quorum;
+  const { expected, needed, votes } = part ?? { expected: expectedVotes, needed: quorum, votes: totalVotes };
+  const state =
+    part === null
+      ? quorumWords(cluster)
+      : !part.quorate
+        ? 'No quorum'
+        : isSplitBrain(cluster)
+          ? 'Split brain'
+          : 'Quorate';
+  const tone = part === null ? clusterTone(cluster) : state === 'Quorate' ? 'good' : 'bad';
+  if (needed === 0) return { tone, state, votes: NO_VOTES, needed: '' };
   const effect = effectOf(cluster, part);
   return {
-    tone: part === null ? clusterTone(cluster) : part.quorate ? 'good' : 'bad',
-    state: part === null ? quorumWords(cluster) : part.quorate ? 'Quorate' : 'No quorum',
-    votes: `${part?.votes ?? totalVotes} of ${count(expectedVotes, 'vote')}`,
-    needed: `${quorum} needed${effect === null ? '' : ` · ${effect}`}`,
+    tone,
+    state,
+    votes: `${votes} of ${count(expected, 'vote')}`,
+    needed: `${needed} needed${effect === null ? '' : ` · ${effect}`}`,
   };
 }
 

@@ -27,7 +27,8 @@ interface Survival {
 /** The rows of "Survives losing". There are none while the state is old or has no quorum. */
 export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): Survival[] {
   const { asOfMs, health, members, quorum } = cluster;
-  if (!quorum.quorate || asOfMs !== null || members.length < 2) return [];
+  if (!quorum.quorate || quorum.quorum === 0 || health.level === 'split-brain' || asOfMs !== null || members.length < 2)
+    return [];
   const { haGaps, survives } = health;
   const links = linksOf(cluster, null);
   const isWhole = members.every(({ down }) => down === null);
@@ -36,10 +37,13 @@ export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): 
     { text: nodes, answer: survives === 0 ? 'no' : haGaps.length > 0 ? 'quorum only' : 'yes' },
     ...links.map((link): Survival => ({
       text: links.length === 1 ? 'The only link' : `Link ${link}`,
-      answer: outcomeOf(cluster, broken, { nodeIds: [], link }).quorate ? 'yes' : 'no',
+      answer: isTolerated(outcomeOf(cluster, broken, { nodeIds: [], link })) ? 'yes' : 'no',
     })),
   ];
 }
+
+/** A node that is cut off loses quorum, and may be fenced. */
+const isTolerated = ({ quorate, stops }: Outcome): boolean => quorate && stops.length === 0;
 
 export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], { nodeIds, link }: Failure): Outcome {
   const { facts, health, members } = cluster;

@@ -20,30 +20,44 @@ export const theEngine = (engine: EngineKind): string => `${engine === BUNDLED ?
 
 export const otherEngine = (engine: EngineKind): EngineKind => (engine === BUNDLED ? 'corosync' : BUNDLED);
 
-export function clusterTone({ quorum, reportedBy, engineState }: ClusterView): Tone {
-  if (reportedBy === null || engineState.kind === 'down') return 'quiet';
-  return quorum.quorate ? 'good' : 'warn';
+export const isSplitBrain = ({ health }: ClusterView): boolean => health.level === 'split-brain';
+
+const hasFinding = ({ findings }: ClusterView, wanted: string): boolean => findings.some(({ id }) => id === wanted);
+
+export function clusterTone(cluster: ClusterView): Tone {
+  const { quorum, reportedBy, engineState } = cluster;
+  if (reportedBy === null || engineState.kind === 'down' || hasFinding(cluster, 'state-unknown')) return 'quiet';
+  if (isSplitBrain(cluster)) return 'bad';
+  return quorum.quorate && quorum.quorum > 0 && !hasFinding(cluster, 'forced-quorum') ? 'good' : 'warn';
 }
 
 export function quorumWords(cluster: ClusterView): string {
   const { quorum, reportedBy, engineState } = cluster;
   if (reportedBy === null) return 'Unreachable';
+  if (isSplitBrain(cluster)) return 'Split brain';
+  if (hasFinding(cluster, 'state-unknown')) return 'Unknown';
   if (engineState.kind === 'down') return 'Engine down';
   if (engineState.kind === 'forming') return 'Forming membership';
   if (engineState.kind === 'outdated') return 'Waiting for a newer corosync.conf';
-  return quorum.quorate ? 'Quorate' : 'No quorum';
+  if (quorum.quorum === 0) return 'No quorum provider';
+  return !quorum.quorate ? 'No quorum' : hasFinding(cluster, 'forced-quorum') ? 'Forced quorum' : 'Quorate';
 }
 
-/** `3 of 3 votes`. */
+/** Corosync is down, or runs without a quorum provider. */
+export const NO_VOTES = 'No votes are counted';
+
+/** `3 of 3 votes, 2 needed`. */
 export const votesWords = ({ quorum }: ClusterView): string =>
-  `${quorum.totalVotes} of ${counted(quorum.expectedVotes, 'vote')}`;
+  quorum.quorum === 0
+    ? NO_VOTES
+    : `${quorum.totalVotes} of ${counted(quorum.expectedVotes, 'vote')}, ${quorum.quorum} needed`;
 
 /** Why the files of the cluster cannot be changed now; null when they can, or when it is unknown. */
 export function readOnlyWords(cluster: ClusterView): string | null {
   const { quorum, reportedBy, writability } = cluster;
   const readOnly = writability === 'read-only' || (writability === 'unknown' && reportedBy !== null && !quorum.quorate);
   if (!readOnly) return null;
-  const lacking = `the cluster has no quorum (${votesWords(cluster)}, ${quorum.quorum} needed)`;
+  const lacking = `the cluster has no quorum${quorum.quorum === 0 ? '' : ` (${votesWords(cluster)})`}`;
   if (cluster.adopted !== null && cluster.adopted.manager !== 'proxmox') {
     return `Services that require quorum are paused: ${lacking}.`;
   }

@@ -1,4 +1,5 @@
 /** Says in words what is wrong with a cluster. Pure. */
+import { STRAY_STATES } from '../../agent/health/cluster/identify.ts';
 import { findingText } from '../../agent/health/finding.ts';
 import type { ClusterHealth, ClusterMember, ClusterView, HostView } from '../../electron/host/api.ts';
 import { brokenIn, linkNames } from './member-links.ts';
@@ -41,10 +42,13 @@ export function healthProblemWords(cluster: ClusterView, hosts: readonly HostVie
     if (lost.length === 0) return '';
     return lost.every(({ refused }) => refused === true) ? 'SSH connection refused.' : 'SSH is not responding.';
   }
-  const down = members.filter((member) => member.down !== null && member.changing === undefined);
+  const down = members.filter(
+    (member) => member.down !== null && member.down.role === undefined && member.changing === undefined,
+  );
   const deadFiles = members.filter(({ trouble }) => trouble?.part === 'files');
   return [
     ...(down.length > MAX_NAMED ? [`${nameList(down)} are down.`] : joined(down).map(downWords)),
+    ...strayWords(members),
     ...deadFiles
       .slice(0, 1)
       .map(({ trouble }) => `/etc/pve is unavailable on ${nameList(deadFiles)}: ${trouble?.reason}`),
@@ -60,9 +64,10 @@ export function healthProblemWords(cluster: ClusterView, hosts: readonly HostVie
 /** Names the nodes and links that are in trouble, without times and reasons: `pve3 is down.` '' when there are none. */
 export function culpritWords(cluster: ClusterView): string {
   const { health, members } = cluster;
-  if (health.level === 'unreachable') return '';
+  if (health.level === 'unreachable' || health.level === 'split-brain') return '';
   const out = members.filter(
-    ({ changing, down, maintenanceMs }) => down !== null && changing === undefined && maintenanceMs === null,
+    ({ changing, down, maintenanceMs }) =>
+      down !== null && down.role === undefined && changing === undefined && maintenanceMs === null,
   );
   const deadFiles = members.filter(({ trouble }) => trouble?.part === 'files');
   const faulty = members.filter(({ machineFault }) => machineFault !== undefined);
@@ -75,11 +80,19 @@ export function culpritWords(cluster: ClusterView): string {
       'down',
     ),
     ...are(apart, 'cut off'),
+    ...strayWords(members),
     ...(deadFiles.length === 0 ? [] : [`/etc/pve is unavailable on ${nameList(deadFiles)}.`]),
   ];
   if (ofNodes.length > 0) return ofNodes.join(' ');
   return [...brokenLinkWords(cluster), ...(faulty.length === 0 ? [] : [`Check ${nameList(faulty)}.`])].join(' ');
 }
+
+const strayWords = (members: readonly ClusterMember[]): string[] =>
+  members.flatMap(({ changing, down, name }) =>
+    down?.role === undefined || down.role === 'unknown' || changing !== undefined
+      ? []
+      : `${name} ${STRAY_STATES[down.role]}.`,
+  );
 
 /** Why guests have not started, in the words of their nodes. */
 function waitingWords({ id }: ClusterView, hosts: readonly HostView[]): string[] {

@@ -28,7 +28,7 @@ const REFUSED: Record<SudoRefusal, string> = {
 };
 
 /** The most important fact about a host's state. */
-export function hostWords({ connection, agent, report, adopted, clusterId, foreign }: HostView): HostWords {
+export function hostWords({ connection, agent, report, adopted, clusterId, foreign, listedIn }: HostView): HostWords {
   switch (connection.kind) {
     case 'connecting':
       if (connection.hardwareKey !== undefined) return { tone: 'warn', label: 'Touch hardware key' };
@@ -52,6 +52,7 @@ export function hostWords({ connection, agent, report, adopted, clusterId, forei
     case 'unknown':
       return { tone: 'quiet', label: 'Checking for the agent' };
     case 'absent':
+      if (listedIn !== undefined && clusterId === null) return { tone: 'bad', label: 'Listed, but not a member' };
       if (adopted === null || clusterId === null) {
         if (foreign !== null) return { tone: 'quiet', label: `Managed by ${foreign.owner}` };
         // A host with Corosync may be meant for a cluster that never gets our agent.

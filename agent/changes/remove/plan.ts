@@ -9,6 +9,7 @@ import { planApply, type ApplyPlan, type Known } from '../edit-conf/plan.ts';
 import type { DependentAnswer, WithDependents } from '../dependents/change.ts';
 import { modelOf } from '../../node/conf-write.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
+import { isMajority, majorityOf } from '../../quorum/majority.ts';
 
 interface Votes {
   readonly present: number;
@@ -168,8 +169,8 @@ function votesAfter(status: EngineStatus, leaving: readonly MemberStatus[]): Vot
   const present = sum(rest.filter(inRing));
   const all = sum(rest);
   const lowered = loweredVotes(status);
-  const expected = present * 2 > all || lowered === null ? all : Math.max(lowered, present);
-  return { present, expected, quorum: Math.floor(expected / 2) + 1 };
+  const expected = isMajority(present, all) || lowered === null ? all : Math.max(lowered, present);
+  return { present, expected, quorum: majorityOf(expected) };
 }
 
 function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes, keepsKey: boolean): string[] {

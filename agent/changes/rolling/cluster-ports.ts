@@ -4,7 +4,7 @@
  */
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { guestOwners } from '../../guests/guests.ts';
-import { collectFacts, type Source } from '../../health/cluster/collect.ts';
+import { assessReports } from '../../health/cluster/assess.ts';
 import { engineStatus } from '../../node/wait-for.ts';
 import type { Node } from '../../node/node.ts';
 import { OlderAgent, Peers, type Connection } from '../../node/peers/peers.ts';
@@ -23,7 +23,7 @@ import { ClusterLock, holderWords } from '../../rollout/cluster-lock.ts';
 import { isOpen } from '../../rollout/record.ts';
 import { lastRollout, openRolloutText } from '../../rollout/store.ts';
 import { askStart } from './ask-start.ts';
-import { guestOfFile, type NodeLook, type RollingPart } from './node-part.ts';
+import { guestOfFile, type ClusterReport, type NodeLook, type RollingPart } from './node-part.ts';
 
 const LOOK_MS = 60_000;
 const QUESTION_MS = 300_000;
@@ -53,9 +53,9 @@ function haOf(vmid: number, { resources, rules }: HaLook): SeenGuest['ha'] {
 }
 
 /** A link that was not tested yet counts as down. */
-function sourceOf(nodeId: number, { report }: NodeLook): Source {
-  const links = report.engine.links.map((link) => ({ ...link, state: link.state === 'up' ? 'up' : 'down' }));
-  return { nodeId, isLive: true, report: { ...report, engine: { ...report.engine, links } }, inspection: null };
+function withTestedLinks(report: ClusterReport): ClusterReport {
+  const links = report.engine.links.map((link) => (link.state === 'up' ? link : ({ ...link, state: 'down' } as const)));
+  return { ...report, engine: { ...report.engine, links } };
 }
 
 export class ClusterPorts implements LeaderPorts {
@@ -102,20 +102,15 @@ export class ClusterPorts implements LeaderPorts {
     const looks = await Promise.all(present.map(async (one) => ({ ...one, look: await this.#lookAt(one.name) })));
     const good = looks.flatMap(({ look, ...one }) => (look.ok ? [{ ...one, look: look.value }] : []));
     this.#answering = good.map(({ look, name }) => [name, look]);
-    const all = good.map(({ look, nodeId }) => sourceOf(nodeId, look));
-    const [shown] = all;
-    if (shown === undefined)
+    if (good.length === 0)
       throw new Error(
         looks.flatMap(({ look }) => (look.ok ? [] : look.error))[0] ?? 'this node is not an online cluster member',
       );
     const [standby, ha] = await Promise.all([readStandby(tree), this.#lookAtHa()]);
-    const marked = shown.report.engine.members.map((member) => ({
-      ...member,
-      maintenanceMs: standby.some(({ nodeId }) => nodeId === member.nodeId) ? 0 : null,
-    }));
+    const { facts } = assessReports(good.map(({ look }) => ({ ...withTestedLinks(look.report), standby })));
     const guests = await this.#guests();
     return {
-      cluster: { ...collectFacts({ shown, all, members: marked }).cluster, underWay: await this.#otherChanges() },
+      cluster: { ...facts.cluster, underWay: await this.#otherChanges() },
       nodes: new Map(looks.map(({ look, name }) => [name, look.ok ? ok(look.value.node) : look])),
       guests: guests.map((guest) => ({ ...guest, ha: ha?.ok === true ? haOf(guest.vmid, ha.value) : null })),
       ha,

@@ -1,5 +1,6 @@
 /** A node's part in a rolling update or reboot: it tells its state, and carries out the leader's actions after checks of its own. */
 import { cpus, freemem } from 'node:os';
+import type { EngineStatus } from '../../engine/engine.ts';
 import { readGuest, usesHostProcessor } from '../../guests/conf/guest-conf.ts';
 import { uncheckedLxcLines } from '../../guests/conf/lxc-lines.ts';
 import { operationOn } from '../../guests/gate/gate.ts';
@@ -21,7 +22,7 @@ import { copiedStorages } from '../../guests/storages/own-storages.ts';
 import { storageReports } from '../../guests/storages/status.ts';
 import { readStartup } from '../../guests/conf/startup.ts';
 import type { Storage } from '../../guests/conf/storage-conf.ts';
-import type { Source } from '../../health/cluster/collect.ts';
+import type { AgentReport } from '../../health/observation/from-agent.ts';
 import { packages } from '../../may-stop/gates/packages.ts';
 import type { Node } from '../../node/node.ts';
 import { knownRun } from '../../node/rolling-run.ts';
@@ -41,8 +42,10 @@ import type { Action } from '../../rolling/steps.ts';
 import { BOOT_ID_SCRIPT } from '../../updates/node-shell.ts';
 import { markStandby, standbyHa } from '../ha/standby.ts';
 
+export type ClusterReport = AgentReport & { readonly engine: EngineStatus };
+
 export interface NodeLook {
-  readonly report: Source['report'];
+  readonly report: ClusterReport;
   readonly node: SeenNode;
   readonly guests: readonly SeenGuest[];
   /** Pacemaker's configuration on its disk has a resource. */
@@ -118,7 +121,7 @@ const runningHere = async (ports: GuestPorts): Promise<number[]> =>
 export function rollingPart(
   self: Node,
   layout: NodeLayout,
-  health: Pick<RollingPart, 'checkUp'> & { report(): Promise<Source['report']> },
+  health: Pick<RollingPart, 'checkUp'> & { report(): Promise<ClusterReport> },
 ): RollingPart {
   const { tree } = self;
   const ports = openGuests(layout, self);

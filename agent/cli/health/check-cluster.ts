@@ -1,11 +1,12 @@
 /** The check-up as a command makes it: this node examines itself, and the others through SSH. It needs neither quorum nor /etc/pve. */
 import { haState } from '../../changes/ha/state.ts';
+import type { LinkStatus } from '../../engine/engine.ts';
 import { listedNodes, localNode } from '../../engine/settings.ts';
 import { checkUp, examinationFindings, withFindings, type Checkup } from '../../health/checkup/checkup.ts';
 import type { CheckupFacts, Examination } from '../../health/checkup/facts.ts';
 import { haFindings } from '../../health/checkup/ha-rules.ts';
 import type { Finding } from '../../health/finding.ts';
-import { collectFacts, type Source } from '../../health/cluster/collect.ts';
+import { assessReports } from '../../health/cluster/assess.ts';
 import { allFindings } from '../../health/cluster/rules.ts';
 import { textOf } from '../../health/readers/sections.ts';
 import { askNode, type NodeAnswers, type OpenScript } from '../../inspect/checkup/ask-node.ts';
@@ -19,6 +20,7 @@ import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { startProgram, type Started } from '../../os/run-program.ts';
 import { within } from '../../os/wait.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
+import { nodeId as toNodeId } from '../../totem/ids.ts';
 import { ownReport, type OwnReport } from './own-facts.ts';
 import type { NodeState } from '../pvecm-context.ts';
 
@@ -47,29 +49,19 @@ export async function checkCluster(node: Node, state: NodeState): Promise<Checku
   const examined = asked.flatMap(({ report, subject, told }) =>
     told.ok ? readExamination(subject, told.value, report?.engine ?? null) : [],
   );
-  const all = asked.flatMap(
-    ({
-      report,
-      subject: {
-        node: { nodeId },
-      },
-    }) =>
-      report === null
-        ? []
-        : sourceOf(
-            nodeId,
-            report,
-            examined.find((one) => one.nodeId === nodeId),
-          ),
+  const reports = asked.flatMap(({ report, subject }) =>
+    report === null
+      ? []
+      : withLinks(
+          report,
+          examined.find(({ nodeId }) => nodeId === subject.node.nodeId),
+        ),
   );
-  const votesOf = ({ report: { engine } }: Source): number =>
-    (engine.quorum.quorate ? 1e6 : 0) + engine.quorum.totalVotes;
-  const shown = all.toSorted((a, b) => votesOf(b) - votesOf(a))[0] ?? sourceOf(self, own);
-  const facts = collectFacts({ shown, all });
+  const { facts, primary } = assessReports(reports.length > 0 ? reports : [own]);
   const found: CheckupFacts = {
     cluster: facts.cluster,
     members,
-    witness: shown.report.engine.quorum.witness ?? null,
+    witness: primary.status.quorum.witness ?? null,
     live: allFindings(facts),
     examined,
     silent: asked.flatMap(({ subject, told }) => (told.ok ? [] : { name: subject.node.name, reason: told.error })),
@@ -94,13 +86,14 @@ async function examineHa(node: Node, facts: CheckupFacts, { findings }: Checkup)
 }
 
 /** A command that has just connected to Corosync has not read its links yet, so those of the examination count. */
-function sourceOf(nodeId: number, report: OwnReport, examination?: Examination) {
+function withLinks(report: OwnReport, examination: Examination | undefined): OwnReport {
   const { engine } = report;
-  const links =
-    engine.engine === 'corosync' && examination !== undefined
-      ? examination.links.map(({ connected, link, peer }) => ({ link, peer, state: connected ? 'up' : 'down' }))
-      : engine.links;
-  return { nodeId, isLive: true, report: { ...report, engine: { ...engine, links } }, inspection: null };
+  if (engine.engine !== 'corosync' || examination === undefined) return report;
+  const unmeasured = { address: '', since: null, latencyUs: null, mtu: null };
+  const links = examination.links.map(({ connected, downs, link, peer }): LinkStatus => {
+    return { ...unmeasured, link, peer: toNodeId(peer), connected, state: connected ? 'up' : 'down', failures: downs };
+  });
+  return { ...report, engine: { ...engine, links } };
 }
 
 /** The working folder of this command may be in /etc/pve. */

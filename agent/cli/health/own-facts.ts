@@ -2,7 +2,7 @@
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
 import { describeLosses } from '../../health/baseline/compare.ts';
 import { loginsRefused } from '../../health/checkup/ssh-rules.ts';
-import { collectFacts } from '../../health/cluster/collect.ts';
+import { assessReports } from '../../health/cluster/assess.ts';
 import type { Facts } from '../../health/cluster/facts.ts';
 import { clusterFindings } from '../../health/cluster/rules.ts';
 import type { Finding } from '../../health/finding.ts';
@@ -39,17 +39,7 @@ export function ownFacts(
   underWay?: string | null,
   standby: readonly Standby[] = [],
 ): Facts {
-  const own = {
-    nodeId: state.status.localNode,
-    isLive: true,
-    report: ownReport(node, state, underWay),
-    inspection: null,
-  };
-  const members = state.status.members.map((member) => {
-    const marked = standby.find(({ nodeId }) => nodeId === member.nodeId);
-    return { ...member, maintenanceMs: marked === undefined ? null : (marked.sinceMs ?? 0) };
-  });
-  return collectFacts({ shown: own, all: [own], members });
+  return assessReports([{ ...ownReport(node, state, underWay), standby }]).facts;
 }
 
 /** A pmxcfs that hangs must not hold up `pvecm status`. */

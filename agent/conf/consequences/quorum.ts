@@ -1,5 +1,6 @@
 /** The topics of quorum: the nodes that may fail, and the votes that are needed. */
 import { counted } from '../../counted.ts';
+import { majorityOf } from '../../quorum/majority.ts';
 import { votingOf, type Voting } from '../voting.ts';
 import { changesVotes, isKeyOf } from '../difference.ts';
 import { model } from '../model.ts';
@@ -123,7 +124,7 @@ export const VOTES: Topic<Needed> = {
       return { message: 'Votes would no longer be counted.', why: 'A network split would cause a split brain.' };
     // More votes are needed with every second node that joins. It is a loss only when they are more than a majority.
     const excess = ({ voting: { quorum } }: Needed): number =>
-      Math.max(0, quorum.quorum - (Math.floor(quorum.totalVotes / 2) + 1));
+      Math.max(0, quorum.quorum - majorityOf(quorum.totalVotes));
     return excess(after) > excess(before)
       ? {
           message: `Quorum would need ${after.words} votes, which is more than a simple majority.`,

@@ -1,5 +1,6 @@
 /** Refuses a file that would cut a running node off, or cost the quorum. */
 import { loweredVotes, mayGoOnElsewhere } from '../../quorum/absent-votes.ts';
+import { isMajority, majorityOf } from '../../quorum/majority.ts';
 import { twoQuorumsOf } from '../two-quorums.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { changesVotes } from '../difference.ts';
@@ -37,7 +38,7 @@ export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTre
   const { nodelist, quorum: keys } = model(after);
   const { device } = keys;
   const expected = keys.expectedVotes ?? nodelist.reduce((sum, { votes }) => sum + votes, device?.votes ?? 0);
-  const needed = keys.twoNode ? 1 : Math.floor(expected / 2) + 1;
+  const needed = keys.twoNode ? 1 : majorityOf(expected);
   const { localNode, members, quorum } = ring;
   const inRing = new Set<number | null>([
     ...members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId),
@@ -55,7 +56,7 @@ export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTre
   if (present >= needed || isHalf) return null;
   // With our agent, expected votes hold over a reload (rollout/expected-votes.ts).
   const lowered = hasTree && !restarts ? loweredVotes(ring) : null;
-  if (lowered !== null && present * 2 > lowered) return null;
+  if (lowered !== null && isMajority(present, lowered)) return null;
   const missing = quorum.quorate ? 'would lose quorum' : 'has no quorum, and this change would not restore it';
   const advice = hasTree ? wayOut(ring) : quorum.quorate ? '' : `. ${describeQuorumRecovery(proxmox === true)}`;
   return {

@@ -1,5 +1,6 @@
 /** Rules for votes (votequorum.c). Corosync checks most of them only when it starts, not with `corosync -t`. */
 import { counted } from '../../counted.ts';
+import { majorityOf } from '../../quorum/majority.ts';
 import { model, wholeNumber, type CorosyncConf, type QuorumDevice } from '../model.ts';
 import { removeKey, setValue } from '../edits.ts';
 import { entryAt, sectionsAt, valueRange, type ConfDocument, type Range, placeOfKey } from '../syntax.ts';
@@ -223,8 +224,7 @@ function checkBundledDevice({ document }: Subject, { algorithm, host, votes }: Q
 }
 
 /** Corosync reads numbers beyond 31 bits as something else (seen). */
-const isOutOfReach = (expected: number, votes: number): boolean =>
-  expected < 2 ** 31 && Math.floor(expected / 2) + 1 > votes;
+const isOutOfReach = (expected: number, votes: number): boolean => expected < 2 ** 31 && majorityOf(expected) > votes;
 
 /** Files with which Corosync starts, but the cluster never has quorum (seen with three nodes). */
 function checkReachable({ document }: Subject, device: boolean, votes: number, report: Report): void {
@@ -249,7 +249,7 @@ function checkReachable({ document }: Subject, device: boolean, votes: number, r
     report.error({
       rule: 'quorum-out-of-reach',
       at: valueRange(given),
-      message: `With expected_votes set to ${expected}, quorum requires ${Math.floor(expected / 2) + 1} votes, but the nodes have only ${votes} in total.`,
+      message: `With expected_votes set to ${expected}, quorum requires ${majorityOf(expected)} votes, but the nodes have only ${votes} in total.`,
       why: 'The cluster can never have quorum, even with all nodes online. Corosync does not check this.',
       fix: removingOption(document, 'expected_votes'),
     });

@@ -57,8 +57,6 @@ export interface PacemakerFacts {
 export interface ProxmoxFacts {
   readonly haResources: number;
   readonly hasWatchdog: boolean;
-  /** The line of `ha-manager status` that says so; null while fencing is armed. */
-  readonly disarmed: string | null;
   /** The servers and networks of storage.cfg and ceph.conf. */
   readonly storages: readonly { readonly name: string; readonly address: string }[];
 }

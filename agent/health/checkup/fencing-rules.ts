@@ -92,37 +92,22 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   return faults;
 }
 
-const proxmoxFencing: CheckupRule = ({ cluster, examined }) => {
+const proxmoxFencing: CheckupRule = ({ examined }) => {
   const nodes = examined.flatMap(({ name, proxmox }) => (proxmox === null ? [] : { ...proxmox, name }));
-  if (nodes.every(({ haResources }) => haResources === 0)) return [];
-  const faults: Finding[] = [];
   const bare = nodes.filter(({ hasWatchdog }) => !hasWatchdog).map(({ name }) => name);
-  if (bare.length > 0)
-    faults.push(
-      finding(
-        ID,
-        'error',
-        `HA manages guests, but ${listed(bare)} cannot be fenced: watchdog-mux is not running there.`,
-        {
-          nodes: bare,
-          evidence: bare.map((node) => ({ node, text: 'The process watchdog-mux is not running.' })),
-          remedy: {
-            text: 'Find out why the service stopped, and start it.',
-            command: 'systemctl status watchdog-mux',
-          },
-        },
-      ),
-    );
-  const disarmed = nodes.find((one) => one.disarmed !== null);
-  // A trial of the app disarms HA for its duration.
-  if (disarmed !== undefined && cluster.underWay.length === 0)
-    faults.push(
-      finding(ID, 'warning', 'HA is disarmed: it does not fence nodes or recover guests.', {
-        evidence: [{ node: disarmed.name, text: `ha-manager status: ${disarmed.disarmed}` }],
-        remedy: 'When maintenance is finished, run "ha-manager crm-command arm-ha".',
-      }),
-    );
-  return faults;
+  if (bare.length === 0 || nodes.every(({ haResources }) => haResources === 0)) return [];
+  return [
+    finding(
+      ID,
+      'error',
+      `HA manages guests, but ${listed(bare)} cannot be fenced: watchdog-mux is not running there.`,
+      {
+        nodes: bare,
+        evidence: bare.map((node) => ({ node, text: 'The process watchdog-mux is not running.' })),
+        remedy: { text: 'Find out why the service stopped, and start it.', command: 'systemctl status watchdog-mux' },
+      },
+    ),
+  ];
 };
 
 export const FENCING_RULES = [pacemakerFencing, proxmoxFencing];

@@ -40,7 +40,7 @@ const filesDiffer: CheckupRule = (facts) => {
 /** The live view finds a file with another config_version. This finds an edit that has kept the version. */
 const notRunning: CheckupRule = (facts) => {
   const nodes = settled(facts).filter(
-    ({ name, notRunning: own }) => own.length > 0 && !isKnown(facts, name, 'stale', 'invalid-conf'),
+    ({ name, notRunning: own }) => own.length > 0 && !isKnown(facts, name, 'stale', 'invalid-conf', 'restart-risk'),
   );
   if (nodes.length === 0) return [];
   const names = nodes.map(({ name }) => name);

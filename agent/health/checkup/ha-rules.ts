@@ -22,6 +22,9 @@ export interface HaFacts {
 
 const MAX_NAMES = 4;
 
+/** The name of any other resource is that of its agent. */
+const nameOf = ({ id, name }: HaFacts['resources'][number]): string => (/^(?:vm|ct|service):/.test(name) ? name : id);
+
 /** `known`: the other findings of the check-up, which are not repeated. */
 export function haFindings(ha: HaFacts, cluster: ClusterFacts, known: readonly Finding[]): Finding[] {
   if (ha.resources.length === 0 || !ha.isQuorate) return [];
@@ -32,7 +35,10 @@ export function haFindings(ha: HaFacts, cluster: ClusterFacts, known: readonly F
   if (ha.isPaused && ha.by !== 'proxmox' && cluster.underWay.length === 0) {
     const remedy = 'When maintenance is finished, turn off maintenance mode.';
     found.push(
-      finding('ha-paused', 'warning', 'HA is in maintenance mode: it does not recover failed resources.', { remedy }),
+      finding('ha-paused', 'warning', 'HA is in maintenance mode: it does not recover failed resources.', {
+        summary: 'Maintenance mode',
+        remedy,
+      }),
     );
   }
   // These checks ask every node, so they would only repeat that one is absent.
@@ -84,7 +90,7 @@ function stoppedResources({ by, isPaused, resources }: HaFacts): Finding[] {
     .filter(
       ({ doubt, isManaged, isWanted, state }) => isWanted && isManaged && (state === 'stopped' || doubt === 'unknown'),
     )
-    .map(({ id, name }) => (/^(?:vm|ct|service):/.test(name) ? name : id));
+    .map(nameOf);
   if (names.length === 0) return [];
   const which = names.length > MAX_NAMES ? `${names.length} resources` : listed(names);
   const remedy = {
@@ -92,13 +98,14 @@ function stoppedResources({ by, isPaused, resources }: HaFacts): Finding[] {
     command: 'crm_mon --one-shot --inactive',
   };
   const message = `${which} should be running, but Pacemaker does not report ${names.length === 1 ? 'it' : 'them'} on any online node.`;
-  return [finding('ha-not-running', 'warning', message, { remedy })];
+  const summary = `${which} ${names.length === 1 ? 'is' : 'are'} not running`;
+  return [finding('ha-not-running', 'warning', message, { summary, remedy })];
 }
 
 function failedResources({ by, resources }: HaFacts): Finding[] {
   const names = resources
     .filter(({ doubt, state }) => doubt === undefined && (state === 'failed' || state === 'blocked'))
-    .map(({ name }) => name);
+    .map(nameOf);
   if (names.length === 0) return [];
   const which = names.length > MAX_NAMES ? `${names.length} resources` : listed(names);
   const command = by === 'proxmox' ? 'ha-manager status' : 'crm_mon --one-shot --inactive';

@@ -8,14 +8,16 @@ import { finding, type Finding } from '../finding.ts';
 import { nameIn, verbFor, type CheckupFacts, type CheckupRule } from './facts.ts';
 
 /** The live view has these in its headline, so they are no findings there. */
-export function memberFindings({ cluster: { hasFiles, nodes, quorum }, examined }: CheckupFacts): Finding[] {
+export function memberFindings({ cluster: { hasFiles, nodes, quorum }, examined, live }: CheckupFacts): Finding[] {
   const node = nodes.find(({ hasReported, state }) => hasReported === true && state !== 'away')?.name;
   const text = `The cluster has ${quorum.totalVotes} of ${quorum.expectedVotes} votes, and quorum needs ${quorum.quorum}.`;
   const evidence = [{ node: node ?? examined[0]?.name ?? nodes[0]?.name ?? '', text }];
-  const away = nodes.filter(({ state }) => state === 'away');
+  const isUnknown = live.some(({ id }) => id === 'state-unknown');
+  const strays = live.flatMap(({ id, nodes: named }) => (id === 'not-a-member' ? named : []));
+  const away = nodes.filter(({ name, state }) => state === 'away' && !isUnknown && !strays.includes(name));
   const names = away.map(({ name }) => name);
   const found: Finding[] = [];
-  if (!quorum.quorate) {
+  if (!quorum.quorate && !isUnknown && !live.some(({ id }) => id === 'no-quorum-provider')) {
     const remedy = describeQuorumRecovery(hasFiles);
     found.push(finding('no-quorum', 'error', 'The cluster has no quorum.', { evidence, remedy }));
   }

@@ -1,9 +1,11 @@
 /** Finds the copies of corosync.conf with which a host without our agent cannot start or rejoin, and the remedy for them. */
 import { findEngineErrors, remembered, syntaxErrorOf } from '../../conf/index.ts';
+import { HIDDEN_KEY } from '../../conf/inline-key.ts';
 import { listed } from '../../conf/named-node.ts';
 import { REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
 import { quote } from '../../shell-word.ts';
-import type { Facts, Inspection } from './facts.ts';
+import type { Inspection } from '../observation/inspection.ts';
+import type { Facts } from './facts.ts';
 import { answering, versionOf, type InspectedHost } from './inspected.ts';
 
 const LOCAL_CONF = '/etc/corosync/corosync.conf';
@@ -17,17 +19,18 @@ const describeSyntaxError = remembered((text): string | null => {
 
 /** Some of our rules are stricter than Corosync, so such an error is only a likely reason for a failed start. */
 export const describeFirstError = remembered((text): string | null => {
-  const [error] = findEngineErrors(text);
+  const lines = text.split('\n');
+  const error = findEngineErrors(text).find(({ line }) => lines[line - 1]?.endsWith(HIDDEN_KEY) !== true);
   return error === undefined ? null : `line ${error.line}: ${error.message}`;
 });
 
 export function listInvalidCopies({
   conf,
-  isConfMissing,
   major,
+  observation,
   treeConf,
 }: Inspection): { path: string; fault: string }[] {
-  if (major === 3 && isConfMissing === true) return [{ path: LOCAL_CONF, fault: 'is missing.' }];
+  if (major === 3 && observation.diskConf.state === 'absent') return [{ path: LOCAL_CONF, fault: 'is missing.' }];
   // Corosync 2 has a more tolerant parser.
   return Object.entries(major === 3 ? { [LOCAL_CONF]: conf, [SHARED_CONF]: treeConf } : {}).flatMap(([path, text]) => {
     const fault = typeof text === 'string' ? describeSyntaxError(text) : null;
@@ -38,7 +41,7 @@ export function listInvalidCopies({
 export const hasInvalidCopy = (host: Inspection): boolean => listInvalidCopies(host).length > 0;
 
 /** pcs copies files through pcsd, and crmsh through SSH. Neither works on a cluster that it has not set up. */
-function findCopyCommand({ toolSigns = [] }: Inspection, targets: readonly string[]): string | null {
+function findCopyCommand({ toolSigns }: Inspection, targets: readonly string[]): string | null {
   if (toolSigns.includes('pcs') && toolSigns.includes('pcs-known-hosts')) return 'pcs cluster sync';
   const usesCrm = toolSigns.includes('crm') && toolSigns.some((sign) => sign.startsWith('crm-'));
   return usesCrm ? ['crm corosync push', ...targets.map(quote)].join(' ') : null;

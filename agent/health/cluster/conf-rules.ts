@@ -8,6 +8,7 @@ import { canApply, describeCorrection, findOutdatedNodes, hasInvalidCopy, listIn
 import type { Facts } from './facts.ts';
 import { answering, clusterConf, inspected, versionOf, type InspectedHost } from './inspected.ts';
 import { differingKeys } from './keys.ts';
+import { listUnloadedKeys, whyRestartFails } from './next-restart.ts';
 import { strandedOf } from './stranded.ts';
 
 /** An apply does not help a stranded node. */
@@ -95,7 +96,7 @@ export function differingFiles(files: readonly { readonly name: string; readonly
 
 /** A node that cannot be reached may have got the right key meanwhile. */
 const keysDiffer: Rule<Facts> = (facts) =>
-  differingKeys(answering(facts).map(({ name, facts: { conf, keyDigest = null } }) => ({ name, conf, keyDigest })));
+  differingKeys(answering(facts).map(({ name, facts: { conf, keyDigest } }) => ({ name, conf, keyDigest })));
 
 export function firstLineNotIn(text: string, other: string): string {
   const lines = text.split('\n');
@@ -116,11 +117,18 @@ const notLoaded: Rule<Facts> = (facts) =>
   // A change that is under way installs the file before it loads it.
   (facts.cluster.underWay.length > 0 ? [] : facts.hosts).flatMap(
     ({ diskVersion, inspection, isLive, name, runningVersion }) => {
-      if (!isLive || runningVersion === null || diskVersion === null || runningVersion === diskVersion) return [];
-      if (inspection !== null && hasInvalidCopy(inspection)) return [];
-      const message = `${inspection === null ? 'The cluster engine' : 'Corosync'} on ${name} is running version ${runningVersion}, but the file on disk is version ${diskVersion}.`;
+      if (!isLive || (inspection !== null && (hasInvalidCopy(inspection) || whyRestartFails(inspection) !== null)))
+        return [];
+      const keys = inspection === null ? [] : listUnloadedKeys(inspection);
+      const hasOtherVersion = runningVersion !== null && diskVersion !== null && runningVersion !== diskVersion;
+      if (!hasOtherVersion && keys.length === 0) return [];
+      const message = hasOtherVersion
+        ? `${inspection === null ? 'The cluster engine' : 'Corosync'} on ${name} is running version ${runningVersion}, but the file on disk is version ${diskVersion}.`
+        : `${name} runs with settings that differ from the local corosync.conf. The settings in the file take effect at the next restart.`;
       const remedy = 'Apply the file under Configuration: all nodes load it, and Ringmaster verifies the result.';
-      const text = `/etc/corosync/corosync.conf has config_version ${diskVersion}, but the cluster engine reports ${runningVersion}.`;
+      const text = hasOtherVersion
+        ? `/etc/corosync/corosync.conf has config_version ${diskVersion}, but the cluster engine reports ${runningVersion}.`
+        : `The running Corosync differs from the file in ${listed(keys.slice(0, 4))}.`;
       return finding('stale', 'warning', message, {
         nodes: [name],
         evidence: [{ node: name, text }],
@@ -128,6 +136,22 @@ const notLoaded: Rule<Facts> = (facts) =>
       });
     },
   );
+
+const restartFails: Rule<Facts> = (facts) => {
+  const risks = answering(facts).flatMap(({ facts: host, name }) => {
+    const reason = hasInvalidCopy(host) ? null : whyRestartFails(host);
+    return reason === null ? [] : { name, reason };
+  });
+  return [...Map.groupBy(risks, ({ reason }) => reason)].map(([reason, some]) => {
+    const nodes = some.map(({ name }) => name);
+    const message = `After a restart of Corosync or a reboot, ${listed(nodes)} could not rejoin the running nodes: corosync.conf ${reason}`;
+    return finding('restart-risk', 'error', message, {
+      nodes,
+      evidence: nodes.map((node) => ({ node, text: `/etc/corosync/corosync.conf ${reason}` })),
+      remedy: `Do not restart Corosync or reboot yet. ${USE_REPAIR} By hand: undo the edit in corosync.conf, so that it matches "corosync-cmapctl" again. To keep the edit, stop Corosync on all nodes and start it with one valid file.`,
+    });
+  });
+};
 
 const oldDialect: Rule<Facts> = (facts) => {
   const old = inspected(facts).find((one) => isOldDialect(clusterConf(one.facts) ?? ''));
@@ -144,4 +168,4 @@ const oldDialect: Rule<Facts> = (facts) => {
   return [finding('old-dialect', 'info', 'This cluster uses the redundant rings of Corosync 2.', { remedy })];
 };
 
-export const CONF_RULES = [invalidFile, keysDiffer, localCopyDiffers, filesDiffer, notLoaded, oldDialect];
+export const CONF_RULES = [invalidFile, restartFails, keysDiffer, localCopyDiffers, filesDiffer, notLoaded, oldDialect];

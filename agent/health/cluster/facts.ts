@@ -1,10 +1,10 @@
-/** The one set of facts about a cluster, with or without our agent. collect.ts makes it; every rule reads it. */
+/** The one set of facts about a cluster, with or without our agent. assess.ts makes it; every rule reads it. */
 import type { Deciding, Votes } from '../../quorum/failures.ts';
 import type { EngineStateFacts } from '../node/facts.ts';
 import type { NodeFinding } from '../node/fault.ts';
-import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
-import type { Pause } from '../readers/read-cmap.ts';
-import type { RetransmitCount } from './retransmits.ts';
+import type { Inspection } from '../observation/inspection.ts';
+import type { AssessedNode } from './nodes.ts';
+import type { Partition } from './partitions.ts';
 
 export interface NodeFacts {
   readonly nodeId: number;
@@ -69,52 +69,6 @@ export interface ReportedFacts extends ClusterFacts {
   readonly detours: readonly { readonly from: number; readonly to: number; readonly through: number }[];
 }
 
-/** The facts that the app reads over SSH on a host without our agent (electron/host/inspect). */
-export interface Inspection {
-  readonly hostname: string;
-  readonly addresses: readonly { readonly address: string }[];
-  readonly versions: {
-    readonly corosync: string | null;
-    readonly proxmox: string | null;
-    readonly packages: ReadonlyMap<string, string>;
-  };
-  /** The release of Corosync. */
-  readonly major: number | null;
-  readonly systemd: boolean;
-  readonly manager: 'proxmox' | 'pacemaker' | 'plain';
-  readonly running: { readonly corosync: boolean; readonly pacemaker: boolean };
-  /** The host has not told in time which programs run, so a `false` above means nothing. */
-  readonly isRunningUnknown?: true;
-  /** The CIB on its disk has resources. */
-  readonly hasHaResources?: boolean;
-  /** Null unless a node of Proxmox VE has told it. */
-  readonly ha?: ProxmoxHa | null;
-  /** The signs that pcs or crmsh is installed and in use (electron/host/inspect/cluster-tool.ts). */
-  readonly toolSigns?: readonly string[];
-  readonly treeMounted: boolean;
-  /** /etc/corosync/corosync.conf, and on Proxmox VE /etc/pve/corosync.conf. */
-  readonly conf: string | null;
-  readonly treeConf: string | null;
-  /** `conf` is also null when the host did not answer in time. */
-  readonly isConfMissing?: true;
-  readonly cmap: ReadonlyMap<string, string>;
-  readonly quorum: { readonly quorate: boolean; readonly members: readonly { readonly nodeId: number }[] } | null;
-  /** `downs`: how often knet has lost the link since Corosync started. */
-  readonly links: readonly { readonly peer: number; readonly link: number; readonly downs: number }[];
-  /** The times in which Corosync was not scheduled, and the seconds since it started. */
-  readonly pauses?: readonly Pause[];
-  readonly runsForS?: number | null;
-  /** The last readings of its counter, the oldest first. */
-  readonly retransmits?: readonly RetransmitCount[];
-  /** The beginning of the SHA-256 of its key. */
-  readonly keyDigest?: string | null;
-  /** The redundant rings of Corosync 2. */
-  readonly toolLinks: readonly { readonly link: number; readonly fault: string | null }[];
-  readonly trial: { readonly decided: string | null; readonly meta: { readonly firewall?: unknown } } | null;
-  /** A sentence for each fact that could not be read. */
-  readonly gaps: readonly string[];
-}
-
 /** The facts that one host has reported about itself. */
 export interface HostFacts {
   readonly name: string;
@@ -134,6 +88,10 @@ export interface HostFacts {
 export interface Facts {
   readonly cluster: ReportedFacts;
   readonly hosts: readonly HostFacts[];
-  /** The names of the nodes that are not in the app's list of hosts. */
-  readonly unlisted: readonly string[];
+  readonly nodes: readonly AssessedNode[];
+  readonly partitions: readonly Partition[];
+  /** False for a command, which knows only the nodes that it has asked. */
+  readonly hasHostList: boolean;
+  /** The change that the app or its rollback timers are making, as a title; null without one. */
+  readonly change: string | null;
 }

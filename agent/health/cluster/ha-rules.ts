@@ -1,10 +1,15 @@
-/** The rule for guests that Proxmox VE HA has frozen and will not recover by itself. */
+/** Rules for what Pacemaker or Proxmox VE HA does now, on a cluster without our agent. */
 import { listed } from '../../conf/named-node.ts';
-import { isOrAre } from '../../counted.ts';
-import { finding, type Rule } from '../finding.ts';
-import { frozenOn } from '../readers/proxmox-ha.ts';
+import { hasOrHave, isOrAre } from '../../counted.ts';
+import { haFindings } from '../checkup/ha-rules.ts';
+import { finding, type Finding, type Rule } from '../finding.ts';
+import { valueOf } from '../observation/observation.ts';
+import { frozenOn, type HaManager, type ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { Facts, NodeFacts } from './facts.ts';
+import { pacemakerStopped } from './host-rules.ts';
 import { answering } from './inspected.ts';
+import { isHaDisarmed } from './proxmox-ha.ts';
+import { findDoubleStarts, findPacemakerStatus } from './workloads.ts';
 
 export const FROZEN_GUESTS = 'ha-frozen';
 
@@ -48,4 +53,138 @@ const frozenGuests: Rule<Facts> = (facts) => {
   });
 };
 
-export const HA_RULES = [frozenGuests];
+const runningTwice: Rule<Facts> = (facts) =>
+  findDoubleStarts(facts).map(({ id, isPromotion, nodes }) =>
+    finding('running-twice', 'error', `${id} is ${isPromotion ? 'promoted' : 'running'} twice: on ${listed(nodes)}.`, {
+      evidence: nodes.map((node) => ({ node, text: `${id} is ${isPromotion ? 'promoted' : 'active'} here.` })),
+      remedy:
+        'Two copies can corrupt shared data. Decide which copy to keep, and stop the other one or power off its node.',
+    }),
+  );
+
+const CRM_MON = 'crm_mon --one-shot --inactive';
+
+const pacemaker: Rule<Facts> = (facts) => {
+  const [main] = facts.partitions;
+  const status = main?.quorate === true ? findPacemakerStatus(main) : null;
+  if (status === null) return [];
+  const { dc, isPaused, isQuorate } = status.value;
+  if (dc === null || !isQuorate) {
+    const summary = dc === null ? 'Pacemaker has no DC' : 'Pacemaker has no quorum';
+    const remedy = {
+      text: 'An election takes up to a minute. If this lasts, check "journalctl -b -u pacemaker".',
+      command: CRM_MON,
+    };
+    return [finding('no-dc', 'warning', `${summary}, so it does not start or recover resources.`, { summary, remedy })];
+  }
+  // Without a name in corosync.conf, Pacemaker calls a node differently.
+  const nodes = status.value.nodes.map(({ name, nodeId, state }) => ({
+    name: facts.nodes.find((node) => node.nodeId === nodeId)?.name ?? name,
+    state: state === 'unclean' ? 'pending' : state,
+  }));
+  const resources = status.value.resources.map((resource) => ({ ...resource, name: resource.id }));
+  const found = haFindings(
+    { isPaused, isQuorate, nodes, resources, checks: [] },
+    facts.cluster,
+    pacemakerStopped(facts),
+  );
+  const unmanaged = isPaused ? [] : nodes.flatMap(({ name, state }) => (state === 'maintenance' ? name : []));
+  if (unmanaged.length > 0) {
+    const summary = `${listed(unmanaged)} ${isOrAre(unmanaged)} in maintenance mode`;
+    const remedy = 'When maintenance is finished, turn off maintenance mode.';
+    found.push(
+      finding('ha-paused', 'warning', `${summary}: HA does not recover resources there.`, { summary, remedy }),
+    );
+  }
+  const unpromoted = resources.filter(
+    ({ isManaged, isWanted, needsPromotion, promotedOn, state }) =>
+      needsPromotion && isWanted && isManaged && state === 'running' && promotedOn.length === 0,
+  );
+  if (unpromoted.length > 0) {
+    const ids = unpromoted.map(({ id }) => id);
+    const summary = `${listed(ids)} ${isOrAre(ids)} not promoted`;
+    const remedy = { text: 'Check the promotion scores and the constraints.', command: CRM_MON };
+    found.push(finding('ha-not-running', 'warning', `${summary} on any online node.`, { summary, remedy }));
+  }
+  return found;
+};
+
+/** The CRM and each LRM write their status every 10 s or less. It is read every 30 s. */
+const SILENT_S = 75;
+const HA_STATUS = { text: 'Check the HA status for the cause.', command: 'ha-manager status' };
+
+const proxmox: Rule<Facts> = (facts) => {
+  const hosts = answering(facts);
+  const source = hosts.find(
+    (host) => host.facts.quorum?.quorate === true && host.facts.ha?.manager && host.facts.ha.requested,
+  );
+  const ha = source?.facts.ha;
+  if (source === undefined || !ha?.manager || !ha.requested) return [];
+  if (Object.values(ha.requested).every((state) => state === 'ignored')) return [];
+  if (isHaDisarmed(hosts)) {
+    const command =
+      ha.manager.disarm === null
+        ? 'systemctl start pve-ha-crm pve-ha-lrm" on every node'
+        : 'ha-manager crm-command arm-ha"';
+    const details = { summary: 'HA is disarmed', remedy: `When maintenance is finished, run "${command}.` };
+    return [finding('no-fencing', 'warning', 'HA is disarmed: it does not fence nodes or recover guests.', details)];
+  }
+  const nowS = source.facts.clockMs / 1000;
+  const found = [...findSilentLrms(facts, ha, ha.manager, nowS), ...findStoppedGuests(facts, ha, ha.manager)];
+  if (nowS - (ha.manager.timestamp ?? 0) <= SILENT_S) return found;
+  const summary = 'No HA manager is active';
+  const remedy = {
+    ...HA_STATUS,
+    text: 'Check that pve-ha-crm is running. A new manager waits two minutes for the lock of the old one.',
+  };
+  return [
+    finding('no-ha-manager', 'warning', `${summary}, so HA does not start or recover guests.`, { summary, remedy }),
+    ...found,
+  ];
+};
+
+function findSilentLrms({ nodes }: Facts, { lrms }: ProxmoxHa, manager: HaManager, nowS: number): Finding[] {
+  const silent = nodes.flatMap(({ faults, host, name, state }) => {
+    // Another finding names frozen guests, and a node without /etc/pve.
+    if (state !== 'member' || faults.length > 0 || frozenOn(manager, name).length > 0) return [];
+    const own =
+      host?.isLive === true && valueOf(host.observation.system)?.hasSystemd === true
+        ? valueOf(host.observation.proxmoxHa)
+        : null;
+    const hasGuests = manager.services.some(({ node }) => node === name);
+    return own?.runsLrm === false || (hasGuests && nowS - (lrms[name]?.timestamp ?? 0) > SILENT_S) ? name : [];
+  });
+  if (silent.length === 0) return [];
+  const message = `pve-ha-lrm is not responding on ${listed(silent)}, so HA cannot start or recover resources there.`;
+  const remedy = { text: 'Find out why the service stopped, and start it.', command: 'systemctl status pve-ha-lrm' };
+  return [finding('ha-stopped', 'error', message, { nodes: silent, remedy })];
+}
+
+function findStoppedGuests({ nodes }: Facts, { requested }: ProxmoxHa, { services }: HaManager): Finding[] {
+  const guestsOn = ({ host }: Facts['nodes'][number]) =>
+    host?.isLive === true ? valueOf(host.observation.guests) : null;
+  const failed = services.flatMap(({ sid, state }) => (state === 'error' ? sid : []));
+  const stopped = Object.entries(requested ?? {}).flatMap(([sid, wanted]) => {
+    if (wanted !== 'started' || failed.includes(sid)) return [];
+    if (nodes.some((node) => guestsOn(node)?.running.includes(sid))) return [];
+    const service = services.find((candidate) => candidate.sid === sid);
+    const node = nodes.find(({ name }) => name === service?.node);
+    if (service === undefined || node === undefined) return sid;
+    // The manager vouches for a member that the app does not see, and the frozen guests of an absent one have their own finding.
+    const isVouched =
+      node.state === 'member'
+        ? guestsOn(node) === null && (service.isRunning || service.state === 'freeze')
+        : service.state === 'freeze';
+    return isVouched || ['migrate', 'relocate'].includes(service.state) ? [] : sid;
+  });
+  const summary = `${listed(stopped)} ${isOrAre(stopped)} not running`;
+  const message = `${listed(stopped)} should be running, but no online node runs ${stopped.length === 1 ? 'it' : 'them'}.`;
+  return [
+    ...(failed.length === 0
+      ? []
+      : [finding('ha-failed', 'error', `${listed(failed)} ${hasOrHave(failed)} failed in HA.`, { remedy: HA_STATUS })]),
+    ...(stopped.length === 0 ? [] : [finding('ha-not-running', 'warning', message, { summary, remedy: HA_STATUS })]),
+  ];
+}
+
+export const HA_RULES = [runningTwice, frozenGuests, pacemaker, proxmox];

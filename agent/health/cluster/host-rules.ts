@@ -2,6 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { finding, type Rule } from '../finding.ts';
+import { valueOf } from '../observation/observation.ts';
 import { describeCorrection, describeFirstError, findOutdatedNodes, hasInvalidCopy } from './conf-faults.ts';
 import type { Facts } from './facts.ts';
 import { answering, inspected, type InspectedHost } from './inspected.ts';
@@ -46,7 +47,7 @@ function describeStart(facts: Facts, host: InspectedHost): string {
 }
 
 const corosyncStopped: Rule<Facts> = (facts) => {
-  const hosts = answering(facts).filter((one) => !one.facts.running.corosync);
+  const hosts = answering(facts).filter(({ facts: host }) => !host.running.corosync && !host.isRunningUnknown);
   // A start of Corosync does not help a stranded node.
   const lost = hosts.length === 0 ? [] : strandedOf(answering(facts)).map(({ node }) => node.name);
   const stopped = hosts.filter(({ name }) => !lost.includes(name));
@@ -58,13 +59,14 @@ const corosyncStopped: Rule<Facts> = (facts) => {
 };
 
 /** Pacemaker lists such a node as pending, and recovers nothing that ran there. */
-const pacemakerStopped: Rule<Facts> = (facts) => {
+export const pacemakerStopped: Rule<Facts> = (facts) => {
   const hosts = answering(facts).filter((host) => host.facts.manager !== 'proxmox');
   // The package alone does not make a Pacemaker cluster.
-  if (!hosts.some((host) => host.facts.running.pacemaker || host.facts.hasHaResources === true)) return [];
+  if (!hosts.some((host) => host.facts.running.pacemaker || valueOf(host.facts.observation.cib)?.hasResources === true))
+    return [];
   const stopped = hosts.flatMap(({ facts: { isRunningUnknown, manager, running }, name, nodeId }) => {
     const node = facts.cluster.nodes.find((member) => member.nodeId === nodeId);
-    const isStopped = manager === 'pacemaker' && running.corosync && !running.pacemaker && isRunningUnknown !== true;
+    const isStopped = manager === 'pacemaker' && running.corosync && !running.pacemaker && !isRunningUnknown;
     return isStopped && node !== undefined && node.isChanging !== true ? { name, inStandby: node.inStandby } : [];
   });
   if (stopped.length === 0) return [];
@@ -76,15 +78,28 @@ const pacemakerStopped: Rule<Facts> = (facts) => {
   return [finding('pacemaker-stopped', severity, message, { nodes, evidence, remedy })];
 };
 
+const PVE_CLUSTER_ADVICE = 'Check "journalctl -b -u pve-cluster" on that node, then run "systemctl start pve-cluster".';
+
 const treeNotMounted: Rule<Facts> = (facts) =>
   answering(facts)
-    .filter(({ facts: { manager, treeMounted } }) => manager === 'proxmox' && !treeMounted)
+    .filter(({ facts: { manager, observation } }) => manager === 'proxmox' && observation.pmxcfs.state === 'absent')
     .map(({ name }) => {
       const message = `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`;
-      const remedy = 'Check "journalctl -b -u pve-cluster" on that node, then run "systemctl start pve-cluster".';
-      const evidence = [{ node: name, text: '/proc/mounts has no FUSE mount at /etc/pve.' }];
-      return finding('no-tree', 'error', message, { nodes: [name], evidence, remedy });
+      const evidence = [{ node: name, text: 'No running pmxcfs serves /etc/pve.' }];
+      return finding('no-tree', 'error', message, { nodes: [name], evidence, remedy: PVE_CLUSTER_ADVICE });
     });
+
+/** Root's authorized_keys is a link into /etc/pve, so the app is often locked out of such a node. */
+const treeNotSeen: Rule<Facts> = ({ nodes }) =>
+  nodes
+    .filter(({ faults, host }) => host?.isLive !== true && faults[0]?.part === 'files')
+    .map(({ name }) =>
+      finding('no-tree', 'error', `pve-cluster is not running on ${name}, or has not joined the cluster.`, {
+        nodes: [name],
+        evidence: [{ node: name, text: '/etc/pve/.members on the other nodes lists it with "online": 0.' }],
+        remedy: `Log in with root's password, because its SSH keys are in /etc/pve. ${PVE_CLUSTER_ADVICE}`,
+      }),
+    );
 
 const gaps: Rule<Facts> = (facts) =>
   inspected(facts).flatMap(({ name, isLive, facts: own }) => {
@@ -96,11 +111,13 @@ const gaps: Rule<Facts> = (facts) =>
   });
 
 const notCompared: Rule<Facts> = (facts) => {
-  const { unlisted: nodes } = facts;
-  if (nodes.length === 0 || inspected(facts).length === 0) return [];
+  const nodes = facts.nodes.flatMap(({ entry, host, name, state }) =>
+    host === undefined && (entry === undefined || state === 'member') ? name : [],
+  );
+  if (!facts.hasHostList || nodes.length === 0 || inspected(facts).length === 0) return [];
   const message = `${listed(nodes)} ${nodes.length === 1 ? 'is' : 'are'} not connected to this app, so files and versions there are not compared.`;
   const remedy = 'Add these nodes as hosts to monitor them and to make cluster changes.';
   return [finding('unseen', 'info', message, { nodes, remedy })];
 };
 
-export const HOST_RULES = [stranded, corosyncStopped, pacemakerStopped, treeNotMounted, gaps, notCompared];
+export const HOST_RULES = [stranded, corosyncStopped, pacemakerStopped, treeNotMounted, treeNotSeen, gaps, notCompared];

@@ -1,6 +1,7 @@
 /** Reads the facts of the hosts that the app inspects over SSH. */
 import { model, parse } from '../../conf/index.ts';
-import type { Facts, HostFacts, Inspection } from './facts.ts';
+import type { Inspection } from '../observation/inspection.ts';
+import type { Facts, HostFacts } from './facts.ts';
 
 export interface InspectedHost extends Pick<HostFacts, 'name' | 'nodeId' | 'isLive'> {
   readonly facts: Inspection;

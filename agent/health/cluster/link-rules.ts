@@ -2,6 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { CHANGE_ADDRESS_ON_PROXMOX, REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
 import { finding, type Rule } from '../finding.ts';
+import { valueOf } from '../observation/observation.ts';
 import type { Facts } from './facts.ts';
 import { flappingLinks } from './flaps.ts';
 import { answering, clusterConf } from './inspected.ts';
@@ -48,9 +49,8 @@ const wrongAddresses: Rule<Facts> = (facts) =>
   });
 
 const faultyRings: Rule<Facts> = (facts) =>
-  answering(facts).flatMap(({ name, facts: { toolLinks } }) =>
-    toolLinks.flatMap(({ link, fault }) => {
-      if (fault === null) return [];
+  answering(facts).flatMap(({ name, facts: { observation } }) =>
+    (valueOf(observation.ringFaults) ?? []).flatMap(({ link, fault }) => {
       const remedy = `Repair that network, then run on ${name}: corosync-cfgtool -r.`;
       return finding('ring-faulty', 'error', `Ring ${link} is faulty on ${name}: ${fault}.`, { nodes: [name], remedy });
     }),
@@ -84,7 +84,7 @@ const linksDown: Rule<Facts> = (facts) => {
 
 const flaps: Rule<Facts> = (facts) => {
   const strange = strangeOf(facts);
-  const ends = answering(facts).flatMap(({ name, nodeId, facts: { cmap, links, pauses = [], runsForS = null } }) => {
+  const ends = answering(facts).flatMap(({ name, nodeId, facts: { cmap, links, pauses, runsForS } }) => {
     const returnsOf = (peer: number): number | null => {
       const joins = cmap.get(`runtime.members.${peer}.join_count`);
       return joins === undefined ? null : Number(joins) - 1;
@@ -99,6 +99,6 @@ const flaps: Rule<Facts> = (facts) => {
 };
 
 const retransmits: Rule<Facts> = (facts) =>
-  manyRetransmits(answering(facts).map(({ name, facts: own }) => ({ name, retransmits: own.retransmits ?? [] })));
+  manyRetransmits(answering(facts).map(({ name, facts: own }) => ({ name, retransmits: own.retransmits })));
 
 export const LINK_RULES = [wrongAddresses, faultyRings, linksDown, retransmits, flaps];

@@ -1,7 +1,7 @@
 /** Finds addresses in corosync.conf that their nodes do not have. Such a link fails although the network works. */
 import { familyOf } from '../../conf/address.ts';
 import { model, parse, plainAddress } from '../../conf/index.ts';
-import type { Inspection } from './facts.ts';
+import type { Inspection } from '../observation/inspection.ts';
 
 export interface StrangeAddress {
   readonly nodeId: number;

@@ -2,16 +2,26 @@
 import { applyRules, worstFirst, type Finding } from '../finding.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import { CONF_RULES } from './conf-rules.ts';
+import { EVIDENCE_RULES, withoutExpected } from './evidence.ts';
 import type { Facts, HostFacts } from './facts.ts';
 import { HA_RULES } from './ha-rules.ts';
 import { HOST_RULES } from './host-rules.ts';
 import { LINK_RULES } from './link-rules.ts';
+import { PARTITION_RULES } from './partition-rules.ts';
 import { VERSION_RULES } from './version-rules.ts';
 
-const RULES = [...HA_RULES, ...HOST_RULES, ...CONF_RULES, ...VERSION_RULES, ...LINK_RULES];
+const RULES = [
+  ...PARTITION_RULES,
+  ...HA_RULES,
+  ...HOST_RULES,
+  ...CONF_RULES,
+  ...VERSION_RULES,
+  ...LINK_RULES,
+  ...EVIDENCE_RULES,
+];
 
 /** The worst first. */
-export const clusterFindings = (facts: Facts): Finding[] => applyRules(RULES, facts);
+export const clusterFindings = (facts: Facts): Finding[] => withoutExpected(applyRules(RULES, facts), facts);
 
 const leads = (name: string): Readonly<Record<NodeFinding['part'], string>> => ({
   engine: `The cluster engine is down on ${name}. `,

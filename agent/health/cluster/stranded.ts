@@ -5,7 +5,7 @@
 import { model, parse } from '../../conf/index.ts';
 import { proxmoxName } from '../../conf/named-node.ts';
 import { listInvalidCopies } from './conf-faults.ts';
-import type { Inspection } from './facts.ts';
+import type { Inspection } from '../observation/inspection.ts';
 import { versionOf } from './inspected.ts';
 
 interface Sighting {

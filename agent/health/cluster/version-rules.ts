@@ -1,7 +1,8 @@
 /** Rules for nodes that run different programs, or different versions of one. */
 import { listed } from '../../conf/named-node.ts';
 import { finding, type Finding, type Rule, type Severity } from '../finding.ts';
-import type { Facts, Inspection } from './facts.ts';
+import type { Inspection } from '../observation/inspection.ts';
+import type { Facts } from './facts.ts';
 import { groupsBy, inspected, type Group } from './inspected.ts';
 
 const groupWords = (groups: readonly Group[]): string =>

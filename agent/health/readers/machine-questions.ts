@@ -35,10 +35,8 @@ export interface InterfaceAddress {
   readonly isTransient?: true;
 }
 
-export const ADDRESSES = 'ip -o addr show up scope global';
-
 /** Adds a line for each address resource in the CIB on the disk. Fence devices have a parameter `ip` too. */
-export const ADDRESSES_AND_SERVICE_IPS = `${ADDRESSES} && {
+export const ADDRESSES_AND_SERVICE_IPS = `ip -o addr show up scope global && {
   tr '<\\n' '\\n ' < /var/lib/pacemaker/cib/cib.xml |
     sed -nE '/^primitive .*type="IP(addr2?|v6addr)"(.*[^/])?>/,/^\\/primitive/ { /^nvpair .*name="ip(v6addr)?"/ s/.* value="([^"/]*).*/service-ip \\1/p }'
   true
@@ -48,14 +46,16 @@ export function readAddresses(output: string): InterfaceAddress[] {
   const serviceIps = [...output.matchAll(/^service-ip (\S+)$/gm)].map(([, address = '']) => plainAddress(address));
   return output.split('\n').flatMap((line) => {
     const [, name = '', address, prefix, flags = ''] =
-      /^\d+:\s+(\S+)\s+inet6?\s+([0-9a-f.:]+)\/(\d+)(.*)/.exec(line) ?? [];
+      /^\d+:\s+(\S+)\s+inet6?\s+([0-9a-f.:]+)(?: peer [^/]+)?\/(\d+)(.*)/.exec(line) ?? [];
     if (address === undefined) return [];
     const isTransient = / (secondary|temporary) /.test(flags) || serviceIps.includes(plainAddress(address));
     return [{ interface: name, address, prefix: Number(prefix), ...(isTransient && { isTransient }) }];
   });
 }
 
-export const LOAD_COUNTERS = "head -n 1 /proc/stat && grep '^Mem' /proc/meminfo";
+/** Uses only shell builtins. */
+export const LOAD_COUNTERS = `read -r line < /proc/stat && echo "$line" &&
+  for _ in MemTotal MemFree MemAvailable; do read -r line && echo "$line"; done < /proc/meminfo`;
 
 export interface LoadCounters {
   /** Milliseconds that all processors were busy, and that they existed, since the machine started. */

@@ -19,7 +19,12 @@ export const haNodeShell = (trialDirectory: string): string => `${WATCHDOG_SHELL
 [ ! -L /run/systemd/units/invocation:pve-ha-lrm.service ] || echo 'lrm running'
 [ ! -e ${trialDirectory}/disarmed ] || echo 'timer pending'`;
 
-export const HA_COMMANDS_SHELL = 'cat /etc/pve/ha/crm_commands 2>/dev/null; exit 0';
+/** Prints the queued commands, the resources with their requested states, and the time and mode of each LRM. */
+export const HA_FILES_SHELL = `cd /etc/pve && grep -sHoE '^(dis)?arm-ha|^(vm|ct):[[:space:]]*[0-9]+|^[[:space:]]+state[[:space:]]+[a-z]+|"(timestamp|mode)": ?"?[a-z0-9]+' ha/crm_commands ha/resources.cfg nodes/*/lrm_status; exit 0`;
+
+/** One read: the manager replaces the file every round, and a second read could return the tail of the new one. */
+export const HA_MANAGER_SHELL =
+  '[ ! -e /etc/pve/ha/manager_status ] || dd if=/etc/pve/ha/manager_status bs=1M count=1 2>/dev/null';
 
 interface HaService {
   /** vm:100 or ct:101 */
@@ -34,6 +39,8 @@ export interface HaManager {
   /** Null unless "ha-manager crm-command disarm-ha" is in effect. */
   readonly disarm: 'disarming' | 'disarmed' | null;
   readonly services: readonly HaService[];
+  /** The time of its last round, in seconds since 1970. */
+  readonly timestamp?: number;
 }
 
 export interface ProxmoxHa {
@@ -45,10 +52,15 @@ export interface ProxmoxHa {
   readonly isArmPending: boolean;
   /** Null when its status cannot be read. Only a quorate node has the current one. */
   readonly manager: HaManager | null;
+  /** The resources of resources.cfg, with their requested states. Null when the file cannot be read. */
+  readonly requested: Readonly<Record<string, string>> | null;
+  /** The last report of each LRM, by the name of its node. */
+  readonly lrms: Readonly<Record<string, { readonly mode: string; readonly timestamp: number }>>;
 }
 
 /** flush_master_status and handle_disarm in src/PVE/HA/Manager.pm. */
 const managerStatus = z.looseObject({
+  timestamp: z.coerce.number().optional(),
   disarm: z.looseObject({ state: z.string() }).nullish(),
   service_status: z
     .record(
@@ -60,8 +72,9 @@ const managerStatus = z.looseObject({
 
 function readManager(text: string): HaManager | null {
   try {
-    const { disarm, service_status: services } = managerStatus.parse(JSON.parse(text.trim() || '{}'));
+    const { disarm, service_status: services, timestamp } = managerStatus.parse(JSON.parse(text.trim() || '{}'));
     return {
+      ...(timestamp !== undefined && { timestamp }),
       disarm: disarm ? (disarm.state === 'disarmed' ? 'disarmed' : 'disarming') : null,
       services: Object.entries(services ?? {})
         .map(([sid, { node, running, state }]) => ({
@@ -77,16 +90,36 @@ function readManager(text: string): HaManager | null {
   }
 }
 
-/** The answers to haNodeShell and HA_COMMANDS_SHELL, and /etc/pve/ha/manager_status. Null for one that has not come. */
-export function readProxmoxHa(node: string | null, commands: string | null, status: string | null): ProxmoxHa | null {
+function readRequested(files: string): ProxmoxHa['requested'] {
+  const found = files.matchAll(/^ha\/resources\.cfg:(vm|ct):\s*(\d+)(?:\nha\/resources\.cfg:\s+state\s+(\w+))?/gm);
+  // "enabled" is an alias of "started" (ha-manager(1)).
+  return Object.fromEntries(
+    [...found].map(([, type, id, state = 'started']) => [`${type}:${id}`, state.replace('enabled', 'started')]),
+  );
+}
+
+function readLrms(files: string): ProxmoxHa['lrms'] {
+  const found = Map.groupBy(files.matchAll(/^nodes\/([^/]+)\/lrm_status:"(\w+)": ?"?(\w+)/gm), ([, node = '']) => node);
+  return Object.fromEntries(
+    [...found].map(([node, pairs]) => {
+      const valueOf = (name: string): string => pairs.find(([, , key]) => key === name)?.[3] ?? '';
+      return [node, { mode: valueOf('mode'), timestamp: Number(valueOf('timestamp')) || 0 }];
+    }),
+  );
+}
+
+/** The answers to haNodeShell, HA_FILES_SHELL and HA_MANAGER_SHELL. Null for one that has not come. */
+export function readProxmoxHa(node: string | null, files: string | null, status: string | null): ProxmoxHa | null {
   const isWatchdogArmed = readWatchdog(node ?? '');
   if (isWatchdogArmed === null) return null;
   return {
     isWatchdogArmed,
     runsLrm: /^lrm running$/m.test(node ?? ''),
     hasTimer: /^timer pending$/m.test(node ?? ''),
-    isArmPending: commands?.match(/^(dis)?arm-ha\b/gm)?.at(-1) === 'arm-ha',
+    isArmPending: files?.match(/(?<=^ha\/crm_commands:).*/gm)?.at(-1) === 'arm-ha',
     manager: status === null ? null : readManager(status),
+    requested: files === null ? null : readRequested(files),
+    lrms: readLrms(files ?? ''),
   };
 }
 

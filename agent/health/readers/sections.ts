@@ -8,7 +8,7 @@ export interface Question {
   readonly name: string;
   /** A line of POSIX shell. */
   readonly command: string;
-  /** A time limit of its own. */
+  /** A time limit of its own. With 0 it runs in the asking shell, without a process for a limit: it must neither block nor exit. */
   readonly seconds?: number;
 }
 
@@ -26,26 +26,41 @@ export type Answers = ReadonlyMap<string, Answer>;
 const LATE = 124;
 const NOT_FOUND = 127;
 
+/** The exit code of a question whose file does not exist. */
+export const NO_FILE = 44;
+
+/** Runs the command with the path in `$file`. A lab node without root has its files below RINGMASTER_ROOT. */
+export const ifExists = (path: string, command: string): string =>
+  `file="$RINGMASTER_ROOT"${quote(path)}; [ -e "$file" ] || exit ${NO_FILE}; ${command}`;
+
+export const readFile = (path: string): string => ifExists(path, 'cat "$file"');
+
 /**
- * The script that asks all questions. `mark` is a word that no answer contains.
+ * Prepares a shell for `askLines`. `mark` is a word that no answer contains.
  * @param seconds how long each question may take
  */
-// shellcheck allow SC2030: A subshell keeps the limit of one question from the others.
-// shellcheck allow SC2031: The same reason.
-export function askScript(questions: readonly Question[], mark: string, seconds: number): string {
-  const lines = [
+export const askPreamble = (mark: string, seconds: number): string =>
+  [
     // An account's PATH may leave out the sbin directories; the tools' words are read in English.
     'PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; LC_ALL=C; export PATH LC_ALL',
     // -k: a tool that waits for a hung engine may not end on the first signal.
     `if command -v timeout >/dev/null 2>&1; then limit='timeout -k 1 ${seconds}'; else limit=; fi`,
     `ask() { printf '%s begin %s\\n' ${mark} "$1"; $limit sh -c "$2" 2>&1; printf '\\n%s end %s %s\\n' ${mark} "$1" "$?"; }`,
-    ...questions.map(({ name, command, seconds: own }) => {
+    '',
+  ].join('\n');
+
+export const askLines = (questions: readonly Question[], mark: string): string =>
+  questions
+    .map(({ name, command, seconds }) => {
+      if (seconds === 0)
+        return `echo ${mark} begin ${name}; {\n${command}\n} </dev/null 2>&1; printf '\\n%s end %s %s\\n' ${mark} ${name} "$?"\n`;
       const line = `ask ${quote(name)} ${quote(command)} </dev/null`;
-      return own === undefined ? line : `([ -z "$limit" ] || limit='timeout -k 1 ${own}'; ${line})`;
-    }),
-  ];
-  return `${lines.join('\n')}\nexit 0\n`;
-}
+      return seconds === undefined ? `${line}\n` : `([ -z "$limit" ] || limit='timeout -k 1 ${seconds}'; ${line})\n`;
+    })
+    .join('');
+
+export const askScript = (questions: readonly Question[], mark: string, seconds: number): string =>
+  `${askPreamble(mark, seconds)}${askLines(questions, mark)}exit 0\n`;
 
 /** The answers by name. A question whose answer did not come whole has none. */
 export function readSections(output: string, mark: string): Answers {

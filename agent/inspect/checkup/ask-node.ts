@@ -24,7 +24,7 @@ export const QUESTION_S = 6;
 const SLOW_QUESTION_S = 20;
 const FIRST_ANSWER_MS = 15_000;
 const ALL_MS = 60_000;
-const CLOCK_ROUNDS = 6;
+export const CLOCK_ROUNDS = 6;
 const MAX_OUTPUT = 16 * 1024 * 1024;
 
 const nowMs = (): number => performance.timeOrigin + performance.now();
@@ -43,10 +43,10 @@ for _ in $(seq ${CLOCK_ROUNDS}); do echo "${mark} clock $(date +%s.%N)"; read -r
 echo "${mark} done"`;
   const silence = `no response within ${FIRST_ANSWER_MS / 1000} s`;
   try {
-    const begunMs = nowMs();
+    const clock = new ClockBounds();
     const running = await withinOr(Promise.resolve(open(script)), FIRST_ANSWER_MS, null);
     if (running === null) return err(silence);
-    const heard = listen(running, mark, begunMs);
+    const heard = listen(running, mark, clock);
     try {
       const reason = await withinOr(Promise.race([heard.begun, running.ended]), FIRST_ANSWER_MS, silence);
       if (reason !== null) return err(reason || 'the connection closed without a response');
@@ -62,35 +62,51 @@ echo "${mark} done"`;
 }
 
 /** The node reads its clock after it was asked and before its answer arrives. Each round narrows that down. */
-function listen({ stdin, stdout }: OpenScript, mark: string, begunMs: number) {
+export class ClockBounds {
+  #askedMs = nowMs();
+  #nodeMs = Number.NaN;
+  #leastMs = -Infinity;
+  #mostMs = Infinity;
+
+  noteQuestion(): void {
+    this.#askedMs = nowMs();
+  }
+
+  noteAnswer(seconds: string): void {
+    this.#nodeMs = Number(seconds.trim() || Number.NaN) * 1000;
+    this.#leastMs = Math.max(this.#leastMs, this.#nodeMs - nowMs());
+    this.#mostMs = Math.min(this.#mostMs, this.#nodeMs - this.#askedMs);
+  }
+
+  result(): Pick<NodeAnswers, 'clock' | 'nowMs'> {
+    const [leastMs, mostMs] = [this.#leastMs, this.#mostMs];
+    return {
+      // The bounds are no numbers where date(1) knows no %N.
+      clock: Number.isFinite(leastMs + mostMs) ? { leastMs, mostMs } : null,
+      nowMs: Number.isFinite(this.#nodeMs) ? this.#nodeMs : nowMs(),
+    };
+  }
+}
+
+function listen({ stdin, stdout }: OpenScript, mark: string, clock: ClockBounds) {
   const begun = Promise.withResolvers<null>();
   const done = Promise.withResolvers<null>();
   let text = '';
   let rounds = 0;
-  let askedMs = begunMs;
-  let nodeMs = Number.NaN;
-  let leastMs = -Infinity;
-  let mostMs = Infinity;
   stdin.on('error', () => undefined);
   stdout.setEncoding('utf8').on('data', (part: string) => {
-    const arrivedMs = nowMs();
     text += part;
     if (text.length > MAX_OUTPUT || text.slice(-part.length - 64).includes(`${mark} done`)) done.resolve(null);
     if (text.length > MAX_OUTPUT) stdout.pause();
     const told =
       rounds < CLOCK_ROUNDS ? [...text.matchAll(new RegExp(`${mark} clock (.*)\n`, 'g'))][rounds] : undefined;
     if (told === undefined) return;
-    nodeMs = Number(told[1]) * 1000;
-    [leastMs, mostMs] = [Math.max(leastMs, nodeMs - arrivedMs), Math.min(mostMs, nodeMs - askedMs)];
-    [rounds, askedMs] = [rounds + 1, nowMs()];
+    clock.noteAnswer(told[1] ?? '');
+    clock.noteQuestion();
+    rounds += 1;
     stdin.write('\n');
     begun.resolve(null);
   });
-  const answers = (): NodeAnswers => ({
-    answers: readSections(text, mark),
-    // The bounds are no numbers where date(1) knows no %N.
-    clock: Number.isFinite(leastMs + mostMs) ? { leastMs, mostMs } : null,
-    nowMs: Number.isFinite(nodeMs) ? nodeMs : nowMs(),
-  });
+  const answers = (): NodeAnswers => ({ answers: readSections(text, mark), ...clock.result() });
   return { begun: begun.promise, done: done.promise, answers };
 }

@@ -6,14 +6,13 @@ import { leftFlagsScript } from '../../ceph/noout.ts';
 import { familyOf } from '../../conf/address.ts';
 import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
 import type { ListedNode } from '../../health/checkup/facts.ts';
-import { ADDRESSES, hangScript, KEY_DIGEST } from '../../health/readers/machine-questions.ts';
-import { READ_STATS } from '../../health/readers/read-cmap.ts';
+import { hangScript } from '../../health/readers/machine-questions.ts';
 import type { Question } from '../../health/readers/sections.ts';
 import { forwardingScript } from '../../health/readers/ssh-forwarding.ts';
 import { VM_SUPPORT_SCRIPT } from '../../health/readers/vm-support.ts';
-import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
 import { quoteAll } from '../../shell-word.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
+import { CRM_MON, pickQuestions } from '../observation/questions.ts';
 import { BACKUPS_SCRIPT, REPLICATION_SCRIPT } from './proxmox-jobs.ts';
 
 export interface Subject {
@@ -29,19 +28,14 @@ const PINGED_NODES = 4;
 /** Ceph is called up to three times, which takes seconds on a busy node. The calls end before their question does. */
 const CEPH_S = 15;
 
-/** corosync.conf may hold the key itself, and cmap then has it too. */
-const WITHOUT_KEY = "sed 's/^\\([[:space:]]*key[[:space:]]*:\\).*/\\1 hidden/'";
-
 const DATA_FOLDERS = '/var/lib/ringmaster/tree /var/lib/pve-cluster /var/lib/pacemaker /var/lib/corosync';
 const DATA_FOLDER = `for one in ${DATA_FOLDERS} /var/lib; do data=$RINGMASTER_ROOT$one; [ ! -d "$data" ] || break; done`;
 
-const COROSYNC = `pidof corosync >/dev/null || exit 0
-keys=$(corosync-cmapctl) || exit
-printf '%s\\n' "$keys" | grep -v '^totem\\.key '
-${READ_STATS} 2>/dev/null | grep -E '^stats\\.(schedmiss|srp|knet)\\.' || exit 0
-for second in 1 2; do
-  sleep 1
-  ${READ_STATS} | sed -n "s/^stats\\.srp\\.mcast_retx /retransmits.$second /p"
+/** The observation has one reading of the counter. A burst and a lasting loss differ only in several. */
+const RETRANSMITS = `pidof corosync >/dev/null || exit 0
+for second in 0 1 2; do
+  corosync-cmapctl -m stats -g stats.srp.mcast_retx 2>/dev/null | grep mcast_retx || exit 0
+  [ "$second" = 2 ] || sleep 1
 done`;
 
 const DISKS = `for one in ${DATA_FOLDERS} /var/log/ringmaster /var/log; do
@@ -109,12 +103,10 @@ exit 0`;
 const TREE = `cd "$RINGMASTER_ROOT/etc/pve" 2>/dev/null && stat -f . >/dev/null 2>&1 || exit 0
 exec 2>/dev/null
 lines() { tr '\\r' '\\n' < "$1" | LC_ALL=C grep -aE "^[^#;a-z]*($2)"; }
-${WITHOUT_KEY} corosync.conf
-printf '\\f'; ls nodes/*/qemu-server nodes/*/lxc | grep -c '^[0-9]*\\.conf$'
+ls nodes/*/qemu-server nodes/*/lxc | grep -c '^[0-9]*\\.conf$'
 printf '\\f'; lines storage.cfg '[a-z][a-z0-9-]*[[:space:]]*:|server|portal|monhost|disable'
 printf '\\f'; lines ceph.conf '[[].*][[:space:]]*$|(public|cluster)[[:space:]_-]+network'
 printf '\\f'; lines datacenter.cfg migration
-printf '\\f'; lines ha/resources.cfg '(vm|ct):' | grep -c .
 exit 0`;
 
 /** The files that our services on this node read. The passwords in them stay on the node. */
@@ -128,17 +120,13 @@ grep -asH '' "$@" | sed -E 's/^([^:]*:[[:space:]]*(cipassword|password|http_prox
 grep -asH '^[[:space:]]*pool:' user.cfg
 exit 0`;
 
-const PROXMOX = `command -v pveversion >/dev/null || [ -e /var/lib/pve-cluster/config.db ] || exit 0
-echo proxmox
-! pidof watchdog-mux >/dev/null || echo watchdog`;
-
-/** Older versions of crm_mon know only the option --as-xml. Options of resources may be passwords, so only the targets stay. */
+/** Options of resources may be passwords, so only the targets stay. */
 const PACEMAKER = `pidof pacemakerd >/dev/null || exit 0
 cib=$(cibadmin --query --scope configuration) || exit
 echo '<cib>'
 printf '%s\\n' "$cib" | awk '!/<nvpair/ || /name="(stonith-|fencing-|have-watchdog|pcmk_host_)/'
 printf '</cib>\\f'
-crm_mon --one-shot --inactive --output-as=xml 2>/dev/null || crm_mon --inactive --as-xml`;
+${CRM_MON}`;
 
 const PAUSES = `cat "$RINGMASTER_ROOT"/var/log/ringmaster/events.jsonl* 2>/dev/null |
   grep -E '(this node|pmxcfs) stalled for|this node stood still for|pmxcfs did nothing for' | tail -n 200`;
@@ -154,14 +142,11 @@ export function questionsFor(subject: Subject): Question[] {
   const words = members.flatMap(({ addresses, name }) => [name, ...addresses.map(({ address }) => address)]);
   const names = [...new Set(words)].filter((word) => familyOf(word) === null && /^\w[\w.-]*$/.test(word));
   const commands = {
-    conf: `${WITHOUT_KEY} "$RINGMASTER_ROOT/etc/corosync/corosync.conf"`,
-    key: KEY_DIGEST,
     'disk-before': DISK_COUNTERS,
-    corosync: usesCorosync ? COROSYNC : ':',
-    'runs-for': usesCorosync ? 'ps -o etimes= -C corosync' : 'ps -o etimes= -C pmxcfs',
+    retransmits: usesCorosync ? RETRANSMITS : ':',
+    'pmxcfs-runs-for': usesCorosync ? ':' : 'ps -o etimes= -C pmxcfs',
     pauses: hasAgent && !usesCorosync ? PAUSES : ':',
     names: resolving(names),
-    addresses: ADDRESSES,
     interfaces: 'ip -o link show && for one in /sys/class/net/*/lower_*; do echo "$one"; done',
     // Only established connections, which are in state 01.
     connections: `cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "01" { print $1, $2, $3, $4 }' | head -n 20000`,
@@ -171,9 +156,7 @@ export function questionsFor(subject: Subject): Question[] {
     'disk-times': diskTimes(hasAgent),
     'disk-after': DISK_COUNTERS,
     versions: VERSIONS_SCRIPT,
-    sbd: SBD_SHELL,
     pacemaker: PACEMAKER,
-    proxmox: hasAgent ? ':' : PROXMOX,
     'vm-support': hasAgent ? VM_SUPPORT_SCRIPT : ':',
     ceph: leftFlagsScript(CEPH_S),
     // These come last, and in this order: a question that hangs in /etc/pve is a request that waits there.
@@ -182,11 +165,12 @@ export function questionsFor(subject: Subject): Question[] {
     files: hasAgent ? FILES : ':',
     'proxmox-backups': hasAgent ? ':' : BACKUPS_SCRIPT,
     'proxmox-replication': hasAgent ? ':' : REPLICATION_SCRIPT,
-    'proxmox-ha': hasAgent ? ':' : "! grep -qsE '^(vm|ct):' /etc/pve/ha/resources.cfg || ha-manager status",
   };
-  return Object.entries(commands).map(([name, command]) => ({
-    name,
-    command,
-    ...(name === 'ceph' && { seconds: CEPH_S + 2 }),
-  }));
+  const own = Object.entries(commands).flatMap(([name, command]) =>
+    command === ':' ? [] : { name, command, ...(name === 'ceph' && { seconds: CEPH_S + 2 }) },
+  );
+  if (!hasAgent) return own;
+  // A node with our agent is not watched through a shell, so that part of its observation is collected here.
+  const ofEngine = usesCorosync ? ['running', 'cmap', 'stats', 'runs-for'] : [];
+  return [...pickQuestions('conf', 'key', 'addresses', 'sbd', ...ofEngine), ...own, ...pickQuestions('tree-conf')];
 }

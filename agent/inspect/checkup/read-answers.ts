@@ -9,25 +9,22 @@ import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { faultsOfFile, fileBehind } from '../../guests/conf/unreadable-files.ts';
 import { needsOfFile, vmSettings } from '../../guests/conf/vm-settings.ts';
 import type { Examination, Unchecked } from '../../health/checkup/facts.ts';
-import { readKeyDigest } from '../../health/readers/machine-questions.ts';
-import { knetLinks, missedSchedules, readCmap } from '../../health/readers/read-cmap.ts';
+import { inspectionOf, type Inspection } from '../../health/observation/inspection.ts';
+import { valueOf } from '../../health/observation/observation.ts';
 import { textOf, type Answer } from '../../health/readers/sections.ts';
 import { forbiddingSetting } from '../../health/readers/ssh-forwarding.ts';
 import { readVmSupport } from '../../health/readers/vm-support.ts';
-import { readSbd } from '../../pacemaker/fencing/sbd.ts';
 import { messageOf } from '../../result.ts';
 import { readVersions } from '../../updates/versions.ts';
+import { readObservation } from '../observation/read-observation.ts';
 import { QUESTION_S, type NodeAnswers } from './ask-node.ts';
 import { readBackups, readReplication } from './proxmox-jobs.ts';
-import { pingedAddresses, type Subject } from './questions.ts';
+import { pingedAddresses, questionsFor, type Subject } from './questions.ts';
 import { readPacemaker, readProxmox, watchdogOf } from './read-ha.ts';
 import { readDisks, readDiskWait, readInterfaces, readLoggedPauses, readPings, readResolved } from './read-machine.ts';
 
 /** The check that needs each question, and the program that it runs. */
 const CHECKS: Readonly<Record<string, readonly [check: string, program: string]>> = {
-  conf: ['corosync.conf', 'sed'],
-  key: ['the key', 'sha256sum'],
-  corosync: ["Corosync's runtime settings and its record of scheduling pauses", 'corosync-cmapctl'],
   names: ['names', 'getent'],
   interfaces: ['MTU and shared NICs', 'ip'],
   pings: ['large packets', 'ping'],
@@ -41,8 +38,14 @@ const CHECKS: Readonly<Record<string, readonly [check: string, program: string]>
   ceph: ['Ceph flags', 'sh'],
   'proxmox-backups': ['backups', 'grep'],
   'proxmox-replication': ['replication', 'cat'],
-  'proxmox-ha': ['fencing', 'ha-manager'],
 };
+
+/** The check that needs each fact of the observation. */
+const OBSERVED = {
+  diskConf: 'corosync.conf',
+  keyDigest: 'the key',
+  runningConf: "Corosync's runtime settings and its record of scheduling pauses",
+} as const;
 
 function whyMissing(answer: Answer | undefined, program: string): string | null {
   if (answer === undefined || answer.kind === 'cut') return 'the output ended before this check';
@@ -51,21 +54,37 @@ function whyMissing(answer: Answer | undefined, program: string): string | null 
   return answer.code === 0 ? null : answer.text.trim().split('\n').at(-1)?.slice(0, 200) || `${program} failed`;
 }
 
-/** `status`: what the node's engine reports of itself; null when it does not. */
-export function readExamination(subject: Subject, told: NodeAnswers, status: EngineStatus | null): Examination {
+/**
+ * `status`: what the node's engine reports of itself; null when it does not. `facts`: the observation of a host without our agent.
+ * With the agent it is among the answers.
+ */
+export function readExamination(
+  subject: Subject,
+  told: NodeAnswers,
+  status: EngineStatus | null,
+  facts: Inspection = inspectionOf(readObservation(told.answers, told.nowMs)),
+): Examination {
+  const { observation } = facts;
   const { hasAgent, node, usesCorosync } = subject;
   const { answers, clock, nowMs } = told;
   const text = (name: string): string => textOf(answers, name) ?? '';
   const unchecked: Unchecked[] = [];
   const note = (check: string, reason: string | null): void =>
     void (reason !== null && unchecked.push({ check, node: node.name, reason }));
-  for (const [name, [check, program]] of Object.entries(CHECKS)) note(check, whyMissing(answers.get(name), program));
+  for (const [name, check] of Object.entries(OBSERVED)) {
+    const fact = observation[name as keyof typeof OBSERVED];
+    if (fact.state === 'unreadable' && (usesCorosync || name !== 'runningConf')) note(check, fact.reason);
+  }
+  for (const { name } of questionsFor(subject)) {
+    const [check, program = ''] = CHECKS[name] ?? [];
+    if (check !== undefined) note(check, whyMissing(answers.get(name), program));
+  }
   if (clock === null) note('the clock', 'the date command does not report fractions of a second');
   if (status === null) note('links and votes', 'its cluster engine has not reported its status');
 
-  const conf = textOf(answers, 'conf');
-  const cmap = readCmap(text('corosync'));
-  if (usesCorosync && textOf(answers, 'corosync') !== null && !cmap.has('stats.srp.mcast_retx'))
+  const conf = valueOf(observation.diskConf);
+  const cmap = new Map(Object.entries(valueOf(observation.runningConf) ?? {}));
+  if (usesCorosync && observation.runningConf.state !== 'unreadable' && facts.statistics === null)
     note(
       'pauses',
       cmap.size === 0 ? 'Corosync is not running' : 'this Corosync version does not record scheduling pauses',
@@ -94,14 +113,15 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
   } catch (error) {
     note('Ceph flags', messageOf(error).replace(/^The /, 'the '));
   }
-  const [treeConf = '', guests = '', ...tree] = text('tree').split('\f');
-  const proxmox = readProxmox(text('proxmox'), tree, text('proxmox-ha'));
-  const sbd = readSbd(text('sbd'));
+  const [guests = '', ...tree] = text('tree').split('\f');
+  const proxmox = hasAgent || facts.manager !== 'proxmox' ? null : readProxmox(facts, tree);
+  const { sbd } = facts;
   const flushes = answers.get('disk-times')?.kind === 'late' ? null : text('disk-times');
-  const retransmits = ['stats.srp.mcast_retx', 'retransmits.1', 'retransmits.2'].flatMap((key, atS) =>
-    cmap.has(key) ? { atS, count: Number(cmap.get(key)) } : [],
-  );
-  const runsForS = Number.parseInt(text('runs-for'), 10) || null;
+  const retransmits = [...text('retransmits').matchAll(/= (\d+)$/gm)].map(([, count], atS) => ({
+    atS,
+    count: Number(count),
+  }));
+  const runsForS = usesCorosync ? facts.runsForS : Number.parseInt(text('pmxcfs-runs-for'), 10) || null;
   const files = readFiles(text('files'), node.name);
   return {
     name: node.name,
@@ -110,16 +130,16 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
     clock,
     nowMs,
     conf,
-    treeConf: treeConf === '' ? null : treeConf,
-    keyDigest: readKeyDigest(textOf(answers, 'key')),
+    treeConf: valueOf(observation.sharedConf) || null,
+    keyDigest: facts.keyDigest,
     notRunning: conf === null ? [] : notRunning(conf, cmap, status),
     timers: timersOf(conf ?? '', cmap, usesCorosync),
     runsForS,
     resolved: readResolved(text('names')),
-    interfaces: readInterfaces(text('addresses'), text('interfaces'), text('connections')),
+    interfaces: readInterfaces(facts.addresses, text('interfaces'), text('connections')),
     paths,
     links: usesCorosync
-      ? knetLinks(cmap, node.nodeId)
+      ? facts.links
       : (status?.links ?? []).map(({ connected, failures, link, mtu, peer }) => ({
           link,
           peer,
@@ -128,7 +148,7 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
           downs: failures,
         })),
     retransmits,
-    pauses: usesCorosync ? missedSchedules(cmap) : readLoggedPauses(text('pauses')),
+    pauses: usesCorosync ? facts.pauses : readLoggedPauses(text('pauses')),
     disks: readDisks(text('disks')),
     diskWait: readDiskWait(text('disk-before'), text('disk-after'), flushes, QUESTION_S * 1000),
     treeHang: treeHangOf(answers),

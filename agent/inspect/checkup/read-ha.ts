@@ -7,6 +7,8 @@ import { fencingOption, isTrue, readConfiguration, watchdogWaitOf } from '../../
 import type { Sbd } from '../../pacemaker/fencing/sbd.ts';
 import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from '../../conf/watchdogs/proxmox-limits.ts';
 import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
+import { runsDaemonOf } from '../../health/baseline/from-observation.ts';
+import type { Inspection } from '../../health/observation/inspection.ts';
 import { readMonitor } from '../../pacemaker/monitor.ts';
 
 /** Null where Pacemaker does not run. Throws when the answer is no XML. */
@@ -30,16 +32,14 @@ export function readPacemaker(text: string): PacemakerFacts | null {
   };
 }
 
-/** `tree`: the parts of the answer about /etc/pve that follow the guests. Null on any other system. */
-export function readProxmox(machine: string, tree: readonly string[], haStatus: string): ProxmoxFacts | null {
-  if (!machine.includes('proxmox')) return null;
-  const [storage = '', ceph = '', , resources = ''] = tree;
+/** `tree`: the parts of the answer about /etc/pve that follow the guests. */
+export function readProxmox(facts: Inspection, tree: readonly string[]): ProxmoxFacts {
+  const [storage = '', ceph = ''] = tree;
   const { cluster, public: front } = readCephConf(ceph);
   const networks = [...front.networks, ...cluster.networks];
   return {
-    haResources: Number(resources.trim()) || 0,
-    hasWatchdog: machine.includes('watchdog'),
-    disarmed: /^fencing disarm.*$/m.exec(haStatus)?.[0] ?? null,
+    haResources: Object.keys(facts.ha?.requested ?? {}).length,
+    hasWatchdog: runsDaemonOf(facts, 'watchdog-mux') !== false,
     storages: [...serversIn(storage), ...networks.map((address) => ({ name: 'Ceph', address }))],
   };
 }

@@ -1,6 +1,6 @@
 /** Reads the answers of a check-up about the network, the disks and the pauses of a node. Pure. */
 import type { Examination, NetworkInterface, PingedPath } from '../../health/checkup/facts.ts';
-import { readAddresses } from '../../health/readers/machine-questions.ts';
+import type { InterfaceAddress } from '../../health/readers/machine-questions.ts';
 import type { Pause } from '../../health/readers/read-cmap.ts';
 import { storageTraffic } from '../../probe/storage-traffic.ts';
 
@@ -19,7 +19,11 @@ export const readPings = (text: string): PingedPath[] =>
 const OF_GUESTS = /^(tap|veth|vnet|fwpr|fwln)/;
 
 /** `links`: what `ip -o link` prints, and the paths /sys/class/net/UPPER/lower_LOWER. */
-export function readInterfaces(addresses: string, links: string, connections: string): NetworkInterface[] {
+export function readInterfaces(
+  addresses: readonly InterfaceAddress[],
+  links: string,
+  connections: string,
+): NetworkInterface[] {
   const mtus = new Map(
     [...links.matchAll(/^\d+: ([^:@\s]+)\S* <.*?> mtu (\d+)/gm)].map(([, name, mtu]) => [name, Number(mtu)]),
   );
@@ -28,7 +32,7 @@ export function readInterfaces(addresses: string, links: string, connections: st
     const below = stacked.flatMap(([, upper, lower = '']) => (upper === name && !OF_GUESTS.test(lower) ? lower : []));
     return below.length === 0 || depth > 8 ? [name] : below.flatMap((lower) => cardsOf(lower, depth + 1));
   };
-  return [...Map.groupBy(readAddresses(addresses), (one) => one.interface)].map(([name, own]) => ({
+  return [...Map.groupBy(addresses, (one) => one.interface)].map(([name, own]) => ({
     name,
     mtu: mtus.get(name) ?? null,
     cards: cardsOf(name),

@@ -4,6 +4,7 @@
  */
 import { model, parse } from '../../conf/index.ts';
 import { versionOf } from '../../node/conf-write.ts';
+import { isMajority } from '../../quorum/majority.ts';
 import type { NodeFacts } from '../record.ts';
 
 export interface TreeView {
@@ -21,7 +22,10 @@ export const isCommonConf = (text: string, digest: string, { treeWritable, ring,
 export function wasCommonConf(text: string, digest: string, { facts }: Pick<TreeView, 'facts'>): boolean {
   const { nodelist } = model(parse(text));
   const votesOf = (nodes: typeof nodelist): number => nodes.reduce((sum, { votes }) => sum + votes, 0);
-  return votesOf(nodelist.filter(({ nodeId }) => runs(facts.get(nodeId ?? 0), text, digest))) * 2 > votesOf(nodelist);
+  return isMajority(
+    votesOf(nodelist.filter(({ nodeId }) => runs(facts.get(nodeId ?? 0), text, digest))),
+    votesOf(nodelist),
+  );
 }
 
 /** Does any node of this ring run the file? */

@@ -6,6 +6,8 @@ import type { Finding } from '../../../agent/health/finding.ts';
 import type { Verdict } from '../../../agent/health/verdict.ts';
 import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/engine/engine.ts';
+import type { StrayRole } from '../../../agent/health/cluster/identify.ts';
+import type { Placement } from '../../../agent/health/cluster/workloads.ts';
 import type { Capabilities } from './capabilities.ts';
 import type { CheckupState } from './health.ts';
 import type { AdoptedCluster } from './hosts.ts';
@@ -18,6 +20,8 @@ export interface MemberDown {
   readonly why: string;
   /** The host answers over SSH although the ring does not hear it. */
   readonly ssh: boolean;
+  /** What its host is instead of a member. `unknown`: no connected node can tell whether it is online. */
+  readonly role?: StrayRole | 'unknown';
 }
 
 export type ClusterHealth = Verdict;
@@ -27,6 +31,8 @@ export interface ClusterIsland {
   readonly nodeIds: readonly number[];
   /** Tells whether the nodes of this island report quorum. */
   readonly quorate: boolean;
+  /** As this island counts them. */
+  readonly votes: { readonly total: number; readonly expected: number; readonly needed: number };
 }
 
 /** The link between a member and one other, as the end with the worse news reports it. */
@@ -125,7 +131,7 @@ export interface ApplyCheck {
   readonly error: string | null;
 }
 
-/** A cluster as the most credible report of its members describes it. */
+/** A cluster as the assessment of its hosts describes it. Its nodelist and votes are those of its main partition. */
 export interface ClusterState {
   readonly id: string;
   /** Its nodes are those of the demo. */
@@ -154,6 +160,8 @@ export interface ClusterState {
   readonly findings: readonly Finding[];
   /** Parts that do not hear each other, the shown one first; empty when the cluster is whole. */
   readonly islands: readonly ClusterIsland[];
+  /** The resources and guests that run on the reachable nodes. Missing with our agent, and when no node has told. */
+  readonly workloads?: readonly Placement[];
   readonly writability: 'writable' | 'read-only' | 'unknown';
   /** The apply in progress, by any user; `atMs` is when it was reported, by this computer's clock. */
   readonly apply: (OpenApply & { readonly atMs: number }) | null;

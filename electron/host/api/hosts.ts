@@ -1,6 +1,8 @@
 /** Types for hosts on the page: connection, agent, and clusters that run without our agent. */
+import type { StrayRole } from '../../../agent/health/cluster/identify.ts';
 import type { BridgePlan, BridgeRequest, NodeReport } from '../../../agent/rpc/api.ts';
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
+import type { AdoptedManager } from '../../../agent/health/observation/versions.ts';
 import type { ClusterTool } from './membership.ts';
 
 export interface KnownKey {
@@ -99,8 +101,7 @@ export type AgentState =
   /** The app ignores the agent's reports, because they are larger than any real cluster's. */
   | { readonly kind: 'refused'; readonly reason: string };
 
-/** The software that manages a cluster without our agent. */
-export type AdoptedManager = 'proxmox' | 'pacemaker' | 'plain';
+export type { AdoptedManager };
 
 /** A link between two nodes as Corosync on one of them measures it. */
 interface AdoptedLink {
@@ -148,6 +149,8 @@ export interface AdoptedCluster {
   readonly dialect: 'corosync3' | 'corosync2';
   /** Changes with the content of corosync.conf on any node. pcs and crmsh edit the file without a config_version. */
   readonly confDigest?: string;
+  /** Changes when a guest of Proxmox VE starts or stops on a connected node. */
+  readonly guestsDigest?: string;
   /** Why the app changes nothing on this cluster, and what to use instead. Missing when it can be changed. */
   readonly readOnly?: string;
   /**
@@ -174,6 +177,8 @@ export interface HostView {
   readonly clusterId: string | null;
   /** The cluster has removed it from its nodelist, but the host still has its old configuration. */
   readonly leftCluster: boolean;
+  /** A cluster without our agent lists it as a node, although it is wiped, standalone or in another cluster. */
+  readonly listedIn?: { readonly clusterId: string; readonly role: StrayRole };
   /** Set when Corosync is installed there without our agent. */
   readonly adopted: AdoptedNode | null;
   /** Software that manages the host, such as Proxmox VE. Our agent is never installed beside it. */

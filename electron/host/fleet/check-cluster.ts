@@ -1,15 +1,25 @@
 /** The check-up as the app makes it: through the connection that it has to each member, with or without our agent. */
+import { randomBytes } from 'node:crypto';
 import { checkUp, examinationFindings } from '../../../agent/health/checkup/checkup.ts';
 import type { CheckupFacts, Examination } from '../../../agent/health/checkup/facts.ts';
-import { askNode, type OpenScript } from '../../../agent/inspect/checkup/ask-node.ts';
+import { askScript, readSections, textOf, type Question } from '../../../agent/health/readers/sections.ts';
+import {
+  askNode,
+  CLOCK_ROUNDS,
+  ClockBounds,
+  QUESTION_S,
+  type NodeAnswers,
+  type OpenScript,
+} from '../../../agent/inspect/checkup/ask-node.ts';
 import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
 import { readExamination } from '../../../agent/inspect/checkup/read-answers.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
-import { err, ok, type Result } from '../../../agent/result.ts';
+import { err, messageOf, ok, type Result } from '../../../agent/result.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterCheckup, ClusterMember, ClusterView } from '../api.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import type { Fleet } from './fleet.ts';
+import type { RemoteHost } from './remote-host.ts';
 
 /** A host whose Corosync hangs takes longer to inspect; then its last facts count. Milliseconds. */
 const INSPECT_MS = 10_000;
@@ -41,16 +51,46 @@ async function examine(
   const { ssh } = host;
   if (ssh === null) return err('it is not connected');
   const subject = { node, members, hasAgent: host.client !== null, usesCorosync: engine === 'corosync' };
+  if (subject.hasAgent) {
+    const told = await askNode((script) => open(ssh, script), questionsFor(subject));
+    return told.ok ? ok(readExamination(subject, told.value, host.answers ? host.engine : null)) : told;
+  }
   // The inspection comes first, because it would take a question that hangs in /etc/pve for a program that waits there.
-  if (host.adopted !== null)
-    await withinOr(
-      host.inspect().catch(() => null),
+  const facts =
+    (await withinOr(
+      host.observe().catch(() => null),
       INSPECT_MS,
       null,
-    );
-  const told = await askNode((script) => open(ssh, script), questionsFor(subject));
-  if (!told.ok) return told;
-  return ok(readExamination(subject, told.value, host.answers ? (host.report?.engine ?? null) : null));
+    )) ?? host.adopted;
+  if (facts === null) return err('it is not responding');
+  // A script that hangs in /etc/pve must not block the session that watches the host.
+  const watcher = facts.treeHangs ? null : host.watcher;
+  const questions = questionsFor(subject);
+  const told = await (watcher === null
+    ? askNode((script) => open(ssh, script), questions)
+    : askWatched(watcher, questions));
+  return told.ok ? ok(readExamination(subject, told.value, host.answers ? facts.status : null, facts)) : told;
+}
+
+const CLOCK: Question = { name: 'clock', seconds: 0, command: 'date +%s.%N' };
+
+/** Uses the session that is open already, so the check costs no sudo and no entry in the journal. */
+async function askWatched(
+  watcher: NonNullable<RemoteHost['watcher']>,
+  questions: readonly Question[],
+): Promise<Result<NodeAnswers, string>> {
+  const mark = `=${randomBytes(12).toString('hex')}=`;
+  const clock = new ClockBounds();
+  try {
+    for (let round = 0; round < CLOCK_ROUNDS; round += 1) {
+      clock.noteQuestion();
+      clock.noteAnswer(textOf(await watcher.ask([CLOCK]), CLOCK.name) ?? '');
+    }
+    const { stdout } = await watcher.exec(askScript(questions, mark, QUESTION_S));
+    return ok({ answers: readSections(stdout, mark), ...clock.result() });
+  } catch (error) {
+    return err(messageOf(error));
+  }
 }
 
 async function open(ssh: SshConnection, script: string): Promise<OpenScript> {

@@ -4,6 +4,7 @@ import { haFindings } from '../../../agent/health/checkup/ha-rules.ts';
 import { worstFirst } from '../../../agent/health/finding.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { CheckupState, ClusterCheckup, ClusterState, HaView, OperationView } from '../api.ts';
+import { changesNodes } from '../operations.ts';
 
 /** One change of the cluster brings several reports, so the check-up waits until they have ceased. */
 const SETTLE_MS = 2_000;
@@ -11,6 +12,8 @@ const SETTLE_MS = 2_000;
 const REST = 3;
 /** No report tells of a service that has stopped, or of a disk that fills. */
 const EVERY_MS = 300_000;
+/** Without our agent the services are watched, and a check-up costs each node a second of a processor. */
+const ADOPTED_EVERY_MS = 1_200_000;
 /** A node that has just returned is still starting its services, so a fault is first looked at again after this time. */
 const FIRST_REPEAT_MS = 20_000;
 
@@ -25,7 +28,7 @@ export interface CheckupPorts {
   /** A text that changes when Pacemaker starts or stops a resource, or one fails. */
   haActivity(cluster: ClusterState): string;
   examine(clusterId: string): Promise<ClusterCheckup>;
-  /** Null for a cluster that cannot have HA. */
+  /** Null for a cluster that cannot have HA, and for one without our agent, whose assessment has its HA. */
   haState(clusterId: string): Promise<HaView | null>;
   /** Stores the findings in the cluster, for its commands. Never rejects. */
   keep(clusterId: string, checkup: ClusterCheckup): Promise<void>;
@@ -116,11 +119,9 @@ export class Checkups {
     return JSON.stringify([ring, nodes, findings.map((one) => one.id), Math.max(0, ...ended), writes, ha]);
   }
 
-  /** In the middle of a change the nodes differ on purpose. Work on guests may take hours, and changes no node. */
+  /** In the middle of a change the nodes differ on purpose. */
   #isChanging({ facts, id }: ClusterState): boolean {
-    const isAtWork = this.#ports.operations().some(({ clusterId, guests, kind, state }) => {
-      return state === 'running' && clusterId === id && guests === undefined && kind !== 'download-image';
-    });
+    const isAtWork = this.#ports.operations().some((view) => view.clusterId === id && changesNodes(view));
     return isAtWork || facts.underWay.length > 0;
   }
 
@@ -160,7 +161,8 @@ export class Checkups {
       entry.faults = hasFault ? (state === entry.examined ? entry.faults : 0) + 1 : 0;
       entry.examined = state;
       entry.notBeforeMs = nowMs + (nowMs - begunMs) * REST;
-      entry.repeatAtMs = nowMs + (hasFault ? Math.min(EVERY_MS, FIRST_REPEAT_MS * 2 ** (entry.faults - 1)) : EVERY_MS);
+      const everyMs = cluster.adopted === null ? EVERY_MS : ADOPTED_EVERY_MS;
+      entry.repeatAtMs = nowMs + (hasFault ? Math.min(everyMs, FIRST_REPEAT_MS * 2 ** (entry.faults - 1)) : everyMs);
     };
     const work = async (): Promise<ClusterCheckup> => {
       try {

@@ -1,69 +1,28 @@
-/** Combines the reports of its members into the view of one cluster. Pure. */
+/** Turns the assessment of a cluster into the view that the page gets. Pure. */
 import { counted } from '../../../agent/counted.ts';
-import { collectFacts, type Source } from '../../../agent/health/cluster/collect.ts';
-import type { Inspection } from '../../../agent/health/cluster/facts.ts';
-import { clusterFindings, ownFindings } from '../../../agent/health/cluster/rules.ts';
+import type { Departure, EngineStatus } from '../../../agent/engine/engine.ts';
+import { assessCluster, type Assessment } from '../../../agent/health/cluster/assess.ts';
+import type { Reporter } from '../../../agent/health/cluster/identify.ts';
+import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/health/cluster/nodes.ts';
+import { ownFindings } from '../../../agent/health/cluster/rules.ts';
+import { listPlacements } from '../../../agent/health/cluster/workloads.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
-import { findingsIn } from '../../../agent/health/node/reported.ts';
+import { valueOf } from '../../../agent/health/observation/observation.ts';
 import { verdictOf } from '../../../agent/health/verdict.ts';
-import { formatRingId } from '../../../agent/totem/ids.ts';
-import type { Departure, EngineStatus, MemberStatus } from '../../../agent/engine/engine.ts';
-import { decidingOn } from '../../../agent/quorum/failures.ts';
 import { partAfter } from '../../../agent/quorum/part-after.ts';
-import type { NodeReport, HealthProblem, Standby } from '../../../agent/rpc/api.ts';
-import type { CheckupState, ClusterIsland, ClusterMember, ClusterState, ConnectionState, ShownReport } from '../api.ts';
+import type { NodeReport, HealthProblem } from '../../../agent/rpc/api.ts';
+import { formatRingId } from '../../../agent/totem/ids.ts';
+import type { CheckupState, ClusterMember, ClusterState, ConnectionState, ShownReport } from '../api.ts';
 import { confTrial } from './conf-trial.ts';
-import { withoutFormerNodes } from './former-nodes.ts';
 import { resetOf, whyDown } from './health.ts';
+import { observedHostOf, type HostReport, type ReportedHost } from './host-report.ts';
 import { memberLinks } from './member-links.ts';
-import { mostCredibleFirst } from './report-ranking.ts';
-
-type PathFacts = Pick<EngineStatus, 'detours' | 'engine' | 'links' | 'localNode' | 'quorum'>;
-type Voter = Pick<EngineStatus['members'][number], 'nodeId' | 'votes'>;
-
-/**
- * Finds what a failure costs while some members reach each other only through a third one: when that one fails, the
- * others lose each other. `engines`: the reports of all reachable nodes; `ring`: its members; `hasFiles`: they have
- * our /etc/pve. The returned function tells what is left without one of them.
- */
-function failuresOnBrokenPaths(
-  engines: readonly PathFacts[],
-  ring: readonly Voter[],
-  hasFiles: boolean,
-): (failed: number, of: PathFacts) => { readonly votes: number; readonly quorate: boolean } {
-  const apart = new Set<string>();
-  if (engines.some(({ detours = [] }) => detours.length > 0)) {
-    for (const { links, localNode } of engines)
-      for (const [peer, all] of Map.groupBy(links, (one) => one.peer))
-        if (all.every(({ state }) => state === 'down')) apart.add(pair(localNode, peer));
-  }
-  const isJoined = (a: number, b: number): boolean => !apart.has(pair(a, b));
-  return (failed, { engine, quorum }) => {
-    const { quorate, votes } = partAfter(ring, quorum, decidingOn(engine, hasFiles), { gone: [failed], isJoined });
-    return { votes, quorate };
-  };
-}
-
-const pair = (a: number, b: number): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
-
-/** The last report of a host, and whether the host is still reachable. */
-export interface HostReport {
-  readonly hostId: string;
-  readonly reachable: boolean;
-  readonly report: NodeReport;
-  /** When it arrived, by this computer's clock. */
-  readonly reportedMs: number;
-  /** When the host last answered at all. */
-  readonly heardMs: number;
-  /** The facts from which the report of a host without our agent was made. */
-  readonly inspection?: Inspection | null;
-}
 
 /** A host entry, to find the host of members without a report. */
 export interface KnownHost {
   readonly id: string;
   readonly address: string;
-  readonly connection: ConnectionState;
+  readonly connection: ConnectionState | null;
   /** The host has no agent that answers. False while the app may still be connecting to it. */
   readonly agentFailed?: boolean;
   /** The start of a standby that only this app knows. */
@@ -81,32 +40,25 @@ export const isOld = (heardMs: number, nowMs: number): boolean => nowMs - heardM
 
 export const shownReport = ({ guests: _, engine: __, findings: ___, ...own }: NodeReport): ShownReport => own;
 
-type Engine = NonNullable<NodeReport['engine']>;
-type EngineReport = HostReport & { readonly report: NodeReport & { readonly engine: Engine } };
+type Member = ReportedHost & Reporter;
 
-const hasEngine = (one: HostReport): one is EngineReport => one.report.engine !== null;
-
-/** Corosync tells of votes and of quorum in two messages, so for a moment a report may claim quorum with too few votes. */
-function withBackedQuorum(one: EngineReport): EngineReport {
-  const { engine } = one.report;
-  const { expectedVotes, flags, quorate, quorum, totalVotes, witness } = engine.quorum;
-  // With a tie breaker half of the votes are enough, and with master_wins the witness decides alone (votequorum(5)).
-  const isTie = flags.includes('AutoTieBreaker') && totalVotes * 2 === expectedVotes;
-  if (!quorate || totalVotes >= quorum || isTie || witness !== undefined) return one;
-  return { ...one, report: { ...one.report, engine: { ...engine, quorum: { ...engine.quorum, quorate: false } } } };
-}
+/** The votes and the QDevice are live facts, so what an old health check has said about them no longer counts. */
+const ABOUT_VOTES = new Set(['no-witness', 'witness-no-vote', 'two-quorums']);
 
 /** The same cluster with its check-up, and with the verdict that follows from both. */
-export const withCheckup = <State extends ClusterState>(cluster: State, checkup: CheckupState): State => ({
-  ...cluster,
-  checkup,
-  health: verdictOf(cluster.facts, cluster.findings, checkup.last?.news ?? []),
-});
+export function withCheckup<State extends ClusterState>(cluster: State, checkup: CheckupState): State {
+  const news = (checkup.last?.news ?? []).filter(({ id }) => !(checkup.isOld && ABOUT_VOTES.has(id)));
+  return { ...cluster, checkup, health: verdictOf(cluster.facts, cluster.findings, news) };
+}
 
-/**
- * The cluster as its most credible reachable member reports it. With none reachable it is the last known state, and
- * `reportedBy` is null. Null when no report has an engine.
- */
+interface Surroundings {
+  /** The reports of the hosts that take themselves for no node of this cluster. */
+  readonly others?: readonly HostReport[];
+  /** The title of the operation by which this app is changing the cluster. */
+  readonly operation?: string | null;
+}
+
+/** With no member reachable it is the last known state, and `reportedBy` is null. Null when no host belongs to a cluster. */
 export function clusterView(
   id: string,
   name: string,
@@ -114,118 +66,98 @@ export function clusterView(
   hosts: readonly KnownHost[],
   previous: ClusterState | null,
   nowMs: number,
+  { operation = null, others = [] }: Surroundings = {},
 ): ClusterState | null {
-  const seen = withoutFormerNodes(reports.filter(hasEngine).map(withBackedQuorum));
-  const reachable = seen.filter((one) => one.reachable);
-  const [best] = mostCredibleFirst(reachable.length > 0 ? reachable : seen);
-  if (best === undefined) return null;
-  const { engine, fileSystem } = best.report;
-  const live = best.reachable;
-  const confirming = confirmingOf(best, reachable);
-  const standby = standbyIn(confirming.length > 0 ? confirming : [best]);
-
-  // An engine that is down may not know the nodelist; then the last known members are shown.
-  const ringMembers = engine.state.kind === 'down' ? [] : engine.members.filter((one) => one.state === 'member');
-  const source: readonly (MemberStatus | ClusterMember)[] =
-    engine.members.length > 0 ? engine.members : (previous?.members ?? []);
-  const guests = best.report.guests ?? null;
+  const observed = reports.map(observedHostOf);
+  const resets = new Map(
+    observed.map((host) => [
+      host.id,
+      resetOf(
+        previous?.members.find(({ hostId }) => hostId === host.id),
+        host,
+        nowMs,
+      ),
+    ]),
+  );
+  // A host that has reported is in the list, whatever the caller says.
+  const unlisted = observed.flatMap((host): KnownHost | [] =>
+    hosts.some((known) => known.id === host.id) ? [] : { id: host.id, address: '', connection: null },
+  );
+  const known = [...hosts, ...unlisted];
+  const assessment = assessCluster({
+    hosts: observed,
+    others: others.map(observedHostOf),
+    entries: known.map((host) => entryOf(host, resets.get(host.id)?.resetsAtMs)),
+    lastNodes: previous?.members ?? [],
+    operation,
+  });
+  if (assessment === null) return null;
+  const { facts, findings, nodes, partitions, primary, verdict } = assessment;
+  const { isLive, report, status } = primary;
+  const reachable = assessment.reporters.filter((host) => host.isLive);
+  const ring = status.state.kind === 'down' ? [] : status.members.filter(({ state }) => state === 'member');
   const links = memberLinks(
-    reachable.map(({ report }) => report.engine),
-    ringMembers.map((one) => one.nodeId),
+    reachable.map((host) => host.status),
+    ring.map(({ nodeId }) => nodeId),
   );
-  // Hosts without our agent report no version, and may have no /etc/pve.
-  const hasFiles = best.report.agentVersion !== '';
-  const afterFailure = failuresOnBrokenPaths(
-    reachable.map(({ report }) => report.engine),
-    ringMembers,
-    hasFiles,
-  );
-  const members = source.map((one): ClusterMember => {
-    const state = engine.state.kind === 'down' && live ? 'absent' : one.state;
-    const own = seen.find((each) => isReportOf(one, each));
-    const answering = own?.reachable === true ? own.report : null;
-    const runs = answering !== null && answering.engine.state.kind !== 'down';
-    const hostId = own?.hostId ?? hostByAddress(one, hosts);
-    const told = answering === null ? [] : findingsIn(answering);
-    // A node that is cut off takes the others for dead. The ring that is shown knows better.
-    const isMistaken = state === 'absent' && told.some(hearsNobody);
-    const findings = isMistaken ? told.filter((found) => !hearsNobody(found)) : told;
-    const marked = standby.find(({ nodeId }) => nodeId === one.nodeId);
-    const before = previous?.members.find(({ nodeId }) => nodeId === one.nodeId);
-    const trouble = answering === null ? null : healthProblemOf(answering);
-    const shownName = one.name ?? one.addresses[0]?.address ?? `node ${one.nodeId}`;
-    const host = hosts.find(({ id: known }) => known === hostId);
+  const { apart, deciding } = facts.cluster;
+  // While some members reach each other only through a third one, they lose each other when that one fails.
+  const isJoined = (a: number, b: number): boolean =>
+    facts.cluster.detours.length === 0 || !apart.some((pair) => pair.includes(a) && pair.includes(b));
+  const members = nodes.map((node, index): ClusterMember => {
+    const host = known.find((candidate) => candidate.id === node.entry?.id);
+    const before = previous?.members.find(({ nodeId }) => nodeId === node.nodeId);
+    const after =
+      isLive && node.state === 'member'
+        ? partAfter(ring, status.quorum, deciding, { gone: [node.nodeId], isJoined })
+        : null;
     return {
-      nodeId: one.nodeId,
-      name: shownName,
-      votes: one.votes,
-      addresses: one.addresses.map((own) => withInterface(own, answering)),
-      state,
-      links: links.get(one.nodeId) ?? [],
-      ...(state === 'absent' && one.left && { left: one.left }),
-      down:
-        state === 'absent' || trouble?.part === 'engine'
-          ? whyDown({
-              left: one.left === undefined ? null : byOwnClock(one.left, best),
-              connection: host?.connection ?? null,
-              agentFailed: host?.agentFailed === true,
-              isAdopted: !hasFiles,
-              engine: answering?.engine ?? null,
-              trouble: own === undefined || answering === null || isMistaken ? null : foundHealthProblem(own),
-            })
-          : null,
-      hostId,
-      // A standby silences the alarm for a node that is away, and that of a run must not hide a crash.
-      maintenanceMs:
-        state === 'absent' && host?.mustStay === true
-          ? null
-          : marked === undefined
-            ? (host?.maintenanceMs ?? null)
-            : (marked.sinceMs ?? before?.maintenanceMs ?? nowMs),
-      ...(marked !== undefined && { standby: marked }),
-      ...(host?.changing && { changing: host.changing }),
-      ...resetOf(before, answering, nowMs),
-      runningVersion: runs ? answering.engine.configVersion : null,
-      diskVersion: answering?.localConfigVersion ?? null,
-      trouble,
-      ...(answering?.trouble?.part === 'machine' && { machineFault: answering.trouble.reason }),
-      ...(findings.length > 0 && { findings: ownFindings({ findings, name: shownName }) }),
-      guests: guests === null ? null : (guests.find(({ node }) => node === one.name)?.guests ?? 0),
-      ifItFailed: live && state === 'member' ? afterFailure(one.nodeId, engine) : null,
+      ...describeNode(node, host, assessment),
+      links: links.get(node.nodeId) ?? [],
+      maintenanceMs: !node.inStandby
+        ? null
+        : node.standby === undefined
+          ? (host?.maintenanceMs ?? null)
+          : (node.standby.sinceMs ?? before?.maintenanceMs ?? nowMs),
+      ...resets.get(node.host?.id ?? ''),
+      guests: facts.cluster.nodes[index]?.guests ?? null,
+      ifItFailed: after && { votes: after.votes, quorate: after.quorate },
     };
   });
-  members.sort((a, b) => a.nodeId - b.nodeId);
-  const facts = collectFacts({ shown: sourceOf(best, members), all: sourcesOf(seen, members), members });
-  const found = clusterFindings(facts);
-  const told = live ? (fileSystem?.writability.kind ?? 'unknown') : 'unknown';
-  // pmxcfs learns of a lost quorum a moment after the engine.
-  const writability = told === 'writable' && !engine.quorum.quorate ? 'unknown' : told;
+  const told = isLive ? (report.fileSystem?.writability.kind ?? 'unknown') : 'unknown';
   const [watchdog] = reachable
-    .flatMap(({ report }) => report.armedWatchdog ?? [])
+    .flatMap((host) => host.report.armedWatchdog ?? [])
     .sort((a, b) => a.timeoutS - b.timeoutS);
+  const confirming = listConfirming(assessment);
+  // Our agents read a trial from /etc/pve, where it never ends for a node that is cut off. Any other host tells of its own timer.
+  const onTrial = reachable.filter((host) => host.observation.agent.state !== 'known' || confirming.includes(host));
+  const workloads = listPlacements(facts);
 
   const view: ClusterState = {
     id,
     name,
-    engine: engine.engine,
-    engineState: engine.state,
-    transport: engine.transport,
-    configVersion: engine.configVersion,
-    ringId: engine.ringId === null ? null : formatRingId(engine.ringId),
-    quorum: engine.quorum,
+    engine: status.engine,
+    engineState: status.state,
+    transport: status.transport,
+    configVersion: status.configVersion,
+    ringId: status.ringId === null ? null : formatRingId(status.ringId),
+    quorum: status.quorum,
     members,
-    links: live ? engine.links : [],
-    reportedBy: live ? best.hostId : null,
-    asOfMs: live && !isOld(best.heardMs, nowMs) ? null : best.heardMs,
-    summary: votesWords(engine, live),
-    health: verdictOf(facts.cluster, found, []),
+    links: isLive ? status.links : [],
+    reportedBy: isLive ? primary.id : null,
+    asOfMs: isLive && !isOld(primary.heardMs, nowMs) ? null : primary.heardMs,
+    summary: votesWords(status, isLive),
+    health: verdict,
     checkup: { last: null, isOld: false, isRunning: false, error: null },
     facts: facts.cluster,
-    findings: found,
-    islands: live ? islandsOf(best, reachable) : [],
-    writability,
-    apply: live ? openApply(onTrial(reachable, confirming)) : null,
-    firewallChange: live ? openFirewallChange(onTrial(reachable, confirming)) : null,
+    findings,
+    islands:
+      partitions.length > 1 ? partitions.map(({ nodeIds, quorate, votes }) => ({ nodeIds, quorate, votes })) : [],
+    ...(workloads !== null && { workloads }),
+    // pmxcfs learns of a lost quorum a moment after the engine.
+    writability: told === 'writable' && !status.quorum.quorate ? 'unknown' : told,
+    apply: openApply(onTrial),
+    firewallChange: openFirewallChange(onTrial),
     rejectedConf: newestRejected(reachable),
     ...(watchdog !== undefined && { watchdog }),
     adopted: null,
@@ -234,31 +166,68 @@ export function clusterView(
   return trial === null ? view : { ...view, trial };
 }
 
-/** The reports from the ring that has quorum. Without such a ring all reports count. */
-function confirmingOf(best: EngineReport, reachable: readonly EngineReport[]): readonly EngineReport[] {
-  const { members, quorum, state } = best.report.engine;
-  if (state.kind !== 'operational' || !quorum.quorate) return reachable;
-  const ring = new Set(members.filter((one) => one.state === 'member').map(({ nodeId }) => nodeId));
-  return [best, ...reachable.filter((one) => one !== best && ring.has(one.report.engine.localNode))];
+function entryOf(
+  { address, changing, connection, id, maintenanceMs, mustStay }: KnownHost,
+  resetsAtMs?: number,
+): HostEntry {
+  const kind = connection?.kind ?? 'unreachable';
+  return {
+    id,
+    address,
+    contact: kind === 'connected' || kind === 'unreachable' ? kind : 'unknown',
+    inStandby: typeof maintenanceMs === 'number',
+    isChanging: typeof changing === 'string',
+    mustStay: mustStay === true,
+    resetsAtMs,
+  };
 }
 
-/**
- * The reports whose trials count. Our agents read a trial from /etc/pve, where it never ends for a node that is cut off. A host
- * without an agent tells of its own rollback timer.
- */
-const onTrial = (reachable: readonly EngineReport[], confirming: readonly EngineReport[]): EngineReport[] =>
-  reachable.filter((one) => one.report.agentVersion === '' || confirming.includes(one));
-
-/** An older agent does not report it, and neither does a node whose /etc/pve or Pacemaker is down. */
-const standbyIn = (reports: readonly EngineReport[]): readonly Standby[] =>
-  reports.find(({ report }) => report.standby !== undefined)?.report.standby ?? [];
+function describeNode(
+  node: AssessedNode<Member>,
+  host: KnownHost | undefined,
+  { primary }: Assessment<Member>,
+): Omit<ClusterMember, 'guests' | 'ifItFailed' | 'links' | 'maintenanceMs'> {
+  const { faults, left, name, nodeId, role, standby, state, votes } = node;
+  const own = node.host?.isLive === true ? node.host : null;
+  // A node that is cut off takes the others for dead. The ring that is shown knows better.
+  const isMistaken = state === 'absent' && faults.some(hearsNobody);
+  const findings = isMistaken ? faults.filter((found) => !hearsNobody(found)) : faults;
+  const trouble = troubleOf(node, own);
+  const down = (): NonNullable<ClusterMember['down']> =>
+    whyDown({
+      left: left === undefined ? null : byOwnClock(left, primary),
+      role,
+      connection: host?.connection ?? null,
+      agentFailed: host?.agentFailed === true,
+      isAdopted: primary.observation.agent.state !== 'known',
+      engine: own?.status ?? null,
+      trouble: own === null || isMistaken ? null : foundHealthProblem(own),
+    });
+  return {
+    nodeId,
+    name,
+    votes,
+    addresses: node.addresses.map((address) => withInterface(address, own)),
+    state,
+    ...(state === 'absent' && left && { left }),
+    down: state === 'absent' || trouble?.part === 'engine' ? down() : null,
+    hostId: host?.id ?? null,
+    ...(standby !== undefined && { standby }),
+    ...(host?.changing && { changing: host.changing }),
+    runningVersion: own === null || own.status.state.kind === 'down' ? null : own.status.configVersion,
+    diskVersion: own?.report.localConfigVersion ?? null,
+    trouble,
+    ...(own?.report.trouble?.part === 'machine' && { machineFault: own.report.trouble.reason }),
+    ...(findings.length > 0 && own !== null && { findings: ownFindings({ findings, name }) }),
+  };
+}
 
 /** Agents of release 4ab355c8 send the sentence without its id. */
 const hearsNobody = ({ id, summary = '' }: Pick<Finding, 'id' | 'summary'>): boolean =>
   id === 'no-answer' || summary.startsWith('no answer comes from ');
 
 /** The newest rejected corosync.conf, with the nodes that reject it. */
-function newestRejected(seen: readonly EngineReport[]): ClusterState['rejectedConf'] {
+function newestRejected(seen: readonly Member[]): ClusterState['rejectedConf'] {
   const told = seen.flatMap(({ report }) => report.rejectedConf ?? []);
   const [newest] = told.toSorted((a, b) => (b.version ?? 0) - (a.version ?? 0) || b.sinceMs - a.sinceMs);
   if (newest === undefined) return null;
@@ -266,92 +235,39 @@ function newestRejected(seen: readonly EngineReport[]): ClusterState['rejectedCo
   return { ...newest, nodes: same.map(({ report }) => report.hostname).sort() };
 }
 
-const sourceOf = (
-  { hostId, inspection = null, reachable, report }: EngineReport,
-  members: readonly ClusterMember[],
-): Source => ({
-  nodeId: members.find((member) => member.hostId === hostId)?.nodeId ?? null,
-  isLive: reachable,
-  report,
-  inspection,
-});
-
-/** A node that was removed, and is off, says what it said last. */
-function sourcesOf(seen: readonly EngineReport[], members: readonly ClusterMember[]): Source[] {
-  const all = seen.map((one) => sourceOf(one, members));
-  const listed = all.filter(({ nodeId }) => nodeId !== null);
-  return listed.length > 0 ? listed : all;
-}
-
-/** The part that is down on a reachable node. */
-function healthProblemOf(report: EngineReport['report']): ClusterMember['trouble'] {
-  const [first] = findingsIn(report);
+/** The part that is down on a node. */
+function troubleOf({ faults: [first] }: AssessedNode, own: Member | null): ClusterMember['trouble'] {
   if (first?.part !== 'engine' && first?.part !== 'files') return null;
-  return {
-    part: first.part,
-    reason: sentence(report.trouble?.part === first.part ? report.trouble.reason : first.summary),
-  };
-}
-
-/**
- * Whether this host is this member. The node id is not enough: Proxmox VE gives the id of a removed node to the next node that
- * joins, and the removed host still reports it. So the name or an address must match too.
- */
-function isReportOf({ addresses, name, nodeId }: MemberStatus | ClusterMember, { report }: EngineReport): boolean {
-  if (report.engine.localNode !== nodeId) return false;
-  const own = [report.hostname, ...report.addresses.map(({ address }) => address)];
-  return (
-    report.addresses.length === 0 || own.includes(name ?? '') || addresses.some(({ address }) => own.includes(address))
-  );
+  const told = own?.report.trouble;
+  return { part: first.part, reason: sentence(told?.part === first.part ? told.reason : first.summary) };
 }
 
 function withInterface(
   own: ClusterMember['addresses'][number],
-  report: NodeReport | null,
+  host: Member | null,
 ): ClusterMember['addresses'][number] {
-  const found = report?.addresses.find(({ address }) => address === own.address);
-  return found === undefined ? own : { ...own, interface: found.interface };
-}
-
-function hostByAddress(member: MemberStatus | ClusterMember, hosts: readonly KnownHost[]): string | null {
-  const addresses = member.addresses.map(({ address }) => address);
-  const found = hosts.find(({ address }) => addresses.includes(address) || address === member.name);
-  return found?.id ?? null;
+  const found = host && valueOf(host.observation.addresses)?.find(({ address }) => address === own.address);
+  return found ? { ...own, interface: found.interface } : own;
 }
 
 /** The reporting node may have another clock than this computer. */
-const ownTime = (atMs: number, { report, reportedMs }: HostReport): number => atMs + reportedMs - report.clockMs;
-const byOwnClock = ({ atMs, reason }: Departure, from: HostReport): Departure => ({
+const ownTime = (atMs: number, { report, reportedMs }: Member): number => atMs + reportedMs - report.clockMs;
+const byOwnClock = ({ atMs, reason }: Departure, from: Member): Departure => ({
   atMs: ownTime(atMs, from),
   reason,
 });
 
-function foundHealthProblem(from: EngineReport): HealthProblem | null {
+function foundHealthProblem(from: Member): HealthProblem | null {
   const { trouble = null } = from.report;
   return trouble === null || trouble.sinceMs === null
     ? trouble
     : { ...trouble, sinceMs: ownTime(trouble.sinceMs, from) };
 }
 
-/** The parts of a divided cluster, as the reachable nodes of each report them. */
-function islandsOf(best: EngineReport, reachable: readonly EngineReport[]): ClusterIsland[] {
-  const islands: ClusterIsland[] = [];
-  const taken = new Set<number>();
-  for (const { report } of [best, ...reachable]) {
-    const { state, members, localNode, quorum } = report.engine;
-    if (state.kind !== 'operational' || taken.has(localNode)) continue;
-    const ring = members.filter((one) => one.state === 'member');
-    // A node that has yet to notice the split still counts the votes of another island.
-    const lost = ring.reduce((sum, { nodeId, votes }) => (taken.has(nodeId) ? sum + votes : sum), 0);
-    const nodeIds = ring.filter(({ nodeId }) => !taken.has(nodeId)).map(({ nodeId }) => nodeId);
-    for (const nodeId of nodeIds) taken.add(nodeId);
-    islands.push({ nodeIds, quorate: quorum.quorate && (lost === 0 || quorum.totalVotes - lost >= quorum.quorum) });
-  }
-  return islands.length > 1 ? islands : [];
-}
-
-function votesWords({ state, quorum }: Engine, live: boolean): string {
+function votesWords({ state, quorum }: EngineStatus, live: boolean): string {
   if (live && state.kind === 'down') return 'No reachable node is a cluster member.';
+  if (quorum.quorum === 0 && state.kind === 'operational')
+    return 'No votes are counted: Corosync has no quorum provider.';
   const { quorate, totalVotes, expectedVotes } = quorum;
   const votes = quorate
     ? `Quorate: ${totalVotes} of ${counted(expectedVotes, 'vote')}, ${quorum.quorum} needed.`
@@ -362,7 +278,7 @@ function votesWords({ state, quorum }: Engine, live: boolean): string {
 const sentence = (words: string): string => (/[.!?]$/.test(words) ? words : `${words}.`);
 
 /** Returns the report of the node that would roll back first. */
-function openFirewallChange(seen: readonly EngineReport[]): NonNullable<ClusterState['firewallChange']> | null {
+function openFirewallChange(seen: readonly Member[]): NonNullable<ClusterState['firewallChange']> | null {
   const all = seen.flatMap(({ report: { firewallChange: open }, reportedMs: atMs }) =>
     open === null || open === undefined ? [] : [{ ...open, atMs }],
   );
@@ -371,7 +287,7 @@ function openFirewallChange(seen: readonly EngineReport[]): NonNullable<ClusterS
 }
 
 /** Without quorum nobody can write the end of a trial into /etc/pve, but each node rolls back by its own clock. */
-function hasRolledBack({ agentVersion, apply, engine }: EngineReport['report']): boolean {
+function hasRolledBack({ report: { agentVersion, apply }, status: engine }: Member): boolean {
   if (agentVersion === '' || apply === null || engine.quorum.quorate) return false;
   // A node that has ended its trial has no clock for it any more.
   const isOver = apply.remainingMs === 0 || (apply.remainingMs === null && apply.phase === 'confirm');
@@ -379,9 +295,9 @@ function hasRolledBack({ agentVersion, apply, engine }: EngineReport['report']):
 }
 
 /** The apply in progress, with the shortest remaining time of all nodes. */
-function openApply(seen: readonly EngineReport[]): ClusterState['apply'] {
-  const all = seen.flatMap(({ report, reportedMs }) =>
-    report.apply === null || hasRolledBack(report) ? [] : [{ ...report.apply, atMs: reportedMs }],
+function openApply(seen: readonly Member[]): ClusterState['apply'] {
+  const all = seen.flatMap((host) =>
+    host.report.apply === null || hasRolledBack(host) ? [] : [{ ...host.report.apply, atMs: host.reportedMs }],
   );
   const [first] = all;
   if (first === undefined) return null;

@@ -2,10 +2,17 @@
  * Groups reports by cluster. Two clusters may have the same name (a lab beside the real one), so reports must share
  * both the name and a node. A cluster keeps its id.
  */
-import { clusterView, type KnownHost, type HostReport } from './cluster-view.ts';
+import {
+  listReporters,
+  listsAtOldAddress,
+  listsWithSameKey,
+  withoutFormerNodes,
+  type Reporter,
+} from '../../../agent/health/cluster/identify.ts';
+import { contradictEachOther } from '../../../agent/health/cluster/partitions.ts';
 import type { ClusterState } from '../api.ts';
-import { listsAtOldAddress, withoutFormerNodes } from './former-nodes.ts';
-import { contradictEachOther } from './report-ranking.ts';
+import { clusterView, type KnownHost } from './cluster-view.ts';
+import { observedHostOf, type HostReport } from './host-report.ts';
 
 /** How long a worse view that other nodes contradict is held back, in milliseconds. */
 const HOLD_MS = 1000;
@@ -22,7 +29,7 @@ const works = ({ reportedBy, engineState, quorum, writability }: ClusterState): 
   reportedBy !== null && engineState.kind === 'operational' && quorum.quorate && writability !== 'read-only';
 
 /**
- * When a ring breaks, its nodes notice one after the other. For some tenths of a second the most credible report may
+ * When a ring breaks, its nodes notice one after the other. For some tenths of a second the best report may
  * come from a node that is alone, although the others still agree. A worse view is therefore shown only when no node
  * contradicts it, or when it lasts. `contradicted`: reachable nodes report different rings.
  */
@@ -41,11 +48,13 @@ function settle(before: Settling | null, newest: ClusterState, contradicted: boo
 /** A node that was not heard for this time may be dead, so its last report contradicts nobody. Agents are asked each second. */
 const ANSWER_MS = 1500;
 
-interface ClusterReport extends HostReport {
+type ClusterReport = HostReport & {
   readonly lab: boolean;
   /** The run of the demo to which the host belongs (demo-runs.ts). */
   readonly demo?: string | undefined;
-}
+};
+
+type Member = Reporter & { readonly source: ClusterReport };
 
 export interface Clusters {
   /** Updates the clusters from the present reports. Returns their views, sorted by name. */
@@ -60,10 +69,11 @@ interface ReportGroup {
   readonly key: string;
   readonly name: string;
   readonly nodes: Set<string>;
-  readonly reports: ClusterReport[];
+  readonly reports: Member[];
 }
 
-export function emptyClusters(): Clusters {
+/** `operationOn` gives the title of the operation by which the app is changing a cluster. */
+export function emptyClusters(operationOn: (clusterId: string) => string | null = () => null): Clusters {
   let views = new Map<string, Settling>();
   /** Name and nodes of each cluster at the last update, to recognise it. */
   let identities = new Map<string, { key: string; nodes: Set<string> }>();
@@ -76,7 +86,7 @@ export function emptyClusters(): Clusters {
       if (!taken.has(id) && known.key === group.key && sameCluster(known.nodes, group.nodes)) return id;
     }
     const plain = !taken.has(group.key) && !identities.has(group.key);
-    return plain ? group.key : `${group.key}~${[...group.nodes].sort()[0] ?? group.reports[0]?.hostId}`;
+    return plain ? group.key : `${group.key}~${[...group.nodes].sort()[0] ?? group.reports[0]?.id}`;
   };
 
   return {
@@ -91,16 +101,19 @@ export function emptyClusters(): Clusters {
       for (const group of groupByCluster(reports, lastName, wereTogether)) {
         const id = idFor(group, new Set(nextViews.keys()));
         const before = views.get(id) ?? null;
-        const newest = clusterView(id, group.name, group.reports, hosts, before?.view ?? null, nowMs);
+        const own = group.reports.map(({ source }) => source);
+        const others = reports.filter((report) => !own.includes(report) && report.lab === own[0]?.lab);
+        const surroundings = { others, operation: operationOn(id) };
+        const newest = clusterView(id, group.name, own, hosts, before?.view ?? null, nowMs, surroundings);
         if (newest === null) continue;
         const answering = withoutFormerNodes(group.reports).filter(
-          ({ reachable, heardMs }) => reachable && nowMs - heardMs < ANSWER_MS,
+          ({ isLive, source }) => isLive && nowMs - source.heardMs < ANSWER_MS,
         );
         nextViews.set(id, settle(before, newest, contradictEachOther(answering), nowMs));
         const nodes = group.nodes.size > 0 ? group.nodes : (identities.get(id)?.nodes ?? group.nodes);
         nextIdentities.set(id, { key: group.key, nodes });
-        const isCertain = group.reports.every(({ report }) => report.engine?.members.length !== 0);
-        for (const { hostId } of group.reports) {
+        const isCertain = group.reports.every(({ status }) => status.members.length !== 0);
+        for (const { id: hostId } of group.reports) {
           nextClusterIds.set(hostId, id);
           const certainId = isCertain ? id : certainIds.get(hostId);
           if (certainId !== undefined) nextCertainIds.set(hostId, certainId);
@@ -129,37 +142,44 @@ function groupByCluster(
   lastName: (hostId: string) => string,
   wereTogether: (a: string, b: string) => boolean,
 ): ReportGroup[] {
-  const isReaddressed = (a: ClusterReport, b: ClusterReport): boolean => {
-    const isKnown = wereTogether(a.hostId, b.hostId);
+  const isReaddressed = (a: Member, b: Member): boolean => {
+    const isKnown = wereTogether(a.id, b.id);
     return listsAtOldAddress(a, b, isKnown) || listsAtOldAddress(b, a, isKnown);
   };
+  const isSameCluster = (group: ReportGroup, single: ReportGroup, host: Member): boolean =>
+    (group.key === single.key &&
+      (sameCluster(group.nodes, single.nodes) || group.reports.some((other) => isReaddressed(other, host)))) ||
+    group.reports.some((other) => listsWithSameKey(other, host) || listsWithSameKey(host, other));
   const found: ReportGroup[] = [];
-  for (const one of reports) {
-    const { engine } = one.report;
-    if (engine === null) continue;
+  for (const host of listReporters(reports.map((source) => ({ ...observedHostOf(source), source })))) {
+    const { clusterName, members } = host.status;
     // While its engine has not answered since the agent started, a node does not know the cluster name.
-    const name = engine.clusterName === '' ? lastName(one.hostId) : engine.clusterName;
+    const name = clusterName === '' ? lastName(host.id) : clusterName;
     if (name === '') continue;
-    const merged: ReportGroup = {
-      key: one.lab ? `${one.demo ?? 'lab'}:${name}` : name,
-      name,
-      nodes: new Set(
-        engine.members.map((member) => `${member.nodeId}@${member.addresses[0]?.address ?? member.name ?? ''}`),
-      ),
-      reports: [one],
-    };
-    for (let index = found.length - 1; index >= 0; index -= 1) {
-      const other = found[index];
-      if (other === undefined || other.key !== merged.key) continue;
-      if (!sameCluster(other.nodes, merged.nodes) && !other.reports.some((report) => isReaddressed(report, one)))
-        continue;
-      for (const node of other.nodes) merged.nodes.add(node);
-      merged.reports.unshift(...other.reports);
-      found.splice(index, 1);
-    }
-    found.push(merged);
+    const nodes = members.map((member) => `${member.nodeId}@${member.addresses[0]?.address ?? member.name ?? ''}`);
+    const single = { key: keyOf(host, name), name, nodes: new Set(nodes), reports: [host] };
+    const same = found.filter((group) => isSameCluster(group, single, host));
+    for (const group of same) found.splice(found.indexOf(group), 1);
+    const merged = [...same, single];
+    const all = merged.flatMap((group) => group.reports);
+    const shown = merged.every((group) => group.name === name) ? name : chooseName(all);
+    found.push({
+      key: keyOf(host, shown),
+      name: shown,
+      nodes: new Set(merged.flatMap((group) => [...group.nodes])),
+      reports: all,
+    });
   }
   return found;
+}
+
+const keyOf = ({ source: { demo, lab } }: Member, name: string): string => (lab ? `${demo ?? 'lab'}:${name}` : name);
+
+/** The name that most nodes have. A file that has lost its nodelist may have lost the name too. */
+function chooseName(hosts: readonly Member[]): string {
+  const weightOf = (some: readonly Member[]): number => some.filter(({ status }) => status.members.length > 0).length;
+  const names = [...Map.groupBy(hosts, ({ status }) => status.clusterName)];
+  return names.toSorted((a, b) => weightOf(b[1]) - weightOf(a[1]))[0]?.[0] ?? '';
 }
 
 /** A report without members, from an engine that has been down since the start, matches by name. */

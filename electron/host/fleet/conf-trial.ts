@@ -3,20 +3,12 @@
  * no apply while their engine restarts, and without quorum they cannot write their rollback into /etc/pve. Pure.
  */
 import { evidenceTimeouts } from '../../../agent/health/baseline/timeouts.ts';
-import type { NodeReport } from '../../../agent/rpc/api.ts';
+import { valueOf } from '../../../agent/health/observation/observation.ts';
 import type { ClusterMember, ClusterState, ConfTrial } from '../api.ts';
+import type { ReportedHost } from './host-report.ts';
 
-/** The report of a host that answers now. */
-export interface TrialReport {
-  readonly hostId: string;
-  readonly report: Pick<NodeReport, 'agentVersion' | 'apply' | 'fileSystem'>;
-  readonly reportedMs: number;
-  /** The file and the rollback timer of a host without our agent. */
-  readonly inspection?: {
-    readonly conf: string | null;
-    readonly trial: { readonly decided: string | null; readonly outcome?: string } | null;
-  } | null;
-}
+/** A host that answers now. */
+type TrialReport = Pick<ReportedHost, 'id' | 'observation' | 'report' | 'reportedMs'>;
 
 /** The times below were measured with default timeouts on up to nine nodes, whose `membershipMs` is at most this. */
 const MEASURED_MEMBERSHIP_MS = 22_000;
@@ -47,7 +39,7 @@ export function confTrial(
   if (cluster.reportedBy === null) return nowMs < (known?.explainsUntilMs ?? 0) ? known : null;
 
   const { id, author, leader, fromVersion, version, method, changes } = told;
-  const clocks = reports.flatMap(({ hostId, report: { apply: own }, reportedMs }) =>
+  const clocks = reports.flatMap(({ id: hostId, report: { apply: own }, reportedMs }) =>
     own?.id === id && own.remainingMs !== null ? [{ hostId, endsMs: reportedMs + own.remainingMs }] : [],
   );
   const takesPart = (one: ClusterMember): boolean =>
@@ -104,8 +96,8 @@ export function confTrial(
   };
 }
 
-function extraMsOf({ inspection, report }: TrialReport): number {
-  const conf = inspection?.conf ?? null;
+function extraMsOf({ observation, report }: TrialReport): number {
+  const conf = valueOf(observation.diskConf);
   const membershipMs = conf === null ? report.apply?.membershipMs : evidenceTimeouts(conf).membershipMs;
   return (membershipMs ?? 0) - MEASURED_MEMBERSHIP_MS;
 }
@@ -142,7 +134,7 @@ function phaseOf(
       : apply.phase;
   }
   if (known === null) return null;
-  const isReverted = reports.some(({ inspection }) => inspection?.trial?.decided === 'reverted');
+  const isReverted = reports.some(({ observation }) => valueOf(observation.trial)?.decided === 'reverted');
   // While pmxcfs restarts, an agent cannot read the record of the apply.
   const isSilent = reports.every(({ report }) => report.agentVersion !== '' && report.fileSystem === null);
   if (isSilent) return wasBack || (known.rollsBackAtMs ?? Infinity) <= nowMs ? 'revert' : known.phase;
@@ -157,8 +149,8 @@ function phaseOf(
   return isRecovering ? 'revert' : null;
 }
 
-const isTimerAtWork = ({ inspection }: TrialReport): boolean =>
-  inspection?.trial?.decided === 'reverted' && inspection.trial.outcome === '';
+const isTimerAtWork = ({ observation: { trial } }: TrialReport): boolean =>
+  trial.state === 'known' && trial.value.decided === 'reverted' && trial.value.outcome === '';
 
 const answers = ({ down }: ClusterMember): boolean => down?.ssh === true;
 

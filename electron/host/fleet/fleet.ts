@@ -1,5 +1,7 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
 import { randomBytes } from 'node:crypto';
+import type { Inspection } from '../../../agent/health/observation/inspection.ts';
+import type { Observation } from '../../../agent/health/observation/observation.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
@@ -16,7 +18,6 @@ import type {
   SecretQuestion,
 } from '../api.ts';
 import { adoptedCluster } from '../inspect/adopted-cluster.ts';
-import type { AdoptedFacts } from '../inspect/facts.ts';
 import { TraySetting } from '../settings.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { isOld, shownReport } from './cluster-view.ts';
@@ -29,6 +30,7 @@ import { type Keychain, RememberedSecrets } from '../ssh/remembered-secrets.ts';
 import { sameQuestion } from '../ssh/credentials.ts';
 import { stoppedAnswering } from '../ssh/login-failures.ts';
 import { SharedSessions } from '../ssh/sessions.ts';
+import { observedHostOf } from './host-report.ts';
 import { paceOf } from './pace.ts';
 import { RemoteHost } from './remote-host.ts';
 
@@ -56,10 +58,12 @@ interface FleetEvents {
   capabilities(cluster: ClusterState): Capabilities;
   /** The title of the operation that changes this host now; null without one. */
   changing(hostId: string): string | null;
+  /** The same for the operation that changes this cluster. */
+  operationOn?(clusterId: string): string | null;
   /** A rolling run has put this host into standby, and does not expect it to be away now. */
   mustStay?(hostId: string): boolean;
   /** A host without an agent was inspected. */
-  inspected(host: RemoteHost, facts: AdoptedFacts): void;
+  inspected(host: RemoteHost, facts: Inspection): void;
 }
 
 /** How often the lab is checked for changes made on the command line, in milliseconds. */
@@ -74,7 +78,7 @@ export class Fleet {
   readonly #options: FleetOptions;
   readonly #events: FleetEvents;
   readonly #hosts = new Map<string, RemoteHost>();
-  readonly #clusters = emptyClusters();
+  readonly #clusters = emptyClusters((clusterId) => this.#events.operationOn?.(clusterId) ?? null);
   readonly #shared = new SharedSessions((account) => wakeHostsOf(this.#hosts.values(), account));
   readonly remembered: RememberedSecrets;
   readonly tray: TraySetting;
@@ -118,9 +122,10 @@ export class Fleet {
       connection: connectionOf(host),
       ...(host.newLogin !== null && { newLogin: host.newLogin }),
       agent: host.agent,
-      report: host.report === null ? null : shownReport(host.report),
+      report: host.report === null ? host.summary : shownReport(host.report),
       clusterId: this.#clusters.clusterOf(host.id),
       leftCluster: isRemoved(host.id),
+      ...findListing(host.id, clusters),
       adopted: host.adopted === null ? null : host.adoptedNode,
       foreign: host.foreign,
       filesOverSsh: host.filesOverSsh,
@@ -135,15 +140,13 @@ export class Fleet {
       this.#stale = false;
       const hostsNow = [...this.#hosts.values()];
       const demo = this.demos.present?.name;
-      const reports = hostsNow.flatMap(({ id, adopted: inspection, answers, lab, report, reportedMs, vouchedMs }) =>
-        report === null
-          ? []
-          : [{ hostId: id, reachable: answers, lab, demo, report, reportedMs, heardMs: vouchedMs, inspection }],
+      const reports = hostsNow.flatMap(({ hostReport, lab }) =>
+        hostReport === null ? [] : { ...hostReport, lab, demo },
       );
       const hosts = hostsNow.map((host) => ({
         id: host.id,
         // Behind its jump host, another cluster may have the same address. The host's report says which node it is.
-        address: host.entered.jump !== undefined && host.report?.engine ? '' : host.entry.address,
+        address: host.entered.jump !== undefined && host.engine !== null ? '' : host.entry.address,
         connection: connectionOf(host),
         agentFailed: host.agent.kind === 'failed' || host.agent.kind === 'absent',
         maintenanceMs: this.#settings.maintenance[host.id] ?? null,
@@ -158,10 +161,24 @@ export class Fleet {
       const members = this.#views.flatMap((view) => view.members);
       for (const host of hostsNow) {
         const member = members.find(({ hostId }) => hostId === host.id);
-        host.nodeName = member?.name ?? host.report?.hostname ?? host.nodeName;
+        host.nodeName = member?.name ?? host.summary?.hostname ?? host.nodeName;
       }
     }
     return this.#views;
+  }
+
+  /** The last observation of each host that has one. */
+  observations(): { hostId: string; address: string; isLive: boolean; observation: Observation }[] {
+    return [...this.#hosts.values()].flatMap(({ entry: { address }, hostReport }) => {
+      if (hostReport === null) return [];
+      const { id: hostId, isLive, observation } = observedHostOf(hostReport);
+      return { hostId, address, isLive, observation };
+    });
+  }
+
+  /** An operation has begun or ended, which changes what is expected of a cluster. */
+  reassess(): void {
+    this.#stale = true;
   }
 
   /** Asks all hosts at once. */
@@ -222,7 +239,7 @@ export class Fleet {
     return view;
   }
 
-  /** The reachable hosts of a cluster, the most credible first. */
+  /** The reachable hosts of a cluster, the one that the view comes from first. */
   reachableMembers(clusterId: string): RemoteHost[] {
     const { reportedBy } = this.cluster(clusterId);
     const hosts = [...this.#hosts.values()].filter(
@@ -231,7 +248,7 @@ export class Fleet {
     return hosts.sort((a, b) => Number(b.id === reportedBy) - Number(a.id === reportedBy));
   }
 
-  /** The hosts of a cluster without our agent whose Corosync answers, the most credible first. */
+  /** The hosts of a cluster without our agent whose Corosync answers, the one that the view comes from first. */
   adoptedMembers(clusterId: string): RemoteHost[] {
     const { reportedBy } = this.cluster(clusterId);
     const hosts = this.#ofCluster(clusterId).filter((host) => host.adoptedLive);
@@ -246,8 +263,8 @@ export class Fleet {
   #withAdopted(view: ClusterState): ClusterState {
     const hosts = this.#ofCluster(view.id).filter(({ id }) => !wasRemoved(id, view));
     if (hosts.some(({ client }) => client !== null)) return view;
-    const asked = hosts.flatMap(({ id, report, adopted, adoptedLive }) =>
-      adopted === null ? [] : [{ hostId: id, name: report?.hostname ?? id, facts: adopted, live: adoptedLive }],
+    const asked = hosts.flatMap(({ id, adopted, adoptedLive }) =>
+      adopted === null ? [] : [{ hostId: id, name: adopted.hostname, facts: adopted, live: adoptedLive }],
     );
     return { ...view, adopted: adoptedCluster(asked, view.members) };
   }
@@ -522,3 +539,12 @@ const connectionOf = ({ silent, connection, entry, heardMs }: RemoteHost): Conne
   silent && connection.kind === 'connected'
     ? { kind: 'unreachable', reason: stoppedAnswering(entry.name), sinceMs: heardMs }
     : connection;
+
+/** A host that is joining is listed before it knows. */
+function findListing(hostId: string, clusters: readonly ClusterView[]): Pick<HostView, 'listedIn'> {
+  for (const { adopted, id: clusterId, members } of clusters) {
+    const role = members.find((member) => member.hostId === hostId && member.changing === undefined)?.down?.role;
+    if (adopted !== null && role !== undefined && role !== 'unknown') return { listedIn: { clusterId, role } };
+  }
+  return {};
+}

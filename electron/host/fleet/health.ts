@@ -1,7 +1,10 @@
 /** Says why a member does not take part, and when its watchdog resets it. Pure. */
-import type { Departure } from '../../../agent/engine/engine.ts';
-import type { NodeReport, HealthProblem } from '../../../agent/rpc/api.ts';
+import type { Departure, EngineStatus } from '../../../agent/engine/engine.ts';
+import { STRAY_STATES } from '../../../agent/health/cluster/identify.ts';
+import { statusOf } from '../../../agent/health/observation/observation.ts';
+import type { HealthProblem } from '../../../agent/rpc/api.ts';
 import type { ClusterMember, ConnectionState, MemberDown } from '../api.ts';
+import type { ReportedHost } from './host-report.ts';
 
 type Reset = Pick<ClusterMember, 'hasVotes' | 'resetsAtMs'>;
 
@@ -10,17 +13,19 @@ const OVERDUE_MS = 30_000;
 
 /**
  * Neither sbd nor Proxmox VE resets a node that has had no quorum since its start (ever_had_quorum in sbd-pacemaker.c,
- * wait_for_agent_lock in LRM.pm). So the countdown begins only with a loss that this app has seen. `report` is null while the
- * node does not answer.
+ * wait_for_agent_lock in LRM.pm). So the countdown begins only with a loss that this app has seen.
  */
 export function resetOf(
   before: Reset | undefined,
-  report: Pick<NodeReport, 'engine' | 'watchdog'> | null,
+  { isLive, observation, report }: ReportedHost,
   nowMs: number,
 ): Reset {
   const known = before?.resetsAtMs;
-  if (report === null) return known !== undefined && nowMs < known ? { resetsAtMs: known } : {};
-  const { engine, watchdog } = report;
+  if (!isLive) return known !== undefined && nowMs < known ? { resetsAtMs: known } : {};
+  if (observation.engine.state === 'unreadable')
+    return { hasVotes: before?.hasVotes === true, ...(known !== undefined && { resetsAtMs: known }) };
+  const engine = statusOf(observation);
+  const { watchdog } = report;
   if (watchdog === undefined) {
     // A report may lack quorum for the sake of /etc/pve alone, which resets no node.
     const hasVotes =
@@ -34,29 +39,38 @@ export function resetOf(
 interface AbsentMember {
   /** When and why the member left, as another member reports it, by this computer's clock. */
   readonly left: Departure | null;
+  readonly role?: MemberDown['role'] | undefined;
   /** The app's own connection to it; null when the host is not in the list. */
   readonly connection: ConnectionState | null;
   readonly agentFailed: boolean;
   /** The cluster runs without our agent, so that its absence on the host explains nothing. */
   readonly isAdopted?: boolean;
   /** The report of its own agent, while it is connected. */
-  readonly engine: NonNullable<NodeReport['engine']> | null;
+  readonly engine: EngineStatus | null;
   /** The fault that its agent has found, by this computer's clock; null when it has found nothing, or is older. */
   readonly trouble: HealthProblem | null;
 }
 
 /** Combines what the ring says with what this app sees itself, which is newer and says more. */
 export function whyDown(member: AbsentMember): MemberDown {
-  const { left, connection, engine, trouble } = member;
+  const { left, connection, engine, role, trouble } = member;
   const lostMs = connection?.kind === 'unreachable' ? connection.sinceMs : null;
   const ssh = engine !== null || connection?.kind === 'connected';
-  return { sinceMs: left?.atMs ?? trouble?.sinceMs ?? lostMs, why: reasonOf(member), ssh };
+  return {
+    sinceMs: left?.atMs ?? trouble?.sinceMs ?? lostMs,
+    why: reasonOf(member),
+    ssh,
+    ...(role !== undefined && { role }),
+  };
 }
 
 const whyUnheard = (port: number | null): string =>
   `SSH works, but the other nodes cannot reach it${port === null ? '' : ` on UDP port ${port}`}`;
 
-function reasonOf({ left, connection, agentFailed, isAdopted = false, engine, trouble }: AbsentMember): string {
+function reasonOf({ left, connection, agentFailed, isAdopted = false, engine, role, trouble }: AbsentMember): string {
+  if (role === 'unknown')
+    return engine === null ? 'no connected node can tell whether it is online' : 'Corosync is not responding';
+  if (role !== undefined) return `the host is reachable, but ${STRAY_STATES[role]}`;
   // Trouble with its /etc/pve or its machine does not explain why a node is absent from the ring.
   if (trouble?.part === 'engine' || trouble?.part === 'ring') return trouble.reason;
   switch (engine?.state.kind) {

@@ -24,8 +24,8 @@ export async function machinesOf(fleet: Fleet, clusterId: string, names: readonl
   const machineOf = async (member: ClusterMember): Promise<Machine> => {
     const { nodeId, name, hostId } = member;
     const host = hostId === null ? null : fleet.host(hostId);
-    if (host === null || host.report === null) return fromTree(member, reporter);
-    const { hostname, addresses, engine } = host.report;
+    if (host === null || host.summary === null) return fromTree(member, reporter);
+    const { hostname, addresses } = host.summary;
     const known = { nodeId, name, hostname, addresses, isCurrent: host.answers };
     if (!host.answers) return known;
     const output = await withinOr(askOverSsh(host, names), ASK_MS, '');
@@ -33,7 +33,7 @@ export async function machinesOf(fleet: Fleet, clusterId: string, names: readonl
       ...known,
       ...readMachine(output),
       storageServers: readStorageServers(output),
-      roundTrips: roundTripsOf(engine?.links ?? []),
+      roundTrips: roundTripsOf(host.engine?.links ?? []),
     };
   };
   return Promise.all(members.map(async (member) => sanitized(await machineOf(member))));

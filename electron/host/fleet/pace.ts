@@ -1,4 +1,5 @@
 /** How often hosts are asked. An idle app costs by how often it wakes, so a hidden window asks less. All times are milliseconds. */
+import { valueOf, type Observation } from '../../../agent/health/observation/observation.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { AgentClient } from '../agent/client.ts';
 
@@ -95,4 +96,34 @@ export function newsIn({ clockMs: _, load: __, engine, fileSystem, ...rest }: No
   const links = engine?.links.map(({ connected, link, peer, state }) => [link, peer, state, connected]);
   const files = fileSystem && [fileSystem.mode, fileSystem.mount, fileSystem.writability, fileSystem.synced];
   return JSON.stringify([rest, engine && { ...engine, links }, files]);
+}
+
+const STEADY_FACTS = [
+  'system',
+  'software',
+  'addresses',
+  'processes',
+  'diskConf',
+  'sharedConf',
+  'keyDigest',
+  'runningConf',
+  'ringFaults',
+  'pmxcfs',
+  'guests',
+  'pacemaker',
+  'sbd',
+  'standby',
+  'trial',
+] as const;
+
+/** The same for a host without an agent. */
+export function newsInObservation(observation: Observation): string {
+  const { engine, proxmoxHa } = observation;
+  const status = valueOf(engine);
+  const links = status?.links.map(({ connected, link, peer }) => [link, peer, connected]);
+  const ha = JSON.stringify(valueOf(proxmoxHa), (key, value: unknown) => (key === 'timestamp' ? undefined : value));
+  const ages = STEADY_FACTS.map((name) => observation[name]).map((fact) =>
+    fact.state === 'known' ? fact.sinceMs : fact.state,
+  );
+  return JSON.stringify([ages, engine.state, status && { ...status, links }, ha]);
 }

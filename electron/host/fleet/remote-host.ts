@@ -1,4 +1,6 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
+import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import { hasCorosync, type Inspection } from '../../../agent/health/observation/inspection.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { EventEntry, NodeReport, Step } from '../../../agent/rpc/api.ts';
@@ -10,11 +12,9 @@ import type {
   HostAddress,
   LoginState,
   SecretQuestion,
+  ShownReport,
 } from '../api.ts';
 import { adoptedNode } from '../inspect/adopted-cluster.ts';
-import { asReport } from '../inspect/as-report.ts';
-import { askHost } from '../inspect/ask.ts';
-import type { AdoptedFacts } from '../inspect/facts.ts';
 import {
   bootstrapAgent,
   detectAgent,
@@ -26,16 +26,19 @@ import {
   whyNotRemove,
 } from '../agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../agent/client.ts';
-import { LimitExceeded, sanitized, parseReport, unlessLimitExceeded } from '../agent/received.ts';
+import { LimitExceeded, parseReport, unlessLimitExceeded } from '../agent/received.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
 import type { RememberedSecrets } from '../ssh/remembered-secrets.ts';
 import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
 import { EventLimiter } from '../event-log.ts';
-import { AgentPulse, newsIn, paceOf } from './pace.ts';
+import { HostWatcher } from '../inspect/host-watcher.ts';
+import { summarize } from '../inspect/summary.ts';
+import { AgentPulse, newsIn, newsInObservation, paceOf } from './pace.ts';
 import { shownName } from './host-names.ts';
 import { HostLogin } from './host-login.ts';
 import { whyNoServer } from '../ssh/presented-key.ts';
 import { CONNECTION_CLOSED } from '../ssh/login-failures.ts';
+import type { HostReport } from './host-report.ts';
 import { retryDelayMs, interruptibleWait } from './reconnect.ts';
 
 interface RemoteHostEvents {
@@ -52,7 +55,7 @@ interface RemoteHostEvents {
   /** The login has succeeded. */
   connected?(): void;
   /** A host without an agent was inspected. */
-  inspected(facts: AdoptedFacts): void;
+  inspected(facts: Inspection): void;
 }
 
 interface RemoteHostOptions {
@@ -78,15 +81,12 @@ interface RemoteHostOptions {
 const GIVES_UP_MS = 10_000;
 const CONNECT_WITHIN_MS = 10_000;
 const PAST_EVENTS = 200;
-/** How often a host without an agent is searched for one, in milliseconds. */
-const ABSENT_EVERY_MS = 15_000;
+/** How often a node of the lab is searched for an agent, in milliseconds. */
+const LAB_SEARCH_MS = 2000;
 /** After this time without an answer a report counts as the last known state. */
 const STALE_MS = 45_000;
 /** How often dropped events are reported, in milliseconds. */
 const REPORT_DROPPED_EVERY_MS = 2000;
-/** Versions and packages are read only on every 40th inspection. */
-const FULL_EVERY = 40;
-const INSPECTIONS_BETWEEN_SEARCHES = 5;
 
 export const notConnected = (name: string): string => `${name} is not connected.`;
 
@@ -104,13 +104,14 @@ export class RemoteHost {
   /** A second login that needs the user, beside the open connection. */
   newLogin: LoginState | null = null;
   agent: AgentState = { kind: 'unknown' };
+  /** The last report of its agent. */
   report: NodeReport | null = null;
   /** When the report arrived, in milliseconds since 1970. */
   reportedMs = 0;
   /** When the agent last answered at all, or Corosync without an agent. */
   heardMs = 0;
-  /** The last report of Corosync on a host without an agent; null where there is none, or the agent runs. */
-  adopted: AdoptedFacts | null = null;
+  /** The last inspection of a host without an agent; null where Corosync is not installed, or the agent runs. */
+  adopted: Inspection | null = null;
   /** Software that manages the host, such as Proxmox VE; null when there is none. */
   foreign: ForeignSoftware | null = null;
   /** The summary of `adopted` for the page. */
@@ -125,7 +126,9 @@ export class RemoteHost {
   readonly #login = new HostLogin((question) => this.#options.remembered?.forget(this.id, question));
   readonly secrets: Secrets = this.#login.secrets;
   #stopped = false;
-  #inspections = 0;
+  #watcher: HostWatcher | null = null;
+  /** The last inspection, also of a host without Corosync. */
+  #observed: { readonly inspection: Inspection; readonly report: ShownReport } | null = null;
   #news = '';
 
   constructor(options: RemoteHostOptions) {
@@ -141,6 +144,28 @@ export class RemoteHost {
   /** The address, with the name that is shown everywhere. */
   get entry(): HostAddress {
     return { ...this.entered, name: shownName(this.entered, this.nodeName) };
+  }
+
+  /** Its name, addresses and open changes, with or without an agent. Null on a host with neither an agent nor Corosync. */
+  get summary(): ShownReport | null {
+    return this.adopted === null ? this.report : (this.#observed?.report ?? null);
+  }
+
+  /** The last status of its cluster engine, with or without an agent. */
+  get engine(): EngineStatus | null {
+    return this.adopted?.status ?? this.report?.engine ?? null;
+  }
+
+  get hostReport(): HostReport | null {
+    const heard = { hostId: this.id, reportedMs: this.reportedMs, heardMs: this.vouchedMs };
+    if (this.#observed === null) return this.report && { ...heard, reachable: this.reachable, report: this.report };
+    const { inspection, report } = this.#observed;
+    return { ...heard, reachable: this.#isWatched, report, observation: inspection.observation };
+  }
+
+  /** Runs scripts that change nothing in the session that watches the host. Null with an agent, or without a connection. */
+  get watcher(): Pick<HostWatcher, 'ask' | 'exec'> | null {
+    return this.#client === null && this.#observed !== null ? this.#watcher : null;
   }
 
   /** The connected agent. */
@@ -169,9 +194,12 @@ export class RemoteHost {
 
   /** There is no agent, but Corosync answers. */
   get adoptedLive(): boolean {
+    return this.adopted !== null && this.#isWatched;
+  }
+
+  get #isWatched(): boolean {
     const fresh = Date.now() - this.reportedMs < STALE_MS;
-    const heard = this.#client === null && this.connection.kind === 'connected' && this.agent.kind !== 'refused';
-    return this.adopted !== null && fresh && heard;
+    return fresh && this.#client === null && this.connection.kind === 'connected' && this.agent.kind !== 'refused';
   }
 
   /** The agent answers, or Corosync where there is none. */
@@ -186,16 +214,29 @@ export class RemoteHost {
     return this.#client === null && isProxmox;
   }
 
-  /** Inspects a host without an agent now. Rejects when it is not connected. */
-  async inspect(): Promise<AdoptedFacts | null> {
+  /** Inspects a host without an agent now. Null without Corosync. Rejects when it is not connected. */
+  async inspect(): Promise<Inspection | null> {
+    const inspection = await this.observe();
+    return hasCorosync(inspection) ? inspection : null;
+  }
+
+  /** The same for any host. */
+  async observe(): Promise<Inspection> {
     if (this.#ssh === null) throw new Error(notConnected(this.entry.name));
-    return this.#readCorosync(this.#ssh);
+    // A host with an agent is not watched, and keeps no session.
+    const ignore = (): void => undefined;
+    const watcher = this.#watcher ?? new HostWatcher(this.#ssh, { observed: ignore, softwareChanged: ignore });
+    try {
+      return await watcher.inspect();
+    } finally {
+      if (watcher !== this.#watcher) watcher.close();
+    }
   }
 
   /** Asks the host at once, because somebody looks at the window again. */
   refresh(): void {
     this.#pulse?.beat();
-    if (this.adoptedLive) this.#pause.wake();
+    if (this.adoptedLive) this.#watcher?.poll().catch(() => undefined);
   }
 
   /** Retries now. An open connection stays open, and so does a login that waits for an answer. */
@@ -331,6 +372,7 @@ export class RemoteHost {
     this.#stopped = true;
     this.#login.stop();
     this.#client?.close();
+    this.#watcher?.close();
     this.#ssh?.close();
     this.#pause.wake();
   }
@@ -357,7 +399,7 @@ export class RemoteHost {
         failures = woken ? 0 : failures + 1;
         continue;
       }
-      if (failures > 0 || this.report !== null) this.#options.events.logged('notice', 'Reconnected.');
+      if (failures > 0 || this.summary !== null) this.#options.events.logged('notice', 'Reconnected.');
       failures = 0;
       this.#ssh = opened.value;
       let lost: string | null = null;
@@ -368,6 +410,7 @@ export class RemoteHost {
       this.#setConnection({ kind: 'connected', sudo: opened.value.usesSudo });
       this.#options.events.connected?.();
       while (!this.#stopped && lost === null) await this.#serve(opened.value, () => lost !== null);
+      this.#stopWatching();
       this.#ssh = null;
       this.#client = null;
       if (this.#stopped) return;
@@ -391,18 +434,8 @@ export class RemoteHost {
       if (this.simulated) return await this.#listen(ssh).then(async () => void (await this.#pause.wait(300)));
       const found = await detectAgent(ssh);
       this.foreign = found.foreign;
-      if (found.version === null) {
-        // Someone else may install the agent: the start of the lab, or a colleague.
-        for (let turn = 0; turn < INSPECTIONS_BETWEEN_SEARCHES; turn += 1) {
-          // A failed inspection of a busy host is ignored; its last report then ages.
-          const facts = this.lab ? null : await this.#readCorosync(ssh).catch(unlessLimitExceeded(this.adopted));
-          // Keep the reason of a failed installation.
-          if (this.agent.kind !== 'failed') this.#setAgent({ kind: 'absent' });
-          const every = this.lab ? 2000 : facts === null ? ABSENT_EVERY_MS : paceOf(this.#options).inspectMs;
-          if (lost() || (await this.#pause.wait(every)) || facts === null) break;
-        }
-        return;
-      }
+      if (found.version === null) return await this.#watch(ssh, lost);
+      this.#stopWatching();
       if (this.lab && (await this.#upgradeLab(ssh, found.version))) return;
       await this.#listen(ssh);
       await this.#pause.wait(300);
@@ -414,21 +447,39 @@ export class RemoteHost {
     }
   }
 
-  /** Reads the state of Corosync on a host without an agent; null where there is none. */
-  async #readCorosync(ssh: SshConnection): Promise<AdoptedFacts | null> {
-    const whole = this.adopted === null || this.#inspections % FULL_EVERY === 0;
-    this.#inspections += 1;
-    const facts = await askHost(ssh, this.adopted, whole);
-    if (this.#client !== null || ssh !== this.#ssh) return facts;
-    const report = facts === null ? null : parseReport(asReport(facts));
-    this.adoptedNode = facts === null ? null : sanitized(adoptedNode(facts));
-    this.adopted = facts;
-    if (facts === null || report === null) this.report = null;
-    else {
-      this.#options.events.inspected(facts);
-      this.#takeReport(report);
+  /** Watches a host without an agent. Returns when it may have got one: from the start of the lab, from this app, or from a colleague. */
+  async #watch(ssh: SshConnection, lost: () => boolean): Promise<void> {
+    const events = {
+      observed: (facts: Inspection) => this.#takeInspection(facts),
+      softwareChanged: () => this.#pause.wake(),
+    };
+    const watcher = this.lab ? null : (this.#watcher ??= new HostWatcher(ssh, events));
+    for (;;) {
+      // A failed poll of a busy host is ignored; its last observation then ages.
+      await watcher?.poll().catch(unlessLimitExceeded(null));
+      // Keep the reason of a failed installation.
+      if (this.agent.kind !== 'failed') this.#setAgent({ kind: 'absent' });
+      const pauseMs = this.lab ? LAB_SEARCH_MS : paceOf(this.#options).inspectMs;
+      if (lost() || this.#stopped || (await this.#pause.wait(pauseMs)) || this.lab) return;
     }
-    return facts;
+  }
+
+  #stopWatching(): void {
+    this.#watcher?.close();
+    this.#watcher = null;
+  }
+
+  #takeInspection(inspection: Inspection): void {
+    const report = summarize(inspection);
+    // The limits for an agent's report hold here too.
+    parseReport({ ...report, engine: inspection.status });
+    const wasAnswering = this.#isWatched;
+    this.#observed = { inspection, report };
+    this.report = null;
+    this.adopted = hasCorosync(inspection) ? inspection : null;
+    this.adoptedNode = this.adopted && adoptedNode(inspection);
+    if (this.adopted !== null) this.#options.events.inspected(inspection);
+    this.#noteNews(newsInObservation(inspection.observation), wasAnswering);
   }
 
   /** Upgrades the agent of a lab node to the bundled version. True when it did. */
@@ -475,6 +526,7 @@ export class RemoteHost {
       this.#client = client;
       this.#news = '';
       this.adopted = null;
+      this.#observed = null;
       const { version } = client.greeting;
       this.agent = {
         kind: 'running',
@@ -496,10 +548,14 @@ export class RemoteHost {
   }
 
   #takeReport(report: NodeReport): void {
-    const before = this.#news;
     const wasAnswering = this.answers;
-    this.#news = newsIn(report);
     this.report = report;
+    this.#noteNews(newsIn(report), wasAnswering);
+  }
+
+  #noteNews(news: string, wasAnswering: boolean): void {
+    const before = this.#news;
+    this.#news = news;
     this.reportedMs = Date.now();
     this.heardMs = this.reportedMs;
     this.#options.events[wasAnswering && this.#news === before ? 'measured' : 'changed']();

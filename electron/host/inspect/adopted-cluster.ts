@@ -1,9 +1,10 @@
 /** A cluster without our agent as the page shows it. Pure. */
 import { createHash } from 'node:crypto';
+import type { Inspection } from '../../../agent/health/observation/inspection.ts';
+import { valueOf } from '../../../agent/health/observation/observation.ts';
 import type { AdoptedCluster, AdoptedManager, AdoptedNode, ClusterMember } from '../api.ts';
 import { chooseTool } from './cluster-tool.ts';
-import type { AdoptedFacts } from './facts.ts';
-import { dialectOf } from './read-versions.ts';
+import { dialectOf } from '../../../agent/health/observation/versions.ts';
 
 /** Packages that are worth a line, under the name that people use. */
 const PROGRAMS: readonly (readonly [string, string])[] = [
@@ -14,7 +15,7 @@ const PROGRAMS: readonly (readonly [string, string])[] = [
   ['libknet1', 'knet'],
 ];
 
-export function adoptedNode(facts: AdoptedFacts): AdoptedNode {
+export function adoptedNode(facts: Inspection): AdoptedNode {
   const { versions } = facts;
   const programs = PROGRAMS.flatMap(([name, shown]) => {
     const version = versions.packages.get(name);
@@ -37,7 +38,7 @@ export function adoptedNode(facts: AdoptedFacts): AdoptedNode {
 /** One host of the cluster that was asked. */
 export interface AskedNode {
   readonly name: string;
-  readonly facts: AdoptedFacts;
+  readonly facts: Inspection;
   /** True while the node answers. Otherwise the facts are the last ones that it gave. */
   readonly live: boolean;
 }
@@ -63,12 +64,15 @@ export function adoptedCluster(nodes: readonly Asked[], members: readonly Cluste
     manager,
     tool: chooseTool(
       manager,
-      current.map(({ facts }) => facts.toolSigns ?? []),
+      current.map(({ facts }) => facts.toolSigns),
     ),
     versions: versionWords(versions),
     dialect: current.some(({ facts }) => dialectOf(facts.major) === 'corosync2') ? 'corosync2' : 'corosync3',
     confDigest: createHash('sha256')
       .update(JSON.stringify(nodes.map(({ facts }) => [facts.conf, facts.treeConf])))
+      .digest('hex'),
+    guestsDigest: createHash('sha256')
+      .update(JSON.stringify(nodes.map(({ facts }) => valueOf(facts.observation.guests)?.running)))
       .digest('hex'),
     ...(readOnly !== null && { readOnly }),
     offers: members.flatMap(({ nodeId, name, hostId, addresses }) => {

@@ -2,7 +2,7 @@
 import { within } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { SshConnection } from '../ssh/connection.ts';
-import { HOST_SILENT } from './ask.ts';
+import { HOST_SILENT } from './shell-session.ts';
 import { NODE_SHELL } from '../node-scripts/scripts.ts';
 
 export interface Member {

@@ -1,17 +1,6 @@
 /** Decides which tool manages the membership of a cluster. Pure. */
 import type { AdoptedManager, ClusterTool } from '../api.ts';
 
-/** Prints a word for each sign of pcs and crmsh. pcsd writes known-hosts at "pcs host auth", and crmsh the other files at "crm cluster init". */
-export const TOOL_SIGNS = `for tool in pcs crm; do ! command -v $tool >/dev/null || echo $tool; done
-! grep -qs '"token"' /var/lib/pcsd/known-hosts || echo pcs-known-hosts
-! grep -qs '^[[:space:]]*cluster_uuid:' /etc/corosync/corosync.conf || echo pcs-uuid
-[ ! -s /etc/csync2/key_hagroup ] || echo crm-csync2
-! grep -qs '^hosts *=' /etc/crm/crm.conf /root/.config/crm/crm.conf || echo crm-hosts
-! grep -qs 'Cluster [Ii]nternal on' /var/lib/pacemaker/.ssh/id_*.pub ~hacluster/.ssh/id_*.pub || echo crm-key
-if command -v crm >/dev/null && ! grep -qs '^[[:space:]]*transport:[[:space:]]*udpu' /etc/corosync/corosync.conf; then
-  ! crm --version 2>/dev/null | grep -q '^[^0-9]*[1-4][.]' || echo too-old-crm
-fi`;
-
 const TOOLS = ['pcs', 'crm'] as const;
 
 /** `signs`: the words of TOOL_SIGNS, for each node. Null when the app has to edit the files itself. */

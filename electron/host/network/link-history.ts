@@ -3,10 +3,12 @@
  * records the load of all, because an older agent keeps none, and no other node knows that of a dead one.
  */
 import { uptime } from 'node:os';
+import { isDeepStrictEqual } from 'node:util';
 import type { LinkReading } from '../../../agent/health/link-history/reading.ts';
 import { LinkRecorder } from '../../../agent/health/link-history/recorder.ts';
 import { HISTORY_MS, type Row } from '../../../agent/health/link-history/row.ts';
 import { combined, seriesOf, type NodeSeries, type SeriesQuery } from '../../../agent/health/link-history/series.ts';
+import { valueOf } from '../../../agent/health/observation/observation.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { ClusterMember, LinkHistory, LinkHistoryQuery } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -29,21 +31,23 @@ interface Recorded {
 
 const keepsItsOwn = ({ client }: RemoteHost): boolean => client?.can('linkHistory') === true;
 
+/** The recorder knows a reading that it has seen by its identity. Corosync's statistics are read less often than a host reports. */
+const knetPaths = new WeakMap<object, LinkReading['paths']>();
+
 /** Corosync's statistics where the app reads them; otherwise the round trips of the report. */
-export function readingOf({ adopted, report }: Pick<RemoteHost, 'adopted' | 'report'>): LinkReading | null {
-  const engine = report?.engine ?? null;
+export function readingOf(host: Pick<RemoteHost, 'adopted' | 'engine'>): LinkReading | null {
+  const { adopted, engine } = host;
   if (engine === null || engine.state.kind === 'down') return null;
   const knet = new Map(adopted?.links.map((one) => [`${one.peer}/${one.link}`, one]));
-  return {
-    retransmits: adopted?.statistics?.retransmits ?? null,
-    paths: engine.links.map(({ connected, latencyUs, link, peer }) => {
-      const path = { peer, link, latencyUs: connected ? latencyUs : null };
-      const told = knet.get(`${peer}/${link}`);
-      if (told === undefined) return path;
-      const counts = { probes: told.pingsSent, answers: told.pongsReceived, failures: told.downs };
-      return { ...path, counts, meanOf: told.latencySamples };
-    }),
-  };
+  const paths = engine.links.map(({ connected, latencyUs, link, peer }) => {
+    const path = { peer, link, latencyUs: connected ? latencyUs : null };
+    const told = knet.get(`${peer}/${link}`);
+    if (told === undefined) return path;
+    const counts = { probes: told.pingsSent, answers: told.pongsReceived, failures: told.downs };
+    return { ...path, counts, meanOf: told.latencySamples };
+  });
+  if (knet.size === 0 || !isDeepStrictEqual(knetPaths.get(host), paths)) knetPaths.set(host, paths);
+  return { retransmits: adopted?.statistics?.retransmits ?? null, paths: knetPaths.get(host) ?? paths };
 }
 
 function recordedSeries({ recorder, rows }: Recorded, query: SeriesQuery): NodeSeries {
@@ -85,7 +89,7 @@ export class LinkHistories {
       kept.reportedMs = host.reportedMs;
       kept.hasLinks = !keepsItsOwn(host);
       const links = kept.hasLinks ? readingOf(host) : { paths: [], retransmits: null };
-      const load = host.report?.load ?? host.adopted?.load;
+      const load = host.report?.load ?? (host.adopted && valueOf(host.adopted.observation.load)) ?? undefined;
       const reading = links === null || load === undefined ? links : { ...links, load };
       const row = kept.recorder.add(reading, { wallMs: Date.now(), steadyMs: uptime() * 1000 });
       if (row === null) continue;

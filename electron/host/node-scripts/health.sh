@@ -1,30 +1,5 @@
 #!/bin/sh
-# Collects the facts of a preflight and of a health snapshot. Each function prints lines "name value". Needs node.sh and stack.sh.
-
-print_services() {
-  set -- corosync corosync-qdevice pacemaker sbd pve-cluster pve-ha-crm pve-ha-lrm
-  if has_systemd; then
-    systemctl show -p Id,ActiveState,UnitFileState "$@" | awk -F= '
-      function print_unit() { if (id != "") print "service", id, running, (file == "" ? "unknown" : file); id = "" }
-      $1 == "Id" { id = $2; sub(/\.service$/, "", id) }
-      $1 == "ActiveState" { running = ($2 == "active" || $2 == "reloading") ? "yes" : "no" }
-      $1 == "UnitFileState" { file = $2 }
-      $0 == "" { print_unit() }
-      END { print_unit() }'
-    return
-  fi
-  for unit; do
-    running=no state=disabled
-    ! has_process "$unit" || running=yes
-    for link in /etc/rc2.d/S??"$unit"; do [ ! -e "$link" ] || state=enabled; done
-    echo "service $unit $running $state"
-  done
-}
-
-print_preflight() {
-  print_services
-  ! has_process dlm_controld || echo 'dlm yes'
-}
+# Tests the token and a write to /etc/pve, for a health snapshot. Each function prints lines "name value". Needs node.sh and stack.sh.
 
 # Only a write shows that /etc/pve accepts one: pmxcfs goes by the same cached membership as Corosync.
 print_writable() {

@@ -2,31 +2,16 @@
 # Functions that back up and restore the database of pmxcfs. Needs node.sh. POSIX sh.
 database_directory=var/lib/pve-cluster
 
-# back_up_database ARCHIVE: works while pmxcfs runs. pmxcfs holds no SQLite lock, so sqlite3 would delete the write-ahead log
-# that is in use. The two files are copied instead, and the copy counts only if neither has changed meanwhile.
+# back_up_database ARCHIVE: works while pmxcfs runs. Needs copy_database (agent/repair/pve-database.ts).
 back_up_database() (
   umask 077
   mkdir -p "${1%/*}" && staging=$(mktemp -d "${1%/*}/.database.XXXXXX") || exit
   trap 'rm -rf "$staging"' EXIT
-  live=/$database_directory/config.db
-  copy=$staging$live
-  mkdir -p "${copy%/*}" || exit
-  for _ in 1 2 3 4 5 6 7 8 9 10; do
-    before="$(digest "$live") $(digest "$live-wal")"
-    cat "$live" > "$copy" || exit
-    rm -f "$copy-wal"
-    [ ! -e "$live-wal" ] || cat "$live-wal" > "$copy-wal" || exit
-    if [ "$before" = "$(digest "$copy") $(digest "$copy-wal")" ] && [ "$before" = "$(digest "$live") $(digest "$live-wal")" ]; then
-      # An empty log replaces the log of another database when the archive is restored.
-      touch "$copy-wal"
-      tar -czf "$1" -C "$staging" "$database_directory/config.db" "$database_directory/config.db-wal" || { rm -f "$1"; exit 1; }
-      durable "$1"
-      exit 0
-    fi
-    sleep 1
-  done
-  echo 'config.db changes too often to be copied.'
-  exit 1
+  mkdir -p "$staging/$database_directory" && copy_database "$staging/$database_directory/config.db" || exit
+  # An empty log replaces the log of another database when the archive is restored.
+  touch "$staging/$database_directory/config.db-wal"
+  tar -czf "$1" -C "$staging" "$database_directory/config.db" "$database_directory/config.db-wal" || { rm -f "$1"; exit 1; }
+  durable "$1"
 )
 
 # restore_standalone ARCHIVE: makes this host standalone again, with the database in ARCHIVE. The cluster's key and

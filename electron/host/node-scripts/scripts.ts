@@ -2,13 +2,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { WATCHDOG_SHELL } from '../../../agent/health/readers/proxmox-ha.ts';
+import { COPY_DATABASE } from '../../../agent/repair/pve-database.ts';
 
 const readScript = (name: string): string => readFileSync(join(import.meta.dirname, name), 'utf8');
 
-/** A trial is stored on the node's disk, because a reboot in the middle of it must not make the new file stay. */
-export const TRIAL_DIRECTORY = '/var/lib/ringmaster-trial';
+export { TRIAL_DIRECTORY } from '../../../agent/health/observation/trial-state.ts';
 
 export const NODE_SHELL = readScript('node.sh');
+export const SESSION_SHELL = readScript('session.sh');
 export const STACK_SHELL = readScript('stack.sh');
 export const HEALTH_SHELL = readScript('health.sh');
 export const HA_SHELL = readScript('ha.sh');
@@ -21,7 +22,7 @@ export const NETWORK_PROBE_PYTHON = readScript('network-probe.py');
 export const PCS_SHELL = readScript('pcs.sh');
 export const TIMER_SERVICE_SHELL = readScript('timer-service.sh');
 export const SSH_TRUST_SHELL = readScript('ssh-trust.sh');
-export const PROXMOX_DATABASE_SHELL = readScript('proxmox-database.sh');
+export const PROXMOX_DATABASE_SHELL = `${COPY_DATABASE}${readScript('proxmox-database.sh')}`;
 export const PROBE_TCP_SHELL = readScript('probe-tcp.sh');
 export const QDEVICE_SHELL = `${SSH_TRUST_SHELL}${PROBE_TCP_SHELL}${readScript('qdevice.sh')}`;
 export const STANDALONE_SHELL = `${STACK_SHELL}print_watchdog() { ${WATCHDOG_SHELL}; }\n${readScript('standalone.sh')}`;

@@ -64,7 +64,13 @@ export function refusalOf(
   }
   const refusal = refusedLogin(target.address, target.user, credentials.offered.join(', '));
   // Ubuntu installs root without a password, and the app logs in as root unless a user is named.
-  const advice = target.user === 'root' ? ['If root login is disabled there, enter a user with sudo rights.'] : [];
+  const advice =
+    target.user === 'root'
+      ? [
+          'If root login is disabled there, enter a user with sudo rights.',
+          'On Proxmox VE, key login also fails while pve-cluster is not running.',
+        ]
+      : [];
   const reason = [refusal, ...credentials.problems, ...credentials.unsigned, ...advice].join(' ');
   if (takesPassword) return ask({ kind: 'password', target: accountOf(target) }, reason);
   if (credentials.unsigned.length > 0) return { kind: 'login-refused', reason: credentials.unsigned.join(' ') };

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { messageOf } from '../../../agent/result.ts';
 import type { EndedApply } from '../api.ts';
-import { trialBaseline } from '../inspect/trial-state.ts';
+import { trialBaseline } from '../../../agent/health/observation/trial-state.ts';
 import { saveLine } from '../saving.ts';
 
 const trial = z.object({

@@ -1,5 +1,6 @@
 /** Describes the outcome of a network split into two sides. Pure. */
 import { listHeuristics } from '../../../agent/conf/qdevice-faults.ts';
+import { isMajority } from '../../../agent/quorum/majority.ts';
 import type { Tone } from '../../words/host-words.ts';
 import { count } from '../../words/time.ts';
 import type { DraftRing } from './draft-ring.ts';
@@ -50,7 +51,7 @@ function explainSplitBrain({ isCounted, device, partitions }: Outcome): string {
 
 function explainWinner(ring: DraftRing, { device, quorum, expectedVotes }: Outcome, side: PartitionVotes): string {
   const ownVotes = side.votes - side.deviceVotes;
-  if (ownVotes >= quorum && 2 * ownVotes > expectedVotes)
+  if (ownVotes >= quorum && isMajority(ownVotes, expectedVotes))
     return 'The nodes on this side have the majority of the votes.';
   if (side.deviceVotes === 0)
     return ring.conf.quorum.autoTieBreaker

@@ -1,28 +1,19 @@
 /** An adopted cluster as a picture: reports from answers, findings by comparison, plans. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { cmapOf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { hasCorosync, type Inspection } from '../../../agent/health/observation/inspection.ts';
 import { adoptedCluster } from '../../../electron/host/inspect/adopted-cluster.ts';
-import { asReport } from '../../../electron/host/inspect/as-report.ts';
-import { readFacts, readStanding, withRetransmits } from '../../../electron/host/inspect/facts.ts';
-import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { whyNotChanged, type Survey } from '../../../electron/host/drivers/adopted/survey.ts';
 import { whyNotRemoved } from '../../../electron/host/drivers/proxmox/removal-rules.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { conf, digest, facts, NAMES, recorded, said } from './recorded-cluster.ts';
+import { conf, digest, facts, NAMES, NO_SUCH_FILE, observe, recorded, reportOf, said } from './recorded-cluster.ts';
 
-function adopted(nodes: readonly { readonly name: string; readonly facts: AdoptedFacts; readonly live?: boolean }[]) {
+function adopted(nodes: readonly { readonly name: string; readonly facts: Inspection; readonly live?: boolean }[]) {
   const asked = nodes.map(({ name, facts: own, live = true }) => ({ hostId: `host-${name}`, name, facts: own, live }));
-  const witnesses = asked.map(({ hostId, facts: own, live }) => ({
-    hostId,
-    reachable: live,
-    report: asReport(own),
-    inspection: own,
-    reportedMs: 0,
-    heardMs: 0,
-  }));
+  const witnesses = asked.map(({ hostId, facts: own, live }) => reportOf(hostId, own, live));
   const view = clusterView('payroll', 'payroll', witnesses, [], null, 0);
   assert.ok(view !== null);
   const cluster = adoptedCluster(asked, view.members);
@@ -53,17 +44,16 @@ describe('a host without an agent', () => {
   test('on udpu has a link to every other node, though Corosync prints another one’s address as its own', () => {
     const udpu = facts('db1', { stats: said(''), links: said(recorded('udpu.cfg-s')) });
     assert.deepEqual(
-      asReport(udpu).engine?.links.map(({ peer }) => peer),
+      udpu.status?.links.map(({ peer }) => peer),
       [2, 3],
     );
   });
   test('without Corosync and without its file is none', () => {
-    const none = new Map<string, Answer>([['now', said('1\n1 1\n')]]);
-    assert.equal(readFacts(none, readStanding(none)), null);
+    assert.equal(hasCorosync(observe({})), false);
   });
   test('with the file that Debian ships belongs to no cluster', () => {
     const shipped = conf.replaceAll(/10\.243\.114\.\d/g, '127.0.0.1');
-    assert.equal(asReport(facts('db1', { conf: said(shipped) })).engine, null);
+    assert.equal(observe({ system: 'db1', conf: shipped }).status, null);
   });
   test('whose Corosync has stopped says so, and knows itself by its address', () => {
     const gone = {
@@ -73,7 +63,7 @@ describe('a host without an agent', () => {
       links: null,
       running: said(''),
     };
-    const { engine } = asReport(facts('db1', gone));
+    const engine = facts('db1', gone).status;
     assert.deepEqual([engine?.state.kind, engine?.localNode], ['down', 1]);
     assert.match(FINDINGS([{ name: 'db1', facts: facts('db1', gone) }])[0] ?? '', /Corosync is not running on db1/);
   });
@@ -83,11 +73,11 @@ describe('a host without an agent', () => {
     const cib = said(`<nvpair id="a" name="cluster-name" value="payroll"/>\n${nodes}`);
     for (const [answers, message] of [
       [{ conf: said(conf.replace('}\n', '')) }, /corosync.conf on db1 has a syntax error in line \d+/],
-      [{ conf: said(''), 'cib-nodes': cib }, /corosync.conf on db1 is empty/],
-      [{ conf: said('', 1), 'cib-nodes': cib }, /corosync.conf on db1 is missing/],
+      [{ conf: said(''), cib }, /corosync.conf on db1 is empty/],
+      [{ conf: NO_SUCH_FILE, cib }, /corosync.conf on db1 is missing/],
     ] as const) {
       const own = facts('db1', { ...stopped, ...answers });
-      const { engine } = asReport(own);
+      const engine = own.status;
       assert.deepEqual([engine?.clusterName, engine?.members.map(({ name }) => name)], ['payroll', NAMES]);
       assert.match(FINDINGS([{ name: 'db1', facts: own }]).join(), message);
     }
@@ -105,10 +95,10 @@ describe('a host without an agent', () => {
 describe('what is said of an adopted cluster', () => {
   test('a whole ring that keeps sending its messages again is no "All nodes are online", and one burst is', () => {
     const headlineAfter = (...counts: number[]): string => {
-      let last: AdoptedFacts | null = null;
+      let last: Inspection | undefined;
       for (const [index, count] of counts.entries()) {
         const stats = said(recorded('knet.stats').replace(/(mcast_retx \(u64\) =) 0/, `$1 ${count}`));
-        last = withRetransmits(facts('db1', { stats, now: said(`1700000000\n${1000 + 3 * index} 3\n`) }), last);
+        last = facts('db1', { stats, now: said(`1700000000\n${1000 + 3 * index} 3\n`) }, last, 3000 * index);
       }
       return adopted([{ name: 'db1', facts: last ?? assert.fail() }]).view.health.headline;
     };
@@ -125,7 +115,7 @@ describe('what is said of an adopted cluster', () => {
     const gone = { name: 'db3', facts: facts('db3'), live: false };
     assert.doesNotMatch(FINDINGS([staying, gone]).join(' '), /db3/);
   });
-  const three = (change: (name: string) => AdoptedFacts) => NAMES.map((name) => ({ name, facts: change(name) }));
+  const three = (change: (name: string) => Inspection) => NAMES.map((name) => ({ name, facts: change(name) }));
   test('nothing, when all is as it should be', () => assert.deepEqual(FINDINGS(three(facts)), []));
   test('files that differ at one version', () => {
     const other = said(setValue(conf, 'totem', 'token', '9000'));
@@ -138,7 +128,10 @@ describe('what is said of an adopted cluster', () => {
   test('an address that its node does not have, and not a fault of the network', () => {
     const moved = conf.replace('ring0_addr: 10.243.114.1\n', 'ring0_addr: 10.243.114.11\n');
     const stats = recorded('knet.stats').replace(/(node2\.link0\.connected .* = )1/, '$10');
-    const found = FINDINGS([{ name: 'db1', facts: facts('db1', { conf: said(moved), stats: said(stats) }) }]);
+    const cmap = said(
+      recorded('knet.cmap').replace('ring0_addr (str) = 10.243.114.1\n', 'ring0_addr (str) = 10.243.114.11\n'),
+    );
+    const found = FINDINGS([{ name: 'db1', facts: facts('db1', { conf: said(moved), cmap, stats: said(stats) }) }]);
     assert.equal(found[0], 'corosync.conf lists 10.243.114.11 for db1 on link 0, but db1 does not have that address.');
     assert.doesNotMatch(found.join(' '), /Link 0 /);
     const [down] = FINDINGS([{ name: 'db1', facts: facts('db1', { stats: said(stats) }) }]);
@@ -182,7 +175,7 @@ describe('what is said of an adopted cluster', () => {
       assert.match(cluster.readOnly ?? '', /runs Corosync 2, so it is read-only.* Use pcs or crmsh/);
       assert.equal(cluster.dialect, 'corosync2');
       // An apply, a join and a removal all begin with this.
-      const survey = { view, manager: own.manager, status: asReport(own).engine, nodes: [{ name: 'db1', facts: own }] };
+      const survey = { view, manager: own.manager, status: own.status, nodes: [{ name: 'db1', facts: own }] };
       assert.equal(whyNotChanged(survey as unknown as Survey), cluster.readOnly);
     }
   });
@@ -238,8 +231,8 @@ describe('a node of Proxmox VE', () => {
 });
 
 describe('a change of an adopted cluster', () => {
-  const survey = (own: AdoptedFacts, present = conf) => {
-    const status = asReport(own).engine;
+  const survey = (own: Inspection, present = conf) => {
+    const status = own.status;
     assert.ok(status !== null);
     const nodes = NAMES.map((name, index) => ({
       name,
@@ -362,10 +355,12 @@ describe('a node of Proxmox VE that is off', () => {
   });
   const without = (ids: string): Answer =>
     said(recorded('knet.quorum-s').replace(new RegExp(`^ +[${ids}] +1 .*\n`, 'gm'), ''));
+  const cmapFor = (text: string): Answer =>
+    said([...cmapOf(text)].map(([key, value]) => `${key} (str) = ${value}\n`).join(''));
   const stranded = (own: string, clusters: string, more: Readonly<Record<string, Answer | null>> = {}): string[] => {
     const stopped = { running: said('pmxcfs\n'), cmap: null, stats: null, quorum: null, links: null };
     return adopted([
-      { name: 'db1', facts: facts('db1', { ...proxmox(clusters), quorum: without('3') }) },
+      { name: 'db1', facts: facts('db1', { ...proxmox(clusters), cmap: cmapFor(clusters), quorum: without('3') }) },
       { name: 'db3', facts: facts('db3', { ...proxmox(own), ...stopped, ...more }) },
     ]).view.findings.flatMap(({ remedy }) => (remedy?.action?.kind === 'bring-back' ? remedy.action.name : []));
   };
@@ -385,18 +380,21 @@ describe('a node of Proxmox VE that is off', () => {
   });
 
   test('is not offered the file of the others while it has a quorum of its own', () => {
-    assert.deepEqual(stranded(conf, newer, { quorum: without('12') }), []);
+    assert.deepEqual(
+      stranded(conf, newer, { running: said('corosync\npmxcfs\n'), cmap: cmapFor(conf), quorum: without('12') }),
+      [],
+    );
   });
 
   test('keeps another node from being removed', () => {
     const refusal = (absent: string, nodeIds = [3]): string | null => {
-      const status = asReport(facts('db1', { ...proxmox(conf), quorum: without(absent) })).engine ?? assert.fail();
+      const status = facts('db1', { ...proxmox(conf), quorum: without(absent) }).status ?? assert.fail();
       return whyNotRemoved({ nodes: [], status, present: conf }, nodeIds);
     };
     assert.equal(refusal('3'), null);
     assert.match(refusal('23') ?? '', /^db2 is offline too.*remove the others together\.$/);
     assert.equal(refusal('23', [2, 3]), null);
-    const status = asReport(facts('db1', { ...proxmox(conf), quorum: without('23') })).engine ?? assert.fail();
+    const status = facts('db1', { ...proxmox(conf), quorum: without('23') }).status ?? assert.fail();
     const whileOn = whyNotRemoved({ nodes: [{ nodeId: 2 }], status, present: conf }, [3]);
     assert.match(whileOn ?? '', /Some nodes are still running: [^:]*$/);
   });
@@ -405,22 +403,25 @@ describe('a node of Proxmox VE that is off', () => {
 describe('a node that runs Corosync without Pacemaker', () => {
   const packages = said('corosync 3.1.7-1 install ok installed\npacemaker 2.1.5-1 install ok installed\n');
   const stopped = { packages };
-  const running = { packages, running: said('corosync\npacemakerd\n') };
+  const monitor = said(
+    '<pacemaker-result><summary><current_dc present="true" name="db1" with_quorum="true"/></summary></pacemaker-result>',
+  );
+  const running = { packages, monitor, running: said('corosync\npacemakerd\n') };
   const healthOf = (...answers: Record<string, Answer | null>[]) =>
     adopted(NAMES.map((name, index) => ({ name, facts: facts(name, answers[index]) }))).view.health;
 
   test('puts the cluster at risk without a health check', () => {
     assert.equal(healthOf(running, running, running).label, 'Healthy');
     assert.equal(healthOf(running, stopped, running).headline, 'At risk. Pacemaker is not running on db2.');
-    const configured = { packages, 'ha-resources': said('yes\n') };
+    const configured = { packages, cib: said('has-resources\n') };
     assert.equal(
       healthOf(configured, configured, configured).headline,
       'At risk. Pacemaker is not running on db1, db2 and db3.',
     );
   });
 
-  test('is no fault where Pacemaker is only installed, or the node has not told what runs', () => {
+  test('is no fault where Pacemaker is only installed, and unknown where the node has not told what runs', () => {
     assert.equal(healthOf(stopped, stopped, stopped).label, 'Healthy');
-    assert.equal(healthOf(running, { packages, running: null }, running).label, 'Healthy');
+    assert.equal(healthOf(running, { packages, running: { kind: 'late' } }, running).label, 'Unknown');
   });
 });

@@ -14,7 +14,7 @@ import {
   ringStatistics,
   runtimeMembers,
 } from '../../../agent/health/readers/read-cmap.ts';
-import { readCfgTool, readQuorumTool } from '../../../electron/host/inspect/read-tools.ts';
+import { readCfgTool, readQuorumTool } from '../../../agent/inspect/observation/read-tools.ts';
 import {
   corosyncVersion,
   dialectOf,
@@ -22,9 +22,9 @@ import {
   managerOf,
   packageVersions,
   proxmoxVersion,
-} from '../../../electron/host/inspect/read-versions.ts';
+} from '../../../agent/health/observation/versions.ts';
 import { readSections, textOf } from '../../../agent/health/readers/sections.ts';
-import { readTrialState } from '../../../electron/host/inspect/trial-state.ts';
+import { readTrialState } from '../../../agent/health/observation/trial-state.ts';
 
 const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');

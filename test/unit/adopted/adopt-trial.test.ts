@@ -6,9 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { newConf, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
-import { readFacts, readStanding } from '../../../electron/host/inspect/facts.ts';
-import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
-import { isFinished } from '../../../electron/host/inspect/trial-state.ts';
+import type { Inspection } from '../../../agent/health/observation/inspection.ts';
+import { isFinished } from '../../../agent/health/observation/trial-state.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/pacemaker/fencing.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { NODE_SHELL, TIMER_SERVICE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
@@ -16,6 +15,7 @@ import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts'
 import { fileState } from '../../../electron/host/drivers/adopted/trial/file-state.ts';
 import { graceS } from '../../../electron/host/drivers/adopted/trial/timer-settings.ts';
 import { offeredForm } from '../../../renderer/hosts/host-form.ts';
+import { observe, recorded } from './recorded-cluster.ts';
 
 const conf = (count: number): string =>
   newConf({
@@ -47,17 +47,14 @@ const sh = (name: string, ...args: readonly string[]): string =>
     { encoding: 'utf8' },
   ).trim();
 
-const factsWith = (text: string, trial = ''): AdoptedFacts => {
-  const said = (words: string) => ({ kind: 'said', code: 0, text: words }) as const;
-  const answers = new Map([
-    ['now', said('1700000000\n1000.5 3\n')],
-    ['conf', said(text)],
-    ['running', said('corosync\n')],
-    ['trial', said(trial)],
-    ['quorum', said('Node ID:  1\nRing ID:  1.d\nQuorate:  Yes\n')],
-  ]);
-  return readFacts(answers, readStanding(answers)) ?? assert.fail();
-};
+const factsWith = (text: string, trial = ''): Inspection =>
+  observe({
+    conf: text,
+    running: 'corosync\n',
+    cmap: recorded('knet.cmap').replace('payroll', 'virt'),
+    trial,
+    quorum: recorded('knet.quorum-s'),
+  });
 
 describe('a node on trial', () => {
   test('waits while its ring is whole and the time is not over', () => {

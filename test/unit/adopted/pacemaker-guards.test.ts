@@ -7,7 +7,7 @@ import { readSbd } from '../../../agent/pacemaker/fencing/sbd.ts';
 import { describeNodeReferences } from '../../../agent/pacemaker/node-references.ts';
 import type { Result } from '../../../agent/result.ts';
 import { findBootUnits } from '../../../electron/host/drivers/pacemaker/membership/member-facts.ts';
-import { predictJoin, predictRemoval } from '../../../electron/host/drivers/pacemaker/membership/predict-conf.ts';
+import { predictJoin, predictRemoval } from '../../../agent/conf/predicted-conf.ts';
 import {
   checkJoinQuorum,
   checkRemovalQuorum,

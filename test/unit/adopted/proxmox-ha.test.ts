@@ -3,26 +3,19 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { diagnose, setValue } from '../../../agent/conf/index.ts';
 import { applyEdits } from '../../../agent/conf/edits.ts';
+import { cmapOf } from '../../../agent/conf/index.ts';
 import { checkProxmoxTimeouts } from '../../../agent/conf/watchdogs/proxmox-limits.ts';
-import { verdictOf } from '../../../agent/health/verdict.ts';
-import { HA_RULES } from '../../../agent/health/cluster/ha-rules.ts';
-import { applyRules } from '../../../agent/health/finding.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
+import { FROZEN_GUESTS } from '../../../agent/health/cluster/ha-rules.ts';
+import { findManager, isHaDisarmed } from '../../../agent/health/cluster/proxmox-ha.ts';
 import { planDisarm } from '../../../electron/host/drivers/proxmox/disarm.ts';
-import {
-  disarmMethodOf,
-  findManager,
-  isHaArmed,
-  isHaDisarmed,
-  whyNotArmed,
-} from '../../../electron/host/drivers/proxmox/fencing.ts';
+import { disarmMethodOf, isHaArmed, whyNotArmed } from '../../../electron/host/drivers/proxmox/fencing.ts';
 import { recoveryProgress } from '../../../electron/host/drivers/proxmox/recover-guests.ts';
 import { checkTimers, whyNotWhileArmed } from '../../../electron/host/drivers/adopted/self-fencing.ts';
 import type { Survey, SurveyedNode } from '../../../electron/host/drivers/adopted/survey.ts';
-import { asReport } from '../../../electron/host/inspect/as-report.ts';
-import { readFacts, readStanding } from '../../../electron/host/inspect/facts.ts';
-import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
+import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import { summarize } from '../../../electron/host/inspect/summary.ts';
 import { confOf } from '../ha/sbd-cluster.ts';
+import { observe, reportOf } from './recorded-cluster.ts';
 
 const THREE = confOf(3);
 const totem = (conf: string, key: string, value: number): string => setValue(conf, 'totem', key, String(value));
@@ -47,30 +40,30 @@ function nodeOf(id: number, ha: Ha): SurveyedNode {
   const { armed = [], away = [], commands = '', disarm, services = {}, stopped = [], version = '5.2.0' } = ha;
   const members = [1, 2, 3].filter((other) => !away.includes(other));
   const said = {
-    hostname: `pve${id}`,
+    system: `pve${id}`,
+    cmap: [...cmapOf(THREE)].map(([key, value]) => `${key} (str) = ${value}`).join('\n'),
     'pve-version': 'pve-manager/9.1.6/0 (running kernel: 6.17.2-1-pve)',
     packages: `corosync 3.1.9-pve2 install ok installed\npve-ha-manager ${version} install ok installed`,
     running: 'corosync\npmxcfs',
     conf: THREE,
     'tree-conf': THREE,
     'tree-mount': '/dev/fuse /etc/pve fuse',
-    quorum: `Node ID:          ${id}\nQuorate:          Yes\n\nMembership information\n----------------------\n    Nodeid      Votes Name\n${members.map((member) => `         ${member}          1 pve${member}\n`).join('')}`,
-    standby: JSON.stringify({ service_status: services, ...(disarm && { disarm: { mode: 'freeze', state: disarm } }) }),
-    'ha-commands': commands,
+    quorum: `Node ID:          ${id}\nQuorate:          Yes\n\nExpected votes:   3\nHighest expected: 3\nTotal votes:      ${members.length}\nQuorum:           2\n\nMembership information\n----------------------\n    Nodeid      Votes Name\n${members.map((member) => `         ${member}          1 pve${member}\n`).join('')}`,
+    'ha-manager': JSON.stringify({
+      service_status: services,
+      ...(disarm && { disarm: { mode: 'freeze', state: disarm } }),
+    }),
+    'ha-files': commands.replace(/^(?=.)/gm, 'ha/crm_commands:'),
     'ha-node': `watchdog ${armed.includes(id) ? 'armed' : 'closed'}\n${stopped.includes(id) ? '' : 'lrm running'}\n${ha.hasTimer ? 'timer pending' : ''}`,
   };
-  const answers = new Map(
-    Object.entries(said).map(([name, text]): [string, Answer] => [name, { kind: 'said', code: 0, text }]),
-  );
-  if (ha.isLate) answers.set('ha-node', { kind: 'late' });
-  const facts = readFacts(answers, readStanding(answers)) ?? assert.fail();
+  const facts = observe({ ...said, ...(ha.isLate && { 'ha-node': { kind: 'late' } }) });
   return { name: `pve${id}`, nodeId: id, facts } as SurveyedNode;
 }
 
 const nodesOf = (ha: Ha, ids = [1, 2, 3]): SurveyedNode[] => ids.map((id) => nodeOf(id, ha));
 const surveyOf = (ha: Ha, ids?: number[]): Pick<Survey, 'nodes' | 'status'> => ({
   nodes: nodesOf(ha, ids),
-  status: asReport(nodeOf(1, ha).facts).engine ?? assert.fail(),
+  status: nodeOf(1, ha).facts.status ?? assert.fail(),
 });
 
 const RUNNING = { 'vm:100': on(2, 'started', { running: 1 }) };
@@ -80,7 +73,7 @@ describe('the watchdog', () => {
   test('is armed where the node says so, also when all guests are stopped', () => {
     const nodes = nodesOf({ armed: [2], services: { 'vm:100': on(2, 'stopped') } });
     assert.deepEqual(
-      nodes.map(({ facts }) => asReport(facts).armedWatchdog?.timeoutS),
+      nodes.map(({ facts }) => summarize(facts).armedWatchdog?.timeoutS),
       [undefined, 60, undefined],
     );
     assert.equal(isHaArmed(nodesOf({ armed: [2] })), true);
@@ -202,13 +195,9 @@ describe('the recovery time', () => {
 describe('frozen guests', () => {
   function assess(ha: Ha) {
     const off = ha.away ?? [];
-    const cluster = (inventedSnapshot([{ name: 'prod', nodes: 3, off }]).clusters[0] ?? assert.fail()).facts;
-    const hosts = nodesOf(ha).map(({ facts: inspection, name, nodeId }) => {
-      const isLive = !off.includes(nodeId);
-      return { name, nodeId, isLive, runningVersion: 1, diskVersion: 1, findings: [], inspection };
-    });
-    const findings = applyRules(HA_RULES, { cluster, hosts, unlisted: [] });
-    return { findings, headline: verdictOf(cluster, findings, []).headline };
+    const reports = nodesOf(ha).map(({ facts, name, nodeId }) => reportOf(name, facts, !off.includes(nodeId)));
+    const { findings, health } = clusterView('prod', 'prod', reports, [], null, 0) ?? assert.fail();
+    return { findings: findings.filter(({ id }) => id === FROZEN_GUESTS), headline: health.headline };
   }
 
   test('of an offline node are each named in the alarm, which offers their recovery', () => {

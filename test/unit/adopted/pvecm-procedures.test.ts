@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { cmapOf, newConf, setNodeKey, setValue, withDevice, withoutDevice } from '../../../agent/conf/index.ts';
+import { whyNotRenewed } from '../../../agent/conf/predicted-conf.ts';
 import type { CreateRequest } from '../../../agent/rpc/api.ts';
 import type { Check } from '../../../electron/host/api.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
@@ -82,7 +83,7 @@ describe('a QDevice', () => {
 
   test('is set up again for an even node count, and for an odd one only if it was forced before', () => {
     const isRenewed = (before: number, after: number): boolean =>
-      qdevice.whyNotRenewed(withDevice(confOf(before), '192.0.2.9'), confOf(after)) === null;
+      whyNotRenewed(withDevice(confOf(before), '192.0.2.9'), confOf(after)) === null;
     assert.deepEqual(
       [isRenewed(2, 4), isRenewed(3, 2), isRenewed(3, 5), isRenewed(2, 3), isRenewed(3, 1)],
       [true, true, true, false, false],

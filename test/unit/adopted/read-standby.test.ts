@@ -1,7 +1,7 @@
 /** The standby that Pacemaker and Proxmox VE keep themselves. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pacemakerStandby, proxmoxStandby } from '../../../electron/host/inspect/read-standby.ts';
+import { pacemakerStandby, proxmoxStandby } from '../../../agent/inspect/observation/read-standby.ts';
 
 /** CIB_STANDBY printed this with cibadmin 2.1.5, after crm_attribute had set the attributes. */
 const PRINTED = `<xpath-query>

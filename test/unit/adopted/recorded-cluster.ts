@@ -1,11 +1,12 @@
 /** The cluster "payroll", from the answers that a real Corosync gave (test/fixtures/adopt). */
-import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newConf } from '../../../agent/conf/index.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
-import { readFacts, readStanding, type AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
+import { newConf, setValue } from '../../../agent/conf/index.ts';
+import { inspectionOf, type Inspection } from '../../../agent/health/observation/inspection.ts';
+import { NO_FILE, type Answer } from '../../../agent/health/readers/sections.ts';
+import { readObservation, readSecrets } from '../../../agent/inspect/observation/read-observation.ts';
+import { hostReportOf, type HostReport } from '../../../electron/host/fleet/host-report.ts';
 
 export const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
@@ -16,10 +17,44 @@ export const NAMES = ['db1', 'db2', 'db3'];
 const listed = NAMES.map((name, index) => {
   return { name, nodeId: index + 1, votes: 1, addresses: [{ link: 0, address: `10.243.114.${index + 1}` }] };
 });
-export const conf = newConf({ clusterName: 'payroll', transport: 'knet', nodes: listed, secauth: 'on' });
+const made = newConf({ clusterName: 'payroll', transport: 'knet', nodes: listed, secauth: 'on' });
+export const conf = setValue(made, 'totem', 'token', '1000');
+
+export const NO_SUCH_FILE = said('', NO_FILE);
+
+/** A question that is not among `answers` has the answer of a host that lacks its subject. Null leaves it without an answer. */
+export function observe(
+  answers: Readonly<Record<string, Answer | string | null>>,
+  previous?: Inspection,
+  nowMs = 0,
+): Inspection {
+  const all = {
+    now: '1700000000\n1000.5 3\n',
+    running: '',
+    packages: '',
+    units: '',
+    sbd: '',
+    'tree-mount': said('', 1),
+  };
+  const files = { conf: NO_SUCH_FILE, cib: NO_SUCH_FILE, trial: NO_SUCH_FILE };
+  const told = new Map(
+    Object.entries({ ...all, ...files, ...answers }).flatMap(([name, answer]): [string, Answer][] =>
+      answer === null ? [] : [[name, typeof answer === 'string' ? said(answer) : answer]],
+    ),
+  );
+  return inspectionOf(readObservation(told, nowMs, previous?.observation), readSecrets(told));
+}
+
+export const reportOf = (hostId: string, { observation }: Inspection, isLive = true): HostReport =>
+  hostReportOf(hostId, observation, isLive);
 
 /** The answers of db1 as recorded; `more` puts others in their place. */
-export function facts(name: string, more: Readonly<Record<string, Answer | null>> = {}): AdoptedFacts {
+export function facts(
+  name: string,
+  more: Readonly<Record<string, Answer | null>> = {},
+  previous?: Inspection,
+  nowMs = 0,
+): Inspection {
   const id = NAMES.indexOf(name) + 1;
   // This node would have reported it like this.
   const own = (text: string): string =>
@@ -29,7 +64,7 @@ export function facts(name: string, more: Readonly<Record<string, Answer | null>
       .replace(/local_node_pos \(u32\) = 0/, `local_node_pos (u32) = ${id - 1}`);
   const answers = new Map<string, Answer>([
     ['now', said('1700000000\n1000.5 3\n')],
-    ['hostname', said(`${name}\n`)],
+    ['system', said(`${name}\n`)],
     ['os', said('Debian GNU/Linux 12 (bookworm)')],
     ['addresses', said(`2: eth0    inet 10.243.114.${id}/24 brd 10.243.114.255 scope global eth0\n`)],
     ['corosync-version', said("Corosync Cluster Engine, version '3.1.7'\n")],
@@ -41,11 +76,5 @@ export function facts(name: string, more: Readonly<Record<string, Answer | null>
     ['quorum', said(own(recorded('knet.quorum-s')))],
     ['links', said(recorded('knet.cfg-s'))],
   ]);
-  for (const [question, answer] of Object.entries(more)) {
-    if (answer === null) answers.delete(question);
-    else answers.set(question, answer);
-  }
-  const found = readFacts(answers, readStanding(answers));
-  assert.ok(found !== null);
-  return found;
+  return observe({ ...Object.fromEntries(answers), ...more }, previous, nowMs);
 }

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { emptyClusters } from '../../../electron/host/fleet/clusters.ts';
+import type { HostReport } from '../../../electron/host/fleet/host-report.ts';
+import { facts, recorded, reportOf, said } from '../adopted/recorded-cluster.ts';
 import { report, view, witness } from './node-reports.ts';
 
 describe('a removed node that still runs with the old corosync.conf', () => {
@@ -55,12 +57,16 @@ describe('a removed node that still runs with the old corosync.conf', () => {
 });
 
 test('the agent is blamed for an absent node only in a cluster that has one', () => {
-  const hosts = [{ id: 'h3', address: '10.0.0.3', connection: { kind: 'connected' }, agentFailed: true }] as const;
-  const why = (agentVersion: string): string | undefined => {
-    const host = witness({ local: 1, ring: [1, 2] });
-    const reports = [{ ...host, report: { ...host.report, agentVersion } }];
-    return clusterView('demo', 'demo', reports, hosts, null, 1000)?.members[2]?.down?.why;
-  };
-  assert.equal(why('1'), 'SSH works, but the agent on the host is not responding');
-  assert.equal(why(''), 'SSH works, but the host does not report being a member of this cluster');
+  const hosts = ['10.0.0.3', '10.243.114.3'].map(
+    (address) => ({ id: address, address, connection: { kind: 'connected' }, agentFailed: true }) as const,
+  );
+  const why = (report: HostReport): string | undefined =>
+    clusterView('demo', 'demo', [report], hosts, null, 1000)?.members[2]?.down?.why;
+  const withAgent = witness({ local: 1, ring: [1, 2] });
+  const withoutAgent = reportOf(
+    'h1',
+    facts('db1', { quorum: said(recorded('knet.quorum-s').replace(/^ +3 +1 .*\n/m, '')) }),
+  );
+  assert.equal(why(withAgent), 'SSH works, but the agent on the host is not responding');
+  assert.equal(why(withoutAgent), 'SSH works, but the host does not report being a member of this cluster');
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
-import type { HostReport } from '../../../electron/host/fleet/cluster-view.ts';
+import type { AgentHostReport as HostReport } from '../../../electron/host/fleet/host-report.ts';
 import { emptyClusters, wasRemoved } from '../../../electron/host/fleet/clusters.ts';
 import { newsIn } from '../../../electron/host/fleet/pace.ts';
 import { report, view, witness, type Scene } from './node-reports.ts';
@@ -300,8 +300,8 @@ describe('when a ring breaks', () => {
     const cut = witness({ local: 3, ring: [3], sequence: 0x24 });
     const seen = view(witness({ local: 1, ring: [1, 2], sequence: 0x24 }), cut);
     assert.deepEqual(seen.islands, [
-      { nodeIds: [1, 2], quorate: true },
-      { nodeIds: [3], quorate: false },
+      { nodeIds: [1, 2], quorate: true, votes: { total: 2, expected: 3, needed: 2 } },
+      { nodeIds: [3], quorate: false, votes: { total: 1, expected: 3, needed: 2 } },
     ]);
     assert.deepEqual(view(witness({ local: 1 }), witness({ local: 2 })).islands, []);
   });

@@ -3,23 +3,21 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { Inspection } from '../../../agent/health/observation/inspection.ts';
+import { valueOf } from '../../../agent/health/observation/observation.ts';
 import type { Fleet } from '../../../electron/host/fleet/fleet.ts';
-import { asReport } from '../../../electron/host/inspect/as-report.ts';
-import { readFacts, readStanding, withLoad } from '../../../electron/host/inspect/facts.ts';
 import { LinkHistories, readingOf } from '../../../electron/host/network/link-history.ts';
+import { observe } from '../adopted/recorded-cluster.ts';
 
 const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `knet.${name}.txt`), 'utf8');
 
 function hostWith(texts: Readonly<Record<string, string>>) {
-  const answers = new Map(
-    Object.entries(texts).map(([name, text]) => [name, { kind: 'said', text, code: 0 } as const]),
-  );
-  const adopted = readFacts(answers, readStanding(answers)) ?? assert.fail('no Corosync');
-  return { adopted, report: asReport(adopted) };
+  const adopted = observe(texts);
+  return { adopted, engine: adopted.status };
 }
 
-const RUNNING = { running: 'corosync', cmap: recorded('cmap'), stats: recorded('stats') };
+const RUNNING = { running: 'corosync', cmap: recorded('cmap'), stats: recorded('stats'), quorum: recorded('quorum-s') };
 
 test("knet's heartbeats and the ring's retransmits are read", () => {
   const reading = readingOf(hostWith(RUNNING));
@@ -36,15 +34,16 @@ test('an older agent tells only round trips, and a stopped Corosync nothing', ()
 
 test('the load of a host without an agent comes from two inspections, but not across a boot', () => {
   // The lines have the form that proc_stat(5) and proc_meminfo(5) give.
-  const inspected = (ticks: string) =>
-    hostWith({
-      ...RUNNING,
-      load: `cpu  ${ticks} 0 0 0 0 0\nMemTotal:  1000 kB\nMemFree:  100 kB\nMemAvailable:  750 kB\n`,
-    }).adopted;
+  const inspected = (ticks: string, previous?: Inspection): Inspection =>
+    observe(
+      { load: `cpu  ${ticks} 0 0 0 0 0\nMemTotal:  1000 kB\nMemFree:  100 kB\nMemAvailable:  750 kB\n` },
+      previous,
+    );
+  const loadOf = ({ observation }: Inspection) => valueOf(observation.load);
   const first = inspected('100 0 50 800 50');
-  const second = inspected('130 0 70 930 70');
-  assert.deepEqual(withLoad(second, first).load, { cpu: 0.25, memoryUsed: 256_000, memoryTotal: 1_024_000 });
-  assert.deepEqual([withLoad(first, null).load, withLoad(first, second).load], [undefined, undefined]);
+  const second = inspected('130 0 70 930 70', first);
+  assert.deepEqual(loadOf(second), { cpu: 0.25, memoryUsed: 256_000, memoryTotal: 1_024_000 });
+  assert.deepEqual([loadOf(first), loadOf(inspected('100 0 50 800 50', second))], [null, null]);
 });
 
 test('the app records the load of a node whose agent keeps only links, and has it when the node is dead', async (t) => {

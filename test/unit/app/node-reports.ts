@@ -4,7 +4,8 @@ import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import type { QuorumFlag } from '../../../agent/quorum/quorum.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
-import { clusterView, type HostReport } from '../../../electron/host/fleet/cluster-view.ts';
+import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import type { AgentHostReport, HostReport } from '../../../electron/host/fleet/host-report.ts';
 
 export interface Scene {
   readonly local: number;
@@ -81,7 +82,7 @@ export function report(scene: Scene): NodeReport {
   };
 }
 
-export const witness = (scene: Scene, reachable = true): HostReport => ({
+export const witness = (scene: Scene, reachable = true): AgentHostReport => ({
   hostId: `h${scene.local}`,
   reachable,
   reportedMs: 1000,

@@ -17,6 +17,7 @@ import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
 import { readExamination } from '../../../agent/inspect/checkup/read-answers.ts';
 import { foundIn } from '../../node/provoked-faults.ts';
+import { observe } from '../adopted/recorded-cluster.ts';
 import { CephNode, osdDump } from '../ceph/ceph-node.ts';
 
 const recorded = (name: string): string => readFileSync(join(import.meta.dirname, '../../fixtures', name), 'utf8');
@@ -35,7 +36,8 @@ const CONF = setValue(
   'token',
   '1000',
 );
-const COROSYNC = `${recorded('adopt/knet.cmap.txt')}${recorded('adopt/knet.stats.txt')}`;
+const CMAP = recorded('adopt/knet.cmap.txt');
+const STATS = recorded('adopt/knet.stats.txt');
 
 type Answers = Readonly<Record<string, string | Answer>>;
 
@@ -50,7 +52,9 @@ function checked(
     const subject = { node, members, hasAgent, usesCorosync: true };
     const given: Answers = {
       conf: CONF,
-      corosync: COROSYNC,
+      running: 'corosync\n',
+      cmap: CMAP,
+      stats: STATS,
       addresses: `4: vmbr0    inet 10.243.114.${node.nodeId}/24 scope global vmbr0\n5: vmbr0.50    inet 10.50.0.${node.nodeId}/24 scope global vmbr0.50\n3: eno2    inet 10.60.0.${node.nodeId}/24 scope global eno2`,
       interfaces: ['vmbr0/lower_eno1', 'vmbr0/lower_tap100i0', 'vmbr0.50/lower_vmbr0']
         .map((one) => `/sys/class/net/${one}`)
@@ -63,7 +67,12 @@ function checked(
         return [name, typeof answer === 'string' ? { kind: 'said', code: 0, text: answer } : answer];
       }),
     );
-    return readExamination(subject, { answers, nowMs: NOW_MS, clock: { leastMs: -5, mostMs: 5 } }, null);
+    return readExamination(
+      subject,
+      { answers, nowMs: NOW_MS, clock: { leastMs: -5, mostMs: 5 } },
+      null,
+      hasAgent ? undefined : observe(given),
+    );
   });
   const quorum = { quorate: true, expectedVotes: 3, totalVotes: 3, quorum: 2, flags: [] };
   const nodes = members.map((one) => ({ ...one, state: 'works' as const }));
@@ -85,8 +94,12 @@ const ids = ({ findings }: Checkup): string[] => findings.map(({ id, severity })
 const proxmox =
   ({ storage = '', ceph = '', datacenter = '', resources = 0 }, more: Answers = {}) =>
   (): Answers => ({
-    proxmox: 'proxmox\nwatchdog\n',
-    tree: [CONF, '2\n', storage, ceph, datacenter, `${resources}\n`].join('\f'),
+    running: 'corosync\npmxcfs\nwatchdog-mux\n',
+    'tree-mount': '/dev/fuse /etc/pve fuse',
+    'tree-conf': CONF,
+    'ha-node': 'watchdog closed',
+    'ha-files': Array.from({ length: resources }, (_, index) => `ha/resources.cfg:vm: ${100 + index}\n`).join(''),
+    tree: ['2\n', storage, ceph, datacenter].join('\f'),
     ...more,
   });
 
@@ -97,12 +110,7 @@ test('a healthy cluster has notes only, also Proxmox VE with HA and one card for
   );
   const storage =
     'dir: local\nnfs: nas\n\tserver 10.60.0.9\npbs: backup\n\tserver 10.243.114.9\nnfs: old\n\tdisable\n\tserver 10.243.114.8\n';
-  const usual = checked((id) =>
-    proxmox(
-      { storage, resources: 2 },
-      { names: `db${id} 10.243.114.${id}`, 'proxmox-ha': 'fencing armed (CRM watchdog active)' },
-    )(),
-  );
+  const usual = checked((id) => proxmox({ storage, resources: 2 }, { names: `db${id} 10.243.114.${id}` })());
   assert.deepEqual(ids(usual), ['info migration', 'info one-link']);
 });
 
@@ -185,7 +193,7 @@ test('the note on a shared card goes when the free link has the higher priority'
 
 test('on our nodes a migration setting that would refuse, or has no effect, is named', () => {
   const found = (datacenter: string): string[] =>
-    checked(() => ({ tree: [CONF, '0', '', '', datacenter].join('\f') }), listed(), {}, true)
+    checked(() => ({ tree: ['0', '', '', datacenter].join('\f') }), listed(), {}, true)
       .findings.filter(({ id }) => id === 'migration-setting')
       .map(({ message, severity }) => `${severity}: ${message}`);
   assert.deepEqual(found('migration: network=10.60.0.0/24'), []);
@@ -216,22 +224,14 @@ test('names in corosync.conf that do not resolve, mean loopback or differ are er
   );
 });
 
-test('HA of Proxmox VE without a watchdog, disarmed, or with a token timeout that outlasts the watchdog', () => {
+test('HA of Proxmox VE without a watchdog, or with a token timeout that outlasts the watchdog', () => {
   assert.match(
-    foundIn(checked(proxmox({ resources: 1 }, { proxmox: 'proxmox\n' })), 'no-fencing', 'error'),
+    foundIn(checked(proxmox({ resources: 1 }, { running: 'corosync\npmxcfs\n' })), 'no-fencing', 'error'),
     /watchdog-mux/,
   );
-  const status = 'quorum OK\nfencing disarmed, resource mode: freeze (CRM watchdog released)\n';
-  assert.match(
-    foundIn(checked(proxmox({ resources: 1 }, { 'proxmox-ha': status })), 'no-fencing', 'warning'),
-    /disarmed/,
-  );
-  const corosync = COROSYNC.replace('token (u32) = 1650', 'token (u32) = 30000').replace('= 1980', '= 36000');
-  assert.match(
-    foundIn(checked(proxmox({ resources: 1 }, { corosync })), 'token-long', 'error'),
-    /for 66 s.* after 60 s/,
-  );
-  assert.ok(!ids(checked(proxmox({}, { corosync }))).includes('error token-long'));
+  const cmap = CMAP.replace('token (u32) = 1650', 'token (u32) = 30000').replace('= 1980', '= 36000');
+  assert.match(foundIn(checked(proxmox({ resources: 1 }, { cmap })), 'token-long', 'error'), /for 66 s.* after 60 s/);
+  assert.ok(!ids(checked(proxmox({}, { cmap }))).includes('error token-long'));
 });
 
 test('Pacemaker without fencing, with a device that does not run, and with a node that no device names', () => {
@@ -255,13 +255,13 @@ test('Pacemaker without fencing, with a device that does not run, and with a nod
 test('a pause is a warning for a day, retransmits while they last, and a disk before it is full', () => {
   const paused = (agoMs: number): Checkup =>
     checked(() => ({
-      corosync: `${COROSYNC}stats.schedmiss.0.delay (flt) = 10399.5\nstats.schedmiss.0.timestamp (u64) = ${NOW_MS - agoMs}\n`,
+      stats: `${STATS}stats.schedmiss.0.delay (flt) = 10399.5\nstats.schedmiss.0.timestamp (u64) = ${NOW_MS - agoMs}\n`,
     }));
   assert.match(foundIn(paused(60_000), 'token-short', 'warning'), /paused for 10.4 s/);
   assert.equal(paused(2 * 86_400_000).verdict, 'healthy');
   assert.match(
     foundIn(
-      checked(() => ({ corosync: `${COROSYNC}retransmits.1 (u64) = 30\nretransmits.2 (u64) = 47\n` })),
+      checked(() => ({ retransmits: [0, 30, 47].map((count) => `stats.srp.mcast_retx (u64) = ${count}\n`).join('') })),
       'retransmits',
       'warning',
     ),

@@ -8,13 +8,12 @@ import { splitManualSteps } from '../../../agent/conf/repair-advice.ts';
 import { refusalErrors } from '../../../agent/conf/refusals/refusals.ts';
 import { checkUp } from '../../../agent/health/checkup/checkup.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
+import type { Inspection } from '../../../agent/health/observation/inspection.ts';
 import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
 import { readExamination } from '../../../agent/inspect/checkup/read-answers.ts';
 import { NO_QUORUM_FOR_TREE } from '../../../electron/host/drivers/adopted/survey.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { asReport } from '../../../electron/host/inspect/as-report.ts';
-import { readFacts, readStanding, type AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
+import { observe, reportOf, said } from '../adopted/recorded-cluster.ts';
 
 const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
@@ -57,7 +56,7 @@ interface NodeState {
   readonly key?: string;
 }
 
-function inspect(type: ClusterType, id: number, { members, conf = CONF, address, key }: NodeState): AdoptedFacts {
+function inspect(type: ClusterType, id: number, { members, conf = CONF, address, key }: NodeState): Inspection {
   const isRunning = members.length > 0;
   const quorum = recorded('knet.quorum-s')
     .replace(/Node ID: +1/, `Node ID: ${id}`)
@@ -66,7 +65,7 @@ function inspect(type: ClusterType, id: number, { members, conf = CONF, address,
     .replace(/^ +(\d) +1 .*\n/gm, (row, member: string) => (members.includes(Number(member)) ? row : ''));
   const texts = {
     now: '1700000000\n1000.5 3\n',
-    hostname: `db${id}\n`,
+    system: `db${id}\nsystemd\n`,
     addresses: `2: eth0    inet ${address ?? `10.243.114.${id}`}/24 scope global eth0\n`,
     'corosync-version': "Corosync Cluster Engine, version '3.1.7'\n",
     packages: `${TYPES[type].packages} 3.1.7 install ok installed\n`,
@@ -78,10 +77,7 @@ function inspect(type: ClusterType, id: number, { members, conf = CONF, address,
     ...(type === 'proxmox' && { 'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0\n', 'tree-conf': conf }),
     ...(isRunning && { cmap: recorded('knet.cmap'), quorum }),
   };
-  const answers = new Map(
-    Object.entries(texts).map(([name, text]): [string, Answer] => [name, { kind: 'said', code: 0, text }]),
-  );
-  return readFacts(answers, readStanding(answers)) ?? assert.fail();
+  return observe(texts);
 }
 
 const STATES = {
@@ -99,32 +95,17 @@ const STATES = {
 
 /** The findings of the live view and of the health check. The QDevice has no client. */
 function findAll(type: ClusterType, state: (id: number) => NodeState): readonly Finding[] {
-  const reports = IDS.map((id) => {
-    const inspection = inspect(type, id, state(id));
-    return {
-      hostId: `host-${id}`,
-      reachable: true,
-      report: asReport(inspection),
-      inspection,
-      reportedMs: 0,
-      heardMs: 0,
-    };
-  });
+  const reports = IDS.map((id) => reportOf(`host-${id}`, inspect(type, id, state(id))));
   const view = clusterView('payroll', 'payroll', reports, [], null, 0) ?? assert.fail();
   const examined = NODES.map((node) => {
     const subject = { node, members: NODES, hasAgent: false, usesCorosync: true };
-    const texts: Record<string, string> = {
-      conf: state(node.nodeId).conf ?? CONF,
-      corosync: recorded('knet.cmap'),
-      proxmox: type === 'proxmox' ? 'proxmox\n' : '',
-    };
-    const answers = new Map(
-      questionsFor(subject).map(({ name }): [string, Answer] => [
-        name,
-        { kind: 'said', code: 0, text: texts[name] ?? '' },
-      ]),
+    const answers = new Map(questionsFor(subject).map(({ name }) => [name, said('')]));
+    return readExamination(
+      subject,
+      { answers, nowMs: 0, clock: null },
+      null,
+      inspect(type, node.nodeId, state(node.nodeId)),
     );
-    return readExamination(subject, { answers, nowMs: 0, clock: null }, null);
   });
   const witness = { host: 'q', votes: 1, members: IDS.map((nodeId) => ({ nodeId, client: 'none', votes: false })) };
   return checkUp({ cluster: view.facts, members: NODES, witness, live: view.findings, examined, silent: [] }).findings;
@@ -139,7 +120,7 @@ function findAdvice(type: ClusterType, state: keyof typeof STATES, id: string): 
 }
 
 function listRefusals(type: ClusterType, draft: string, members: readonly number[]): string[] {
-  const ring = asReport(inspect(type, 1, { members })).engine ?? assert.fail();
+  const ring = inspect(type, 1, { members }).status ?? assert.fail();
   const facts = { running: CONF, dialect: 'corosync3', hasTree: false, proxmox: type === 'proxmox', ring } as const;
   return refusalErrors(CONF, draft, facts).map(({ message, why }) => `${message} ${why}`);
 }

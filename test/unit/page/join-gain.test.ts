@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { QuorumStatus } from '../../../electron/host/api.ts';
+import type { AdoptedManager, QuorumStatus } from '../../../electron/host/api.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { gainOf } from '../../../renderer/join/gain.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
@@ -9,17 +9,22 @@ interface Given {
   readonly off?: readonly number[];
   readonly quorum?: Partial<QuorumStatus>;
   readonly isOurs?: boolean;
+  readonly manager?: AdoptedManager;
   readonly isWitness?: boolean;
 }
 
-function told(nodes: number, hosts: number, { off = [], quorum, isOurs = true, isWitness }: Given = {}): string {
+function told(
+  nodes: number,
+  hosts: number,
+  { off = [], quorum, isOurs = true, isWitness, manager = 'pacemaker' }: Given = {},
+): string {
   const cluster = inventedSnapshot([{ name: 'prod', nodes, off }], 0).clusters[0] ?? assert.fail();
   const facts = { ...cluster.facts, deciding: isOurs ? 'tree' : 'corosync' } as const;
   const joined = {
     ...cluster,
     facts,
     quorum: { ...cluster.quorum, ...quorum },
-    capabilities: { adjustsQDeviceVotes: isOurs },
+    adopted: isOurs ? null : { manager, tool: null },
   };
   const { survives, votes, witness } = gainOf(joined, hosts, isWitness);
   return `${votes}: ${survives}. ${witness ?? ''}`.trim();
@@ -70,5 +75,14 @@ test('the witness of an adopted cluster keeps its vote', () => {
   assert.equal(
     told(2, 1, { quorum: withWitness(2, 1), isOurs: false }),
     '4 votes, 3 needed: still tolerates one failure.',
+  );
+});
+
+test('the forecast follows the tool: pcs sets two_node for a pair, and Proxmox VE drops the QDevice for three nodes', () => {
+  assert.match(told(1, 1, { isOurs: false }), /^2 votes, 1 needed: tolerates one failure instead of none\./);
+  assert.match(told(1, 1, { isOurs: false, manager: 'proxmox' }), /^2 votes, 2 needed: still tolerates no failures/);
+  assert.equal(
+    told(2, 1, { quorum: withWitness(2, 1), isOurs: false, manager: 'proxmox' }),
+    '3 votes, 2 needed: still tolerates one failure. The QDevice will be removed, because there will be an odd number of nodes.',
   );
 });

@@ -1,29 +1,37 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { inspectionOf } from '../../../agent/health/observation/inspection.ts';
 import { askScript, readSections, type Answer } from '../../../agent/health/readers/sections.ts';
+import { readObservation } from '../../../agent/inspect/observation/read-observation.ts';
 import { COMMAND_PREAMBLE } from '../../../agent/repair/script.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
-import { listLookupQuestions, listStateQuestions, NO_FILE } from '../../../electron/host/drivers/repair/questions.ts';
+import { listLookupQuestions, listStateQuestions } from '../../../electron/host/drivers/repair/questions.ts';
 import { readEvidence } from '../../../electron/host/drivers/repair/read-evidence.ts';
 import { readCib, readPveStore } from '../../../electron/host/drivers/repair/read-stores.ts';
 import { Cabling } from '../../../electron/simulator/cabling.ts';
 import { Machine } from '../../../electron/simulator/machine/machine.ts';
+import { observe } from '../adopted/recorded-cluster.ts';
+import { report } from '../app/node-reports.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 
 const LOGIN = { hostId: 'a', sshArguments: [], needsSudo: false };
 
 test('an answer that did not come is a gap, and a missing file is none', () => {
-  const answers = new Map<string, Answer>([
-    ['conf', { kind: 'said', code: NO_FILE, text: '' }],
-    ['key', { kind: 'late' }],
-    ['services', { kind: 'said', code: 0, text: 'systemd\ncorosync yes yes masked-runtime\npacemaker no no \n' }],
-  ]);
-  const { diskConf, gaps, services } = readEvidence(LOGIN, answers, ['conf', 'key', 'services', 'cib'], null);
+  const units =
+    'Id=corosync.service\nLoadState=masked\nUnitFileState=masked-runtime\n\nId=pacemaker.service\nLoadState=not-found\n';
+  const facts = observe({ system: 'n1 systemd', running: 'corosync', units, cmap: { kind: 'late' } });
+  const answers = new Map<string, Answer>([['key-file', { kind: 'late' }]]);
+  const { diskConf, gaps, services } = readEvidence(LOGIN, {
+    answers,
+    asked: ['key-file', 'whole-cib'],
+    facts,
+    report: null,
+  });
   assert.deepEqual([diskConf, services], [null, { corosync: { isRunning: true, boot: 'masked' } }]);
   assert.match(
     gaps.join('\n'),
-    /^Could not read the authkey \(timeout\).*\nCould not read the CIB .*\nCorosync is running, but not responding/,
+    /^Corosync is running, but not responding.*\nCould not read the authkey \(timeout\).*\nCould not read the CIB /,
   );
 });
 
@@ -116,11 +124,12 @@ test('the simulated shell of the demo answers the questions, and runs the steps 
     }),
   ];
   const answers = readSections(await run(askScript(questions, '=mark=', 20)), '=mark=');
-  const read = readEvidence(
-    LOGIN,
+  const facts = inspectionOf(readObservation(answers, 0));
+  const read = readEvidence(LOGIN, {
     answers,
-    questions.map(({ name }) => name),
-    null,
-  );
+    asked: questions.map(({ name }) => name),
+    facts,
+    report: report({ local: 2 }),
+  });
   assert.deepEqual([read.gaps, read.diskConf, read.key?.bytes, read.respondingAddresses], [[], cluster.conf, 256, []]);
 });

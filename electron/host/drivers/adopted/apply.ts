@@ -8,7 +8,7 @@ import { messageOf } from '../../../../agent/result.ts';
 import type { ApplyConfRequest, ApplyPlan, ConfFile, NodeConf, OpenedConf } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
-import type { TrialBaseline, TrialMeta } from '../../inspect/trial-state.ts';
+import type { TrialBaseline, TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
 import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';

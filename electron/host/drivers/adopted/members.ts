@@ -1,19 +1,22 @@
 /** The members of a cluster without our agent that can be asked, and those that cannot. */
+import { lacksTree, type Inspection } from '../../../../agent/health/observation/inspection.ts';
 import type { ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { lacksTree } from '../../inspect/as-report.ts';
 import type { Member } from '../../inspect/ask-members.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
 
-/** The members that can be asked. Those with quorum and a working /etc/pve come first: the others tell old news. */
-export function membersOf(fleet: Fleet, clusterId: string): Member[] {
-  const isInformed = (facts: AdoptedFacts | null): number =>
-    Number(facts?.quorum?.quorate === true && !lacksTree(facts));
+/**
+ * The members that can be asked. Those with quorum and a working /etc/pve come first: the others tell old news.
+ * `isPoll`: the script changes nothing and is repeated, so it runs in the session that is open already.
+ */
+export function membersOf(fleet: Fleet, clusterId: string, isPoll = false): Member[] {
+  const isInformed = (facts: Inspection | null): number => Number(facts?.quorum?.quorate === true && !lacksTree(facts));
   const members = fleet
     .adoptedMembers(clusterId)
     .toSorted((a, b) => isInformed(b.adopted) - isInformed(a.adopted))
-    .flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]));
+    .flatMap(({ entry, ssh, watcher }) =>
+      ssh === null ? [] : [{ name: entry.name, ssh: (isPoll ? watcher : null) ?? ssh }],
+    );
   if (members.length === 0) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
   return members;
 }

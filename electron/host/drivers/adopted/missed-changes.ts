@@ -3,18 +3,17 @@ import { model, parse } from '../../../../agent/conf/index.ts';
 import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import { findMissedChange } from '../../../../agent/health/cluster/missed-change.ts';
 import type { Finding } from '../../../../agent/health/finding.ts';
+import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
 import { runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
 import type { ClusterState } from '../../api.ts';
-import { asReport } from '../../inspect/as-report.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 
 const addressOf = ({ addresses, name }: ReturnType<typeof model>['nodelist'][number]): string =>
   addresses[0]?.address ?? name ?? '';
 
 /** Corosync knows the version of a member that has left, but only until it restarts. */
-export function noteVersions(history: AdoptedHistory, facts: AdoptedFacts): void {
-  const status = asReport(facts).engine;
+export function noteVersions(history: AdoptedHistory, facts: Inspection): void {
+  const status = facts.status;
   const version = versionOf(facts.conf);
   if (status === null || version === null) return;
   const known = history.nodeVersions(status.clusterName);
@@ -44,11 +43,11 @@ export function findMissedChanges(
   }: Pick<ClusterState, 'name'> & {
     readonly members: readonly Pick<ClusterState['members'][number], 'name' | 'nodeId' | 'state'>[];
   },
-  answering: readonly AdoptedFacts[],
+  answering: readonly Inspection[],
 ): Finding[] {
   const absent = members.filter(({ state }) => state === 'absent');
   if (absent.length === 0) return [];
-  const nodes = answering.map((facts) => ({ facts, nodeId: asReport(facts).engine?.localNode ?? 0 }));
+  const nodes = answering.map((facts) => ({ facts, nodeId: facts.status?.localNode ?? 0 }));
   const running = nodes.filter(({ facts }) => facts.running.corosync);
   const facts = running[0]?.facts;
   const conf = facts === undefined ? null : clusterConf(facts);

@@ -3,13 +3,12 @@ import type { LinkAddress } from '../../../../agent/changes/join/new-node.ts';
 import { machineScript, model, parse, readMachine, type ConfNode } from '../../../../agent/conf/index.ts';
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { checkPlainName } from '../../../../agent/conf/valid-names.ts';
+import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import type { Check, JoinAddresses, JoinPreflight } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
-import { askHost } from '../../inspect/ask.ts';
-import { isConfigured, type AdoptedFacts } from '../../inspect/facts.ts';
 import {
   chooseLinkAddresses,
   findUnresolved,
@@ -30,7 +29,7 @@ export interface NewNode {
   /** For corosync.conf: host names where the members have names, and every node resolves the new one. */
   readonly addresses: readonly LinkAddress[];
   readonly numericAddresses: readonly LinkAddress[];
-  readonly facts: AdoptedFacts | null;
+  readonly facts: Inspection | null;
 }
 
 export interface NewNodes {
@@ -130,7 +129,7 @@ export function assignNodeIds(
 async function inspectHost(link: RemoteHost, nodeId: number) {
   const { ssh } = link;
   if (ssh === null) throw new Error(notConnected(link.entry.name));
-  const [{ addresses: own, name }, facts] = await Promise.all([newcomerFacts(link), askHost(ssh, null)]);
+  const [{ addresses: own, name }, facts] = await Promise.all([newcomerFacts(link), link.inspect()]);
   return { link, name, nodeId, own, facts, host: new TrialHost(name, nodeId, ssh) };
 }
 
@@ -171,7 +170,7 @@ function membersCheck(survey: Survey, why: string | null): Check {
     : { ...check, state: 'fail', detail: why };
 }
 
-function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, name: string): Check {
+function corosyncCheck({ nodes, manager }: Survey, facts: Inspection | null, name: string): Check {
   const check = { id: 'corosync', title: 'Corosync is installed on the host' };
   if (facts === null || (facts.versions.corosync === null && !facts.versions.packages.has('corosync'))) {
     const what = manager === 'pacemaker' ? 'corosync pacemaker' : 'corosync';
@@ -195,9 +194,9 @@ function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, n
     : { ...check, state: 'warn', detail: `Corosync ${versions}: upgrade to matching versions soon.` };
 }
 
-function freeCheck(facts: AdoptedFacts | null, name: string): Check {
+function freeCheck(facts: Inspection | null, name: string): Check {
   const check = { id: 'free', title: 'The host does not belong to another cluster' };
-  return facts !== null && isConfigured(facts)
+  return facts !== null && facts.status !== null
     ? {
         ...check,
         state: 'fail',

@@ -1,8 +1,7 @@
 /** Learns from the nodes how applies ended that this app did not end itself. */
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
-import { asReport } from '../../inspect/as-report.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
-import { isFinished } from '../../inspect/trial-state.ts';
+import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
+import { isFinished } from '../../../../agent/health/observation/trial-state.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import { sameSettings } from './trial/file-state.ts';
@@ -12,22 +11,17 @@ import { TrialHost } from './trial/trial-host.ts';
 const SETTLED_MS = 10 * 60_000;
 
 /** Has a node remove the files of a trial whose end this app has recorded. */
-export async function releaseEnded(history: AdoptedHistory, ssh: SshConnection, facts: AdoptedFacts): Promise<void> {
+export async function releaseEnded(history: AdoptedHistory, ssh: SshConnection, facts: Inspection): Promise<void> {
   const { trial, hostname } = facts;
   if (trial?.decided !== 'reverted' || !isFinished(trial)) return;
-  const cluster = asReport(facts).engine?.clusterName ?? '';
+  const cluster = facts.status?.clusterName ?? '';
   if (!history.of(cluster).some(({ id }) => id === trial.meta.id)) return;
   // The next look at the host tries again.
   await new TrialHost(hostname, 0, ssh).release(trial.meta.id).catch(() => undefined);
 }
 
 /** Records what a node's rollback timer has ended, and what ended unseen. Resolves to a node's word that is new. */
-export function noteEnded(
-  history: AdoptedHistory,
-  nodeName: string,
-  facts: AdoptedFacts,
-  nowMs: number,
-): string | null {
+export function noteEnded(history: AdoptedHistory, nodeName: string, facts: Inspection, nowMs: number): string | null {
   const { trial } = facts;
   let news: string | null = null;
   for (const { cluster, begun } of history.open()) {
@@ -36,10 +30,7 @@ export function noteEnded(
       if (trial.decided !== 'reverted' || !isFinished(trial)) continue;
       news = trial.outcome;
       history.add(cluster, { ...what, endedMs: nowMs, outcome: 'reverted', reason: trial.outcome, by: nodeName });
-    } else if (
-      nowMs - begun.startedMs > confirmWithinMs + SETTLED_MS &&
-      asReport(facts).engine?.clusterName === cluster
-    ) {
+    } else if (nowMs - begun.startedMs > confirmWithinMs + SETTLED_MS && facts.status?.clusterName === cluster) {
       const present = clusterConf(facts) ?? '';
       const stayed = sameSettings(present, begun.after);
       const isKnown =
@@ -58,10 +49,6 @@ export function noteEnded(
     }
   }
   if (trial?.incomplete !== undefined)
-    history.markIncomplete(
-      asReport(facts).engine?.clusterName ?? '',
-      trial.meta.id,
-      `${nodeName}: ${trial.incomplete}`,
-    );
+    history.markIncomplete(facts.status?.clusterName ?? '', trial.meta.id, `${nodeName}: ${trial.incomplete}`);
   return news;
 }

@@ -3,9 +3,9 @@ import { listed } from '../../../../agent/conf/named-node.ts';
 import { compareHealth, whyNotKept, type ApplyHealth } from '../../../../agent/health/baseline/compare.ts';
 import { NO_PROMISES } from '../../../../agent/health/baseline/promises.ts';
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
+import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
 import type { EndedApply } from '../../api.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
-import type { TrialMeta } from '../../inspect/trial-state.ts';
+import type { TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
 import type { DriverContext } from '../driver.ts';
 import { askFencing, onNodeWithHa } from './fencing.ts';
@@ -32,7 +32,7 @@ interface OpenTrial extends EndingTrial {
   readonly ended: (outcome: EndedApply['outcome'], reason: string, by: string) => void;
 }
 
-const isOnTrial = (facts: AdoptedFacts | null): boolean =>
+const isOnTrial = (facts: Inspection | null): boolean =>
   facts?.trial?.decided === 'open' && facts.trial.meta.firewall === undefined;
 
 /** Reads the trial that waits on the nodes. Null when there is none. */
@@ -152,10 +152,8 @@ async function verifyAndConfirm(
   await sendConfirmation(meta.id, nodes);
   const accepted = comparison.losses.map(({ text }) => `Accepted: ${text}`);
   ended('confirmed', accepted.join(' '), by);
-  const [ha] = await Promise.all([
-    meta.disarmed ? armHa(survey, nodes, meta.id) : [],
-    inspectNodes(survey.nodes.map(({ link }) => link)),
-  ]);
+  const ha = meta.disarmed ? await armHa(survey, nodes, meta.id) : [];
+  await inspectNodes(survey.nodes.map(({ link }) => link));
   return [`The new corosync.conf was kept on ${listed(sortedNodeNames(nodes))}.`, accepted, ha].flat().join(' ');
 }
 

@@ -17,14 +17,13 @@ import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { whyLastLinkLost } from '../../../../agent/rollout/links.ts';
 import { findDrift } from '../../../../agent/conf/running-conf.ts';
 import { pmxcfsVersionOf } from '../../../../agent/conf/pmxcfs-version.ts';
+import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
 import { err, ok, type Result } from '../../../../agent/result.ts';
 import type { AdoptedManager, ApplyPlan, ClusterState } from '../../api.ts';
-import { asReport } from '../../inspect/as-report.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
 
 export interface PlanSurvey {
   readonly manager: AdoptedManager;
-  readonly nodes: readonly { readonly name: string; readonly nodeId: number; readonly facts: AdoptedFacts }[];
+  readonly nodes: readonly { readonly name: string; readonly nodeId: number; readonly facts: Inspection }[];
   readonly status: EngineStatus;
   readonly present: string;
   /** The configuration that runs, where that is not `present`. */
@@ -70,7 +69,7 @@ export function planAdopted(
   });
   if (!planned.ok) return planned;
   const { method, text } = planned.value;
-  const statuses = nodes.flatMap((node) => asReport(node.facts).engine ?? []);
+  const statuses = nodes.flatMap((node) => node.facts.status ?? []);
   const refusal = method === 'reload' ? whyLastLinkLost(running, text, statuses) : whyNotRestarted(survey);
   if (refusal !== null) return err(refusal);
   const warnings = [

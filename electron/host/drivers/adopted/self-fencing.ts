@@ -9,8 +9,9 @@ import {
   type NodeSbd,
   type FencingRisk,
 } from '../../../../agent/conf/watchdogs/self-fencing.ts';
+import { findManager } from '../../../../agent/health/cluster/proxmox-ha.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
-import { findManager, isHaArmed } from '../proxmox/fencing.ts';
+import { isHaArmed } from '../proxmox/fencing.ts';
 import { unconnectedOf, type Survey } from './survey.ts';
 import { graceS } from './trial/timer-settings.ts';
 import type { TrialHost } from './trial/trial-host.ts';

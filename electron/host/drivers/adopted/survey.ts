@@ -6,20 +6,19 @@ import { recoverRunningConf } from '../../../../agent/conf/running-conf.ts';
 import { isOrAre } from '../../../../agent/counted.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
+import { lacksTree, type Inspection } from '../../../../agent/health/observation/inspection.ts';
 import type { AdoptedManager, ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { managerOf, whyReadOnly } from '../../inspect/adopted-cluster.ts';
-import { asReport, lacksTree } from '../../inspect/as-report.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
 import { TrialHost } from './trial/trial-host.ts';
 
 export interface SurveyedNode {
   readonly name: string;
   readonly nodeId: number;
   readonly link: RemoteHost;
-  readonly facts: AdoptedFacts;
+  readonly facts: Inspection;
   readonly host: TrialHost;
 }
 
@@ -43,18 +42,25 @@ export async function inspectNodes(links: readonly RemoteHost[]): Promise<Survey
   const looked = await Promise.all(
     links.map(async (link): Promise<SurveyedNode | null> => {
       const facts = await link.inspect().catch(() => null);
-      const status = facts === null ? null : asReport(facts).engine;
+      const status = facts?.status ?? null;
       if (facts === null || status === null || link.ssh === null) return null;
       const member = status.members.find(({ local }) => local);
       const name = member?.name ?? facts.hostname;
       return { name, nodeId: status.localNode, link, facts, host: new TrialHost(name, status.localNode, link.ssh) };
     }),
   );
-  const nodes = looked.filter((node) => node !== null).sort((a, b) => knows(b) - knows(a));
-  // A removed host may keep a corosync.conf that no longer lists it. It then reports itself as node 1.
-  const runningIds = nodes.flatMap(({ facts, nodeId }) => (facts.running.corosync ? nodeId : []));
-  return nodes.filter(({ facts, nodeId }) => facts.running.corosync || !runningIds.includes(nodeId));
+  // A removed host may keep a corosync.conf that no longer lists it.
+  return looked
+    .filter((node) => node !== null)
+    .filter(
+      ({ facts, nodeId }, _, all) =>
+        facts.running.corosync ||
+        !all.some((other) => other.facts.running.corosync && (other.nodeId === nodeId || !isListed(facts))),
+    )
+    .sort((a, b) => knows(b) - knows(a));
 }
+
+const isListed = ({ status }: Inspection): boolean => status?.members.some(({ local }) => local) === true;
 
 /** `drafts`: further texts whose comments and layout the running configuration may take when the files on disk are broken. */
 function findRunningConf(nodes: readonly SurveyedNode[], present: string, drafts: readonly string[]): string {
@@ -69,7 +75,7 @@ export async function surveyCluster(fleet: Fleet, clusterId: string, drafts: rea
   const view = fleet.cluster(clusterId);
   const nodes = await inspectNodes(fleet.adoptedMembers(clusterId));
   const [first] = nodes;
-  const status = first === undefined ? null : asReport(first.facts).engine;
+  const status = first?.facts.status ?? null;
   const present = first === undefined ? null : clusterConf(first.facts);
   if (first === undefined || status === null) throw new Error(noMemberReachable(view.name));
   if (present === null) throw new Error(`${first.name} has no corosync.conf.`);
@@ -120,7 +126,7 @@ export function whyNotChanged({ nodes, status, manager }: Survey): string | null
   if (lacking !== undefined) {
     return `${lacking.name} is missing ${lacking.facts.toolsMissing.join(', ')}, which the automatic rollback needs.`;
   }
-  const slow = nodes.find(({ facts }) => facts.isRunningUnknown === true);
+  const slow = nodes.find(({ facts }) => facts.isRunningUnknown);
   if (slow !== undefined)
     return `${slow.name} did not report its running services in time. It may be overloaded: try again.`;
   if (status.state.kind === 'down') return `Corosync is not responding: ${status.state.reason}. ${USE_REPAIR}`;

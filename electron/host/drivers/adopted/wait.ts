@@ -1,10 +1,9 @@
 /** Looks at the nodes of an adopted cluster until something is as it should be. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
+import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
 import { until as poll } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import { asReport } from '../../inspect/as-report.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { SurveyedNode } from './survey.ts';
 
@@ -16,12 +15,12 @@ export const pollDelayMs = (waitedMs: number): number => Math.min(5000, Math.max
 /** Looks at all nodes at once; null, or the first thing that is missing. */
 export async function firstMissing<Node extends Pick<SurveyedNode, 'link' | 'name'>>(
   nodes: readonly Node[],
-  missing: (node: Node, facts: AdoptedFacts, status: EngineStatus) => string | null,
+  missing: (node: Node, facts: Inspection, status: EngineStatus) => string | null,
 ): Promise<string | null> {
   const found = await Promise.all(
     nodes.map(async (node) => {
       const facts = await node.link.inspect();
-      const status = facts === null ? null : asReport(facts).engine;
+      const status = facts?.status ?? null;
       return facts === null || status === null ? `${node.name} is not responding` : missing(node, facts, status);
     }),
   );

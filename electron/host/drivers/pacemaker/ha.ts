@@ -33,9 +33,9 @@ limited 20 crm_mon --one-shot --output-as=xml 2>/dev/null || limited 20 crm_mon 
 
 /** Null where Pacemaker does not run. */
 export const askPacemakerHa = (fleet: Fleet, clusterId: string): Promise<HaAnswer | null> =>
-  askPacemakerHaOn(membersOf(fleet, clusterId));
+  askPacemakerHaOn(membersOf(fleet, clusterId, true));
 
-export const askPacemakerHaOn = (members: readonly Member[]): Promise<HaAnswer | null> =>
+const askPacemakerHaOn = (members: readonly Member[]): Promise<HaAnswer | null> =>
   askMembers(members, ASK_PACEMAKER, (printed, member): HaAnswer | null => {
     const [configuration = '', monitor = ''] = printed.split('\f');
     if (configuration.trim() === '') return null;

@@ -4,7 +4,8 @@ import { strandedOf } from '../../../../agent/health/cluster/stranded.ts';
 import { Procedure } from '../../../../agent/procedure.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { LOCAL_CONF } from '../../inspect/questions.ts';
+import { LOCAL_CONF } from '../../../../agent/inspect/observation/questions.ts';
+import { COUNTER_QUERY, OPEN_DATABASE_COPY } from '../../../../agent/repair/pve-database.ts';
 import type { DriverContext } from '../driver.ts';
 import { digestOf, surveyCluster, type SurveyedNode } from '../adopted/survey.ts';
 import { firstMissing, until, type Watch } from '../adopted/wait.ts';
@@ -12,8 +13,7 @@ import { STACK_SHELL } from '../../node-scripts/scripts.ts';
 
 const SEEN_MS = 45_000;
 
-/** The row of inode 0 counts the changes of /etc/pve (src/pmxcfs/database.c). The package pve-cluster depends on sqlite3. */
-const TREE_VERSION = `sqlite3 -readonly /var/lib/pve-cluster/config.db 'SELECT version FROM tree WHERE inode = 0'`;
+const TREE_VERSION = `sqlite3 db '${COUNTER_QUERY}'`;
 
 export function bringBack({ fleet, operations }: DriverContext, clusterId: string, nodeId: number): string {
   const name = fleet.cluster(clusterId).members.find((one) => one.nodeId === nodeId)?.name ?? `node ${nodeId}`;
@@ -42,7 +42,11 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
   const kept = `${LOCAL_CONF}.version-${version}`;
   const procedure = new Procedure(
     [
-      { id: 'check', title: `Check that ${name} would not overwrite /etc/pve`, command: TREE_VERSION },
+      {
+        id: 'check',
+        title: `Check that ${name} would not overwrite /etc/pve`,
+        command: `sqlite3 COPY-OF-config.db '${COUNTER_QUERY}'`,
+      },
       {
         id: 'install',
         title: `Copy corosync.conf from ${source.name} to ${name}`,
@@ -79,7 +83,7 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
 }
 
 async function treeVersion({ host, name }: SurveyedNode): Promise<number> {
-  const said = await host.shell(`limited 10 ${TREE_VERSION} 2>&1; exit 0`, 20_000);
+  const said = await host.shell(`(${OPEN_DATABASE_COPY}\nlimited 10 ${TREE_VERSION}) 2>&1; exit 0`, 40_000);
   if (!/^\d+$/.test(said))
     throw new Error(`The version of /etc/pve on ${name} cannot be read, so nothing was changed: ${said}`);
   return Number(said);

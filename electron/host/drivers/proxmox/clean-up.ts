@@ -1,4 +1,5 @@
 /** Asks a cluster of Proxmox VE what is left of its former nodes, and cleans up what a person has chosen. */
+import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
 import { Procedure } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { quote } from '../../../../agent/shell-word.ts';
@@ -7,7 +8,6 @@ import type { Leftover, RemovedNode } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected } from '../../fleet/remote-host.ts';
 import { runOn } from '../../inspect/ask-members.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { DriverContext } from '../driver.ts';
 import { digestOf, NO_QUORUM_FOR_TREE, surveyCluster, treeUnread, type SurveyedNode } from '../adopted/survey.ts';
 import type { Watch } from '../adopted/wait.ts';
@@ -124,7 +124,7 @@ async function machineOf(
 
 async function corosyncOn(
   conf: string,
-  facts: AdoptedFacts,
+  facts: Inspection,
   ask: (script: string) => Promise<string>,
 ): Promise<FormerNode['corosync']> {
   const hasConf = hasConfOf(conf, facts);

@@ -6,8 +6,7 @@ import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import { quote, quoteAll } from '../../../../agent/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
-import { isConfigured } from '../../inspect/facts.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../inspect/questions.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
 import type { Features } from '../driver.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
@@ -111,7 +110,7 @@ async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequ
       name: host.name,
       version: link.adopted?.versions.proxmox ?? null,
       isMounted: lines.includes('mounted'),
-      isInCluster: lines.includes('in-cluster') || (link.adopted !== null && isConfigured(link.adopted)),
+      isInCluster: lines.includes('in-cluster') || (link.adopted !== null && link.adopted.status !== null),
       isWatchdogArmed: readWatchdog(lines.join('\n')) !== false,
       addresses: valuesOf('address').flat(),
       resolved: new Map(names.map((name) => [name, resolve(name)])),

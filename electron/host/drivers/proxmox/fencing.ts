@@ -1,21 +1,9 @@
 /** Decides from each node's own facts whether HA of Proxmox VE would fence a node that loses quorum. Pure. */
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/counted.ts';
-import { frozenOn, type HaManager } from '../../../../agent/health/readers/proxmox-ha.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
+import { findManager, quorateOf, type HaNodeFacts } from '../../../../agent/health/cluster/proxmox-ha.ts';
+import { frozenOn } from '../../../../agent/health/readers/proxmox-ha.ts';
 import type { Fencing, ProxmoxDisarming } from '../adopted/active-ha.ts';
-
-export interface HaNodeFacts {
-  readonly name: string;
-  readonly facts: Pick<AdoptedFacts, 'ha' | 'quorum' | 'versions'>;
-}
-
-const quorateOf = (nodes: readonly HaNodeFacts[]): HaNodeFacts[] =>
-  nodes.filter(({ facts }) => facts.quorum?.quorate === true);
-
-/** The manager's status as a quorate node has it. */
-export const findManager = (nodes: readonly HaNodeFacts[]): HaManager | null =>
-  quorateOf(nodes).flatMap(({ facts }) => facts.ha?.manager ?? [])[0] ?? null;
 
 /**
  * Whether a watchdog is armed, or may be within HA's next rounds. A node that has not told counts as armed.
@@ -30,18 +18,6 @@ export function isHaArmed(nodes: readonly HaNodeFacts[], hasUnconnected = false)
   if (manager.services.length === 0) return false;
   const isArming = nodes.some(({ facts }) => facts.ha?.isArmPending);
   return runsLrm && (manager.disarm !== 'disarmed' || isArming);
-}
-
-/** HA has guests, and is disarmed by either method. */
-export function isHaDisarmed(nodes: readonly HaNodeFacts[]): boolean {
-  const manager = findManager(nodes);
-  if (manager === null) return false;
-  const members = quorateOf(nodes);
-  const isConnected = (id: number): boolean => members.some(({ facts }) => facts.quorum?.localNode === id);
-  const areAllStopped = members.every(
-    ({ facts: { ha, quorum } }) => ha?.runsLrm === false && quorum?.members.every(({ nodeId }) => isConnected(nodeId)),
-  );
-  return manager.disarm !== null || (manager.services.length > 0 && areAllStopped);
 }
 
 /** Null once HA manages the guests of these nodes again; otherwise what is missing. */

@@ -58,7 +58,7 @@ export async function flowsOf(fleet: Fleet, clusterId: string, conf: string, rea
   const names = [...new Set([...namesOfFlows(conf), ...namesOfServers(services)])];
   const machines = names.length === 0 ? [] : await machinesOf(fleet, clusterId, names);
   const own = new Map(
-    members.map(({ hostId, name }) => [name, hostId === null ? [] : (fleet.host(hostId).report?.addresses ?? [])]),
+    members.map(({ hostId, name }) => [name, hostId === null ? [] : (fleet.host(hostId).summary?.addresses ?? [])]),
   );
   const facts: FlowFacts = {
     conf,

@@ -5,7 +5,7 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import { type Survey, type SurveyedNode, surveyCluster } from '../adopted/survey.ts';
 import { onAll } from '../adopted/on-nodes.ts';
 import { confirmTrial } from '../adopted/trial/trial-end.ts';
-import type { TrialState } from '../../inspect/trial-state.ts';
+import type { TrialState } from '../../../../agent/health/observation/trial-state.ts';
 import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from '../adopted/trial/trial.ts';
 
 /** Nodes to which the app logs in at the same time. */

@@ -31,7 +31,7 @@ import { onAll } from '../adopted/on-nodes.ts';
 import { isHaArmed } from './fencing.ts';
 import { graceS } from '../adopted/trial/timer-settings.ts';
 import { TrialOver } from '../adopted/trial/trial-host.ts';
-import type { TrialMeta } from '../../inspect/trial-state.ts';
+import type { TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
 import { ANOTHER_TRIAL_IS_OPEN, NOT_EVERY_NODE_TOOK_PART } from '../adopted/trial/trial.ts';
 import { until, RolledBack, type Watch } from '../adopted/wait.ts';
 

@@ -5,7 +5,7 @@ import { reached } from '../../../../agent/firewall/rules/reaches.ts';
 import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import type { TrialMeta } from '../../inspect/trial-state.ts';
+import type { TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
 import { digestOf } from '../adopted/survey.ts';
 import { localNetworkOf, proxmoxPlan, readStatus, surroundingsOf } from './firewall-rules.ts';
 import { flowsOf } from './firewall-flows.ts';

@@ -2,7 +2,7 @@
 import { model, parse } from '../../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../../agent/conf/named-node.ts';
 import { readSections } from '../../../../agent/guests/conf/sections.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
+import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
 
 /** A node's folder has the name of its host without the domain (nodename in PVE/INotify.pm). */
 export const withoutDomain = (host: string): string => host.split('.')[0] ?? '';
@@ -72,7 +72,7 @@ export const hostKeysOf = (name: string, knownHosts: string, ownFile: string): s
 /** Whether a host still has a corosync.conf of this cluster; null when it has not told. */
 export function hasConfOf(
   cluster: string,
-  { conf, gaps, treeConf }: Pick<AdoptedFacts, 'conf' | 'gaps' | 'treeConf'>,
+  { conf, gaps, treeConf }: Pick<Inspection, 'conf' | 'gaps' | 'treeConf'>,
 ): boolean | null {
   const ours = model(parse(cluster));
   const names = ours.nodelist.map(proxmoxName);

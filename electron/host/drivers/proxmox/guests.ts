@@ -133,7 +133,7 @@ export const filesIn = (printed: string): ReadonlyMap<string, string> =>
 export async function guestsOnProxmox(fleet: Fleet, clusterId: string): Promise<GuestView[]> {
   const read = (printed: string): GuestView[] =>
     withAddresses(readResources(printed.split('\f')[0] ?? '', silentNodes(fleet.cluster(clusterId))), printed);
-  const guests = await askMembers(membersOf(fleet, clusterId), `${LIST_GUESTS} || exit\n${LIST_CARDS}`, read);
+  const guests = await askMembers(membersOf(fleet, clusterId, true), `${LIST_GUESTS} || exit\n${LIST_CARDS}`, read);
   return guests.sort((a, b) => a.vmid - b.vmid);
 }
 

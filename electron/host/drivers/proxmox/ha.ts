@@ -1,5 +1,6 @@
 /** Reads the guests and the high availability (HA) of Proxmox VE from the first member that answers, and controls HA. */
 import { listed } from '../../../../agent/conf/named-node.ts';
+import { findManager, isHaDisarmed } from '../../../../agent/health/cluster/proxmox-ha.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers, runOn } from '../../inspect/ask-members.ts';
@@ -9,7 +10,7 @@ import { HA_IS_DISARMED, HA_QUEUED, NO_HA_RUNS, switchHa, type HaAnswer } from '
 import { inspectNodes, NO_QUORUM_FOR_TREE, surveyCluster, unconnectedOf } from '../adopted/survey.ts';
 import { queued, SEEN, untilSeen } from '../adopted/until-seen.ts';
 import { waitUntilArmed } from './disarm.ts';
-import { disarmMethodOf, findManager, isHaDisarmed } from './fencing.ts';
+import { disarmMethodOf } from './fencing.ts';
 import { proxmoxHaView } from './ha-view.ts';
 import { readState, stateScript, type ProxmoxState } from './state.ts';
 

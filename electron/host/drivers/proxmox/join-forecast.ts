@@ -1,5 +1,7 @@
 /** Predicts corosync.conf and the membership while hosts join a Proxmox VE cluster. Pure. */
-import { addNode, deviceOf, withoutDevice } from '../../../../agent/conf/index.ts';
+import { deviceOf, withoutDevice } from '../../../../agent/conf/index.ts';
+import { listed } from '../../../../agent/conf/named-node.ts';
+import { addNodes } from '../../../../agent/conf/predicted-conf.ts';
 import { quorumRisk, type ConfStep } from '../../../../agent/conf/watchdogs/quorum-risk.ts';
 import { nodeId as toNodeId } from '../../../../agent/totem/ids.ts';
 import type { NewNode } from '../adopted/new-node.ts';
@@ -9,12 +11,12 @@ type Votes = Pick<Survey['status'], 'members' | 'quorum'>;
 type Added = Pick<NewNode, 'addresses' | 'name' | 'nodeId'>;
 
 /** corosync.conf as pvecm will write it, as far as the votes and the timeouts go. */
-export const predictConf = (conf: string, nodes: readonly Added[]): string =>
-  nodes.reduce((text, { addresses, name, nodeId }) => {
-    const added = addNode(text, { nodeId, name, votes: 1, addresses });
-    if (!added.ok) throw new Error(`${name} cannot be added to corosync.conf: ${added.error}.`);
-    return added.value;
-  }, conf);
+export function predictConf(conf: string, nodes: readonly Added[]): string {
+  const added = addNodes(conf, nodes);
+  if (!added.ok)
+    throw new Error(`${listed(nodes.map(({ name }) => name))} cannot be added to corosync.conf: ${added.error}.`);
+  return added.value;
+}
 
 /** One entry for each "pvecm add". The QDevice is removed by then, and the earlier hosts vote. */
 export function predictJoins<Status extends Votes>(

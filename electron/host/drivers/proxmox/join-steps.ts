@@ -6,7 +6,7 @@ import { hintAtBan } from '../../../../agent/os/ssh-ban.ts';
 import { fullSentence } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { quote } from '../../../../agent/shell-word.ts';
-import { TREE_CONF } from '../../inspect/questions.ts';
+import { TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
 import { PROXMOX_DATABASE_SHELL } from '../../node-scripts/scripts.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../adopted/membership/procedure.ts';

@@ -3,7 +3,7 @@ import { model, parse } from '../../../../agent/conf/index.ts';
 import { listed, proxmoxName } from '../../../../agent/conf/named-node.ts';
 import { couldNotReturn } from '../../../../agent/conf/refusals/adopted.ts';
 import type { Check } from '../../api.ts';
-import { TREE_CONF } from '../../inspect/questions.ts';
+import { TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { PlanJoin } from '../adopted/membership/operations.ts';

@@ -2,10 +2,10 @@
 import { model, parse } from '../../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../../agent/conf/named-node.ts';
 import { versionOf } from '../../../../agent/health/cluster/inspected.ts';
+import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
 import { fullSentence } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { quote } from '../../../../agent/shell-word.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { StepContext } from '../adopted/membership/procedure.ts';
 import { treeUnread, type SurveyedNode } from '../adopted/survey.ts';
 import { renewLease } from '../adopted/trial/lease.ts';
@@ -33,7 +33,7 @@ export const waitForWritable = (host: TrialHost): Promise<void> =>
 /** Null once the member `asked` runs a corosync.conf without the node. Until then its vote is still expected. */
 export function whyStillThere(
   asked: string,
-  { cmap, treeConf }: Pick<AdoptedFacts, 'cmap' | 'treeConf'>,
+  { cmap, treeConf }: Pick<Inspection, 'cmap' | 'treeConf'>,
   name: string,
 ): string | null {
   if (treeConf === null || treeConf === '') return treeUnread(asked);

@@ -1,6 +1,7 @@
 /** Plans the QDevice's part of a join, a removal or a separation: Proxmox VE wants it removed before, and set up again after. */
-import { deviceOf, withDevice, withoutDevice } from '../../../../agent/conf/index.ts';
+import { deviceOf, withoutDevice } from '../../../../agent/conf/index.ts';
 import { listed } from '../../../../agent/conf/named-node.ts';
+import { renewDevice, whyNotRenewed } from '../../../../agent/conf/predicted-conf.ts';
 import { fullSentence } from '../../../../agent/procedure.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';
@@ -15,7 +16,7 @@ import {
   prepareNodes,
   type Preparation,
 } from './qdevice-preparation.ts';
-import { checkQDeviceConf, listCustomSettings, QNETD_PORT, whyNotRenewed } from './qdevice-rules.ts';
+import { checkQDeviceConf, listCustomSettings, QNETD_PORT } from './qdevice-rules.ts';
 import { deleteOldCertificates, removalSteps, setupSteps } from './qdevice-steps.ts';
 
 interface MembershipChange {
@@ -50,8 +51,8 @@ async function planLogin(
     .hosts()
     .map(({ id }) => fleet.host(id))
     .find(
-      ({ entry, report, ssh }) =>
-        ssh !== null && [entry, ...(report?.addresses ?? [])].some((known) => isSameAddress(known.address, address)),
+      ({ entry, ssh, summary }) =>
+        ssh !== null && [entry, ...(summary?.addresses ?? [])].some((known) => isSameAddress(known.address, address)),
     );
   const host = server === undefined || server.ssh === null ? null : new TrialHost(server.entry.name, 0, server.ssh);
   const trusted = await findTrustedNode([first, ...others], address, host);
@@ -95,7 +96,12 @@ export async function planQDeviceRenewal(
   const reason = whyNotRenewed(present, after);
   if (reason !== null) {
     const loss = `The QDevice on ${device.host} will be removed and will not be set up again: ${reason}.`;
-    return { ...nothing, ...(await planRemoval(first)), losses: [loss, ...lostSettings], after: without };
+    return {
+      ...nothing,
+      ...(await planRemoval(first)),
+      losses: [loss, ...lostSettings],
+      after: renewDevice(present, after),
+    };
   }
   const address = await resolveOn(first, device.host);
   if (address === null || device.port !== QNETD_PORT) {
@@ -127,6 +133,6 @@ export async function planQDeviceRenewal(
     setUp: [...withCertificates.flatMap(deleteOldCertificates), ...setupSteps({ runner, nodes }, address)].map(
       asLastPart,
     ),
-    after: withDevice(without, address),
+    after: renewDevice(present, after, address),
   };
 }

@@ -156,13 +156,3 @@ export const listCustomSettings = (conf: string): string[] =>
     .filter(([key]) => key.startsWith('quorum.device.') && !PVECM_SETTINGS.test(key))
     .map(([key, value]) => `${key}: ${value}`)
     .filter((setting) => setting !== 'quorum.device.net.tls: on');
-
-/** Says why the QDevice of `before` is not set up again for the nodes of `after`; null when it is. */
-export function whyNotRenewed(before: string, after: string): string | null {
-  const count = model(parse(after)).nodelist.length;
-  if (count === 1) return 'a single node does not need a QDevice';
-  const wasForced = model(parse(before)).quorum.device?.algorithm === 'lms';
-  return hasOddNodeCount(after) && !wasForced
-    ? `Proxmox VE does not support a QDevice with an odd node count, and there will be ${count} nodes`
-    : null;
-}

@@ -5,7 +5,7 @@ import { listNames } from '../../../../agent/conf/named-node.ts';
 import { sectionsAt } from '../../../../agent/conf/syntax.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { quote } from '../../../../agent/shell-word.ts';
-import { TREE_CONF } from '../../inspect/questions.ts';
+import { TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../adopted/membership/procedure.ts';

@@ -5,7 +5,7 @@ import { isLoopback } from '../../../../agent/conf/valid-names.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
-import { LOCAL_CONF } from '../../inspect/questions.ts';
+import { LOCAL_CONF } from '../../../../agent/inspect/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { QDevicePlanners } from '../adopted/membership/operations.ts';

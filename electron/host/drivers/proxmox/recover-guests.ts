@@ -5,6 +5,7 @@
  */
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/counted.ts';
+import { findManager } from '../../../../agent/health/cluster/proxmox-ha.ts';
 import { frozenOn, type HaManager } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -18,7 +19,6 @@ import {
 } from '../adopted/membership/procedure.ts';
 import { inspectNodes, NO_QUORUM_FOR_TREE, surveyCluster } from '../adopted/survey.ts';
 import { failed, SEEN, untilSeen, working, type Progress } from '../adopted/until-seen.ts';
-import { findManager } from './fencing.ts';
 import { pingNodes } from './ping-nodes.ts';
 
 /** A new manager waits 120 s for its lock, and then 60 s before it fences. */

@@ -2,6 +2,7 @@
 import { model, parse, removeNode } from '../../../../agent/conf/index.ts';
 import { listed, proxmoxName } from '../../../../agent/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/counted.ts';
+import { isMajority } from '../../../../agent/quorum/majority.ts';
 import { absentOf, type Survey, type SurveyedNode } from '../adopted/survey.ts';
 import { nodesNamedIn } from './former-nodes.ts';
 import { hasFolder, listGuests, type PveContents } from './pve-contents.ts';
@@ -67,7 +68,7 @@ export function planDeletions(
       quorum.expectedVotes ?? 0,
       deviceVotes + nodelist.reduce((sum, node) => sum + node.votes, 0),
     );
-    const isQuorate = index === 0 ? status.quorum.quorate : 2 * votes > expected;
+    const isQuorate = index === 0 ? status.quorum.quorate : isMajority(votes, expected);
     const removed = removeNode(after, nodeId);
     if (!removed.ok) throw new Error(`corosync.conf cannot be changed: ${removed.error}.`);
     after = removed.value;

@@ -3,7 +3,7 @@ import { listed } from '../../../../agent/conf/named-node.ts';
 import { fullSentence } from '../../../../agent/procedure.ts';
 import { mayGoOnElsewhere } from '../../../../agent/quorum/absent-votes.ts';
 import type { Check } from '../../api.ts';
-import { TREE_CONF } from '../../inspect/questions.ts';
+import { TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { PlanRemoval } from '../adopted/membership/operations.ts';

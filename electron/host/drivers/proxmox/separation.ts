@@ -4,7 +4,7 @@ import { proxmoxName } from '../../../../agent/conf/named-node.ts';
 import { fullSentence } from '../../../../agent/procedure.ts';
 import type { ProcedurePlan } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { LOCAL_CONF } from '../../inspect/questions.ts';
+import { LOCAL_CONF } from '../../../../agent/inspect/observation/questions.ts';
 import { noSuchNode, type Features } from '../driver.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
@@ -213,7 +213,7 @@ export const proxmoxSeparation: Features['separation'] = {
     const { fleet } = context;
     const { members, name: cluster } = fleet.cluster(clusterId);
     const member = members.find((candidate) => candidate.nodeId === nodeId);
-    const removed = fleet.adoptedMembers(clusterId).find(({ report }) => report?.engine?.localNode === nodeId);
+    const removed = fleet.adoptedMembers(clusterId).find(({ engine }) => engine?.localNode === nodeId);
     const name = member?.name ?? removed?.entry.name ?? `node ${nodeId}`;
     const hostId = member === undefined ? removed?.id : member.hostId;
     const operation = {

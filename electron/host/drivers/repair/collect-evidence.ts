@@ -3,29 +3,33 @@ import { randomBytes } from 'node:crypto';
 import { familyOf } from '../../../../agent/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
 import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
+import { fixSyntax, shortName } from '../../../../agent/health/observation/configured-cluster.ts';
+import { inspectionOf } from '../../../../agent/health/observation/inspection.ts';
 import {
   askScript,
   readSections,
   textOf,
+  type Answer,
   type Answers,
   type Question,
 } from '../../../../agent/health/readers/sections.ts';
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { until, withinOr } from '../../../../agent/os/wait.ts';
 import { findKeyFile } from '../../../../agent/repair/authkey.ts';
-import { fixSyntax, recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
+import { recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
 import type { ClusterEvidence, HostLogin, NodeEvidence } from '../../../../agent/repair/evidence.ts';
-import { isMembershipChanging, matchNodes, shortName } from '../../../../agent/repair/members.ts';
+import { isMembershipChanging, matchNodes } from '../../../../agent/repair/members.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
-import { dialectOf } from '../../inspect/read-versions.ts';
+import { dialectOf } from '../../../../agent/health/observation/versions.ts';
+import { readObservation, readSecrets } from '../../../../agent/inspect/observation/read-observation.ts';
 import { DISARM_COMMANDS } from '../adopted/disarm.ts';
 import { disarmMethodOf, WHILE_DISARMED } from '../proxmox/fencing.ts';
-import { listLookupQuestions, listStateQuestions, SERVICES_SCRIPT, type Lookups } from './questions.ts';
-import { hasSystemd, readEvidence, readQnetdClients, readService } from './read-evidence.ts';
+import { listLookupQuestions, listStateQuestions, type Lookups } from './questions.ts';
+import { findService, readEvidence, readQnetdClients, type HostAnswers } from './read-evidence.ts';
 
 const QUESTION_S = 20;
 const ALL_MS = 120_000;
@@ -123,15 +127,25 @@ async function inspectQnetd(fleet: Fleet, address: string, clusterName: string):
     );
   const host = view === undefined ? null : fleet.host(view.id);
   if (host === null || !(await responds(host))) return null;
-  const answers = await ask(host, [
-    { name: 'services', command: SERVICES_SCRIPT },
-    { name: 'clients', command: `corosync-qnetd-tool -l -c ${quote(clusterName)}` },
+  const [facts, answers] = await Promise.all([
+    host.observe().catch(() => null),
+    ask(host, [{ name: 'clients', command: `corosync-qnetd-tool -l -c ${quote(clusterName)}` }]),
   ]);
-  const output = textOf(answers, 'services') ?? '';
-  const service = readService(output, 'corosync-qnetd');
-  if (service === undefined) return null;
+  const service = facts === null ? undefined : findService(facts, 'corosync-qnetd');
+  if (facts === null || service === undefined) return null;
   const clients = readQnetdClients(textOf(answers, 'clients') ?? '');
-  return { ...describeLogin(host), hasSystemd: hasSystemd(output), hostname: host.entry.name, service, clients };
+  return { ...describeLogin(host), hasSystemd: facts.systemd, hostname: host.entry.name, service, clients };
+}
+
+/** A host that stops responding has only unreadable facts, and those block the plan. */
+async function askState(host: RemoteHost, questions: readonly Question[], hasAgent: boolean): Promise<HostAnswers> {
+  const [answers, observed] = await Promise.all([
+    ask(host, questions),
+    hasAgent ? null : host.observe().catch(() => null),
+  ]);
+  const own = hasAgent ? answers : new Map<string, Answer>(['conf', 'running'].map((name) => [name, { kind: 'cut' }]));
+  const facts = observed ?? inspectionOf(readObservation(own, Date.now()), readSecrets(own));
+  return { answers, asked: questions.map(({ name }) => name), facts, report: hasAgent ? host.report : null };
 }
 
 function describeDisarming(hosts: readonly RemoteHost[]): ClusterEvidence['disarming'] {
@@ -151,22 +165,16 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
   // Only the agent knows the state of its engine.
   const hosts = probed.flat().filter((host) => kind !== 'agent' || host.reachable);
   if (hosts.length === 0) throw new Error(noMemberReachable(view.name));
-  const read = (host: RemoteHost, answers: Answers, asked: readonly Question[]) =>
-    readEvidence(
-      describeLogin(host),
-      answers,
-      asked.map(({ name }) => name),
-      kind === 'agent' ? host.report : null,
-    );
-
-  let states: { readonly host: RemoteHost; readonly answers: Answers }[] = [];
+  let states: { readonly host: RemoteHost; readonly told: HostAnswers }[] = [];
   // A plan for a membership that is about to change would be outdated before it is approved.
   const isSettled = async (): Promise<boolean> => {
-    states = await Promise.all(hosts.map(async (host) => ({ host, answers: await ask(host, questions) })));
+    states = await Promise.all(
+      hosts.map(async (host) => ({ host, told: await askState(host, questions, kind === 'agent') })),
+    );
     return !isMembershipChanging(
-      states.flatMap(({ answers, host }) => {
+      states.flatMap(({ host, told }) => {
         const member = view.members.find(({ hostId }) => hostId === host.id);
-        return member === undefined ? [] : { nodeId: member.nodeId, node: read(host, answers, questions) };
+        return member === undefined ? [] : { nodeId: member.nodeId, node: readEvidence(describeLogin(host), told) };
       }),
     );
   };
@@ -179,9 +187,12 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     dialect,
     name: view.name,
     agentProgram: AGENT_PROGRAM,
-    nodes: states.map(({ answers, host }) => read(host, answers, questions)),
+    nodes: states.map(({ host, told }) => readEvidence(describeLogin(host), told)),
     respondingNodes: view.members.flatMap(({ hostId, nodeId }) =>
       hostId !== null && !stopped.includes(nodeId) && isUp(fleet.host(hostId)) ? nodeId : [],
+    ),
+    strays: view.members.flatMap(({ down, nodeId }) =>
+      down?.role === undefined || down.role === 'unknown' ? [] : { nodeId, role: down.role },
     ),
     qnetd: null,
     disarming: kind === 'proxmox' ? describeDisarming(hosts) : null,
@@ -192,9 +203,11 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
   const [qnetd, nodes] = await Promise.all([
     kind === 'agent' || lookups.qnetd === null ? null : inspectQnetd(fleet, lookups.qnetd.host, view.name),
     Promise.all(
-      states.map(async ({ answers, host }) =>
-        addSharedConf(read(host, new Map([...answers, ...(await ask(host, more))]), [...questions, ...more]), host),
-      ),
+      states.map(async ({ host, told }) => {
+        const answers = new Map([...told.answers, ...(await ask(host, more))]);
+        const asked = [...told.asked, ...more.map(({ name }) => name)];
+        return addSharedConf(readEvidence(describeLogin(host), { ...told, answers, asked }), host);
+      }),
     ),
   ]);
   return { ...partial, nodes, qnetd };

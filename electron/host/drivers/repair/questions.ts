@@ -1,51 +1,18 @@
 /** The commands that collect the evidence for a repair. They change nothing, and need neither Corosync nor /etc/pve. Pure. */
 import { WATCHDOG_SHELL } from '../../../../agent/health/readers/proxmox-ha.ts';
-import { READ_STATS } from '../../../../agent/health/readers/read-cmap.ts';
-import type { Question } from '../../../../agent/health/readers/sections.ts';
-import { CIB_FILE, PVE_DATABASE, UNITS } from '../../../../agent/repair/commands.ts';
+import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/health/readers/sections.ts';
+import { CRM_MON, pickQuestions } from '../../../../agent/inspect/observation/questions.ts';
+import { CIB_FILE } from '../../../../agent/repair/commands.ts';
 import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
-import { DISK_FILE, SHARED_FILE } from '../../../../agent/repair/file-causes.ts';
+import { DISK_FILE } from '../../../../agent/repair/file-causes.ts';
+import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../../../agent/repair/pve-database.ts';
 import { quote, quoteAll } from '../../../../agent/shell-word.ts';
 import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 
-/** The exit code of a question whose file does not exist. */
-export const NO_FILE = 44;
-
-const ifExists = (path: string, command: string): string =>
-  `file="$RINGMASTER_ROOT"${quote(path)}; [ -e "$file" ] || exit ${NO_FILE}; ${command}`;
-
-const readFile = (path: string): string => ifExists(path, 'cat "$file"');
-
-/**
- * Prints a line for each unit: its name, whether it runs, whether it is installed, and its state at boot. Another plan may be running
- * `corosync -t` at the same moment.
- */
-export const SERVICES_SCRIPT = `[ ! -d /run/systemd/system ] || echo systemd
-for unit in ${Object.values(UNITS).join(' ')} corosync-qnetd dlm; do
-  case $unit in pacemaker) process=pacemakerd ;; pve-cluster) process=pmxcfs ;; dlm) process=dlm_controld ;; *) process=$unit ;; esac
-  running=no installed=no boot=
-  for pid in $(pidof "$process"); do
-    tr '\\0' ' ' 2>/dev/null < "/proc/$pid/cmdline" | grep -qv 'corosync -t' && running=yes
-  done
-  [ ! -e "/etc/init.d/$unit" ] || installed=yes
-  if [ -d /run/systemd/system ]; then
-    boot=$(systemctl show -p UnitFileState "$unit.service" | sed 's/^.*=//')
-    [ -z "$boot" ] || installed=yes
-  fi
-  echo "$unit $running $installed $boot"
-done`;
-
-/**
- * pmxcfs holds no lock on config.db, so only a copy is opened. While /etc/pve is not mounted, the files are extracted from that copy.
- * Type 8 is a regular file (DT_REG).
- */
+/** While /etc/pve is not mounted, the files are extracted from a copy of config.db. Type 8 is a regular file (DT_REG). */
 const PVE_STORE_SCRIPT = `[ -e ${PVE_DATABASE} ] || exit ${NO_FILE}
-work=$(mktemp -d) || exit 1
-trap 'rm -rf "$work"' EXIT
-trap 'exit 124' TERM
-cd "$work" && cat ${PVE_DATABASE} > db || exit 1
-[ ! -e ${PVE_DATABASE}-wal ] || cat ${PVE_DATABASE}-wal > db-wal
-sqlite3 db "SELECT 'counter ' || version FROM tree WHERE inode = 0" || exit 1
+${OPEN_DATABASE_COPY}
+sqlite3 db "SELECT 'counter ' || (${COUNTER_QUERY})" || exit 1
 if [ -e /etc/pve/.members ] && pidof pmxcfs >/dev/null; then
   ! pgrep -f '^[^ ]*pmxcfs .*(-[a-z]*l|--local)' >/dev/null || echo local-mode
   [ -e /etc/pve/corosync.conf ] || grep -q '"cluster"' /etc/pve/.members || echo local-mode
@@ -70,35 +37,31 @@ else
   grep -hs -i -e corosync -e qdevice /var/log/syslog /var/log/corosync/corosync.log | tail -n 20
 fi`;
 
-/** The report of our agent has the membership, the services and the addresses. */
+/** A node with our agent is not watched through a shell. Its report has the membership, the services and the addresses. */
+const listAgentQuestions = (dialect: ClusterEvidence['dialect']): Question[] =>
+  pickQuestions('conf', 'tree-conf', ...(dialect === 'bundled' ? [] : ['running', 'cmap', 'runs-for', 'now']));
+
+/** The questions that a repair needs besides the observation of a host. */
 export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dialect' | 'kind'>): Question[] {
   const asked: Readonly<Record<string, string | false>> = {
     root: 'printf %s "$RINGMASTER_ROOT"',
-    hostname: 'uname -n',
-    conf: readFile(DISK_FILE),
     digest: ifExists(DISK_FILE, 'sha256sum < "$file"'),
     backup: readFile(`${DISK_FILE}.bak`),
     hosts: 'cat /etc/hosts',
     log: dialect === 'bundled' ? 'tail -n 20 "$RINGMASTER_ROOT/var/log/ringmaster/supervisor.log"' : LOG_SCRIPT,
-    shared: kind === 'agent' && readFile(SHARED_FILE),
-    services: kind !== 'agent' && SERVICES_SCRIPT,
-    package: kind !== 'agent' && 'dpkg-query -W corosync',
-    addresses: kind !== 'agent' && 'ip -o addr show',
-    quorum: kind !== 'agent' && 'corosync-quorumtool -s -i',
-    stats: kind !== 'agent' && READ_STATS,
-    cmap: dialect !== 'bundled' && 'corosync-cmapctl',
-    started: dialect !== 'bundled' && 'date +%s; ps -o etimes= -C corosync',
+    // An address on a NIC that is down is no reason to change corosync.conf.
+    'all-addresses': kind !== 'agent' && 'ip -o addr show',
     check: dialect === 'corosync3' && 'corosync -t',
-    pacemaker: kind === 'agent' && 'pidof pacemakerd',
     'ha-enabled':
       kind === 'agent' &&
       dialect !== 'bundled' &&
       `[ -d /run/systemd/system ] && systemctl is-enabled pacemaker && grep -q '<primitive ' ${CIB_FILE}`,
     store: kind === 'proxmox' && PVE_STORE_SCRIPT,
-    cib: kind === 'pacemaker' && CIB_SCRIPT,
-    monitor: kind === 'pacemaker' && 'pidof pacemakerd >/dev/null && timeout 10 crm_mon -1 --output-as=xml',
+    'whole-cib': kind === 'pacemaker' && CIB_SCRIPT,
+    placement: kind === 'pacemaker' && `pidof pacemakerd >/dev/null && { ${CRM_MON}; }`,
   };
-  return Object.entries(asked).flatMap(([name, command]) => (command === false ? [] : { name, command }));
+  const own = Object.entries(asked).flatMap(([name, command]) => (command === false ? [] : { name, command }));
+  return [...(kind === 'agent' ? listAgentQuestions(dialect) : []), ...own];
 }
 
 export interface Lookups {
@@ -114,7 +77,7 @@ const PROBE = `limited() { shift; timeout 3 "$@"; }\n${PROBE_TCP_SHELL}`;
 
 /** These depend on what the files of all nodes say. */
 export const listLookupQuestions = ({ keyFile, names, qnetd, silentAddresses }: Lookups): Question[] => [
-  { name: 'key', command: ifExists(keyFile, `stat -L -c '%s %Y' "$file" && sha256sum < "$file"`) },
+  { name: 'key-file', command: ifExists(keyFile, `stat -L -c '%s %Y' "$file" && sha256sum < "$file"`) },
   {
     name: 'names',
     command: `for name in ${quoteAll(names)}; do

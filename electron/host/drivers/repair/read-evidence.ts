@@ -1,16 +1,17 @@
 /** Turns a host's answers into the evidence for a repair. An answer that did not come is a gap, never a "no". Pure. */
 import { hash } from 'node:crypto';
 import { readAddresses } from '../../../../agent/health/readers/machine-questions.ts';
-import { knetLinks, readCmap, runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
-import { textOf, type Answers } from '../../../../agent/health/readers/sections.ts';
+import { runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
+import { NO_FILE, textOf, type Answers } from '../../../../agent/health/readers/sections.ts';
 import { UNITS } from '../../../../agent/repair/commands.ts';
 import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
-import { draftConfFromCib } from '../../../../agent/repair/conf-from-cib.ts';
+import { runsDaemonOf } from '../../../../agent/health/baseline/from-observation.ts';
+import type { EngineStatus } from '../../../../agent/health/observation/engine-status.ts';
+import { listGaps, type Inspection } from '../../../../agent/health/observation/inspection.ts';
+import { valueOf } from '../../../../agent/health/observation/observation.ts';
 import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../../../../agent/repair/evidence.ts';
 import type { NodeReport } from '../../../../agent/rpc/api.ts';
 import { visibleText } from '../../../../agent/visible-text.ts';
-import { readQuorumTool } from '../../inspect/read-tools.ts';
-import { NO_FILE } from './questions.ts';
 import { readCib, readPveStore } from './read-stores.ts';
 
 type State = Pick<NodeEvidence, 'addresses' | 'hasDlm' | 'hasSystemd' | 'ring' | 'services'>;
@@ -18,14 +19,11 @@ type State = Pick<NodeEvidence, 'addresses' | 'hasDlm' | 'hasSystemd' | 'ring' |
 /** A repair is unsafe without these. */
 const ESSENTIAL: Readonly<Record<string, string>> = {
   root: 'its environment',
-  conf: '/etc/corosync/corosync.conf',
   digest: 'the checksum of corosync.conf',
-  shared: '/etc/pve/corosync.conf',
-  services: 'the state of the services',
-  addresses: 'the addresses',
+  'all-addresses': 'the addresses',
   store: 'config.db',
-  cib: 'the CIB',
-  key: 'the authkey',
+  'whole-cib': 'the CIB',
+  'key-file': 'the authkey',
   names: 'the addresses that the host names resolve to',
   responding: 'whether the missing nodes respond',
 };
@@ -37,60 +35,55 @@ const outputOf = (answers: Answers, name: string): string => {
 
 const linesOf = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
 
-export function readService(output: string, unit: string): ServiceEvidence | undefined {
-  const [, running, installed, state = ''] =
-    linesOf(output)
-      .find((line) => line.startsWith(`${unit} `))
-      ?.split(' ') ?? [];
-  if (running !== 'yes' && installed !== 'yes') return undefined;
-  const boot = state.startsWith('masked') ? 'masked' : state === 'enabled' || state === 'disabled' ? state : null;
-  return { isRunning: running === 'yes', boot };
+export function findService(facts: Inspection, unit: string): ServiceEvidence | undefined {
+  const state = valueOf(facts.observation.units)?.[unit]?.boot;
+  const isRunning = runsDaemonOf(facts, unit) === true;
+  if (!isRunning && state === undefined) return undefined;
+  const boot = state?.startsWith('masked') ? 'masked' : state === 'enabled' || state === 'disabled' ? state : null;
+  return { isRunning, boot: facts.systemd ? boot : null };
 }
-
-export const hasSystemd = (servicesOutput: string): boolean => servicesOutput.startsWith('systemd\n');
 
 /** Reads the output of `corosync-qnetd-tool -l`. */
 export const readQnetdClients = (output: string): number[] =>
   [...output.matchAll(/^\s+Node ID (\d+):/gm)].map(([, nodeId]) => Number(nodeId));
 
-function readRing(answers: Answers, cmap: ReadonlyMap<string, string>): RingEvidence | null {
-  const quorum = readQuorumTool(outputOf(answers, 'quorum'));
-  const nodeId = quorum?.localNode ?? null;
-  if (quorum === null || nodeId === null || !cmap.has('totem.version')) return null;
-  const runtime = runtimeMembers(cmap);
-  const members = quorum.members.length > 0 ? quorum.members : runtime.filter(({ joined }) => joined);
-  const links = knetLinks(readCmap(outputOf(answers, 'stats')), nodeId);
-  const version = cmap.get('totem.config_version');
+function toRing(engine: EngineStatus | null, cmap: ReadonlyMap<string, string>): RingEvidence | null {
+  if (engine === null || engine.state.kind === 'down') return null;
+  const { links, localNode, members, quorum } = engine;
+  const hasKeys = cmap.has('totem.version');
+  const own = runtimeMembers(cmap).find(({ nodeId }) => nodeId === localNode);
   return {
-    nodeId,
-    members: members.map((member) => member.nodeId).sort((a, b) => a - b),
+    nodeId: localNode,
+    members: members.flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : [])).sort((a, b) => a - b),
     isQuorate: quorum.quorate,
-    totalVotes: quorum.votes?.total ?? members.length,
-    expectedVotes: quorum.votes?.expected ?? members.length,
-    hasQDeviceVote: quorum.members.some(({ device, local }) => local && device?.votes === true),
-    connectedPeers: links.flatMap(({ connected, peer }) => (connected && peer !== nodeId ? peer : [])),
-    boundAddresses: runtime.find((member) => member.nodeId === nodeId)?.addresses.map(({ address }) => address) ?? [],
-    version: version === undefined ? null : Number(version),
-    cmap,
+    totalVotes: quorum.totalVotes,
+    expectedVotes: quorum.expectedVotes,
+    hasQDeviceVote: quorum.witness?.members.some(({ nodeId, votes }) => nodeId === localNode && votes) === true,
+    // Without knet, Corosync calls every link connected.
+    connectedPeers:
+      engine.engine === 'corosync' && engine.transport !== 'knet'
+        ? []
+        : links.flatMap(({ connected, peer }) => (connected ? peer : [])),
+    boundAddresses: own?.addresses.map(({ address }) => address) ?? [],
+    version: hasKeys && !cmap.has('totem.config_version') ? null : engine.configVersion,
+    cmap: hasKeys ? cmap : null,
   };
 }
 
-function readState(answers: Answers, cmap: ReadonlyMap<string, string>): State {
-  const output = outputOf(answers, 'services');
+function readState(facts: Inspection, answers: Answers, cmap: ReadonlyMap<string, string>): State {
   const services = Object.entries(UNITS).flatMap(([name, unit]) => {
-    const service = readService(output, unit);
+    const service = findService(facts, unit);
     return service === undefined ? [] : [[name, service] as const];
   });
   return {
-    hasSystemd: hasSystemd(output),
-    hasDlm: readService(output, 'dlm')?.isRunning === true,
+    hasSystemd: facts.systemd,
+    hasDlm: runsDaemonOf(facts, 'dlm') === true,
     services: Object.fromEntries(services),
-    ring: readRing(answers, cmap),
-    addresses: linesOf(outputOf(answers, 'addresses'))
+    ring: toRing(valueOf(facts.observation.engine), cmap),
+    addresses: linesOf(outputOf(answers, 'all-addresses'))
       .filter((line) => !/ scope host | inet6 fe80:/.test(line))
       .flatMap((line) =>
-        // A point-to-point address has its prefix after that of the peer.
-        readAddresses(line.replace(/ peer [^/]+\//, '/')).map((address) => ({
+        readAddresses(line).map((address) => ({
           ...address,
           isFloating:
             / (secondary|temporary) /.test(line) || address.prefix === (address.address.includes(':') ? 128 : 32),
@@ -101,6 +94,7 @@ function readState(answers: Answers, cmap: ReadonlyMap<string, string>): State {
 
 function readAgentState(
   { addresses, engine, services, supervision }: NodeReport,
+  facts: Inspection,
   answers: Answers,
   cmap: ReadonlyMap<string, string>,
 ): State {
@@ -109,7 +103,7 @@ function readAgentState(
     boot: null,
   });
   const isUp = engine !== null && engine.state.kind !== 'down';
-  const runsPacemaker = textOf(answers, 'pacemaker') !== null;
+  const runsPacemaker = facts.running.pacemaker;
   return {
     hasSystemd: supervision === 'systemd',
     hasDlm: false,
@@ -127,30 +121,15 @@ function readAgentState(
       prefix,
       isFloating: false,
     })),
-    ring: isUp
-      ? {
-          nodeId: engine.localNode,
-          members: engine.members.flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : [])),
-          isQuorate: engine.quorum.quorate,
-          totalVotes: engine.quorum.totalVotes,
-          expectedVotes: engine.quorum.expectedVotes,
-          hasQDeviceVote:
-            engine.quorum.witness?.members.some(({ nodeId, votes }) => nodeId === engine.localNode && votes) === true,
-          connectedPeers: engine.links.flatMap(({ connected, peer }) => (connected ? peer : [])),
-          boundAddresses: [],
-          version: engine.configVersion,
-          cmap: cmap.has('totem.version') ? cmap : null,
-        }
-      : null,
+    ring: toRing(engine, cmap),
   };
 }
 
-function readKey(answers: Answers): NodeEvidence['key'] {
-  const [, bytes, changedAt, digest] = /^(\d+) (\d+)\n([0-9a-f]{12})/.exec(textOf(answers, 'key') ?? '') ?? [];
+function readKey(answers: Answers, { clockMs, runsForS }: Inspection): NodeEvidence['key'] {
+  const [, bytes, changedAt, digest] = /^(\d+) (\d+)\n([0-9a-f]{12})/.exec(textOf(answers, 'key-file') ?? '') ?? [];
   if (digest === undefined) return null;
-  const [now, age] = linesOf(textOf(answers, 'started') ?? '').map(Number);
-  // Both times are whole seconds.
-  const isNewerThanProcess = now !== undefined && age !== undefined && Number(changedAt) > now - age + 2;
+  // All times are whole seconds, and the age may have been read a moment earlier.
+  const isNewerThanProcess = runsForS !== null && clockMs > 0 && Number(changedAt) > clockMs / 1000 - runsForS + 2;
   return { digest, bytes: Number(bytes), changedAt: Number(changedAt), isNewerThanProcess };
 }
 
@@ -160,7 +139,7 @@ function digestInlineKey(conf: string): string | null {
   return key === undefined ? null : hash('sha256', `${key}\n`).slice(0, 12);
 }
 
-function listGaps(answers: Answers, asked: readonly string[]): string[] {
+function listMissingAnswers(answers: Answers, asked: readonly string[]): string[] {
   return asked.flatMap((name) => {
     const answer = answers.get(name);
     const subject = ESSENTIAL[name];
@@ -175,32 +154,52 @@ function listGaps(answers: Answers, asked: readonly string[]): string[] {
   });
 }
 
-/** Turns a host's answers into evidence. `asked` names the questions that were sent. `report` is null on a host without our agent. */
+/** A repair is unsafe without these facts. */
+function listUnreadFacts({ observation }: Inspection, hasAgent: boolean): string[] {
+  const gaps = listGaps(observation, hasAgent ? ['diskConf', 'sharedConf'] : ['diskConf', 'processes', 'units']);
+  const isSilent = !hasAgent && observation.engine.state === 'unreadable';
+  return [
+    ...gaps.map((gap) => `Could not read ${visibleText(gap)} Regenerate the plan when the node responds.`),
+    ...(isSilent
+      ? [
+          'Corosync is running, but not responding. Regenerate the plan in a moment, or stop Corosync on that node first.',
+        ]
+      : []),
+  ];
+}
+
+export interface HostAnswers {
+  readonly answers: Answers;
+  /** The names of the questions that were sent. */
+  readonly asked: readonly string[];
+  readonly facts: Inspection;
+  /** Null on a host without our agent. */
+  readonly report: NodeReport | null;
+}
+
 export function readEvidence(
   login: Omit<HostLogin, 'hasSystemd'>,
-  answers: Answers,
-  asked: readonly string[],
-  report: NodeReport | null,
+  { answers, asked, facts, report }: HostAnswers,
 ): NodeEvidence {
-  const hostname = report?.hostname ?? outputOf(answers, 'hostname').trim();
-  const cmap = new Map([...readCmap(textOf(answers, 'cmap') ?? '')].filter(([key]) => key !== 'totem.key'));
-  const state = report === null ? readState(answers, cmap) : readAgentState(report, answers, cmap);
+  const { cib, diskConf, runningConf, sharedConf } = facts.observation;
+  const hostname = report?.hostname ?? facts.hostname;
+  const cmap = new Map(Object.entries(valueOf(runningConf) ?? {}));
+  const state = report === null ? readState(facts, answers, cmap) : readAgentState(report, facts, answers, cmap);
   const pve = readPveStore(textOf(answers, 'store') ?? '');
-  const data = pve ?? readCib(textOf(answers, 'cib') ?? '', textOf(answers, 'monitor') ?? '');
+  const data = pve ?? readCib(textOf(answers, 'whole-cib') ?? '', textOf(answers, 'placement') ?? '');
   const hide = (text: string | null): string | null => (text === null ? null : hideInlineKey(text));
   const check = answers.get('check');
   const qnetd = answers.get('qnetd');
-  const isSilent = report === null && state.services.corosync?.isRunning === true && state.ring === null;
   return {
     ...login,
     ...state,
     hostname,
     root: textOf(answers, 'root') ?? '',
-    diskConf: hide(textOf(answers, 'conf')),
+    diskConf: valueOf(diskConf),
     diskDigest: /^[0-9a-f]{64}/.exec(textOf(answers, 'digest') ?? '')?.[0] ?? null,
-    sharedConf: hide(pve?.sharedConf ?? textOf(answers, 'shared')),
+    sharedConf: report === null ? hide(pve?.sharedConf ?? null) : valueOf(sharedConf),
     backupConf: hide(textOf(answers, 'backup')),
-    draftedConf: (textOf(answers, 'conf') ?? '').trim() === '' ? draftConfFromCib(textOf(answers, 'cib') ?? '') : null,
+    draftedConf: (facts.conf ?? '').trim() === '' ? (valueOf(cib)?.draftedConf ?? null) : null,
     startCheck:
       check?.kind === 'said'
         ? {
@@ -208,7 +207,7 @@ export function readEvidence(
             message: visibleText(linesOf(check.text).findLast((line) => !line.includes('Engine exiting')) ?? ''),
           }
         : null,
-    corosyncPackage: /^corosync\s+(\S+)/.exec(textOf(answers, 'package') ?? '')?.[1] ?? null,
+    corosyncPackage: facts.versions.packages.get('corosync') ?? null,
     resolved: new Map(
       linesOf(outputOf(answers, 'names')).flatMap((line) => {
         const [name = '', address = ''] = line.split(/\s+/);
@@ -216,8 +215,8 @@ export function readEvidence(
       }),
     ),
     hostsFile: textOf(answers, 'hosts') ?? '',
-    key: readKey(answers),
-    inlineKeyDigest: digestInlineKey(textOf(answers, 'conf') ?? ''),
+    key: readKey(answers, facts),
+    inlineKeyDigest: digestInlineKey(facts.conf ?? ''),
     isLocalMode: pve?.isLocalMode === true,
     reachesQnetd:
       qnetd === undefined || qnetd.kind === 'missing' || qnetd.kind === 'cut'
@@ -227,13 +226,6 @@ export function readEvidence(
     store: data?.store ?? null,
     ha: data?.ha ?? null,
     log: linesOf(textOf(answers, 'log') ?? '').map((line) => visibleText(line.slice(0, 400))),
-    gaps: [
-      ...listGaps(answers, asked),
-      ...(isSilent
-        ? [
-            'Corosync is running, but not responding. Regenerate the plan in a moment, or stop Corosync on that node first.',
-          ]
-        : []),
-    ],
+    gaps: [...listUnreadFacts(facts, report !== null), ...listMissingAnswers(answers, asked)],
   };
 }

@@ -2,6 +2,7 @@
 import { hash, randomUUID } from 'node:crypto';
 import { within } from '../../../../agent/os/wait.ts';
 import type { Say } from '../../../../agent/procedure.ts';
+import { withAssessedCauses } from '../../../../agent/repair/assessed-causes.ts';
 import { findRemainingFaults } from '../../../../agent/repair/outcome.ts';
 import { planRepair } from '../../../../agent/repair/plan.ts';
 import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
@@ -37,7 +38,13 @@ export async function reviewRepair(
   request: RepairRequest,
 ): Promise<ReviewedRepair> {
   const stamp = new Date().toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, STAMP_LENGTH);
-  return review(await collectEvidence(fleet, clusterId, request.text), request, stamp);
+  const plan = review(await collectEvidence(fleet, clusterId, request.text), request, stamp);
+  // The assessment is made of the observations that the evidence has just refreshed.
+  const { adopted, findings } = fleet.cluster(clusterId);
+  return {
+    ...plan,
+    ...withAssessedCauses(plan, adopted === null ? findings.filter(({ id }) => id === 'split-brain') : findings),
+  };
 }
 
 export function startRepair(

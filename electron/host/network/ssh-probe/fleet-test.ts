@@ -60,7 +60,7 @@ export async function prepareSshTest(
   );
   const isLinkUp = ({ from, to, link }: PathKey): boolean | null => {
     const hostId = hosts.find(({ id }) => id === to)?.hostId ?? null;
-    const engine = hostId === null ? null : fleet.host(hostId).report?.engine;
+    const engine = hostId === null ? null : fleet.host(hostId).engine;
     const isConnected = engine?.links.find((entry) => entry.peer === from && entry.link === link)?.connected ?? null;
     // Only knet watches its links. With the other transports, the membership tells whether the only link works.
     const isMember = engine?.members.some(({ nodeId, state }) => nodeId === from && state === 'member') === true;

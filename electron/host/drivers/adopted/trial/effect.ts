@@ -5,7 +5,7 @@ import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.
 import type { Say } from '../../../../../agent/procedure.ts';
 import { model, parse } from '../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
-import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import type { Inspection } from '../../../../../agent/health/observation/inspection.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { SurveyedNode } from '../survey.ts';
 import { firstMissing, RolledBack, until } from '../wait.ts';
@@ -112,7 +112,7 @@ export async function readBackTrial(trial: RunningTrial, say: Say): Promise<void
   say(`${trial.nodes.map(({ name }) => name).join(', ')}: running version ${trial.meta.version}`);
 }
 
-export function throwIfRolledBack({ meta }: RunningTrial, name: string, { trial }: AdoptedFacts): void {
+export function throwIfRolledBack({ meta }: RunningTrial, name: string, { trial }: Inspection): void {
   if (trial?.meta.id === meta.id && trial.decided === 'reverted')
     throw new RolledBack(`${name} rolled back: ${trial.why}`);
 }

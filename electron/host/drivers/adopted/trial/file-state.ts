@@ -3,12 +3,12 @@ import { setConfigVersion } from '../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { hasOrHave, isOrAre } from '../../../../../agent/counted.ts';
 import { clusterConf } from '../../../../../agent/health/cluster/inspected.ts';
-import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import type { Inspection } from '../../../../../agent/health/observation/inspection.ts';
 
 export interface SeenNode {
   readonly name: string;
   /** Null: it could not be asked. */
-  readonly facts: AdoptedFacts | null;
+  readonly facts: Inspection | null;
 }
 
 export interface TrialTexts {
@@ -20,7 +20,7 @@ export interface TrialTexts {
 export const sameSettings = (one: string, other: string): boolean =>
   setConfigVersion(one, 0).trim() === setConfigVersion(other, 0).trim();
 
-const has = (facts: AdoptedFacts | null, text: string): boolean => {
+const has = (facts: Inspection | null, text: string): boolean => {
   const own = facts === null ? null : clusterConf(facts);
   return own !== null && sameSettings(own, text);
 };
@@ -35,7 +35,7 @@ export const isRolledBack = (nodes: readonly SeenNode[], { before }: TrialTexts)
 
 /** Sentences, one for each thing that is to be said. */
 export function fileState(nodes: readonly SeenNode[], { before, after }: TrialTexts): string {
-  const of = (which: (facts: AdoptedFacts | null) => boolean): string[] =>
+  const of = (which: (facts: Inspection | null) => boolean): string[] =>
     sortedNodeNames(nodes.filter(({ facts }) => which(facts)));
   const back = of((facts) => has(facts, before));
   const ahead = of((facts) => !has(facts, before) && has(facts, after));

@@ -2,26 +2,27 @@
 import { effectiveTimers, parse } from '../../../../../agent/conf/index.ts';
 import { findDrift } from '../../../../../agent/conf/running-conf.ts';
 import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
+import {
+  listServices,
+  observeGuests,
+  observePacemaker,
+  observeProxmoxHa,
+} from '../../../../../agent/health/baseline/from-observation.ts';
 import { corosyncLogScript, findRejections, mayBeRejected } from '../../../../../agent/health/baseline/rejections.ts';
 import {
   readMembership,
   type ClusterSnapshot,
   type NodeSnapshot,
-  type ServiceState,
 } from '../../../../../agent/health/baseline/snapshot.ts';
 import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
-import { isResourceUp, listWorkloads, readHaState } from '../../../../../agent/health/baseline/workloads.ts';
+import { listWorkloads } from '../../../../../agent/health/baseline/workloads.ts';
 import { clusterConf } from '../../../../../agent/health/cluster/inspected.ts';
+import { lacksTree, type Inspection } from '../../../../../agent/health/observation/inspection.ts';
 import { guestName } from '../../../../../agent/rolling/facts.ts';
-import { asReport, lacksTree } from '../../../inspect/as-report.ts';
 import { askMembers, type Member } from '../../../inspect/ask-members.ts';
-import type { AdoptedFacts } from '../../../inspect/facts.ts';
-import { isFinished } from '../../../inspect/trial-state.ts';
+import { isFinished } from '../../../../../agent/health/observation/trial-state.ts';
 import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
-import { askPacemakerHaOn } from '../../pacemaker/ha.ts';
-import { isHaDisarmed } from '../../proxmox/fencing.ts';
-import { proxmoxHaView } from '../../proxmox/ha-view.ts';
-import { readState, stateScript } from '../../proxmox/state.ts';
+import { LIST_GUESTS, readResources } from '../../proxmox/guests.ts';
 import type { SurveyedNode } from '../survey.ts';
 import { sameSettings } from './file-state.ts';
 
@@ -48,7 +49,7 @@ const ASK_MS = 30_000;
 export async function takeSnapshot(nodes: readonly SurveyedNode[], request: HealthRequest): Promise<ClusterSnapshot> {
   const [answers, workloads] = await Promise.all([
     Promise.all(nodes.map((node) => askNode(node, nodes, request).catch(() => null))),
-    askWorkloads(nodes).catch(() => UNKNOWN),
+    askWorkloads(nodes),
   ]);
   return { nodes: answers.filter((answer) => answer !== null), ...workloads };
 }
@@ -59,7 +60,7 @@ async function askNode(
   request: HealthRequest,
 ): Promise<NodeSnapshot | null> {
   const { after, before, depth, expected, startedS } = request;
-  const status = asReport(facts).engine;
+  const status = facts.status;
   if (status === null) return null;
   const membership = readMembership(status);
   const { tokenMs } = evidenceTimeouts(before, after);
@@ -71,36 +72,27 @@ async function askNode(
   const since = expected === 'after' && mayBeRejected(before, after) ? startedS?.[status.localNode] : undefined;
   const script = `${STACK_SHELL}${HEALTH_SHELL}
 ${facts.running.corosync ? tokenScript : ''}
-print_services
 ${isProxmox && depth !== 'glance' && facts.treeMounted ? 'print_writable' : ''}
 printf '\\f'
 ${since === undefined ? '' : corosyncLogScript(since)}`;
-  const [printed = '', log = ''] = (await host.shell(script, tokenMs + ASK_MS)).split('\f');
+  const isNeeded = depth !== 'baseline' || isProxmox || since !== undefined;
+  const [printed = '', log = ''] = (isNeeded ? await host.shell(script, tokenMs + ASK_MS) : '').split('\f');
   const answerTo = (question: string): boolean | null =>
     new RegExp(`^${question} (yes|no)$`, 'm').exec(printed)?.[1]?.startsWith('y') ?? null;
   const looksWritable = facts.treeMounted && !facts.treeHangs && !lacksTree(facts) && membership.quorate;
   return {
     ...membership,
     name,
-    services: readServices(printed),
+    services: listServices(facts),
     writable: isProxmox ? (answerTo('writable') ?? looksWritable) : null,
     tokenSeen: answerTo('token'),
     rejected: [...findUnapplied(facts, request), ...findRejections(log, before, after)],
   };
 }
 
-/** Reads the lines of print_services in health.sh. `unit`: the answer of "systemctl is-enabled". */
-export const readServices = (printed: string): (ServiceState & { readonly unit: string })[] =>
-  [...printed.matchAll(/^service (\S+) (yes|no) (\S+)$/gm)].map(([, name = '', running, unit = '']) => ({
-    name,
-    running: running === 'yes',
-    enabled: unit === 'unknown' ? null : unit === 'enabled',
-    unit,
-  }));
-
 /** Says in which way a node does not have the expected configuration. */
-function findUnapplied(facts: AdoptedFacts, { after, before, expected }: HealthRequest): string[] {
-  const status = asReport(facts).engine;
+function findUnapplied(facts: Inspection, { after, before, expected }: HealthRequest): string[] {
+  const status = facts.status;
   if (expected === null || status === null) return [];
   const { cmap, running, trial } = facts;
   const onDisk = clusterConf(facts) ?? '';
@@ -124,31 +116,20 @@ function findUnapplied(facts: AdoptedFacts, { after, before, expected }: HealthR
 
 type Workloads = Pick<ClusterSnapshot, 'ha' | 'workloads'>;
 
-const UNKNOWN: Workloads = { ha: null, workloads: null };
-
-/** Only a quorate node knows the state of the cluster. */
 async function askWorkloads(nodes: readonly SurveyedNode[]): Promise<Workloads> {
+  if (!nodes.some(({ facts }) => facts.manager === 'proxmox')) return observePacemaker(nodes);
+  return { ha: observeProxmoxHa(nodes), workloads: observeGuests(nodes) ?? (await askGuests(nodes).catch(() => null)) };
+}
+
+/** pvesh takes a second of a processor, but also knows the guests of a member that the app is not connected to. */
+async function askGuests(nodes: readonly SurveyedNode[]): Promise<Workloads['workloads']> {
   const members = nodes.flatMap(({ facts, link: { ssh }, name }): Member[] =>
     ssh !== null && facts.quorum?.quorate === true ? [{ name, ssh }] : [],
   );
-  if (nodes.some(({ facts }) => facts.manager === 'proxmox')) {
-    const state = await askMembers(members, stateScript(false), (printed) => readState(printed, new Set()));
-    // Proxmox VE 8 is disarmed by stopping the LRMs, and its status then lists their nodes as dead.
-    const isStopped = !state.ha.isDisarmed && isHaDisarmed(nodes);
-    const stopped = { maintenance: true, online: members.map(({ name }) => name) };
-    const guests = state.guests.filter((guest) => guest.state === 'running' || guest.state === 'paused');
-    return {
-      ha: state.ha.services.length === 0 ? null : isStopped ? stopped : readHaState(proxmoxHaView(state)),
-      workloads: listWorkloads(
-        guests.map((guest) => ({ ...guest, name: guestName(guest) })),
-        [],
-      ),
-    };
-  }
-  if (!nodes.some(({ facts }) => facts.running.pacemaker)) return UNKNOWN;
-  const view = (await askPacemakerHaOn(members))?.view;
-  if (view === undefined) return UNKNOWN;
-  // Without our agent nobody lists the guests, so a VM counts as the resource that it is.
-  const resources = view.resources.filter(isResourceUp).map((resource) => ({ ...resource, vmid: null }));
-  return { ha: readHaState(view), workloads: listWorkloads([], resources) };
+  const guests = await askMembers(members, LIST_GUESTS, (printed) => readResources(printed, new Set()));
+  const running = guests.filter(({ state }) => state === 'running' || state === 'paused');
+  return listWorkloads(
+    running.map((guest) => ({ ...guest, name: guestName(guest) })),
+    [],
+  );
 }

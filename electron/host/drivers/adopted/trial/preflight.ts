@@ -2,12 +2,13 @@
 import { setConfigVersion } from '../../../../../agent/conf/index.ts';
 import { neutralizeVersionComments } from '../../../../../agent/conf/pmxcfs-version.ts';
 import { isRunningConf } from '../../../../../agent/conf/running-conf.ts';
+import { listServices, runsDaemonOf } from '../../../../../agent/health/baseline/from-observation.ts';
 import { needsQDeviceVote, runPreflight, type PreflightFacts } from '../../../../../agent/health/baseline/preflight.ts';
+import { valueOf } from '../../../../../agent/health/observation/observation.ts';
 import type { Result } from '../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
-import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
+import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
-import { readServices } from './health.ts';
 
 const ASK_MS = 60_000;
 
@@ -20,8 +21,7 @@ export function rollbackFileOf(survey: Survey, { facts: { conf } }: SurveyedNode
 }
 
 // The files come on standard input, because they may hold the cluster's key.
-const PREFLIGHT_SCRIPT = `${STACK_SHELL}${HEALTH_SHELL}
-print_preflight
+const PREFLIGHT_SCRIPT = `${STACK_SHELL}
 ! has_process sbd || echo "sbd-start $(sbd_sleep) $(sbd_start_timeout)"
 while read -r name data; do
   fault=$(printf %s "$data" | base64 -d | check_file -) || echo "$name \${fault:-the file could not be checked}"
@@ -32,15 +32,16 @@ async function askNode(node: SurveyedNode, files: Readonly<Record<'new' | 'old',
   const printed = await node.host.shell(PREFLIGHT_SCRIPT, ASK_MS, stdin.join(''));
   const lineOf = (name: string): string | null => new RegExp(`^${name} (.*)$`, 'm').exec(printed)?.[1] ?? null;
   const [delayS = 0, timeoutS = 0] = (lineOf('sbd-start') ?? '').split(' ').map(Number);
+  const units = valueOf(node.facts.observation.units);
   return {
     sbdStart: { delayS, timeoutS },
     newFileFault: lineOf('new'),
     rollbackFault: lineOf('old'),
     keyDigest: node.facts.keyDigest,
-    maskedServices: readServices(printed).flatMap(({ name, running, unit }) =>
-      running === true && unit.startsWith('masked') && name !== 'pve-cluster' ? name : [],
+    maskedServices: listServices(node.facts).flatMap(({ name, running }) =>
+      running === true && units?.[name]?.boot.startsWith('masked') && name !== 'pve-cluster' ? name : [],
     ),
-    runsDlm: lineOf('dlm') !== null,
+    runsDlm: runsDaemonOf(node.facts, 'dlm') === true,
   };
 }
 

@@ -1,7 +1,7 @@
 /** The settings of the rollback timer (node-scripts/rollback-timer.sh), which it reads as shell variables. Pure. */
 import type { Method } from '../../../../../agent/conf/effects.ts';
 import { effectiveTimers, parse } from '../../../../../agent/conf/index.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../../inspect/questions.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/inspect/observation/questions.ts';
 import type { Disarmed } from '../active-ha.ts';
 
 export interface TimerSettings {

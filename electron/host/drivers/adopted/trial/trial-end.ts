@@ -3,7 +3,7 @@ import { describeLosses } from '../../../../../agent/health/baseline/compare.ts'
 import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
 import type { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
-import type { TrialBaseline, TrialMeta } from '../../../inspect/trial-state.ts';
+import type { TrialBaseline, TrialMeta } from '../../../../../agent/health/observation/trial-state.ts';
 import { onAll } from '../on-nodes.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
 import { fileState, isRolledBack, type TrialTexts } from './file-state.ts';

@@ -2,8 +2,12 @@
 import { createHash } from 'node:crypto';
 import { within } from '../../../../../agent/os/wait.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../../inspect/questions.ts';
-import { trialBaseline, type TrialBaseline, type TrialMeta } from '../../../inspect/trial-state.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/inspect/observation/questions.ts';
+import {
+  trialBaseline,
+  type TrialBaseline,
+  type TrialMeta,
+} from '../../../../../agent/health/observation/trial-state.ts';
 import {
   FIREWALL_SHELL,
   HA_SHELL,

@@ -13,7 +13,7 @@ import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
 import type { Procedure, Say } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
-import type { TrialBaseline, TrialMeta } from '../../../inspect/trial-state.ts';
+import type { TrialBaseline, TrialMeta } from '../../../../../agent/health/observation/trial-state.ts';
 import type { Disarmed } from '../active-ha.ts';
 import { DISARM_COMMANDS, disarmHa, HA_STEP_MS } from '../disarm.ts';
 import { nodesWithHa } from '../fencing.ts';

@@ -4,7 +4,7 @@ import { compareHealth, type HealthComparison, type Loss } from '../../../../../
 import { derivePromises, NO_PROMISES } from '../../../../../agent/health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
-import type { TrialBaseline } from '../../../inspect/trial-state.ts';
+import type { TrialBaseline } from '../../../../../agent/health/observation/trial-state.ts';
 import { inspectNodes, type SurveyedNode } from '../survey.ts';
 import { pollDelayMs } from '../wait.ts';
 import { takeSnapshot, type Depth } from './health.ts';

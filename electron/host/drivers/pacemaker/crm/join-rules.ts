@@ -2,9 +2,9 @@
 import { linksOf, model, parse } from '../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { entryAt } from '../../../../../agent/conf/syntax.ts';
+import type { InterfaceAddress } from '../../../../../agent/health/readers/machine-questions.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { Check } from '../../../api.ts';
-import type { Standing } from '../../../inspect/facts.ts';
 import { CRM_LOCK, isAtLeast, QDEVICE_DIRECTORY, SYNCED_PATHS, usesCsync2, type CrmFacts } from './facts.ts';
 import { describeDelayChanges, predictFenceDelays, type Setting } from './settings.ts';
 
@@ -12,7 +12,7 @@ export interface JoiningHost {
   readonly crm: CrmFacts;
   /** Its IP address for each link, in the order of the links. */
   readonly linkAddresses: readonly string[];
-  readonly interfaces: Standing['addresses'];
+  readonly interfaces: readonly InterfaceAddress[];
 }
 
 export interface JoinFacts {

@@ -1,7 +1,9 @@
-/** Asks the members which tool manages their cluster. The periodic inspection allows a question 4 s, and crmsh may need longer to start. */
+/** Asks the members which tool manages their cluster. The observation may lack an answer, because crmsh starts slowly on a busy node. */
+import { TOOL_SIGNS } from '../../../../../agent/inspect/observation/questions.ts';
+import { readToolSigns } from '../../../../../agent/inspect/observation/read-observation.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { AdoptedManager } from '../../../api.ts';
-import { chooseTool, TOOL_SIGNS } from '../../../inspect/cluster-tool.ts';
+import { chooseTool } from '../../../inspect/cluster-tool.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import type { PacemakerTool } from './member-facts.ts';
 
@@ -13,8 +15,13 @@ export async function askTool(
   members: readonly Pick<TrialHost, 'shell'>[],
 ): Promise<PacemakerTool | null> {
   if (manager !== 'pacemaker') return null;
-  const results = await Promise.allSettled(members.map((member) => member.shell(`${TOOL_SIGNS}\nexit 0`, ASK_MS)));
-  const signs = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value.split(/\s+/)] : []));
+  const results = await Promise.allSettled(
+    members.map((member) => member.shell(`${TOOL_SIGNS}\nprintf '\\f'\ncrm --version 2>/dev/null\nexit 0`, ASK_MS)),
+  );
+  const signs = results.flatMap((result) => {
+    const [printed = null, crmVersion = null] = result.status === 'fulfilled' ? result.value.split('\f') : [];
+    return printed === null ? [] : [readToolSigns(printed, crmVersion)];
+  });
   if (signs.length === 0) {
     const reasons = results.flatMap((result) => (result.status === 'rejected' ? messageOf(result.reason) : []));
     throw new Error(['No node has reported whether pcs or crmsh manages the cluster.', ...reasons].join(' '));

@@ -2,7 +2,7 @@
 import { configVersionOf, model, parse } from '../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { LOCAL_CONF } from '../../../inspect/questions.ts';
+import { LOCAL_CONF } from '../../../../../agent/inspect/observation/questions.ts';
 import { MEMBERSHIP_SHELL, PCS_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import type { HostAction, HostStep } from '../../adopted/membership/procedure.ts';

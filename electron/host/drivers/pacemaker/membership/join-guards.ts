@@ -12,7 +12,7 @@ import { absentOf } from '../../adopted/survey.ts';
 import { checkCib } from './cib-check.ts';
 import { clearHostSteps, copyPacemakerKeyStep, setBootStep } from './host-steps.ts';
 import { askStack, findBootUnits, type PacemakerTool } from './member-facts.ts';
-import { predictJoin } from './predict-conf.ts';
+import { predictJoin } from '../../../../../agent/conf/predicted-conf.ts';
 import { checkJoinQuorum, checkTwoNode } from './quorum-checks.ts';
 import { checkHostSbd, checkTieBreaker, findClusterSbd } from './sbd-checks.ts';
 import { askFenceability, checkFencing, holdStep, queryCib, releaseStep, waitOnlineStep } from './standby-steps.ts';
@@ -47,7 +47,7 @@ export async function prepareJoinGuards(
 ): Promise<JoinGuards> {
   const described = await describeNewNodes(fleet, clusterId, hosts, { reusesIds: tool !== null, chosen });
   const { nodes, survey } = described;
-  const members = await Promise.all(survey.nodes.map(({ host }) => askStack(host)));
+  const members = await Promise.all(survey.nodes.map(askStack));
   const [first, ...others] = survey.nodes.flatMap(({ facts, host }) => (facts.running.pacemaker ? host : []));
   const pacemaker: PacemakerMembers | null = first === undefined ? null : [first, ...others];
   const cib = pacemaker === null ? null : await queryCib(pacemaker[0]);
@@ -68,7 +68,7 @@ export async function prepareJoinGuards(
       const { host, name } = node;
       const startsPacemaker = withPacemaker.includes(node);
       const [stack, oldCib] = await Promise.all([
-        askStack(host),
+        askStack(node),
         checkCib(
           host,
           members.map((member) => member.host),

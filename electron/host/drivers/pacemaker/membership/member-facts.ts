@@ -1,8 +1,8 @@
 /** Asks the nodes for the facts that a join or a removal needs besides the survey. Changes nothing. */
-import { readSbd, SBD_SHELL, type Sbd } from '../../../../../agent/pacemaker/fencing/sbd.ts';
+import { listGaps, type Inspection } from '../../../../../agent/health/observation/inspection.ts';
+import { valueOf } from '../../../../../agent/health/observation/observation.ts';
+import type { Sbd } from '../../../../../agent/pacemaker/fencing/sbd.ts';
 import type { ClusterTool } from '../../../api.ts';
-import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
-import { readServices } from '../../adopted/trial/health.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { HAS_PACEMAKER_KEY, STACK_UNITS } from './host-steps.ts';
 
@@ -18,16 +18,22 @@ interface StackFacts {
   readonly runsPacemakerRemote: boolean;
 }
 
-export async function askStack(host: TrialHost): Promise<StackFacts> {
-  const output = await host.shell(
-    `${STACK_SHELL}${HEALTH_SHELL}\nprint_services\n${SBD_SHELL}\n${HAS_PACEMAKER_KEY}\n! has_process pacemaker-remoted || echo remote`,
-    60_000,
-  );
-  const services = readServices(output);
+/** `facts`: null on a host without Corosync. */
+export async function askStack({
+  facts,
+  host,
+}: {
+  readonly host: TrialHost;
+  readonly facts: Inspection | null;
+}): Promise<StackFacts> {
+  const [gap] = facts === null ? [] : listGaps(facts.observation, ['units', 'sbd']);
+  if (gap !== undefined) throw new Error(`${host.name} has not reported ${gap}`);
+  const output = await host.shell(`${HAS_PACEMAKER_KEY}\n! pidof pacemaker-remoted >/dev/null || echo remote`, 60_000);
+  const units = facts === null ? null : valueOf(facts.observation.units);
   return {
     host,
-    enabled: STACK_UNITS.filter((unit) => services.some(({ enabled, name }) => name === unit && enabled === true)),
-    sbd: readSbd(output),
+    enabled: STACK_UNITS.filter((unit) => units?.[unit]?.boot === 'enabled'),
+    sbd: facts?.sbd ?? null,
     sbdDelayS: (await host.sbdStartDelayMs()) / 1000,
     hasPacemakerKey: output.split('\n').includes('pacemaker-key'),
     runsPacemakerRemote: output.split('\n').includes('remote'),

@@ -15,7 +15,7 @@ import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { firstMissing, until } from '../../adopted/wait.ts';
 import { checkConfChange, planConfTrial } from './conf-trial.ts';
 import { CLUSTER_FILES, refreshConf, scriptStep, STACK_UNITS, STOP_MS, stopStackStep } from './host-steps.ts';
-import { predictRemoval } from './predict-conf.ts';
+import { predictRemoval } from '../../../../../agent/conf/predicted-conf.ts';
 import { prepareRemovalGuards, type RemovalGuards, type Restart } from './removal-guards.ts';
 
 /** Corosync notices a clean stop within a second, and a dead node after up to 17 s (measured on nine nodes). */

@@ -18,7 +18,7 @@ import { checkWatchdogs } from '../../adopted/self-fencing.ts';
 import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../../adopted/survey.ts';
 import { CIB_DIRECTORY, CLUSTER_FILES, scriptStep } from './host-steps.ts';
 import type { PacemakerTool } from './member-facts.ts';
-import { predictRemoval } from './predict-conf.ts';
+import { predictRemoval } from '../../../../../agent/conf/predicted-conf.ts';
 import { checkRemovalQuorum, checkTwoNode } from './quorum-checks.ts';
 import { forecastResources, unknownForecast } from './resource-forecast.ts';
 import { checkTieBreaker, findClusterSbd } from './sbd-checks.ts';

@@ -1,6 +1,6 @@
 /** Reads the output of corosync-quorumtool(8) and corosync-cfgtool(8) of Corosync 1, 2 and 3. Pure. */
-import type { WitnessContact } from '../../../agent/engine/engine.ts';
-import type { QuorumFlag } from '../../../agent/quorum/quorum.ts';
+import type { WitnessContact } from '../../engine/engine.ts';
+import type { QuorumFlag } from '../../quorum/quorum.ts';
 
 export interface QuorumTool {
   readonly provider: string | null;

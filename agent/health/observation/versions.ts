@@ -1,6 +1,8 @@
 /** Finds the programs of a host, by what they and its package manager say. Pure. */
-import type { Dialect } from '../../../agent/conf/index.ts';
-import type { AdoptedManager } from '../api.ts';
+import type { Dialect } from '../../conf/index.ts';
+
+/** The software that manages a cluster without our agent. */
+export type AdoptedManager = 'proxmox' | 'pacemaker' | 'plain';
 
 export interface Versions {
   /** Version of the program itself; null when it is missing or does not tell. */

@@ -1,6 +1,9 @@
 /** The trial that a host's rollback timer keeps, as the host tells it. Pure. */
 import * as z from 'zod';
-import { clusterSnapshot } from '../../../agent/health/baseline/snapshot.ts';
+import { clusterSnapshot } from '../baseline/snapshot.ts';
+
+/** A trial is stored on the node's disk, because a reboot in the middle of it must not make the new file stay. */
+export const TRIAL_DIRECTORY = '/var/lib/ringmaster-trial';
 
 const meta = z.object({
   id: z.string().regex(/^[0-9a-f-]{8,64}$/),

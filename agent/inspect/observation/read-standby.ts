@@ -1,6 +1,6 @@
 /** Reads which nodes Pacemaker or the HA of Proxmox VE has in standby. Pure. */
 import * as z from 'zod';
-import type { Standby } from '../../../agent/rpc/api.ts';
+import type { NodeStandby as Standby } from '../../health/observation/observation.ts';
 
 /** The values that Pacemaker takes for true: crm_str_to_boolean in its lib/common/strings.c. */
 const IS_ON = "contains(' on true yes y 1 ', concat(' ', translate(@value, 'ONTRUEYS', 'ontrueys'), ' '))";

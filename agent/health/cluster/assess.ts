@@ -1,0 +1,233 @@
+/**
+ * The one assessment of a cluster: its partitions, nodes, findings and verdict, from the observations of its hosts. The app gives it
+ * those of all hosts, and `pvecm` that of its own node. Nothing else derives these facts, so they cannot contradict each other. Pure.
+ */
+import { decidingOn, type Votes } from '../../quorum/failures.ts';
+import type { Finding } from '../finding.ts';
+import type { EngineStatus } from '../observation/engine-status.ts';
+import { describeApply, describeFirewallChange, observeAgent, type AgentReport } from '../observation/from-agent.ts';
+import { faultsOf, inspectionOf } from '../observation/inspection.ts';
+import { hostnameOf, valueOf, type Observation } from '../observation/observation.ts';
+import { isFinished } from '../observation/trial-state.ts';
+import { verdictOf, type Verdict } from '../verdict.ts';
+import type { BrokenLink, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
+import { listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
+import { versionOf } from './inspected.ts';
+import { agentOf, assessNodes, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
+import { findPartitions, type Partition } from './partitions.ts';
+import { clusterFindings } from './rules.ts';
+
+export interface ObservedCluster<Host extends ObservedHost> {
+  /** The hosts that take themselves for its nodes. */
+  readonly hosts: readonly Host[];
+  /** All other hosts. The cluster may list some of them. */
+  readonly others?: readonly ObservedHost[];
+  /** Only the app has a host list. */
+  readonly entries?: readonly HostEntry[];
+  /** The nodes as they were last known, for an engine that is down and has no nodelist. */
+  readonly lastNodes?: readonly ListedMember[];
+  /** The title of the operation by which the app is changing the cluster. */
+  readonly operation?: string | null;
+}
+
+export interface Assessment<R extends Reporter = Reporter> {
+  /** The host whose nodelist and votes stand for the cluster. If none is reachable, it tells the last known state. */
+  readonly primary: R;
+  readonly reporters: readonly R[];
+  readonly partitions: readonly Partition<R>[];
+  readonly nodes: readonly AssessedNode<R>[];
+  readonly facts: Facts;
+  readonly findings: readonly Finding[];
+  readonly verdict: Verdict;
+}
+
+/** Null when no host belongs to a cluster. */
+export function assessCluster<Host extends ObservedHost>(
+  observed: ObservedCluster<Host>,
+): Assessment<Host & Reporter> | null {
+  const { entries, hosts, lastNodes = [], operation = null, others = [] } = observed;
+  const reporters = withoutFormerNodes(listReporters(hosts));
+  const live = reporters.filter(({ isLive }) => isLive);
+  const found = findPartitions(live.length > 0 ? live : reporters);
+  const { primary } = found;
+  if (primary === undefined) return null;
+  const partitions = live.length > 0 ? found.partitions : [];
+  const { members } = primary.status;
+  const scene = { primary, partitions, reporters, others, entries: entries ?? [] };
+  const nodes = assessNodes(scene, members.length > 0 ? members : lastNodes).sort((a, b) => a.nodeId - b.nodeId);
+  // A node that was removed, and is off, says what it said last.
+  const listed = nodes.flatMap(({ host, nodeId }) => (host === undefined ? [] : hostFacts(host, nodeId)));
+  const facts: Facts = {
+    cluster: clusterFacts(primary, reporters, nodes),
+    hosts: listed.length > 0 ? listed : reporters.map((host) => hostFacts(host, null)),
+    nodes,
+    partitions,
+    hasHostList: entries !== undefined,
+    change:
+      operation ?? live.map(({ observation }) => describeTimer(observation)).find((text) => text !== null) ?? null,
+  };
+  const findings = clusterFindings(facts);
+  return { primary, reporters, partitions, nodes, facts, findings, verdict: verdictOf(facts.cluster, findings, []) };
+}
+
+/** For the commands of our agent, which have the reports of one or more nodes. */
+export function assessReports(reports: readonly (AgentReport & { readonly engine: EngineStatus })[]): Assessment {
+  const hosts = reports.map((report) => ({ id: report.hostname, isLive: true, observation: observeAgent(report, 0) }));
+  const assessment = assessCluster({ hosts });
+  if (assessment === null) throw new Error('no node has reported the state of the cluster');
+  return assessment;
+}
+
+interface LiveNode extends Pick<Reporter, 'status'> {
+  readonly nodeId: number;
+}
+
+function clusterFacts(
+  primary: Reporter,
+  reporters: readonly Reporter[],
+  members: readonly AssessedNode[],
+): ReportedFacts {
+  const { engine, quorum, state } = primary.status;
+  const agent = valueOf(primary.observation.agent);
+  const live = members.flatMap(({ host, nodeId }) => (host?.isLive === true ? { nodeId, status: host.status } : []));
+  const nodes = members.map((member) => nodeFacts(member, primary));
+  // The others have yet to notice that these are gone: their votes still count.
+  const leaving = nodes.filter((node, index) => node.state === 'away' && members[index]?.state === 'member');
+  const linksDown = brokenLinks(live, nodes);
+  const detours = detoursIn(live, nodes);
+  const files = agent?.fileSystem;
+  const readOnly =
+    files?.writability.kind === 'read-only' ? { reason: files.synced ? files.writability.reason : null } : null;
+  const observations = reporters.flatMap(({ isLive, observation }) => (isLive ? observation : []));
+  return {
+    reporter: { name: hostnameOf(primary.observation), isLive: primary.isLive, engine: state.kind, readOnly },
+    nodes,
+    detours,
+    quorum: {
+      quorate: quorum.quorate,
+      expectedVotes: quorum.expectedVotes,
+      totalVotes: leaving.reduce((sum, { votes }) => sum - votes, quorum.totalVotes),
+      quorum: quorum.quorum,
+      flags: quorum.flags,
+      ...(quorum.tieNode !== undefined && { tieNode: quorum.tieNode }),
+      ...(quorum.witness !== undefined && { witness: quorum.witness }),
+    },
+    deciding: decidingOn(engine, agent !== null),
+    hasFiles: agent !== null || reporters.some(({ observation }) => inspectionOf(observation).manager === 'proxmox'),
+    apart: pairsApart(detours, members, linksDown),
+    linksDown,
+    witnessAway: isWitnessAway(quorum),
+    // A cluster has one change at a time. The nodes may be at different stages of it.
+    underWay: observations.flatMap((observation) => describeChange(observation) ?? []).slice(0, 1),
+  };
+}
+
+/** One node may notice a detour before the others do, and may still tell of one to a node that has left. */
+function detoursIn(live: readonly LiveNode[], nodes: readonly NodeFacts[]): ReportedFacts['detours'] {
+  const ring = new Set(nodes.flatMap(({ nodeId, state }) => (state === 'away' ? [] : nodeId)));
+  const told = live
+    .filter(({ nodeId }) => ring.has(nodeId))
+    .flatMap(({ status }) => status.detours ?? [])
+    .filter(({ from, through, to }) => ring.has(from) && ring.has(to) && ring.has(through));
+  return [...Map.groupBy(told, ({ from, to }) => pairOf(from, to).join()).values()].flatMap((same) => same.slice(0, 1));
+}
+
+const isWitnessAway = ({ witness }: Votes): boolean =>
+  witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
+
+function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {
+  const { entry, faults, host, inStandby, name, nodeId, votes } = member;
+  const part = faults[0]?.part;
+  const state = stateOf(member, primary);
+  const load = host?.isLive === true && host.observation.source === 'agent' ? valueOf(host.observation.load) : null;
+  const guests = valueOf(primary.observation.agent)?.guestCounts ?? null;
+  return {
+    nodeId,
+    name,
+    votes,
+    state,
+    hasReported: host?.isLive === true,
+    inStandby,
+    ...(entry?.isChanging === true && { isChanging: true }),
+    ...(state === 'away' &&
+      entry !== undefined &&
+      (host?.isLive === true || entry.contact === 'connected') && { isOn: true }),
+    ...((part === 'files' || part === 'machine') && { fault: part }),
+    ...(entry?.resetsAtMs !== undefined && { resetsAtMs: entry.resetsAtMs }),
+    freeMemory: load === null ? null : load.memoryTotal - load.memoryUsed,
+    guests: guests === null ? null : (guests.find(({ node }) => node === name)?.guests ?? 0),
+  };
+}
+
+function stateOf(member: AssessedNode, primary: Reporter): NodeFacts['state'] {
+  const outage = member.faults[0]?.part;
+  const agent = agentOf(member);
+  if (member.state === 'absent' || outage === 'engine') return 'away';
+  if (outage === 'files' || (agent !== null && agent.fileSystem?.synced !== true)) return 'behind';
+  // The votes of an earlier ring count until enough members have /etc/pve (quorum/succession.ts).
+  const { predecessors = [] } = primary.status.quorum;
+  return member.host !== primary && predecessors.length > 0 ? 'behind' : 'works';
+}
+
+const pairOf = (a: number, b: number): [number, number] => (a < b ? [a, b] : [b, a]);
+
+/** A link is down when one of its ends says so, because traffic needs both directions. */
+function brokenLinks(live: readonly LiveNode[], nodes: readonly NodeFacts[]): BrokenLink[] {
+  const ring = new Set(nodes.flatMap(({ nodeId, state }) => (state === 'away' ? [] : nodeId)));
+  const found = new Map<string, BrokenLink>();
+  for (const { nodeId, status } of live) {
+    if (!ring.has(nodeId)) continue;
+    for (const { link, peer, state } of status.links) {
+      if (state !== 'down' || !ring.has(peer)) continue;
+      const pair = pairOf(nodeId, peer);
+      found.set(`${pair.join()} ${link}`, { nodes: pair, link });
+    }
+  }
+  return [...found.values()].sort((a, b) => a.nodes[0] - b.nodes[0] || a.nodes[1] - b.nodes[1] || a.link - b.link);
+}
+
+/** The bundled engine names its detours on every node. For the other pairs, only their own ends know. */
+function pairsApart(
+  detours: ReportedFacts['detours'],
+  members: readonly AssessedNode[],
+  linksDown: readonly BrokenLink[],
+): ClusterFacts['apart'] {
+  const links = new Set(members.flatMap(({ addresses }) => addresses.map(({ link }) => link))).size;
+  const cut = [...Map.groupBy(linksDown, ({ nodes }) => nodes.join()).values()].flatMap((down) =>
+    down.length >= links ? down.slice(0, 1).map(({ nodes }) => nodes) : [],
+  );
+  const forwarded = detours.map(({ from, to }) => pairOf(from, to));
+  return [...new Map([...cut, ...forwarded].map((pair) => [pair.join(), pair])).values()];
+}
+
+/** A sentence about the change that waits for its confirmation on this host. */
+function describeChange({ agent, trial }: Observation): string | null {
+  if (agent.state === 'known') return agent.value.underWay;
+  const state = valueOf(trial);
+  if (state === null || state.decided === 'confirmed') return null;
+  if (state.meta.firewall !== undefined) return isFinished(state) ? null : describeFirewallChange(state.meta);
+  return state.decided === 'open' ? describeApply(state.meta) : null;
+}
+
+/** The work of a rollback timer, which may outlast the app that has started it. */
+function describeTimer({ proxmoxHa, trial }: Observation): string | null {
+  const state = valueOf(trial);
+  if (state?.decided === 'open') return 'A change is waiting for confirmation';
+  if (state?.decided === 'reverted' && state.outcome === '') return 'A change is being rolled back';
+  const ha = valueOf(proxmoxHa);
+  return ha?.hasTimer === true || ha?.isArmPending === true ? 'HA is disarmed for a change' : null;
+}
+
+function hostFacts({ isLive, observation, status }: Reporter, nodeId: number | null): HostFacts {
+  const inspection = observation.source === 'shell' ? inspectionOf(observation) : null;
+  const hasVersion = status.state.kind !== 'down' && inspection?.cmap.has('totem.config_version') !== false;
+  return {
+    name: hostnameOf(observation),
+    nodeId,
+    isLive,
+    runningVersion: hasVersion ? status.configVersion : null,
+    diskVersion: inspection === null ? (valueOf(observation.agent)?.diskVersion ?? null) : versionOf(inspection.conf),
+    findings: isLive ? faultsOf(observation) : [],
+    inspection,
+  };
+}

@@ -1,0 +1,151 @@
+/** Decides once which host is which node, which hosts are former nodes, and which listed nodes have left the cluster. Pure. */
+import { shortName } from '../observation/configured-cluster.ts';
+import type { EngineStatus, MemberStatus } from '../observation/engine-status.ts';
+import { inspectionOf } from '../observation/inspection.ts';
+import { hostnameOf, statusOf, valueOf, type Observation } from '../observation/observation.ts';
+
+export interface ObservedHost {
+  readonly id: string;
+  /** It answers now. Otherwise this is its last observation. */
+  readonly isLive: boolean;
+  readonly observation: Observation;
+}
+
+/** A host that takes itself for a node of a cluster. */
+export interface Reporter extends ObservedHost {
+  readonly status: EngineStatus;
+}
+
+/** Corosync tells of votes and of quorum in two messages, so for a moment a node may claim quorum with too few votes. */
+function withBackedQuorum(status: EngineStatus): EngineStatus {
+  const { expectedVotes, flags, quorate, quorum, totalVotes, witness } = status.quorum;
+  // With a tie breaker half of the votes are enough, and with master_wins the QDevice decides alone (votequorum(5)).
+  const isTie = flags.includes('AutoTieBreaker') && totalVotes * 2 === expectedVotes;
+  if (!quorate || totalVotes >= quorum || isTie || witness !== undefined) return status;
+  return { ...status, quorum: { ...status.quorum, quorate: false } };
+}
+
+export const listReporters = <Host extends ObservedHost>(hosts: readonly Host[]): (Host & Reporter)[] =>
+  hosts.flatMap((host) => {
+    const status = statusOf(host.observation);
+    return status === null ? [] : { ...host, status: withBackedQuorum(status) };
+  });
+
+type ListedNode = Pick<MemberStatus, 'addresses' | 'name'> & { readonly nodeId: number };
+
+const addressesOf = ({ observation }: ObservedHost): string[] =>
+  (valueOf(observation.addresses) ?? []).map(({ address }) => address);
+
+const hasName = ({ name }: ListedNode, { observation }: ObservedHost): boolean =>
+  name !== null && shortName(name) === shortName(hostnameOf(observation));
+
+const hasAddress = ({ addresses }: ListedNode, host: ObservedHost): boolean =>
+  addresses.some(
+    ({ address }) =>
+      addressesOf(host).includes(address) || shortName(address) === shortName(hostnameOf(host.observation)),
+  );
+
+export const ringOf = ({ status: { ringId, state } }: Reporter): string =>
+  state.kind !== 'operational'
+    ? state.kind
+    : ringId === null
+      ? 'a ring'
+      : `${ringId.representative}.${ringId.sequence}`;
+
+/**
+ * The node id is not enough: Proxmox VE gives the id of a removed node to the next node that joins, and the removed host still
+ * reports it. `primary`: the host whose nodelist has the node.
+ */
+export function findHostOf<R extends Reporter>(
+  node: ListedNode,
+  reporters: readonly R[],
+  primary: Reporter,
+): R | undefined {
+  const isSameRing = (host: R): boolean => host.status.ringId !== null && ringOf(host) === ringOf(primary);
+  const looksLikeIt = (host: R): boolean =>
+    addressesOf(host).length === 0 || hasName(node, host) || hasAddress(node, host);
+  const withId = reporters.filter(({ status }) => status.localNode === node.nodeId);
+  return (
+    withId.find(looksLikeIt) ??
+    withId.find(isSameRing) ??
+    // Its own file may be damaged, or give it another id.
+    reporters.find((host) => !isSameRing(host) && hasName(node, host) && hasAddress(node, host))
+  );
+}
+
+/** What a reachable host is that a cluster lists as its node, but that does not take itself for one. */
+export type StrayRole = 'wiped' | 'standalone' | 'other-cluster';
+
+export function roleOf({ observation }: ObservedHost): StrayRole | null {
+  if (statusOf(observation) !== null) return 'other-cluster';
+  if (observation.source === 'agent') return 'standalone';
+  if (observation.configured.state !== 'absent') return null;
+  const { conf, manager } = inspectionOf(observation);
+  return manager === 'proxmox' || conf !== null ? 'standalone' : 'wiped';
+}
+
+/** Two clusters may use the same private addresses and node names, so a node of another one must also be reached at that address. */
+export const findStray = <Host extends ObservedHost>(
+  node: ListedNode,
+  others: readonly Host[],
+  idAtAddress: string | null,
+): Host | undefined =>
+  others.find(
+    (host) =>
+      host.isLive &&
+      roleOf(host) !== null &&
+      (host.id === idAtAddress || (roleOf(host) !== 'other-cluster' && hasName(node, host) && hasAddress(node, host))),
+  );
+
+const ownEntry = ({ status }: Reporter): MemberStatus | undefined =>
+  status.members.find(({ nodeId }) => nodeId === status.localNode);
+
+const isSameNode = (a: MemberStatus, b: MemberStatus): boolean =>
+  (a.name !== null && a.name === b.name) ||
+  (a.nodeId === b.nodeId && a.addresses.some(({ address }) => b.addresses.some((other) => other.address === address)));
+
+const hasQuorum = ({ isLive, status }: Reporter): boolean =>
+  isLive && status.state.kind === 'operational' && status.quorum.quorate;
+
+/** Quorum counts first, because pcs and crmsh write no config_version. */
+const isMoreCurrent = (a: Reporter, b: Reporter): boolean =>
+  hasQuorum(a) === hasQuorum(b) ? a.status.configVersion > b.status.configVersion : hasQuorum(a);
+
+/**
+ * A node that is removed while it is off or cut off keeps the old corosync.conf. Leaves out the hosts that no current nodelist
+ * has. At least one host stays, and so does every host with quorum: a second partition with quorum is a split brain.
+ */
+export function withoutFormerNodes<R extends Reporter>(reporters: readonly R[]): readonly R[] {
+  const listing = reporters.filter((host) => ownEntry(host) !== undefined);
+  const current = listing.filter((host) => !listing.some((other) => isMoreCurrent(other, host)));
+  const nodelist = current.flatMap(({ status }) => status.members);
+  return reporters.filter((host) => {
+    const own = ownEntry(host);
+    return own === undefined || hasQuorum(host) || nodelist.some((node) => isSameNode(node, own));
+  });
+}
+
+/**
+ * Checks whether `stale` lists the host `other` at addresses that the cluster has given up since. The names of a cluster and of its nodes
+ * may be the same elsewhere, so there must be more evidence: the host still has the old address, or `wereTogether`.
+ */
+export function listsAtOldAddress(stale: Reporter, other: Reporter, wereTogether: boolean): boolean {
+  const own = ownEntry(other);
+  if (own === undefined || own.name === null) return false;
+  const listed = stale.status.members.find(({ name, nodeId }) => name === own.name && nodeId === own.nodeId);
+  return listed !== undefined && (wereTogether || addressesOf(other).includes(listed.addresses[0]?.address ?? ''));
+}
+
+/** A typo can change the cluster name or destroy the nodelist of one node. Its key then still shows where it belongs. */
+export function listsWithSameKey({ observation, status }: Reporter, other: Reporter): boolean {
+  const [key, otherKey] = [observation, other.observation].map(({ keyDigest }) => valueOf(keyDigest));
+  if (key !== otherKey && other.status.members.length > 0) return false;
+  const isDamaged = other.observation.source === 'shell' && other.status.members.length === 0;
+  return (key !== null || isDamaged) && status.members.some((node) => hasName(node, other) && hasAddress(node, other));
+}
+
+export const STRAY_STATES: Readonly<Record<StrayRole, string>> = {
+  wiped: 'has no cluster configuration',
+  standalone: 'runs as a standalone host',
+  'other-cluster': 'belongs to another cluster',
+};

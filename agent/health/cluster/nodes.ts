@@ -1,0 +1,118 @@
+/** Says what each node of a cluster is now, from the observations of all hosts. Pure. */
+import { fault, type NodeFinding } from '../node/fault.ts';
+import type { MemberStatus } from '../observation/engine-status.ts';
+import { faultsOf } from '../observation/inspection.ts';
+import { valueOf, type NodeStandby } from '../observation/observation.ts';
+import { findHostOf, findStray, roleOf, type ObservedHost, type Reporter, type StrayRole } from './identify.ts';
+import type { Partition } from './partitions.ts';
+
+/** An entry of the app's host list. */
+export interface HostEntry {
+  readonly id: string;
+  readonly address: string;
+  /** `unknown`: the app is still connecting, or cannot log in. */
+  readonly contact: 'connected' | 'unreachable' | 'unknown';
+  /** It is in a standby that only the app knows. */
+  readonly inStandby?: boolean;
+  /** The app is changing it, so it may be away on purpose. */
+  readonly isChanging?: boolean;
+  /** A rolling update has put it into standby, and does not expect it to be away now. */
+  readonly mustStay?: boolean;
+  /** The time at which its watchdog resets it. */
+  readonly resetsAtMs?: number | undefined;
+}
+
+export type ListedMember = Pick<MemberStatus, 'addresses' | 'left' | 'name' | 'state' | 'votes'> & {
+  readonly nodeId: number;
+};
+
+export interface AssessedNode<R extends Reporter = Reporter> extends Omit<ListedMember, 'name'> {
+  readonly name: string;
+  /** The host that takes itself for this node. It may be unreachable. */
+  readonly host: R | undefined;
+  /** The reachable host at this node's place that does not. */
+  readonly stray: ObservedHost | undefined;
+  readonly entry: HostEntry | undefined;
+  /** Why an absent node is absent, where that is known and no failure. `unknown`: nothing says that it is absent. */
+  readonly role: StrayRole | 'unknown' | undefined;
+  readonly faults: readonly NodeFinding[];
+  readonly standby: NodeStandby | undefined;
+  readonly inStandby: boolean;
+}
+
+export interface Scene<R extends Reporter> {
+  readonly primary: R;
+  readonly partitions: readonly Partition<R>[];
+  readonly reporters: readonly R[];
+  readonly others: readonly ObservedHost[];
+  readonly entries: readonly HostEntry[];
+}
+
+/** The reachable hosts of the partition with quorum. Without one, all of them. */
+export function listConfirming<R extends Reporter>({
+  primary,
+  reporters,
+}: Pick<Scene<R>, 'primary' | 'reporters'>): R[] {
+  const { members, quorum, state } = primary.status;
+  const live = reporters.filter(({ isLive }) => isLive);
+  if (state.kind !== 'operational' || !quorum.quorate || !primary.isLive) return live;
+  const ring = new Set(members.flatMap((node) => (node.state === 'member' ? node.nodeId : [])));
+  return [primary, ...live.filter((host) => host !== primary && ring.has(host.status.localNode))];
+}
+
+export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonly ListedMember[]): AssessedNode<R>[] {
+  const { entries, others, partitions, primary, reporters } = scene;
+  const informed = [...listConfirming(scene), primary].map(({ observation }) => observation);
+  // An older agent does not report it, and neither does a node whose /etc/pve or Pacemaker is down.
+  const [standbys = []] = informed.flatMap(({ standby }) => (standby.state === 'known' ? [standby.value] : []));
+  const views = informed.flatMap(({ pmxcfs }) =>
+    pmxcfs.state === 'known' && pmxcfs.value.offline ? [pmxcfs.value.offline] : [],
+  );
+  const isDown = primary.isLive && primary.status.state.kind === 'down';
+  const isQuorate = primary.status.quorum.quorate;
+  return listed.map(({ name: listedName, ...node }) => {
+    const { addresses, nodeId } = node;
+    const named = { ...node, name: listedName };
+    const state = isDown ? 'absent' : node.state;
+    const host = findHostOf(named, reporters, primary);
+    const atAddress = entries.find(
+      ({ address }) => address === listedName || addresses.some((own) => own.address === address),
+    );
+    const stray =
+      host === undefined && state === 'absent' ? findStray(named, others, atAddress?.id ?? null) : undefined;
+    const entry = entries.find(({ id }) => id === (host ?? stray)?.id) ?? (host === undefined ? atAddress : undefined);
+    const own = host?.isLive === true ? host.observation : null;
+    const isSilent = own?.engine.state === 'unreadable';
+    const isUnseen = own === null ? entry?.contact !== 'unreachable' : isSilent;
+    const isUnknown =
+      primary.observation.source === 'shell' &&
+      state === 'absent' &&
+      !isQuorate &&
+      isUnseen &&
+      !partitions.some(({ nodeIds }) => nodeIds.includes(nodeId));
+    const faults = [...(own === null ? [] : faultsOf(own))];
+    if (isSilent && state === 'absent' && !isUnknown)
+      faults.unshift(fault('engine', 'silent', 'Corosync is not responding'));
+    // The peers of a node see whether its pmxcfs takes part, also when the app cannot log in there.
+    const lacksPmxcfs = isQuorate && views.length > 0 && views.every((offline) => offline.includes(nodeId));
+    if (faults.length === 0 && state === 'member' && primary.isLive && lacksPmxcfs)
+      faults.push(fault('files', 'trouble', 'the other nodes do not see its pmxcfs: check pve-cluster there'));
+    const standby = standbys.find((marked) => marked.nodeId === nodeId);
+    return {
+      ...node,
+      name: listedName ?? addresses[0]?.address ?? `node ${nodeId}`,
+      state,
+      host,
+      stray,
+      entry,
+      role: (stray && roleOf(stray)) ?? (isUnknown ? 'unknown' : undefined),
+      faults,
+      standby,
+      // A standby silences the alarm for a node that is away, and that of a rolling update must not hide a crash.
+      inStandby:
+        (standby !== undefined || entry?.inStandby === true) && !(state === 'absent' && entry?.mustStay === true),
+    };
+  });
+}
+
+export const agentOf = ({ host }: AssessedNode) => (host?.isLive === true ? valueOf(host.observation.agent) : null);

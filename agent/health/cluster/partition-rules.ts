@@ -1,0 +1,115 @@
+/** Rules for partitions, votes, and listed nodes that are no longer members. */
+import { listed } from '../../conf/named-node.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { loweredVotes } from '../../quorum/absent-votes.ts';
+import { finding, type Rule } from '../finding.ts';
+import { hostnameOf, statusOf } from '../observation/observation.ts';
+import type { Facts } from './facts.ts';
+import { STRAY_STATES } from './identify.ts';
+import { answering } from './inspected.ts';
+import type { Partition } from './partitions.ts';
+
+/** Each partition knows the names of its own members. */
+const namesIn = ({ nodeIds, reporters }: Partition): string[] =>
+  nodeIds.map((id) => {
+    const member = reporters[0]?.status.members.find(({ nodeId }) => nodeId === id);
+    return member?.name ?? member?.addresses[0]?.address ?? `node ${id}`;
+  });
+
+const reporterOf = ({ reporters: [first] }: Partition): string =>
+  first === undefined ? '' : hostnameOf(first.observation);
+
+const splitBrain: Rule<Facts> = ({ partitions }) => {
+  const quorate = partitions.filter((partition) => partition.quorate);
+  if (quorate.length < 2) return [];
+  const sides = quorate.map((partition) => `(${namesIn(partition).join(', ')})`);
+  return [
+    finding('split-brain', 'error', `Split brain: the partitions ${listed(sides)} each have quorum.`, {
+      evidence: quorate.map((partition) => ({
+        node: reporterOf(partition),
+        text: `Quorate with ${partition.votes.total} of ${partition.votes.expected} expected votes. Members: ${namesIn(partition).join(', ')}.`,
+      })),
+      remedy: `Each partition may start the same guests or resources. ${USE_REPAIR} By hand: decide which partition keeps its data, and power off the nodes of the others.`,
+    }),
+  ];
+};
+
+const forcedQuorum: Rule<Facts> = ({ cluster, partitions }) =>
+  // A removal lowers the expected votes before it changes the nodelist.
+  (cluster.underWay.length > 0 ? [] : partitions).flatMap((partition) => {
+    const status = partition.reporters[0]?.status;
+    if (status === undefined || !partition.quorate || status.quorum.quorum === 0) return [];
+    const expected = loweredVotes(status);
+    // With these options Corosync lowers the votes by itself.
+    const isAutomatic = status.quorum.flags.some((flag) => flag === 'LastManStanding' || flag === 'AllowDownscale');
+    if (expected === null || isAutomatic) return [];
+    const all = status.members.reduce((sum, { votes }) => sum + votes, 0);
+    const message = `Quorum is forced on ${listed(namesIn(partition))}: the expected votes were lowered from ${all} to ${expected}.`;
+    return finding('forced-quorum', 'warning', message, {
+      summary: 'Forced quorum',
+      remedy:
+        'Make sure that the other nodes stay off until they can reach this partition. The expected votes rise again when they join.',
+    });
+  });
+
+const noProvider: Rule<Facts> = (facts) => {
+  const hosts = answering(facts).filter(
+    ({
+      facts: {
+        major,
+        observation: { engine },
+      },
+    }) => major !== 1 && engine.state === 'known' && engine.value.quorum.quorum === 0,
+  );
+  if (hosts.length === 0) return [];
+  const names = hosts.map(({ name }) => name);
+  const isAlone = hosts.every((host) => host.facts.manager === 'plain');
+  const effect = isAlone
+    ? 'No votes are counted, so every partition acts as if it had quorum.'
+    : 'The services on top never get quorum.';
+  return [
+    finding(
+      'no-quorum-provider',
+      isAlone ? 'warning' : 'error',
+      `Corosync runs without a quorum provider on ${listed(names)}. ${effect}`,
+      {
+        summary: 'No quorum provider',
+        evidence: names.map((node) => ({
+          node,
+          text: 'corosync-quorumtool reports no votes, and votequorum is not loaded.',
+        })),
+        remedy:
+          'Add the section "quorum { provider: corosync_votequorum }" to corosync.conf on every node, and restart Corosync on all of them.',
+      },
+    ),
+  ];
+};
+
+const notAMember: Rule<Facts> = ({ nodes }) =>
+  nodes.flatMap(({ name, role, stray }) => {
+    if (stray === undefined || role === undefined || role === 'unknown') return [];
+    const { observation } = stray;
+    const own = statusOf(observation)?.clusterName;
+    const hasHa =
+      observation.proxmoxHa.state === 'known' && Object.keys(observation.proxmoxHa.value.requested ?? {}).length > 0;
+    const stopHa = hasHa
+      ? `It still has HA resources, and can start the cluster's guests a second time: run "systemctl stop pve-ha-lrm pve-ha-crm" there first. `
+      : '';
+    return finding(
+      'not-a-member',
+      'error',
+      `${name} is listed as a node and is reachable, but ${STRAY_STATES[role]}.`,
+      {
+        nodes: [name],
+        evidence: [
+          {
+            node: hostnameOf(observation),
+            text: own === undefined ? 'No corosync.conf of a cluster was found.' : `Its cluster is ${own}.`,
+          },
+        ],
+        remedy: `${stopHa}Remove ${name} from this cluster. It can then join again as a new node.`,
+      },
+    );
+  });
+
+export const PARTITION_RULES = [splitBrain, noProvider, forcedQuorum, notAMember];

@@ -1,0 +1,121 @@
+/** Says which resources and guests run where, over all partitions of a cluster without our agent. Pure. */
+import { hostnameOf, valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
+import type { Facts } from './facts.ts';
+import type { Partition } from './partitions.ts';
+
+export interface Placement {
+  /** The id of a resource, or `vm:100`. */
+  readonly id: string;
+  readonly nodes: readonly string[];
+  readonly promotedOn: readonly string[];
+}
+
+/** One statement on what runs, and the time for which it is known to hold. */
+interface Sighting {
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** `isSingle`: it may be active only once. */
+  readonly placements: readonly (Placement & { readonly isSingle: boolean })[];
+}
+
+/** The newest status of Pacemaker in a partition, if possible from a node that knows the DC. */
+export function findPacemakerStatus({
+  reporters,
+}: {
+  readonly reporters: readonly { readonly observation: Observation }[];
+}) {
+  const told = reporters.flatMap(({ observation: { atMs, pacemaker } }) =>
+    pacemaker.state === 'known' ? { ...pacemaker, confirmedMs: atMs } : [],
+  );
+  const hasDc = ({ value }: (typeof told)[number]): number => Number(value.dc !== null);
+  return told.toSorted((a, b) => hasDc(b) - hasDc(a) || b.sinceMs - a.sinceMs)[0] ?? null;
+}
+
+/** A partition knows only what runs on its own nodes. */
+function sightResources(partition: Pick<Partition, 'nodeIds'> & Parameters<typeof findPacemakerStatus>[0]): Sighting[] {
+  const status = findPacemakerStatus(partition);
+  if (status === null || status.value.dc === null) return [];
+  const isInside = (name: string): boolean => {
+    const nodeId = status.value.nodes.find((node) => node.name === name)?.nodeId ?? null;
+    return nodeId === null || partition.nodeIds.includes(nodeId);
+  };
+  const placements = status.value.resources.map(({ id, isClone, isFenceDevice, nodes, promotedOn, state }) => ({
+    id,
+    nodes: nodes.filter(isInside),
+    promotedOn: promotedOn.filter(isInside),
+    isSingle: !isClone && !isFenceDevice && state !== 'moving',
+  }));
+  return [{ fromMs: status.sinceMs, untilMs: status.confirmedMs, placements }];
+}
+
+function sightGuests(observation: Observation, name: string, leaving: readonly string[]): Sighting[] {
+  const { guests } = observation;
+  if (guests.state !== 'known') return [];
+  const placements = guests.value.running.map((id) => ({
+    id,
+    nodes: [name],
+    promotedOn: [],
+    isSingle: !leaving.includes(id),
+  }));
+  return [{ fromMs: guests.sinceMs, untilMs: guests.atMs, placements }];
+}
+
+function listSightings({ nodes, partitions }: Pick<Facts, 'nodes' | 'partitions'>): Sighting[] {
+  const hosts = nodes.flatMap(({ host, name, stray }) => {
+    const found = host ?? stray;
+    return found?.isLive === true ? { ...found, name, isStray: host === undefined } : [];
+  });
+  const leaving = hosts.flatMap(({ observation }) => valueOf(observation.guests)?.leaving ?? []);
+  // A node that was forked keeps the nodes and resources of this cluster in its CIB. Those of a real other cluster only have the same ids.
+  const hasOurCib = ({ nodes: listed }: PacemakerStatus, own: string): boolean =>
+    listed.some(({ name }) => name !== own && nodes.some((node) => node.name === name));
+  const forks = hosts.flatMap(({ isStray, observation }) => {
+    const [status, engine] = [valueOf(observation.pacemaker), valueOf(observation.engine)];
+    if (!isStray || status === null || engine === null || !hasOurCib(status, hostnameOf(observation))) return [];
+    return { nodeIds: [engine.localNode], reporters: [{ observation }] };
+  });
+  return [
+    ...[...partitions, ...forks].flatMap(sightResources),
+    ...hosts.flatMap(({ name, observation }) => sightGuests(observation, name, leaving)),
+  ];
+}
+
+/** What the reachable nodes run. Null when none of them has told. */
+export function listPlacements(facts: Pick<Facts, 'nodes' | 'partitions'>): Placement[] | null {
+  const sightings = listSightings(facts);
+  const all = Map.groupBy(
+    sightings.flatMap(({ placements }) => placements),
+    ({ id }) => id,
+  );
+  const unite = (lists: readonly (readonly string[])[]): string[] => [...new Set(lists.flat())].sort();
+  return sightings.length === 0
+    ? null
+    : [...all].map(([id, some]) => ({
+        id,
+        nodes: unite(some.map(({ nodes }) => nodes)),
+        promotedOn: unite(some.map(({ promotedOn }) => promotedOn)),
+      }));
+}
+
+interface DoubleStart extends Pick<Placement, 'id' | 'nodes'> {
+  readonly isPromotion: boolean;
+}
+
+/** Two sightings count only if their times overlap. Otherwise the resource may just have moved in between. */
+export function findDoubleStarts(facts: Pick<Facts, 'nodes' | 'partitions'>): DoubleStart[] {
+  const seen = listSightings(facts).flatMap(({ placements, ...time }) =>
+    placements.map((placement) => ({ ...placement, ...time })),
+  );
+  return [...Map.groupBy(seen, ({ id }) => id)].flatMap(([id, all]): DoubleStart | [] => {
+    const overlapping = (some: typeof all): typeof all =>
+      some.filter((a) => some.some((b) => a !== b && a.fromMs <= b.untilMs && b.fromMs <= a.untilMs));
+    const active = all.filter(({ isSingle, nodes }) => isSingle && nodes.length > 0);
+    const twice = [...active.filter(({ nodes }) => nodes.length > 1), ...overlapping(active)];
+    const isPromotion = twice.length === 0;
+    const promoted = overlapping(all.filter(({ promotedOn }) => promotedOn.length > 0));
+    const nodes = [
+      ...new Set(isPromotion ? promoted.flatMap((one) => one.promotedOn) : twice.flatMap((one) => one.nodes)),
+    ].sort();
+    return nodes.length < 2 ? [] : { id, nodes, isPromotion };
+  });
+}

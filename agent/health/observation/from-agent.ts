@@ -1,0 +1,75 @@
+/** Converts the report of our agent, of any release, into an observation. */
+import { findingsIn, type ReportedState } from '../node/reported.ts';
+import type { InterfaceAddress, MachineLoad } from '../readers/machine-questions.ts';
+import type { EngineStatus } from './engine-status.ts';
+import { absent, known, knownOrAbsent, NOT_COLLECTED, unreadable } from './observation.ts';
+import type { AgentFacts, Fact, NodeStandby, Observation } from './observation.ts';
+
+/** The fields of NodeReport (agent/rpc/api.ts) that matter here. A command has only some of them. */
+export interface AgentReport extends Omit<ReportedState, 'engine'> {
+  readonly hostname: string;
+  readonly os?: string;
+  readonly supervision?: 'systemd' | 'self';
+  readonly addresses?: readonly InterfaceAddress[];
+  readonly engine: EngineStatus | null;
+  readonly fileSystem: AgentFacts['fileSystem'];
+  readonly localConfigVersion: number | null;
+  readonly underWay?: string | null;
+  readonly apply?: { readonly version: number; readonly author: string } | null;
+  readonly firewallChange?: { readonly author: string; readonly leader: string } | null;
+  readonly load?: MachineLoad;
+  readonly guests?: NonNullable<AgentFacts['guestCounts']>;
+  readonly standby?: readonly NodeStandby[];
+}
+
+export const describeApply = ({ author, version }: NonNullable<AgentReport['apply']>): string =>
+  `Version ${version} of corosync.conf, applied by ${author}, is waiting for confirmation. Wait until it is confirmed or rolled back.`;
+
+export const describeFirewallChange = ({ author, leader }: NonNullable<AgentReport['firewallChange']>): string =>
+  `${author} is changing the firewall on ${leader}. Wait until that change is finished.`;
+
+export function observeAgent(report: AgentReport, atMs: number): Observation {
+  const { apply, engine, firewallChange, hostname, os = '', supervision } = report;
+  const missing = unreadable(NOT_COLLECTED, atMs);
+  const ifReported = <T>(value: T | undefined): Fact<T> => (value === undefined ? missing : known(value, atMs));
+  // Older agents report these two kinds of change only.
+  const trial = apply ? describeApply(apply) : firewallChange ? describeFirewallChange(firewallChange) : null;
+  const agent = {
+    findings: engine === null ? [] : findingsIn({ ...report, engine }),
+    diskVersion: report.localConfigVersion,
+    fileSystem: report.fileSystem,
+    underWay: report.underWay ?? trial,
+    guestCounts: report.guests ?? null,
+  };
+  return {
+    version: 1,
+    source: 'agent',
+    atMs,
+    system: known({ hostname, os, hasSystemd: supervision === 'systemd' }, atMs),
+    addresses: ifReported(report.addresses),
+    load: ifReported(report.load),
+    // The agent also has a status for an engine that is down, with the reason.
+    engine: knownOrAbsent(engine, atMs),
+    standby: ifReported(report.standby),
+    agent: known(agent, atMs),
+    trial: absent(atMs),
+    proxmoxHa: absent(atMs),
+    clock: missing,
+    software: missing,
+    processes: missing,
+    units: missing,
+    diskConf: missing,
+    sharedConf: missing,
+    keyDigest: missing,
+    cib: missing,
+    configured: missing,
+    runningConf: missing,
+    engineAgeS: missing,
+    statistics: missing,
+    ringFaults: missing,
+    pmxcfs: missing,
+    guests: missing,
+    pacemaker: missing,
+    sbd: missing,
+  };
+}

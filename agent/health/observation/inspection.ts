@@ -1,0 +1,130 @@
+/** The known values of an observation, for rules and procedures. Null is absent or unreadable: `observation` tells which. */
+import { fault, type NodeFinding } from '../node/fault.ts';
+import { NO_KEY } from '../readers/machine-questions.ts';
+import { hostnameOf, NOT_COLLECTED, statusOf, valueOf, type Observation } from './observation.ts';
+import { majorOf, managerOf, type Versions } from './versions.ts';
+
+/** The texts with their inline key, for the procedures that write them. An observation never holds these. */
+export interface Secrets {
+  readonly conf: string | null;
+  readonly treeConf: string | null;
+  readonly totemKey: string | null;
+}
+
+export type Inspection = ReturnType<typeof flatten>;
+
+function flatten(observation: Observation, secrets: Secrets | undefined) {
+  const { atMs, engineAgeS, keyDigest, pmxcfs, processes } = observation;
+  const software = valueOf(observation.software);
+  const versions: Versions = {
+    corosync: software?.corosync ?? null,
+    proxmox: software?.proxmox ?? null,
+    packages: new Map(Object.entries(software?.packages ?? {})),
+  };
+  const runs = (name: string): boolean => valueOf(processes)?.includes(name) === true;
+  const cmap = new Map(Object.entries(valueOf(observation.runningConf) ?? {}));
+  if (typeof secrets?.totemKey === 'string') cmap.set('totem.key', secrets.totemKey);
+  const treeMounted = pmxcfs.state === 'known';
+  const manager = managerOf({ versions, treeMounted, pacemaker: runs('pacemakerd') });
+  const engine = valueOf(observation.engine);
+  const statistics = valueOf(observation.statistics);
+  return {
+    observation,
+    hostname: hostnameOf(observation),
+    systemd: valueOf(observation.system)?.hasSystemd === true,
+    /** By the host's own clock. */
+    clockMs: valueOf(observation.clock)?.nowMs ?? 0,
+    /** Seconds since the boot; a rollback timer counts in them. */
+    uptime: Math.floor(valueOf(observation.clock)?.uptimeS ?? 0),
+    addresses: valueOf(observation.addresses) ?? [],
+    versions,
+    major: majorOf(versions.corosync ?? versions.packages.get('corosync') ?? null),
+    manager,
+    toolsMissing: software?.missingTools ?? [],
+    toolSigns: software?.toolSigns ?? [],
+    running: { corosync: runs('corosync') || cmap.size > 0, pacemaker: runs('pacemakerd'), pmxcfs: runs('pmxcfs') },
+    /** A `false` in `running` then means nothing. */
+    isRunningUnknown: processes.state !== 'known',
+    treeMounted,
+    treeHangs: valueOf(pmxcfs)?.hangs === true,
+    conf: secrets?.conf ?? valueOf(observation.diskConf),
+    treeConf: manager === 'proxmox' ? (secrets?.treeConf ?? valueOf(observation.sharedConf)) : null,
+    keyDigest: keyDigest.state === 'absent' ? NO_KEY : valueOf(keyDigest),
+    cmap: cmap as ReadonlyMap<string, string>,
+    /** Null on a standalone host. */
+    status: statusOf(observation),
+    quorum: engine && {
+      quorate: engine.quorum.quorate,
+      localNode: Number(engine.localNode),
+      members: engine.members.flatMap(({ nodeId, state }) => (state === 'member' ? { nodeId: Number(nodeId) } : [])),
+      votes: { expected: engine.quorum.expectedVotes, total: engine.quorum.totalVotes },
+    },
+    links: statistics?.links ?? [],
+    statistics: statistics?.ring ?? null,
+    pauses: statistics?.pauses ?? [],
+    retransmits: statistics?.retransmits ?? [],
+    runsForS: engineAgeS.state === 'known' ? engineAgeS.value + Math.round((atMs - engineAgeS.atMs) / 1000) : null,
+    trial: valueOf(observation.trial),
+    ha: manager === 'proxmox' ? valueOf(observation.proxmoxHa) : null,
+    sbd: valueOf(observation.sbd),
+    gaps: listGaps(observation),
+  } as const;
+}
+
+const flattened = new WeakMap<Observation, Inspection>();
+
+export function inspectionOf(observation: Observation, secrets?: Secrets): Inspection {
+  if (secrets !== undefined) return flatten(observation, secrets);
+  const found = flattened.get(observation) ?? flatten(observation, undefined);
+  flattened.set(observation, found);
+  return found;
+}
+
+const SUBJECTS = {
+  processes: 'its running services',
+  diskConf: '/etc/corosync/corosync.conf',
+  sharedConf: '/etc/pve/corosync.conf',
+  engine: 'its membership and votes (corosync-quorumtool)',
+  statistics: 'its statistics (corosync-cmapctl -m stats)',
+  ringFaults: 'its links (corosync-cfgtool)',
+  pacemaker: 'the status of Pacemaker (crm_mon)',
+  software: 'the versions of its packages',
+  units: 'the state of its services (systemctl)',
+  sbd: 'the settings of sbd',
+} as const;
+
+/** A sentence for each of these facts that could not be read. */
+export const listGaps = (
+  observation: Observation,
+  names = Object.keys(SUBJECTS) as readonly (keyof typeof SUBJECTS)[],
+): string[] =>
+  names.flatMap((name) => {
+    const fact = observation[name];
+    if (fact.state !== 'unreadable' || fact.reason === NOT_COLLECTED) return [];
+    return `${SUBJECTS[name]}: ${fact.reason.replace(/[.!?]?$/, '.')}`;
+  });
+
+/** Corosync is installed, or has left a file. */
+export const hasCorosync = ({ conf, running, versions }: Inspection): boolean =>
+  versions.corosync !== null || versions.packages.has('corosync') || conf !== null || running.corosync;
+
+/** A node of Proxmox VE without the cluster's /etc/pve: it votes, but neither its guests nor corosync.conf can be changed there. */
+export const lacksTree = ({ manager, running, treeConf }: Inspection): boolean =>
+  manager === 'proxmox' && running.corosync && treeConf === null;
+
+/** The faults that keep a node from taking part, an outage first. An engine that has not answered is not known to have one. */
+export function faultsOf(observation: Observation): readonly NodeFinding[] {
+  const { agent, engine, pmxcfs, sharedConf } = observation;
+  if (agent.state === 'known') return agent.value.findings;
+  const facts = inspectionOf(observation);
+  if (facts.treeHangs)
+    return [fault('files', 'tree-hangs', 'requests to /etc/pve time out: see "journalctl -u pve-cluster"')];
+  if (facts.status?.state.kind === 'down' && engine.state !== 'unreadable')
+    return [fault('engine', 'failed', facts.status.state.reason)];
+  if (facts.status === null || !lacksTree(facts)) return [];
+  if (pmxcfs.state === 'absent')
+    return [fault('files', 'trouble', 'pve-cluster is not running: systemctl start pve-cluster')];
+  return sharedConf.state === 'absent'
+    ? [fault('files', 'trouble', '/etc/pve has no corosync.conf, so pmxcfs runs as on a standalone host')]
+    : [];
+}

@@ -1,0 +1,175 @@
+/**
+ * What is known about one host, as plain JSON without secrets. agent/inspect/observation collects it with a shell, and
+ * from-agent.ts converts the report of our agent. It keeps the files apart from the running state.
+ */
+import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
+import type { RetransmitCount } from '../cluster/retransmits.ts';
+import type { NodeFinding } from '../node/fault.ts';
+import type { InterfaceAddress, LoadCounters, MachineLoad } from '../readers/machine-questions.ts';
+import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
+import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
+import type { EngineStatus } from './engine-status.ts';
+import type { TrialState } from './trial-state.ts';
+
+/** `atMs`: when it was read. `sinceMs`: when this value was first read. Both by the observer's clock. */
+export type Fact<T> =
+  | { readonly state: 'known'; readonly value: T; readonly atMs: number; readonly sinceMs: number }
+  | { readonly state: 'absent'; readonly atMs: number }
+  | { readonly state: 'unreadable'; readonly reason: string; readonly atMs: number };
+
+export const known = <T>(value: T, atMs: number): Fact<T> => ({ state: 'known', value, atMs, sinceMs: atMs });
+export const absent = (atMs: number): Fact<never> => ({ state: 'absent', atMs });
+export const unreadable = (reason: string, atMs: number): Fact<never> => ({ state: 'unreadable', reason, atMs });
+export const knownOrAbsent = <T>(value: T | null, atMs: number): Fact<T> =>
+  value === null ? absent(atMs) : known(value, atMs);
+
+/** The reason for a fact that nobody has asked for. */
+export const NOT_COLLECTED = 'it was not collected';
+
+export const valueOf = <T>(fact: Fact<T>): T | null => (fact.state === 'known' ? fact.value : null);
+
+export interface Software {
+  /** The versions that the programs report themselves. */
+  readonly corosync: string | null;
+  readonly proxmox: string | null;
+  readonly packages: Readonly<Record<string, string>>;
+  /** The programs that a rollback timer needs and that are not installed. */
+  readonly missingTools: readonly string[];
+  /** Signs that pcs or crmsh is installed and in use. */
+  readonly toolSigns: readonly string[];
+}
+
+export interface Unit {
+  /** ActiveState of systemd; empty without systemd. */
+  readonly state: string;
+  /** UnitFileState, such as `enabled` or `masked`. */
+  readonly boot: string;
+}
+
+/** A cluster and its nodes, as one configuration describes them. */
+export type ClusterSettings = Pick<
+  EngineStatus,
+  'clusterName' | 'configVersion' | 'engine' | 'localNode' | 'members' | 'transport'
+>;
+
+interface Statistics {
+  readonly links: readonly KnetLink[];
+  readonly ring: RingStatistics | null;
+  readonly pauses: readonly Pause[];
+  /** The last three readings of the counter, the oldest first. */
+  readonly retransmits: readonly RetransmitCount[];
+}
+
+export interface PacemakerResource {
+  readonly id: string;
+  readonly isFenceDevice: boolean;
+  readonly isClone: boolean;
+  readonly needsPromotion: boolean;
+  readonly isWanted: boolean;
+  readonly isManaged: boolean;
+  /** Of a clone, the state of its worst instance. */
+  readonly state: 'running' | 'starting' | 'stopping' | 'moving' | 'stopped' | 'failed' | 'blocked';
+  /** The online nodes on which it is active. */
+  readonly nodes: readonly string[];
+  readonly promotedOn: readonly string[];
+}
+
+export interface PacemakerStatus {
+  readonly dc: string | null;
+  readonly isQuorate: boolean;
+  /** Maintenance mode is on. */
+  readonly isPaused: boolean;
+  /** `nodeId` is null for a remote node. */
+  readonly nodes: readonly { readonly name: string; readonly nodeId: number | null; readonly state: string }[];
+  readonly resources: readonly PacemakerResource[];
+}
+
+export interface NodeStandby {
+  readonly nodeId: number;
+  readonly sinceMs: number | null;
+  readonly by: string | null;
+  readonly isForeign?: boolean;
+}
+
+export interface AgentFacts {
+  /** The findings of the node itself, an outage first. */
+  readonly findings: readonly NodeFinding[];
+  readonly diskVersion: number | null;
+  /** Null while its pmxcfs does not run. */
+  readonly fileSystem: {
+    readonly synced: boolean;
+    readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };
+  } | null;
+  /** A sentence about the open change of the cluster. */
+  readonly underWay: string | null;
+  /** The number of guests of each node that has some; null when it is unknown. */
+  readonly guestCounts: readonly { readonly node: string; readonly guests: number }[] | null;
+}
+
+export interface Observation {
+  readonly version: 1;
+  readonly source: 'agent' | 'shell';
+  /** The last contact. It found no sign that the facts have changed since they were read. */
+  readonly atMs: number;
+
+  readonly system: Fact<{ readonly hostname: string; readonly os: string; readonly hasSystemd: boolean }>;
+  readonly clock: Fact<{ readonly nowMs: number; readonly uptimeS: number; readonly counters: LoadCounters | null }>;
+  readonly load: Fact<MachineLoad>;
+  readonly software: Fact<Software>;
+  readonly addresses: Fact<readonly InterfaceAddress[]>;
+  /** The names of the cluster daemons that run. */
+  readonly processes: Fact<readonly string[]>;
+  /** The installed services, by their names without `.service`. */
+  readonly units: Fact<Readonly<Record<string, Unit>>>;
+
+  /** /etc/corosync/corosync.conf and /etc/pve/corosync.conf, without an inline key. */
+  readonly diskConf: Fact<string>;
+  readonly sharedConf: Fact<string>;
+  /** The beginning of the SHA-256 of the cluster key. */
+  readonly keyDigest: Fact<string>;
+  /** The CIB on the disk. `draftedConf` stands in for a corosync.conf that is lost. */
+  readonly cib: Fact<{ readonly hasResources: boolean; readonly draftedConf: string | null }>;
+  /** The cluster that the files describe, even if they are damaged. Absent on a standalone host. */
+  readonly configured: Fact<ClusterSettings>;
+
+  /** The keys of the running Corosync (cmap_keys(7)). */
+  readonly runningConf: Fact<Readonly<Record<string, string>>>;
+  /** The membership and votes of this node, from the running engine alone. */
+  readonly engine: Fact<EngineStatus>;
+  readonly engineAgeS: Fact<number>;
+  readonly statistics: Fact<Statistics>;
+  /** The faults of the redundant rings of Corosync 1 and 2. */
+  readonly ringFaults: Fact<readonly { readonly link: number; readonly fault: string }[]>;
+
+  /** Absent while /etc/pve is not mounted. `offline`: the ids of the nodes whose pmxcfs it does not see; null when unknown. */
+  readonly pmxcfs: Fact<{ readonly hangs: boolean; readonly offline: readonly number[] | null }>;
+  readonly proxmoxHa: Fact<ProxmoxHa>;
+  /** The guests of Proxmox VE that have a process on this host: `vm:100`. `leaving`: those that it is migrating away. */
+  readonly guests: Fact<{ readonly running: readonly string[]; readonly leaving: readonly string[] }>;
+  readonly pacemaker: Fact<PacemakerStatus>;
+  readonly sbd: Fact<SbdState & { readonly hasTimeoutOption: boolean }>;
+  readonly standby: Fact<readonly NodeStandby[]>;
+
+  /** The change that a rollback timer of the app watches. */
+  readonly trial: Fact<TrialState>;
+  readonly agent: Fact<AgentFacts>;
+}
+
+const NO_VOTES = { quorate: false, expectedVotes: 0, highestExpected: 0, totalVotes: 0, quorum: 0, flags: [] };
+
+/** The status of the running engine. Without one, the engine is down, and the nodes are those of the files. Null on a standalone host. */
+export function statusOf(observation: Observation): EngineStatus | null {
+  const { configured, engine } = observation;
+  if (engine.state === 'known') return engine.value;
+  if (configured.state !== 'known') return null;
+  const state = { kind: 'down', reason: whyNoEngine(observation) } as const;
+  return { ...configured.value, state, ringId: null, links: [], quorum: NO_VOTES };
+}
+
+function whyNoEngine({ engine, processes, units }: Observation): string {
+  if (engine.state === 'unreadable') return 'Corosync is not responding';
+  if (valueOf(processes)?.includes('corosync') === true) return 'Corosync is still running its example configuration';
+  return valueOf(units)?.['corosync']?.state === 'failed' ? 'corosync.service has failed' : 'Corosync is not running';
+}
+
+export const hostnameOf = ({ system }: Observation): string => valueOf(system)?.hostname ?? '';

@@ -1,0 +1,165 @@
+/** The shell commands that collect the observation of a host. They change nothing. Pure. */
+import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
+import {
+  ADDRESSES_AND_SERVICE_IPS,
+  hangScript,
+  KEY_DIGEST,
+  LOAD_COUNTERS,
+} from '../../health/readers/machine-questions.ts';
+import { HA_FILES_SHELL, HA_MANAGER_SHELL, haNodeShell } from '../../health/readers/proxmox-ha.ts';
+import { READ_STATS } from '../../health/readers/read-cmap.ts';
+import { NO_FILE, readFile, type Question } from '../../health/readers/sections.ts';
+import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
+import { CIB_STANDBY } from './read-standby.ts';
+
+export const LOCAL_CONF = '/etc/corosync/corosync.conf';
+export const TREE_CONF = '/etc/pve/corosync.conf';
+export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
+
+/** What has changed on a host. signs.ts finds that out. */
+export type Change = 'software' | 'files' | 'services' | 'ring' | 'pacemaker' | 'pmxcfs' | 'guests';
+
+export interface ObservationQuestion extends Question {
+  /** These changes make the answer old. */
+  readonly after: readonly Change[];
+  /** It is also asked at this interval, in seconds, because not every change gives a sign. */
+  readonly everyS?: number;
+  /** Even a procedure relies on the signs for this one. */
+  readonly isExpensive?: true;
+  readonly needs?: 'corosync' | 'pacemaker' | 'proxmox' | 'pmxcfs';
+}
+
+const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 pve-cluster pve-ha-manager pve-manager';
+export const UNITS =
+  'corosync corosync-qdevice corosync-qnetd pacemaker sbd dlm pve-cluster pve-ha-crm pve-ha-lrm watchdog-mux'.split(
+    ' ',
+  );
+const DAEMONS = 'corosync-qdevice corosync-qnetd pacemakerd sbd dlm_controld pmxcfs watchdog-mux';
+
+/** A plan may be running `corosync -t` at the same moment. One pidof finds all daemons, because each call reads all of /proc. */
+const PROCESSES = `for pid in $(pidof corosync ${DAEMONS}); do
+  read -r name 2>/dev/null < "/proc/$pid/comm" || continue
+  [ "$name" != corosync ] || tr '\\0' ' ' 2>/dev/null < "/proc/$pid/cmdline" | grep -qv 'corosync -t' || continue
+  # The kernel keeps 15 characters of a name.
+  case $name in corosync-qdevic) echo corosync-qdevice ;; *) echo "$name" ;; esac
+done
+exit 0`;
+
+const UNIT_STATES = `if [ -d /run/systemd/system ]; then
+  systemctl show -p Id,LoadState,ActiveState,UnitFileState ${UNITS.map((unit) => `${unit}.service`).join(' ')}
+  exit
+fi
+for unit in ${UNITS.join(' ')}; do
+  [ -e "/etc/init.d/$unit" ] || continue
+  boot=disabled
+  for link in /etc/rc2.d/S??"$unit"; do [ ! -e "$link" ] || boot=enabled; done
+  printf 'Id=%s.service\\nLoadState=loaded\\nUnitFileState=%s\\n\\n' "$unit" "$boot"
+done`;
+
+/** pcsd writes known-hosts at "pcs host auth", and crmsh the other files at "crm cluster init". */
+export const TOOL_SIGNS = `for tool in pcs crm; do ! command -v $tool >/dev/null || echo $tool; done
+! grep -qs '"token"' /var/lib/pcsd/known-hosts || echo pcs-known-hosts
+! grep -qs '^[[:space:]]*cluster_uuid:' ${LOCAL_CONF} || echo pcs-uuid
+[ ! -s /etc/csync2/key_hagroup ] || echo crm-csync2
+! grep -qs '^hosts *=' /etc/crm/crm.conf /root/.config/crm/crm.conf || echo crm-hosts
+! grep -qs 'Cluster [Ii]nternal on' /var/lib/pacemaker/.ssh/id_*.pub ~hacluster/.ssh/id_*.pub || echo crm-key
+! grep -qs '^[[:space:]]*transport:[[:space:]]*udpu' ${LOCAL_CONF} || echo udpu`;
+
+/** A node that has left its cluster may still have the CIB, but has neither corosync.conf nor the authkey. */
+const CIB_SUMMARY = `[ -e ${CIB_FILE} ] || exit ${NO_FILE}
+! grep -q '<primitive ' ${CIB_FILE} || echo has-resources
+if [ -e ${LOCAL_CONF} ] || [ -e /etc/corosync/authkey ]; then grep -e '<node ' -e 'name="cluster-name"' ${CIB_FILE}; fi
+exit 0`;
+
+const TRIAL = `cd ${TRIAL_DIRECTORY} 2>/dev/null && [ -e meta.json ] || exit ${NO_FILE}
+cat meta.json && echo && cat deadline phase && { cat decided 2>/dev/null || echo open; } || exit 0
+for name in why due incomplete; do [ ! -e "$name" ] || sed "s/^/$name /" "$name"; done
+[ ! -e outcome ] || cat outcome
+exit 0`;
+
+/** Does not use /etc/pve, so it also answers on a node that has lost its cluster. A task without a status is still running. */
+const GUESTS = `for file in /run/qemu-server/*.pid; do
+  { read -r pid < "$file" && read -r name < "/proc/$pid/comm"; } 2>/dev/null || continue
+  id=\${file##*/}
+  case $name in kvm | qemu*) echo "vm:\${id%.pid}" ;; esac
+done
+for file in /sys/fs/cgroup/lxc/*/cgroup.events /sys/fs/cgroup/unified/lxc/*/cgroup.events; do
+  read -r _ populated 2>/dev/null < "$file" || continue
+  id=\${file%/*}
+  [ "$populated" != 1 ] || echo "ct:\${id##*/}"
+done
+[ ! -e /var/log/pve/tasks/active ] || sed -n 's/.*:qmigrate:\\([0-9]*\\):.* [01]$/leaving vm:\\1/p' /var/log/pve/tasks/active`;
+
+/** Older versions know only --as-xml. */
+export const CRM_MON = 'crm_mon --one-shot --inactive --output-as=xml 2>/dev/null || crm_mon --inactive --as-xml';
+
+/** These cost no process, and are asked at every contact. */
+export const CLOCK_QUESTIONS: readonly Question[] = [
+  { name: 'uptime', seconds: 0, command: 'read -r line < /proc/uptime && echo "$line"' },
+  { name: 'load', seconds: 0, command: LOAD_COUNTERS },
+  { name: 'ha-node', seconds: 0, command: haNodeShell(TRIAL_DIRECTORY) },
+];
+
+const software = (name: string, command: string, seconds = 15): ObservationQuestion => ({
+  name,
+  command,
+  seconds,
+  after: ['software'],
+  everyS: Infinity,
+  isExpensive: true,
+});
+
+/** The membership comes first, because it is the most urgent. /etc/pve comes last, because it may hang. */
+export const QUESTIONS: readonly ObservationQuestion[] = [
+  { name: 'running', command: PROCESSES, after: ['services', 'ring'] },
+  { name: 'quorum', command: 'corosync-quorumtool -s', after: ['ring'], everyS: 60, needs: 'corosync' },
+  { name: 'cmap', command: 'corosync-cmapctl', after: ['ring', 'files'], needs: 'corosync' },
+  { name: 'stats', command: READ_STATS, after: ['ring'], everyS: 30, needs: 'corosync' },
+  { name: 'objects', command: 'corosync-objctl', after: ['ring'], needs: 'corosync' },
+  { name: 'links', command: 'corosync-cfgtool -s', after: ['ring'], needs: 'corosync' },
+  { name: 'runs-for', command: 'ps -o etimes= -C corosync', after: ['services'], isExpensive: true, needs: 'corosync' },
+  { name: 'now', command: 'date +%s; cat /proc/uptime', after: ['services'] },
+  { name: 'system', command: 'uname -n; [ ! -d /run/systemd/system ] || echo systemd', after: ['files', 'services'] },
+  { name: 'conf', command: readFile(LOCAL_CONF), after: ['files'] },
+  { name: 'key', command: KEY_DIGEST, after: ['files'] },
+  { name: 'trial', command: TRIAL, after: ['files'] },
+  { name: 'addresses', command: ADDRESSES_AND_SERVICE_IPS, after: ['ring'], everyS: 30 },
+  { name: 'units', command: UNIT_STATES, after: ['services'], seconds: 15, isExpensive: true },
+  { name: 'sbd', command: SBD_SHELL, after: ['services', 'files'] },
+  { name: 'cib', command: CIB_SUMMARY, after: ['files'], isExpensive: true },
+  { name: 'tool-signs', command: TOOL_SIGNS, after: ['software', 'files'], isExpensive: true },
+  {
+    name: 'monitor',
+    command: CRM_MON,
+    after: ['pacemaker', 'ring', 'services'],
+    everyS: 120,
+    seconds: 8,
+    needs: 'pacemaker',
+  },
+  { name: 'standby', command: CIB_STANDBY, after: ['pacemaker', 'services'], needs: 'pacemaker' },
+  software('os', '. /etc/os-release 2>/dev/null; printf %s "${PRETTY_NAME:-$(uname -sr)}"'),
+  software('corosync-version', 'corosync -v'),
+  software('pve-version', 'pveversion'),
+  software('crm-version', 'crm --version'),
+  software(
+    'packages',
+    `{ dpkg-query -W -f='\${Package} \${Version} \${Status}\\n' ${PACKAGES} 2>/dev/null; rpm -q --qf '%{NAME} %{VERSION}-%{RELEASE} installed\\n' ${PACKAGES} 2>/dev/null; } | grep ' installed$'; exit 0`,
+  ),
+  software(
+    'trial-tools',
+    'for tool in setsid sha256sum corosync-cfgtool; do command -v $tool >/dev/null || echo $tool; done; exit 0',
+  ),
+  { name: 'tree-mount', command: "grep -m 1 ' /etc/pve fuse' /proc/mounts", after: ['services', 'pmxcfs'] },
+  { name: 'guests', command: GUESTS, after: ['guests'], everyS: 20, needs: 'proxmox' },
+  // This comes before the reads, because one that hangs is a request that waits.
+  { name: 'tree-hangs', command: hangScript('/etc/pve'), after: ['pmxcfs'], needs: 'proxmox' },
+  { name: 'tree-conf', command: readFile(TREE_CONF), after: ['pmxcfs', 'files', 'services'], needs: 'pmxcfs' },
+  { name: 'tree-members', command: 'cat /etc/pve/.members', after: ['pmxcfs', 'ring', 'services'], needs: 'pmxcfs' },
+  // Before the manager's status, so that a command which is processed in between shows in one of them.
+  { name: 'ha-files', command: HA_FILES_SHELL, after: ['pmxcfs', 'services'], everyS: 30, needs: 'pmxcfs' },
+  { name: 'ha-manager', command: HA_MANAGER_SHELL, after: ['pmxcfs', 'services'], everyS: 30, needs: 'pmxcfs' },
+];
+
+/** For the health check and the repair, which collect a part of the observation on a node with our agent. */
+export const pickQuestions = (...names: readonly string[]): Question[] =>
+  QUESTIONS.filter(({ name }) => names.includes(name));

@@ -1,0 +1,176 @@
+/**
+ * Decides which questions are due. A connection to Corosync costs it 10 ms and more, so an idle host is only checked for cheap
+ * signs of a change, and a question is asked again when its sign has changed. Pure.
+ */
+import { findDrift } from '../../conf/running-conf.ts';
+import type { Inspection } from '../../health/observation/inspection.ts';
+import { valueOf } from '../../health/observation/observation.ts';
+import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
+import type { Answer, Question } from '../../health/readers/sections.ts';
+import { SBD_FILES } from '../../pacemaker/fencing/sbd.ts';
+import { CIB_FILE, CLOCK_QUESTIONS, QUESTIONS, TREE_CONF, UNITS } from './questions.ts';
+import type { Change, ObservationQuestion } from './questions.ts';
+import type { TimedAnswers } from './read-observation.ts';
+
+/** A change of one of these files, or of a file in one of these folders, is a sign. */
+const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
+  software: ['/var/lib/dpkg/status', '/usr/bin', '/usr/sbin', '/var/lib/ringmaster/current'],
+  files: [
+    ...['/etc/corosync/*', `${TRIAL_DIRECTORY}/*`, CIB_FILE, '/etc/hostname', ...SBD_FILES],
+    ...['/var/lib/pcsd/known-hosts', '/etc/csync2', '/etc/crm/crm.conf'],
+  ],
+  services: [
+    ...UNITS.map((unit) => `/run/systemd/units/invocation:${unit}.service`),
+    ...['/etc/systemd/system', '/etc/systemd/system/multi-user.target.wants', '/run/systemd/system', '/etc/rc2.d'],
+    '/run/corosync.pid',
+  ],
+  ring: ['/var/log/corosync/corosync.log', '/var/log/cluster/corosync.log', '/run/corosync.pid'],
+  // Pacemaker logs every change of the CIB on every node.
+  pacemaker: ['/var/log/pacemaker/pacemaker.log'],
+  guests: ['/run/qemu-server', '/sys/fs/cgroup/lxc'],
+};
+
+const FILE_SIGNS: Question = {
+  name: 'file-signs',
+  seconds: 0,
+  command: `stat -c '%n %i %h %s %y' ${Object.values(WATCHED).flat().join(' ')} 2>/dev/null
+for file in /sys/fs/fuse/connections/*/waiting; do read -r line 2>/dev/null < "$file" && echo "waiting $line"; done
+true`,
+};
+
+const PMXCFS_SIGNS: Question = {
+  name: 'pmxcfs-signs',
+  seconds: 0,
+  command: `$limit head -c 1M ${TREE_CONF} /etc/pve/.members /etc/pve/ha/crm_commands /etc/pve/ha/resources.cfg /etc/pve/ha/manager_status`,
+};
+
+const RING_SIGNS = 'ring-signs';
+const COUNTERS = ['operational_entered', 'mcast_retx', 'mcast_rx', 'mcast_tx'].map((name) => `stats.srp.${name}`);
+
+function ringSigns({ links }: Inspection): Question {
+  const connected = links.map(({ link, peer }) => `stats.knet.node${peer}.link${link}.connected`);
+  const keys = [...COUNTERS, ...connected].join(' ');
+  return { name: RING_SIGNS, seconds: 0, command: `$limit corosync-cmapctl -m stats -g ${keys}` };
+}
+
+/** Corosync reports a change of membership by itself, but not the failure of a redundant link. Seconds. */
+const SIGNS_EVERY_S = 6;
+const SINGLE_LINK_SIGNS_EVERY_S = 12;
+const DEFAULT_EVERY_S = 600;
+/** Contacts come at uneven intervals. */
+const EARLY_MS = 500;
+
+export interface Contact {
+  readonly answers: TimedAnswers;
+  /** Null at the first contact. */
+  readonly last: Inspection | null;
+  readonly nowMs: number;
+}
+
+const isOlder = ({ answers, nowMs }: Contact, name: string, seconds: number): boolean =>
+  nowMs - (answers.get(name)?.atMs ?? -Infinity) >= seconds * 1000 - EARLY_MS || !answers.has(name);
+
+/** The first questions of a contact. `isThorough`: everything is read afterwards, so all signs must be taken before. */
+export function listSignQuestions(contact: Contact, isThorough: boolean): Question[] {
+  const { last } = contact;
+  const isDue = (name: string, seconds: number): boolean =>
+    isThorough || contact.answers.get(name)?.kind === 'late' || isOlder(contact, name, seconds);
+  const hasOneLink = last !== null && last.links.length > 0 && last.links.every(({ link }) => link === 0);
+  const checksRing = isDue(RING_SIGNS, hasOneLink ? SINGLE_LINK_SIGNS_EVERY_S : SIGNS_EVERY_S);
+  return [
+    ...CLOCK_QUESTIONS,
+    FILE_SIGNS,
+    ...(last?.running.corosync === true && checksRing ? [ringSigns(last)] : []),
+    ...(last?.manager === 'proxmox' && isDue(PMXCFS_SIGNS.name, SIGNS_EVERY_S) ? [PMXCFS_SIGNS] : []),
+  ];
+}
+
+const textOf = (answer: Answer | undefined): string => (answer?.kind === 'said' ? answer.text : `${answer?.kind}`);
+
+/** `before`: the answers of the last contact. */
+export function findChanges(before: TimedAnswers, { answers, last }: Contact): Set<Change> {
+  const differs = (name: string, isRelevant: (line: string) => boolean = () => true): boolean => {
+    const [old, now] = [before, answers].map((all) =>
+      textOf(all.get(name))
+        .replace(/"timestamp": ?\d+/g, '')
+        .split('\n')
+        .filter(isRelevant)
+        .join(),
+    );
+    return old !== now;
+  };
+  const isOf = (paths: readonly string[]) => (line: string) =>
+    paths.some((path) => line.startsWith(path.endsWith('*') ? path.slice(0, -1) : `${path} `));
+  const changes = new Set(
+    (Object.keys(WATCHED) as Change[]).filter((change) => differs(FILE_SIGNS.name, isOf(WATCHED[change] ?? []))),
+  );
+  if (changes.has('services')) changes.add('ring');
+  const isTraffic = (line: string): boolean => /mcast_[rt]x /.test(line);
+  const ring = answers.get(RING_SIGNS);
+  // Corosync 1 and 2 have no statistics to go by.
+  const isBlind = ring !== before.get(RING_SIGNS) && (ring?.kind !== 'said' || ring.code !== 0);
+  if (isBlind || differs(RING_SIGNS, (line) => !isTraffic(line))) changes.add('ring');
+  // An idle Pacemaker sends no messages.
+  if (differs(RING_SIGNS, isTraffic)) changes.add('pacemaker');
+  if (differs(PMXCFS_SIGNS.name) || differs(FILE_SIGNS.name, (line) => line.startsWith('waiting ')))
+    changes.add('pmxcfs');
+  for (const change of last === null ? [] : listUnsettled(last)) changes.add(change);
+  return changes;
+}
+
+/** These states can end without a sign. */
+function listUnsettled({ observation, systemd, treeHangs }: Inspection): Change[] {
+  const { diskConf, engine, pacemaker, processes, sharedConf, units } = observation;
+  const isStarting = Object.values(valueOf(units) ?? {}).some(({ state }) => state.endsWith('ing'));
+  const holds = {
+    services: !systemd || isStarting || processes.state === 'unreadable',
+    files: diskConf.state === 'unreadable',
+    ring: engine.state === 'unreadable',
+    pacemaker: pacemaker.state === 'unreadable',
+    pmxcfs: treeHangs || sharedConf.state === 'unreadable',
+  };
+  return (Object.keys(holds) as (keyof typeof holds)[]).filter((change) => holds[change]);
+}
+
+function isUseless({ name, needs }: ObservationQuestion, last: Inspection, changes: ReadonlySet<Change>): boolean {
+  if (changes.has('software')) return false;
+  const mayHaveStarted = changes.has('services') || changes.has('ring');
+  if (name === 'objects' && last.major !== 1) return true;
+  if (name === 'links' && last.links.length > 0) return true;
+  if (needs === 'corosync') return !last.running.corosync && !mayHaveStarted;
+  if (needs === 'pacemaker') return last.manager === 'proxmox' || (!last.running.pacemaker && !mayHaveStarted);
+  return needs !== undefined && last.manager !== 'proxmox';
+}
+
+/** Neither a reload nor the vote of a QDevice gives a sign. */
+function isAwaited({ name }: Question, contact: Contact, { cmap, conf, status }: Inspection): boolean {
+  if (name === 'cmap') return conf !== null && cmap.size > 0 && findDrift(conf, cmap).length > 0;
+  const device = status?.quorum.witness;
+  if (name !== 'quorum' || device === undefined) return false;
+  return isOlder(contact, name, device.members.every(({ votes }) => votes) ? 15 : 3);
+}
+
+const LIVE: readonly Change[] = ['files', 'services', 'ring', 'pacemaker', 'pmxcfs', 'guests'];
+
+/** The questions that follow the signs. `isThorough`: all but the expensive ones are asked in any case. */
+export function listDueQuestions(contact: Contact, changes: ReadonlySet<Change>, isThorough: boolean): Question[] {
+  const { answers, last } = contact;
+  if (last === null) return [...QUESTIONS];
+  const assumed = isThorough ? new Set([...changes, ...LIVE]) : changes;
+  return QUESTIONS.filter((question) => {
+    const { after, everyS = DEFAULT_EVERY_S, isExpensive = false, name } = question;
+    if (isUseless(question, last, assumed)) return false;
+    const hasFailed = answers.get(name)?.kind === 'late' || answers.get(name)?.kind === 'cut';
+    const isChanged = after.some((change) => (isExpensive ? changes : assumed).has(change));
+    return (
+      isChanged || isOlder(contact, name, hasFailed ? SIGNS_EVERY_S : everyS) || isAwaited(question, contact, last)
+    );
+  });
+}
+
+/** The questions that would wait in vain, because the program behind them has not answered its sign. */
+export function isBlocked({ name }: Question, signs: readonly Question[], answers: TimedAnswers): boolean {
+  const { needs } = QUESTIONS.find((question) => question.name === name) ?? {};
+  const sign = needs === 'corosync' ? RING_SIGNS : needs === 'pmxcfs' ? PMXCFS_SIGNS.name : '';
+  return signs.some((asked) => asked.name === sign) && answers.get(sign)?.kind === 'late';
+}

@@ -1,0 +1,30 @@
+/** The one way to read config.db of Proxmox VE. */
+export const PVE_DATABASE = '/var/lib/pve-cluster/config.db';
+
+/**
+ * Defines `copy_database FILE`, which works while pmxcfs runs. pmxcfs holds no SQLite lock, so sqlite3 would delete the write-ahead
+ * log that is in use. The two files are copied instead, and the copy counts only if neither has changed meanwhile.
+ */
+export const COPY_DATABASE = `database_digest() { cat "$1" "$1-wal" 2>/dev/null | sha256sum; }
+copy_database() {
+  for _ in 1 2 3 4 5 6 7 8 9 10; do
+    before=$(database_digest ${PVE_DATABASE})
+    rm -f "$1-wal" "$1-shm"
+    cat ${PVE_DATABASE} > "$1" || return
+    [ ! -e ${PVE_DATABASE}-wal ] || cat ${PVE_DATABASE}-wal > "$1-wal" || return
+    if [ "$before" = "$(database_digest "$1")" ] && [ "$before" = "$(database_digest ${PVE_DATABASE})" ]; then return 0; fi
+    sleep 1
+  done
+  echo 'config.db changes too often to be copied.'
+  return 1
+}
+`;
+
+/** Leaves the shell in a temporary folder that has a copy named `db`. */
+export const OPEN_DATABASE_COPY = `${COPY_DATABASE}work=$(mktemp -d) || exit 1
+trap 'rm -rf "$work"' EXIT
+trap 'exit 124' TERM
+cd "$work" && copy_database db || exit 1`;
+
+/** The row of inode 0 counts the changes of /etc/pve (src/pmxcfs/database.c). The package pve-cluster depends on sqlite3. */
+export const COUNTER_QUERY = 'SELECT version FROM tree WHERE inode = 0';

@@ -1,0 +1,137 @@
+/** Keeps the observation of a host without our agent up to date, over one connection. agent/inspect/observation decides what to ask. */
+import { inspectionOf, type Inspection } from '../../../agent/health/observation/inspection.ts';
+import type { Observation } from '../../../agent/health/observation/observation.ts';
+import type { Answers, Question } from '../../../agent/health/readers/sections.ts';
+import type { Change } from '../../../agent/inspect/observation/questions.ts';
+import {
+  readObservation,
+  readSecrets,
+  type TimedAnswers,
+} from '../../../agent/inspect/observation/read-observation.ts';
+import {
+  findChanges,
+  isBlocked,
+  listDueQuestions,
+  listSignQuestions,
+} from '../../../agent/inspect/observation/signs.ts';
+import { sanitized } from '../agent/received.ts';
+import type { Executed, SshConnection } from '../ssh/connection.ts';
+import { HOST_SILENT, ShellSession } from './shell-session.ts';
+
+interface WatcherEvents {
+  observed(inspection: Inspection): void;
+  /** A package was installed or removed. That may be our agent. */
+  softwareChanged(): void;
+}
+
+interface Contact {
+  isThorough: boolean;
+  readonly changes: Set<Change>;
+  readonly result: Promise<Inspection>;
+}
+
+export class HostWatcher {
+  readonly #ssh: Pick<SshConnection, 'open'>;
+  readonly #events: WatcherEvents;
+  #session: Promise<ShellSession> | null = null;
+  #answers: TimedAnswers = new Map();
+  #last: Inspection | null = null;
+  #running: Promise<unknown> = Promise.resolve();
+  /** The contact that has not begun yet. All who ask meanwhile share it. */
+  #next: Contact | null = null;
+  #isClosed = false;
+
+  constructor(ssh: Pick<SshConnection, 'open'>, events: WatcherEvents) {
+    this.#ssh = ssh;
+    this.#events = events;
+  }
+
+  /** Reads what may have changed. Rejects when the host does not respond. */
+  async poll(): Promise<Inspection> {
+    const inspection = await this.#schedule(false);
+    // Only a poll starts the follower, so one that fails at once cannot cause a loop.
+    if (inspection.quorum !== null) (await this.#open()).followQuorum();
+    return inspection;
+  }
+
+  /** Reads everything again that a procedure relies on. No answer is older than this call. */
+  inspect(): Promise<Inspection> {
+    return this.#schedule(true);
+  }
+
+  async ask(questions: readonly Question[]): Promise<Answers> {
+    return (await this.#open()).ask(questions);
+  }
+
+  async exec(script: string): Promise<Executed> {
+    return (await this.#open()).exec(script);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#session?.then((session) => session.close()).catch(() => undefined);
+  }
+
+  #open(): Promise<ShellSession> {
+    if (this.#isClosed) return Promise.reject(new Error(HOST_SILENT));
+    const open = (): Promise<ShellSession> =>
+      this.#isClosed
+        ? Promise.reject(new Error(HOST_SILENT))
+        : ShellSession.open(this.#ssh, () => void this.#schedule(false, 'ring').catch(() => undefined));
+    this.#session = this.#session?.then((session) => (session.isOpen ? session : open()), open) ?? open();
+    return this.#session;
+  }
+
+  #schedule(isThorough: boolean, change?: Change): Promise<Inspection> {
+    const next: Contact = this.#next ?? {
+      isThorough,
+      changes: new Set(),
+      result: this.#running.then(() => {
+        this.#next = null;
+        return this.#contact(next.isThorough, next.changes);
+      }),
+    };
+    this.#next = next;
+    this.#running = next.result.catch(() => undefined);
+    next.isThorough ||= isThorough;
+    if (change !== undefined) next.changes.add(change);
+    return next.result;
+  }
+
+  /** Nothing is stored before all answers are in, so a sign is never used up without its questions. */
+  async #contact(isThorough: boolean, announced: ReadonlySet<Change>): Promise<Inspection> {
+    const last = this.#last;
+    const answers = new Map(this.#answers);
+    const ask = async (questions: readonly Question[]): Promise<void> => {
+      const atMs = Date.now();
+      if (questions.length > 0)
+        for (const [name, answer] of await this.ask(questions)) answers.set(name, { ...answer, atMs });
+    };
+    // On a busy node a question may time out once.
+    const askTwice = async (questions: readonly Question[]): Promise<void> => {
+      await ask(questions);
+      await ask(questions.filter(({ name }) => answers.get(name)?.kind === 'late'));
+    };
+    const contact = { answers, last, nowMs: Date.now() };
+    const signs = listSignQuestions(contact, isThorough || announced.size > 0);
+    await askTwice(signs);
+    const changes = new Set([...announced, ...findChanges(this.#answers, contact)]);
+    const due = listDueQuestions(contact, changes, isThorough);
+    const blocked = due.filter((question) => isBlocked(question, signs, answers));
+    for (const { name } of blocked) answers.set(name, { kind: 'late', atMs: Date.now() });
+    await askTwice(due.filter((question) => !blocked.includes(question)));
+
+    const observation = withoutControlCharacters(readObservation(answers, Date.now(), last?.observation));
+    const inspection = inspectionOf(observation, readSecrets(answers));
+    [this.#answers, this.#last] = [answers, inspection];
+    if (this.#isClosed) return inspection;
+    this.#events.observed(inspection);
+    if (last !== null && changes.has('software')) this.#events.softwareChanged();
+    return inspection;
+  }
+}
+
+/** The texts of corosync.conf must stay as they are. Throws LimitExceeded for an observation that no real host gives. */
+function withoutControlCharacters({ diskConf, runningConf, sharedConf, ...rest }: Observation): Observation {
+  return { ...sanitized(rest), diskConf, runningConf, sharedConf };
+}
