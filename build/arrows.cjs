@@ -200,6 +200,8 @@ module.exports = {
           '^agent/changes/dependents/answer-words\\.ts$',
           // The app examines the nodes for a check-up as `pvecm doctor` does.
           '^agent/inspect/checkup/(ask-node|questions|read-answers)\\.ts$',
+          // The app collects the observation of a host without our agent.
+          '^agent/inspect/observation/',
           // A network test is planned and judged in the desktop: its hosts may not reach one another.
           '^agent/probe/(checks|plan|report|result)\\.ts$',
           // The app keeps tasks of hosts without our agent in the same format.

@@ -13,6 +13,7 @@ import { benchOpenFile } from './open-file.ts';
 import { benchRing } from './ring.ts';
 import { benchSizes } from './sizes.ts';
 import { benchVisits } from './visits.ts';
+import { benchWatching } from './watching.ts';
 import { benchWindow } from './window.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
@@ -30,6 +31,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   ring: benchRing,
   sizes: benchSizes,
   visits: benchVisits,
+  watching: benchWatching,
   window: benchWindow,
 };
 

@@ -27,7 +27,7 @@ export interface MemberDown {
 export type ClusterHealth = Verdict;
 
 /** Nodes that hear each other, but not the rest of the cluster. */
-export interface ClusterIsland {
+interface ClusterIsland {
   readonly nodeIds: readonly number[];
   /** Tells whether the nodes of this island report quorum. */
   readonly quorate: boolean;

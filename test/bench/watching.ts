@@ -1,0 +1,150 @@
+/**
+ * `npm run bench -- watching`: what an idle app costs a node without our agent, and how soon it shows a change of the membership.
+ * The app logs in as a user with sudo rights. The peer is the same node without the app, in alternating spans, and for the delay
+ * Corosync's own log. Proxmox VE has HA armed and a guest on each node.
+ *
+ *   --only pcs,proxmox    --seconds 120    --rounds 2
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { availableParallelism, loadavg, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { until } from '../../agent/os/wait.ts';
+import { quote } from '../../agent/shell-word.ts';
+import { HostApp } from '../../electron/host/app.ts';
+import { resetTarget } from '../apply-matrix/prepare.ts';
+import { buildScenario } from '../apply-matrix/scenario.ts';
+import type { Target, TargetNode } from '../apply-matrix/target.ts';
+import { whyNoHosts } from '../hosts/lab/host-lab.ts';
+import { PcsCluster } from '../hosts/pcs-cluster.ts';
+import { toPcsTarget } from '../hosts/pcs-target.ts';
+import { openProxmoxTarget } from '../hosts/proxmox-target.ts';
+import { median } from './ring-measures.ts';
+
+const CLUSTERS = {
+  pcs: { open: async () => toPcsTarget(await PcsCluster.up()), state: 'plain' },
+  proxmox: { open: openProxmoxTarget, state: 'ha-armed' },
+} as const;
+
+const USER = 'observer';
+/** The first health check runs in this time. */
+const SETTLE_MS = 30_000;
+
+async function run(node: TargetNode, script: string): Promise<string> {
+  const { code, stderr, stdout } = await node.attempt(script);
+  assert.equal(code, 0, `${script}: ${stdout}${stderr}`);
+  return stdout;
+}
+
+const addUser = (node: TargetNode): Promise<string> =>
+  run(
+    node,
+    `set -e
+useradd -m -p '*' ${USER} && mkdir ~${USER}/.ssh
+printf %s ${quote(readFileSync(`${node.login.identityFile}.pub`, 'utf8'))} > ~${USER}/.ssh/authorized_keys
+echo '${USER} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/${USER}`,
+  );
+
+async function withApp<T>({ knownHostsFile, nodes }: Target, work: (app: HostApp) => Promise<T>): Promise<T> {
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
+  const app = new HostApp({ settingsDirectory: folder, knownHostsFile, bundleDirectory: folder, lab: null, shell: 'browser' });
+  try {
+    for (const { login } of nodes) await app.api.addHost({ ...login, user: USER });
+    const isSeen = (): boolean => app.snapshot().hosts.every(({ adopted }) => adopted !== null);
+    assert.ok(await until(isSeen, 90_000, 100), JSON.stringify(app.snapshot().hosts));
+    return await work(app);
+  } finally {
+    app.close();
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** The processor time of all processes of the node and of their ended children, in ticks of 10 ms (proc_pid_stat(5)). */
+const COUNTERS = `cat /proc/[0-9]*/stat 2>/dev/null | sed 's/.*) //' | awk '{ sum += $12 + $13 + $14 + $15 } END { print sum }'
+cat /proc/sys/kernel/ns_last_pid
+journalctl -q --no-pager -o cat | wc -l`;
+
+interface Cost {
+  readonly percent: number;
+  readonly processes: number;
+  readonly lines: number;
+}
+
+/** One login spans the whole measurement, so that it adds nothing to the journal meanwhile. */
+async function measureCost(node: TargetNode, seconds: number): Promise<Cost> {
+  const numbers = (await run(node, `sleep 2\n${COUNTERS}\nsleep ${seconds}\n${COUNTERS}`)).split('\n').map(Number);
+  const [ticks = 0, processes = 0, lines = 0] = [0, 1, 2].map((at) => (numbers[at + 3] ?? 0) - (numbers[at] ?? 0));
+  return { percent: ticks / seconds, processes: processes / seconds, lines };
+}
+
+/** Resolves to the milliseconds from Corosync's log line on the first node to the app's snapshot. */
+async function measureDelay(app: HostApp, { nodes: [first, , last] }: Target, script: string, state: string): Promise<number> {
+  const hasChanged = (): boolean => app.snapshot().clusters[0]?.members.find(({ name }) => name === last.name)?.state === state;
+  const changing = run(last, script);
+  assert.ok(await until(hasChanged, 120_000, 10), `the app does not show ${last.name} as ${state}`);
+  const shownMs = Date.now();
+  await changing;
+  const logged = await run(first, "journalctl -q -o short-unix -u corosync | grep 'QUORUM.* Members\\[' | tail -n 1");
+  return shownMs - Number.parseFloat(logged) * 1000;
+}
+
+async function benchCluster(name: keyof typeof CLUSTERS, seconds: number, rounds: number): Promise<void> {
+  const { open, state } = CLUSTERS[name];
+  const target = await open();
+  const [, node] = target.nodes;
+  const print = (text: string): void => console.log(`${name.padEnd(8)}${text}`);
+  try {
+    await resetTarget(target, buildScenario({ change: 'comment', fault: 'none', state }, target, 100));
+    await Promise.all(target.nodes.map(addUser));
+    const [watched, unwatched]: [Cost[], Cost[]] = [[], []];
+    for (let round = 0; round < rounds; round += 1) {
+      watched.push(await withApp(target, () => sleep(SETTLE_MS).then(() => measureCost(node, seconds))));
+      // systemd ends the manager of a user 10 s after the last session.
+      await sleep(15_000);
+      const left = (await node.attempt(`pgrep -a -u ${USER}; pgrep -a 'corosync-quorum|^sudo$'`)).stdout.trim();
+      print(`processes left after the app has closed: ${left || 'none'}`);
+      unwatched.push(await measureCost(node, seconds));
+    }
+    const units = { percent: '% of a core', processes: 'processes a second', lines: `journal lines in ${seconds} s` };
+    for (const [key, unit] of Object.entries(units)) {
+      const [own = 0, without = 0] = [watched, unwatched].map((costs) => median(costs.map((cost) => cost[key as keyof Cost])));
+      print(`${(own - without).toFixed(2)} ${unit} (${own.toFixed(2)} with the app, ${without.toFixed(2)} without)`);
+    }
+    const delays = await withApp(target, async (app) => {
+      const times: number[] = [];
+      for (let round = 0; round < rounds; round += 1) {
+        await sleep(10_000);
+        times.push(await measureDelay(app, target, 'systemctl stop corosync', 'absent'));
+        await sleep(3000);
+        times.push(await measureDelay(app, target, target.startScript, 'member'));
+      }
+      return times;
+    });
+    print(`${median(delays).toFixed(0)} ms until a change of the membership shows (${delays.map(Math.round).join(' ')})`);
+    print(`load average ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores`);
+  } finally {
+    await target.close();
+  }
+}
+
+export async function benchWatching(args: readonly string[]): Promise<void> {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      only: { type: 'string', default: 'pcs,proxmox' },
+      seconds: { type: 'string', default: '120' },
+      rounds: { type: 'string', default: '2' },
+    },
+  });
+  const names = values.only.split(',');
+  const clusters = names.filter((name) => name === 'pcs' || name === 'proxmox');
+  if (clusters.length < names.length) throw new Error('--only takes pcs, proxmox or both');
+  if (!/^[1-9]\d?$/.test(values.rounds)) throw new Error('--rounds takes a number from 1 to 99');
+  if (!/^[1-9]\d{1,2}$/.test(values.seconds)) throw new Error('--seconds takes a number from 10 to 999');
+  const why = whyNoHosts();
+  if (why !== false) throw new Error(why);
+  console.log('The limits are 1 % of a core, 5 processes a second, 10 journal lines an hour, and 1000 ms.');
+  for (const name of clusters) await benchCluster(name, Number(values.seconds), Number(values.rounds));
+}
