@@ -49,7 +49,13 @@ echo '${USER} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/${USER}`,
 
 async function withApp<T>({ knownHostsFile, nodes }: Target, work: (app: HostApp) => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
-  const app = new HostApp({ settingsDirectory: folder, knownHostsFile, bundleDirectory: folder, lab: null, shell: 'browser' });
+  const app = new HostApp({
+    settingsDirectory: folder,
+    knownHostsFile,
+    bundleDirectory: folder,
+    lab: null,
+    shell: 'browser',
+  });
   try {
     for (const { login } of nodes) await app.api.addHost({ ...login, user: USER });
     const isSeen = (): boolean => app.snapshot().hosts.every(({ adopted }) => adopted !== null);
@@ -80,8 +86,14 @@ async function measureCost(node: TargetNode, seconds: number): Promise<Cost> {
 }
 
 /** Resolves to the milliseconds from Corosync's log line on the first node to the app's snapshot. */
-async function measureDelay(app: HostApp, { nodes: [first, , last] }: Target, script: string, state: string): Promise<number> {
-  const hasChanged = (): boolean => app.snapshot().clusters[0]?.members.find(({ name }) => name === last.name)?.state === state;
+async function measureDelay(
+  app: HostApp,
+  { nodes: [first, , last] }: Target,
+  script: string,
+  state: string,
+): Promise<number> {
+  const hasChanged = (): boolean =>
+    app.snapshot().clusters[0]?.members.find(({ name }) => name === last.name)?.state === state;
   const changing = run(last, script);
   assert.ok(await until(hasChanged, 120_000, 10), `the app does not show ${last.name} as ${state}`);
   const shownMs = Date.now();
@@ -109,7 +121,9 @@ async function benchCluster(name: keyof typeof CLUSTERS, seconds: number, rounds
     }
     const units = { percent: '% of a core', processes: 'processes a second', lines: `journal lines in ${seconds} s` };
     for (const [key, unit] of Object.entries(units)) {
-      const [own = 0, without = 0] = [watched, unwatched].map((costs) => median(costs.map((cost) => cost[key as keyof Cost])));
+      const [own = 0, without = 0] = [watched, unwatched].map((costs) =>
+        median(costs.map((cost) => cost[key as keyof Cost])),
+      );
       print(`${(own - without).toFixed(2)} ${unit} (${own.toFixed(2)} with the app, ${without.toFixed(2)} without)`);
     }
     const delays = await withApp(target, async (app) => {
@@ -122,7 +136,9 @@ async function benchCluster(name: keyof typeof CLUSTERS, seconds: number, rounds
       }
       return times;
     });
-    print(`${median(delays).toFixed(0)} ms until a change of the membership shows (${delays.map(Math.round).join(' ')})`);
+    print(
+      `${median(delays).toFixed(0)} ms until a change of the membership shows (${delays.map(Math.round).join(' ')})`,
+    );
     print(`load average ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores`);
   } finally {
     await target.close();

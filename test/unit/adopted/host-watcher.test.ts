@@ -1,0 +1,127 @@
+/** The session that watches a host: what it asks and when, and what it leaves behind. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { test } from 'node:test';
+import { NO_FILE } from '../../../agent/health/readers/sections.ts';
+import { until } from '../../../agent/os/wait.ts';
+import { HostWatcher } from '../../../electron/host/inspect/host-watcher.ts';
+import { ShellSession } from '../../../electron/host/inspect/shell-session.ts';
+import type { OpenedCommand } from '../../../electron/host/ssh/command.ts';
+import { conf, recorded } from './recorded-cluster.ts';
+
+const TIMED_OUT = 124;
+
+/** A host whose shell gives these answers. A number is an exit code, and a list has one answer for each time. */
+function watchedHost(answers: Record<string, number | string | (number | string)[]>) {
+  const host = { answers, asked: [] as string[], sessions: 0, wake: (): void => undefined };
+  const open = (): Promise<OpenedCommand> => {
+    host.sessions += 1;
+    const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+    let mark = '';
+    host.wake = () => void stdout.write(`${mark} wake\n`);
+    stdin.setEncoding('utf8').on('data', (script: string) => {
+      mark ||= /=[0-9a-f]{24}=/.exec(script)?.[0] ?? '';
+      for (const [, name = ''] of script.matchAll(/(?:\bask '?|= begin )([a-z][a-z-]+)[' ;]/g)) {
+        host.asked.push(name);
+        const given = answers[name] ?? '';
+        const answer = Array.isArray(given) ? (given.shift() ?? '') : given;
+        const [text, code] = typeof answer === 'number' ? ['', answer] : [answer, 0];
+        stdout.write(`${mark} begin ${name}\n${text}\n${mark} end ${name} ${code}\n`);
+      }
+      if (script.includes('$mark done')) stdout.write(`${mark} done\n`);
+    });
+    const closed = once(stdin, 'end').then(() => 0);
+    return Promise.resolve({ stdin, stdout, stderr: new PassThrough(), closed, close: () => undefined });
+  };
+  const watcher = new HostWatcher({ open }, { observed: () => undefined, softwareChanged: () => undefined });
+  return { host, watcher };
+}
+
+const member = () => ({
+  system: 'db1 systemd',
+  running: 'corosync',
+  conf,
+  cmap: recorded('knet.cmap'),
+  stats: recorded('knet.stats'),
+  quorum: recorded('knet.quorum-s'),
+  'corosync-version': "Corosync Cluster Engine, version '3.1.7'",
+  'tree-mount': 1,
+  trial: NO_FILE,
+  cib: NO_FILE,
+});
+
+test('an idle host is only checked for signs of a change, in one session', async (t) => {
+  const { host, watcher } = watchedHost(member());
+  t.after(() => watcher.close());
+  for (const _ of [1, 2]) await watcher.poll();
+  host.asked.length = 0;
+  assert.equal((await watcher.poll()).quorum?.quorate, true);
+  assert.deepEqual(
+    [host.sessions, host.asked.filter((name) => !name.endsWith('-signs'))],
+    [1, ['uptime', 'load', 'ha-node']],
+  );
+});
+
+test('a file that was missing is read as soon as it appears', async (t) => {
+  const { host, watcher } = watchedHost({ ...member(), conf: NO_FILE });
+  t.after(() => watcher.close());
+  assert.equal((await watcher.poll()).observation.diskConf.state, 'absent');
+  Object.assign(host.answers, { conf, 'file-signs': '/etc/corosync/corosync.conf 7 1 500 2027-01-01' });
+  assert.equal((await watcher.poll()).conf, conf);
+});
+
+test('a notification of Corosync reads the membership without a poll', async (t) => {
+  const { host, watcher } = watchedHost(member());
+  t.after(() => watcher.close());
+  await watcher.poll();
+  host.asked.length = 0;
+  host.wake();
+  assert.ok(await until(() => host.asked.includes('quorum'), 10_000, 5));
+});
+
+test('a question that times out is repeated once, and its fact is unreadable after that', async (t) => {
+  const slow = watchedHost({ ...member(), running: [TIMED_OUT, 'corosync pacemakerd'] });
+  const hung = watchedHost({ ...member(), running: TIMED_OUT });
+  t.after(() => [slow, hung].forEach(({ watcher }) => watcher.close()));
+  assert.equal((await slow.watcher.poll()).running.pacemaker, true);
+  assert.equal((await hung.watcher.poll()).isRunningUnknown, true);
+  assert.equal(hung.host.asked.filter((name) => name === 'running').length, 2);
+});
+
+test('a real shell answers while a job runs, passes notifications on, and ends its follower with the connection', async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-session-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const tool = `#!/bin/sh\necho $$ > ${folder}/pid\necho 'Quorate: Yes'\nexec sleep 60\n`;
+  writeFileSync(join(folder, 'corosync-quorumtool'), tool, { mode: 0o755 });
+  const shell = spawn('sh', [], { env: { PATH: `${folder}:/usr/bin:/bin` } });
+  const closed = once(shell, 'exit').then(() => 0);
+  const { stderr, stdin, stdout } = shell;
+  const open = (): Promise<OpenedCommand> => Promise.resolve({ stdin, stdout, stderr, closed, close: () => undefined });
+  const woken = Promise.withResolvers<void>();
+  const session = await ShellSession.open({ open }, woken.resolve);
+  t.after(() => session.close());
+
+  const job = session.exec(`until [ -e ${folder}/go ]; do sleep 0.05; done; echo out; echo error >&2; exit 3`);
+  const answers = await session.ask([{ name: 'start', command: `: > ${folder}/go; printf done` }]);
+  assert.deepEqual(answers.get('start'), { kind: 'said', code: 0, text: 'done' });
+  assert.deepEqual(await job, { stdout: 'out\n', stderr: 'error\n', code: 3 });
+
+  session.followQuorum();
+  await woken.promise;
+  const status = `/proc/${readFileSync(join(folder, 'pid'), 'utf8').trim()}/cmdline`;
+  const hasEnded = (): boolean => {
+    try {
+      return readFileSync(status, 'utf8') === '';
+    } catch {
+      return !existsSync(status);
+    }
+  };
+  session.close();
+  await closed;
+  assert.ok(await until(hasEnded, 10_000, 20));
+});

@@ -1,0 +1,161 @@
+/** The assessment of states that once showed wrongly. The answers are edits of those that a real Corosync gave (test/fixtures/adopt). */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { removeNode, setValue } from '../../../agent/conf/index.ts';
+import type { Inspection } from '../../../agent/health/observation/inspection.ts';
+import type { Answer } from '../../../agent/health/readers/sections.ts';
+import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
+import type { ClusterState } from '../../../electron/host/api.ts';
+import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import { conf, facts, NAMES, NO_SUCH_FILE, recorded, reportOf, said } from '../adopted/recorded-cluster.ts';
+import { SimulatedCluster } from '../repair/simulated-cluster.ts';
+
+type Answers = Record<string, Answer | null>;
+
+function assess(hosts: readonly Inspection[]): ClusterState {
+  const reports = (isMember: boolean) =>
+    hosts.flatMap((host) => ((host.status !== null) === isMember ? reportOf(host.hostname, host) : []));
+  return clusterView('payroll', 'payroll', reports(true), [], null, 0, { others: reports(false) }) ?? assert.fail();
+}
+
+const all = (answers: Answers): Inspection[] => NAMES.map((name) => facts(name, answers));
+const idsOf = ({ findings }: ClusterState): string[] =>
+  findings.flatMap(({ id, severity }) => (severity === 'info' ? [] : id));
+
+/** The output of corosync-quorumtool on the first of these members. */
+function partition(members: readonly number[], expected = 3, local = members[0]): Answer {
+  const needed = Math.floor(expected / 2) + 1;
+  return said(
+    recorded('knet.quorum-s')
+      .replace(/(Node ID: +)1/, `$1${local}`)
+      .replace(/(Ring ID: +)1/, `$1${members[0]}`)
+      .replace(/(Quorate: +)Yes/, `$1${members.length >= needed ? 'Yes' : 'No'}`)
+      .replace(/(Expected votes: +)3/, `$1${expected}`)
+      .replace(/(Highest expected: +)3/, `$1${expected}`)
+      .replace(/(Total votes: +)3/, `$1${members.length}`)
+      .replace(/(Quorum: +)2/, `$1${needed}`)
+      .replace(/^ +(\d) +1 .*\n/gm, (row, id: string) => (members.includes(Number(id)) ? row : '')),
+  );
+}
+
+/** Written by hand after test/fixtures/pacemaker/mixed-monitor.xml. */
+function pacemaker({ dc = 'db1', on = 'db1', options = '', resource = '' } = {}): Answers {
+  const nodes = NAMES.map((name, index) => `<node name="${name}" id="${index + 1}" online="true" type="member"/>`);
+  const state = on === '' ? 'role="Stopped" active="false">' : `role="Started" active="true"><node name="${on}"/>`;
+  return {
+    running: said('corosync\npacemakerd\n'),
+    packages: said('corosync 3.1.7-1 install ok installed\npacemaker 2.1.5-1 install ok installed\n'),
+    monitor: said(`<pacemaker-result><summary><current_dc present="${dc !== ''}" name="${dc}" with_quorum="true"/>
+<cluster_options ${options}/></summary><nodes>${nodes.join('')}</nodes><resources>
+<resource id="app" resource_agent="ocf:pacemaker:Dummy" managed="true" ${resource} ${state}</resource></resources></pacemaker-result>`),
+  };
+}
+
+const STOPPED: Answers = { running: said(''), cmap: said('', 1), quorum: said('', 1), stats: said('', 1) };
+
+test('Healthy needs a DC, and every resource in its requested state', () => {
+  assert.equal(assess(all(pacemaker())).health.label, 'Healthy');
+  assert.equal(assess(all(pacemaker({ on: '', resource: 'target_role="Stopped"' }))).health.label, 'Healthy');
+  for (const [answers, words] of [
+    [pacemaker({ dc: '' }), /no DC/],
+    [pacemaker({ on: '' }), /^app should be running/],
+    [pacemaker({ resource: 'failed="true"' }), /\bapp has failed/],
+    [pacemaker({ options: 'maintenance-mode="true"' }), /maintenance mode/],
+    [{ ...pacemaker(), monitor: { kind: 'late' } }, /unknown: no node has reported the status of Pacemaker/],
+  ] as const) {
+    const { headline, isSound } = assess(all(answers)).health;
+    assert.equal(isSound, false, headline);
+    assert.match(headline, words);
+  }
+});
+
+test('Corosync without a quorum provider is not quorate, and the repair names that', () => {
+  const cmap = said(recorded('knet.cmap').replace(/^(quorum|runtime\.votequorum)\..*\n/gm, ''));
+  const text = said(conf.replace(/quorum \{[^}]*\}\n/, ''));
+  const hosts = NAMES.map((name, index) =>
+    facts(name, {
+      ...pacemaker({ dc: '', on: '' }),
+      conf: text,
+      cmap: said(
+        (cmap.kind === 'said' ? cmap.text : '').replace('local_node_pos (u32) = 0', `local_node_pos (u32) = ${index}`),
+      ),
+      quorum: said('Cannot initialize QUORUM service', 1),
+    }),
+  );
+  const view = assess(hosts);
+  assert.deepEqual([view.quorum.quorate, view.health.isSound, idsOf(view)], [false, false, ['no-quorum-provider']]);
+  const { causes } = withAssessedCauses(new SimulatedCluster('pacemaker', 3).plan({}), view.findings);
+  assert.match(causes[0]?.title ?? '', /without a quorum provider/);
+});
+
+test('two partitions with quorum are a split brain, each with its own votes, and a resource in both runs twice', () => {
+  const majority = { ...pacemaker({ dc: 'db2', on: 'db3' }) };
+  const view = assess([
+    facts('db1', { ...pacemaker(), quorum: partition([1], 1) }),
+    facts('db2', { ...majority, quorum: partition([2, 3]) }),
+    facts('db3', { ...majority, quorum: partition([2, 3], 3, 3) }),
+  ]);
+  assert.equal(view.health.level, 'split-brain');
+  assert.match(view.health.headline, /app is running twice: on db1 and db3\. Quorum is forced on db1/);
+  assert.deepEqual(
+    view.islands.map(({ nodeIds, votes }) => [nodeIds, votes.total, votes.needed]),
+    [
+      [[2, 3], 2, 2],
+      [[1], 1, 1],
+    ],
+  );
+});
+
+test('the running addresses are shown, and a file with others is a risk for the next restart', () => {
+  const view = assess(
+    NAMES.map((name) => facts(name, name === 'db2' ? { conf: said(conf.replaceAll('.114.', '.115.')) } : {})),
+  );
+  assert.equal(view.members[1]?.addresses[0]?.address, '10.243.114.2');
+  assert.deepEqual(view.findings.find(({ id }) => id === 'restart-risk')?.nodes, ['db2']);
+  const harmless = assess(all({ conf: said(setValue(conf, 'totem', 'token', '5000')) }));
+  assert.deepEqual([...new Set(idsOf(harmless))], ['stale']);
+});
+
+test('a host stays in its cluster whichever character is missing from the structure of its file', () => {
+  for (const { index } of conf.matchAll(/[{}]/g)) {
+    const damaged = conf.slice(0, index) + conf.slice(index + 1);
+    assert.equal(facts('db1', { ...STOPPED, conf: said(damaged) }).status?.clusterName, 'payroll', damaged);
+  }
+});
+
+test('a listed node that is reachable and wiped is shown as that', () => {
+  const two = [facts('db1', { quorum: partition([1, 2]) }), facts('db2', { quorum: partition([1, 2], 3, 2) })];
+  const view = assess([...two, facts('db3', { ...STOPPED, conf: NO_SUCH_FILE })]);
+  assert.deepEqual([view.members[2]?.down?.role, idsOf(view)], ['wiped', ['not-a-member']]);
+});
+
+test('one stopped node says nothing about the others', () => {
+  const view = assess([facts('db1', STOPPED)]);
+  assert.equal(view.health.label, 'Unknown');
+  assert.deepEqual(
+    view.members.map(({ down }) => down?.role),
+    [undefined, 'unknown', 'unknown'],
+  );
+});
+
+test('a removed node that is switched on again with its own quorum is a split brain, and no former node', () => {
+  const removed = removeNode(conf, 3);
+  assert.ok(removed.ok);
+  const cmap = said(recorded('knet.cmap').replace(/^nodelist\.node\.2\..*\n/gm, ''));
+  const rest = facts('db1', { conf: said(removed.value), cmap, quorum: partition([1, 2], 2) });
+  assert.equal(assess([rest, facts('db3', { quorum: partition([3], 1) })]).health.level, 'split-brain');
+  assert.notEqual(assess([rest, facts('db3', { quorum: partition([3]) })]).health.level, 'split-brain');
+});
+
+test('an observation is plain JSON without the key, and a fact that was not answered again is not carried over', () => {
+  const secret = 'c2VjcmV0LWtleQ==';
+  const keyed = facts('db1', {
+    conf: said(setValue(conf, 'totem', 'key', secret)),
+    cmap: said(`${recorded('knet.cmap')}totem.key (str) = ${secret}\n`),
+  });
+  const json = JSON.stringify(keyed.observation);
+  assert.ok(keyed.conf?.includes(secret) && !json.includes(secret));
+  assert.deepEqual(JSON.parse(json), keyed.observation);
+  const { diskConf } = facts('db1', { conf: { kind: 'late' } }, keyed, 5000).observation;
+  assert.deepEqual(diskConf, { state: 'unreadable', reason: 'timed out', atMs: 5000 });
+});
