@@ -54,13 +54,19 @@ const frozenGuests: Rule<Facts> = (facts) => {
 };
 
 const runningTwice: Rule<Facts> = (facts) =>
-  findDoubleStarts(facts).map(({ id, isPromotion, nodes }) =>
-    finding('running-twice', 'error', `${id} is ${isPromotion ? 'promoted' : 'running'} twice: on ${listed(nodes)}.`, {
-      evidence: nodes.map((node) => ({ node, text: `${id} is ${isPromotion ? 'promoted' : 'active'} here.` })),
+  [
+    ...Map.groupBy(findDoubleStarts(facts), ({ isPromotion, nodes }) => `${isPromotion} ${nodes.join()}`).values(),
+  ].flatMap((same) => {
+    const [first] = same;
+    if (first === undefined) return [];
+    const ids = same.map(({ id }) => id);
+    const state = `${listed(ids)} ${isOrAre(ids)} ${first.isPromotion ? 'promoted' : 'running'}`;
+    return finding('running-twice', 'error', `${state} twice: on ${listed(first.nodes)}.`, {
+      evidence: first.nodes.map((node) => ({ node, text: `${state} here.` })),
       remedy:
         'Two copies can corrupt shared data. Decide which copy to keep, and stop the other one or power off its node.',
-    }),
-  );
+    });
+  });
 
 const CRM_MON = 'crm_mon --one-shot --inactive';
 

@@ -66,7 +66,7 @@ const noProvider: Rule<Facts> = (facts) => {
   const isAlone = hosts.every((host) => host.facts.manager === 'plain');
   const effect = isAlone
     ? 'No votes are counted, so every partition acts as if it had quorum.'
-    : 'The services on top never get quorum.';
+    : `${hosts.some((host) => host.facts.manager === 'proxmox') ? '/etc/pve' : 'Pacemaker'} never gets quorum.`;
   return [
     finding(
       'no-quorum-provider',
@@ -79,7 +79,7 @@ const noProvider: Rule<Facts> = (facts) => {
           text: 'corosync-quorumtool reports no votes, and votequorum is not loaded.',
         })),
         remedy:
-          'Add the section "quorum { provider: corosync_votequorum }" to corosync.conf on every node, and restart Corosync on all of them.',
+          'Set "provider: corosync_votequorum" in the quorum section of corosync.conf on every node, and restart Corosync on all of them.',
       },
     ),
   ];
