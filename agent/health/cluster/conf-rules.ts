@@ -1,11 +1,11 @@
 /** Rules for corosync.conf: copies that differ, a file that differs from what runs, an old dialect. */
-import { isOldDialect } from '../../conf/index.ts';
+import { cmapOf, isOldDialect } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { finding, type Finding, type Rule } from '../finding.ts';
 import { canApply, describeCorrection, findOutdatedNodes, hasInvalidCopy, listInvalidCopies } from './conf-faults.ts';
-import type { Facts } from './facts.ts';
+import type { Facts, HostFacts } from './facts.ts';
 import { answering, clusterConf, inspected, versionOf, type InspectedHost } from './inspected.ts';
 import { differingKeys } from './keys.ts';
 import { listUnloadedKeys, whyRestartFails } from './next-restart.ts';
@@ -112,30 +112,52 @@ export function firstLineNotIn(text: string, other: string): string {
       )}`;
 }
 
+/** A change that is under way installs the file before it loads it. A file that cannot work has its own finding. */
+const listLoadable = (facts: Facts): HostFacts[] =>
+  facts.hosts.filter(
+    ({ inspection, isLive }) =>
+      isLive &&
+      facts.cluster.underWay.length === 0 &&
+      (inspection === null || (!hasInvalidCopy(inspection) && whyRestartFails(inspection) === null)),
+  );
+
+const hasOtherVersion = ({ diskVersion, runningVersion }: HostFacts): boolean =>
+  runningVersion !== null && diskVersion !== null && runningVersion !== diskVersion;
+
+const APPLY_FILE = {
+  text: 'Apply the file under Configuration: all nodes load it, and Ringmaster verifies the result.',
+  action: { kind: 'edit-conf' },
+} as const;
+
 /** A file that was changed and never loaded comes into effect at the next restart, when nobody thinks of it. */
 const notLoaded: Rule<Facts> = (facts) =>
-  // A change that is under way installs the file before it loads it.
-  (facts.cluster.underWay.length > 0 ? [] : facts.hosts).flatMap(
-    ({ diskVersion, inspection, isLive, name, runningVersion }) => {
-      if (!isLive || (inspection !== null && (hasInvalidCopy(inspection) || whyRestartFails(inspection) !== null)))
-        return [];
-      const keys = inspection === null ? [] : listUnloadedKeys(inspection);
-      const hasOtherVersion = runningVersion !== null && diskVersion !== null && runningVersion !== diskVersion;
-      if (!hasOtherVersion && keys.length === 0) return [];
-      const message = hasOtherVersion
-        ? `${inspection === null ? 'The cluster engine' : 'Corosync'} on ${name} is running version ${runningVersion}, but the file on disk is version ${diskVersion}.`
-        : `${name} runs with settings that differ from the local corosync.conf. The settings in the file take effect at the next restart.`;
-      const remedy = 'Apply the file under Configuration: all nodes load it, and Ringmaster verifies the result.';
-      const text = hasOtherVersion
-        ? `/etc/corosync/corosync.conf has config_version ${diskVersion}, but the cluster engine reports ${runningVersion}.`
-        : `The running Corosync differs from the file in ${listed(keys.slice(0, 4))}.`;
+  listLoadable(facts)
+    .filter(hasOtherVersion)
+    .map(({ diskVersion, inspection, name, runningVersion }) => {
+      const message = `${inspection === null ? 'The cluster engine' : 'Corosync'} on ${name} is running version ${runningVersion}, but the file on disk is version ${diskVersion}.`;
+      const text = `/etc/corosync/corosync.conf has config_version ${diskVersion}, but the cluster engine reports ${runningVersion}.`;
       return finding('stale', 'warning', message, {
         nodes: [name],
         evidence: [{ node: name, text }],
-        remedy: inspection === null || canApply(facts) ? { text: remedy, action: { kind: 'edit-conf' } } : NO_APPLY,
+        remedy: inspection === null || canApply(facts) ? APPLY_FILE : NO_APPLY,
       });
-    },
-  );
+    });
+
+const editNotLoaded: Rule<Facts> = (facts) => {
+  const evidence = listLoadable(facts).flatMap((host) => {
+    const { inspection, name: node } = host;
+    const keys = inspection === null || hasOtherVersion(host) ? [] : listUnloadedKeys(inspection);
+    const written = cmapOf(keys.length === 0 ? '' : (inspection?.conf ?? ''));
+    return keys.slice(0, 2).map((key) => ({
+      node,
+      text: `In the engine, ${key} is ${inspection?.cmap.get(key) ?? 'not set'} instead of ${written.get(key) ?? 'its default'}.`,
+    }));
+  });
+  const nodes = [...new Set(evidence.map(({ node }) => node))];
+  if (nodes.length === 0) return [];
+  const message = `${listed(nodes)} ${nodes.length === 1 ? 'runs' : 'run'} with settings that differ from the local corosync.conf. The settings in the file take effect at the next restart.`;
+  return [finding('stale', 'warning', message, { nodes, evidence, remedy: canApply(facts) ? APPLY_FILE : NO_APPLY })];
+};
 
 const restartFails: Rule<Facts> = (facts) => {
   const risks = answering(facts).flatMap(({ facts: host, name }) => {
@@ -168,4 +190,13 @@ const oldDialect: Rule<Facts> = (facts) => {
   return [finding('old-dialect', 'info', 'This cluster uses the redundant rings of Corosync 2.', { remedy })];
 };
 
-export const CONF_RULES = [invalidFile, restartFails, keysDiffer, localCopyDiffers, filesDiffer, notLoaded, oldDialect];
+export const CONF_RULES = [
+  invalidFile,
+  restartFails,
+  keysDiffer,
+  localCopyDiffers,
+  filesDiffer,
+  notLoaded,
+  editNotLoaded,
+  oldDialect,
+];

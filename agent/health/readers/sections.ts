@@ -8,8 +8,10 @@ export interface Question {
   readonly name: string;
   /** A line of POSIX shell. */
   readonly command: string;
-  /** A time limit of its own. With 0 it runs in the asking shell, without a process for a limit: it must neither block nor exit. */
+  /** A time limit of its own; 0 for none. */
   readonly seconds?: number;
+  /** It runs in the asking shell, which saves the processes of a time limit. It must neither block nor exit. */
+  readonly isInline?: true;
 }
 
 export type Answer =
@@ -51,8 +53,8 @@ export const askPreamble = (mark: string, seconds: number): string =>
 
 export const askLines = (questions: readonly Question[], mark: string): string =>
   questions
-    .map(({ name, command, seconds }) => {
-      if (seconds === 0)
+    .map(({ name, command, isInline, seconds }) => {
+      if (isInline)
         return `echo ${mark} begin ${name}; {\n${command}\n} </dev/null 2>&1; printf '\\n%s end %s %s\\n' ${mark} ${name} "$?"\n`;
       const line = `ask ${quote(name)} ${quote(command)} </dev/null`;
       return seconds === undefined ? `${line}\n` : `([ -z "$limit" ] || limit='timeout -k 1 ${seconds}'; ${line})\n`;

@@ -95,9 +95,9 @@ export const CRM_MON = 'crm_mon --one-shot --inactive --output-as=xml 2>/dev/nul
 
 /** These cost no process, and are asked at every contact. */
 export const CLOCK_QUESTIONS: readonly Question[] = [
-  { name: 'uptime', seconds: 0, command: 'read -r line < /proc/uptime && echo "$line"' },
-  { name: 'load', seconds: 0, command: LOAD_COUNTERS },
-  { name: 'ha-node', seconds: 0, command: haNodeShell(TRIAL_DIRECTORY) },
+  { name: 'uptime', isInline: true, command: 'read -r line < /proc/uptime && echo "$line"' },
+  { name: 'load', isInline: true, command: LOAD_COUNTERS },
+  { name: 'ha-node', isInline: true, command: haNodeShell(TRIAL_DIRECTORY) },
 ];
 
 const software = (name: string, command: string, seconds = 15): ObservationQuestion => ({

@@ -32,7 +32,7 @@ const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
 
 const FILE_SIGNS: Question = {
   name: 'file-signs',
-  seconds: 0,
+  isInline: true,
   command: `stat -c '%n %i %h %s %y' ${Object.values(WATCHED).flat().join(' ')} 2>/dev/null
 for file in /sys/fs/fuse/connections/*/waiting; do read -r line 2>/dev/null < "$file" && echo "waiting $line"; done
 true`,
@@ -40,7 +40,7 @@ true`,
 
 const PMXCFS_SIGNS: Question = {
   name: 'pmxcfs-signs',
-  seconds: 0,
+  isInline: true,
   command: `$limit head -c 1M ${TREE_CONF} /etc/pve/.members /etc/pve/ha/crm_commands /etc/pve/ha/resources.cfg /etc/pve/ha/manager_status`,
 };
 
@@ -50,7 +50,7 @@ const COUNTERS = ['operational_entered', 'mcast_retx', 'mcast_rx', 'mcast_tx'].m
 function ringSigns({ links }: Inspection): Question {
   const connected = links.map(({ link, peer }) => `stats.knet.node${peer}.link${link}.connected`);
   const keys = [...COUNTERS, ...connected].join(' ');
-  return { name: RING_SIGNS, seconds: 0, command: `$limit corosync-cmapctl -m stats -g ${keys}` };
+  return { name: RING_SIGNS, isInline: true, command: `$limit corosync-cmapctl -m stats -g ${keys}` };
 }
 
 /** Corosync reports a change of membership by itself, but not the failure of a redundant link. Seconds. */

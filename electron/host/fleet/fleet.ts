@@ -162,6 +162,7 @@ export class Fleet {
       for (const host of hostsNow) {
         const member = members.find(({ hostId }) => hostId === host.id);
         host.nodeName = member?.name ?? host.summary?.hostname ?? host.nodeName;
+        if (member !== undefined) host.noteMembership(member.state === 'member' && member.trouble === null);
       }
     }
     return this.#views;

@@ -130,6 +130,7 @@ export class RemoteHost {
   /** The last inspection, also of a host without Corosync. */
   #observed: { readonly inspection: Inspection; readonly report: ShownReport } | null = null;
   #news = '';
+  #wasWorking: boolean | null = null;
 
   constructor(options: RemoteHostOptions) {
     this.#options = options;
@@ -244,6 +245,15 @@ export class RemoteHost {
     if (this.#ssh === null && this.#login.isAsking) return;
     if (this.#ssh === null) this.#setConnection({ kind: 'connecting' });
     this.#pause.wake();
+  }
+
+  /** A booting node of Proxmox VE refuses root's keys until /etc/pve is mounted. Its peers tell when that is over. */
+  noteMembership(isWorking: boolean): void {
+    const hasReturned = isWorking && this.#wasWorking === false;
+    this.#wasWorking = isWorking;
+    const { connection } = this;
+    if (hasReturned && connection.kind === 'login-refused' && retryDelayMs(connection, 0, this.lab) !== null)
+      this.#pause.wake();
   }
 
   /** `question` is the one the user answered: meanwhile the host may ask for another secret. */
