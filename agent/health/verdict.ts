@@ -75,9 +75,9 @@ export function verdictOf(cluster: ReportedFacts, live: readonly Finding[], exam
   const { nodes, reporter } = cluster;
   const isOut = (name: string): boolean =>
     nodes.some((one) => one.name === name && (one.state === 'away' || one.fault === 'files'));
-  // These say why a node is out, and the verdict on the ring already weighs that. It does not weigh guests that stay down.
+  // These say why a node is out, and the verdict on the ring already weighs that. It does not weigh faults that outlast the node's return.
   const unexplained = live.filter(
-    (one) => one.id === FROZEN_GUESTS || one.nodes.length === 0 || !one.nodes.every(isOut),
+    (one) => [FROZEN_GUESTS, 'not-a-member'].includes(one.id) || one.nodes.length === 0 || !one.nodes.every(isOut),
   );
   const found = worstFirst([...examined, ...unexplained]).filter(({ severity }) => severity !== 'info');
   const risks = found.filter(({ severity }) => severity === 'error');

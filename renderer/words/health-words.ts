@@ -1,5 +1,4 @@
 /** Says in words what is wrong with a cluster. Pure. */
-import { STRAY_STATES } from '../../agent/health/cluster/identify.ts';
 import { findingText } from '../../agent/health/finding.ts';
 import type { ClusterHealth, ClusterMember, ClusterView, HostView } from '../../electron/host/api.ts';
 import { brokenIn, linkNames } from './member-links.ts';
@@ -48,7 +47,6 @@ export function healthProblemWords(cluster: ClusterView, hosts: readonly HostVie
   const deadFiles = members.filter(({ trouble }) => trouble?.part === 'files');
   return [
     ...(down.length > MAX_NAMED ? [`${nameList(down)} are down.`] : joined(down).map(downWords)),
-    ...strayWords(members),
     ...deadFiles
       .slice(0, 1)
       .map(({ trouble }) => `/etc/pve is unavailable on ${nameList(deadFiles)}: ${trouble?.reason}`),
@@ -80,19 +78,11 @@ export function culpritWords(cluster: ClusterView): string {
       'down',
     ),
     ...are(apart, 'cut off'),
-    ...strayWords(members),
     ...(deadFiles.length === 0 ? [] : [`/etc/pve is unavailable on ${nameList(deadFiles)}.`]),
   ];
   if (ofNodes.length > 0) return ofNodes.join(' ');
   return [...brokenLinkWords(cluster), ...(faulty.length === 0 ? [] : [`Check ${nameList(faulty)}.`])].join(' ');
 }
-
-const strayWords = (members: readonly ClusterMember[]): string[] =>
-  members.flatMap(({ changing, down, name }) =>
-    down?.role === undefined || down.role === 'unknown' || changing !== undefined
-      ? []
-      : `${name} ${STRAY_STATES[down.role]}.`,
-  );
 
 /** Why guests have not started, in the words of their nodes. */
 function waitingWords({ id }: ClusterView, hosts: readonly HostView[]): string[] {

@@ -1,5 +1,5 @@
 /** Takes the services, the HA state and the workloads of a snapshot from the observations of the hosts. Pure. */
-import { isHaDisarmed, quorateOf } from '../cluster/proxmox-ha.ts';
+import { findLrmReports, isHaDisarmed, quorateOf } from '../cluster/proxmox-ha.ts';
 import { findPacemakerStatus } from '../cluster/workloads.ts';
 import type { Inspection } from '../observation/inspection.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -60,9 +60,11 @@ export function observeProxmoxHa(nodes: readonly ObservedNode[]): ClusterSnapsho
   // Proxmox VE 8 is disarmed by stopping the LRMs.
   if (maintenance && source.ha.manager?.disarm === null)
     return { maintenance, online: quorateOf(nodes).map(({ name }) => name) };
-  const isAlive = ({ timestamp }: { readonly timestamp: number }): boolean =>
-    source.clockMs / 1000 - timestamp <= LRM_DEAD_S;
-  return { maintenance, online: Object.entries(source.ha.lrms).flatMap(([name, lrm]) => (isAlive(lrm) ? name : [])) };
+  const nowS = source.clockMs / 1000;
+  return {
+    maintenance,
+    online: [...findLrmReports(nodes)].flatMap(([name, atS]) => (nowS - atS <= LRM_DEAD_S ? name : [])).sort(),
+  };
 }
 
 /** Null unless every member has reported its own guests. */

@@ -8,7 +8,7 @@ import { frozenOn, type HaManager, type ProxmoxHa } from '../readers/proxmox-ha.
 import type { Facts, NodeFacts } from './facts.ts';
 import { pacemakerStopped } from './host-rules.ts';
 import { answering } from './inspected.ts';
-import { isHaDisarmed } from './proxmox-ha.ts';
+import { findLrmReports, isHaDisarmed } from './proxmox-ha.ts';
 import { findDoubleStarts, findPacemakerStatus } from './workloads.ts';
 
 export const FROZEN_GUESTS = 'ha-frozen';
@@ -136,7 +136,10 @@ const proxmox: Rule<Facts> = (facts) => {
     return [finding('no-fencing', 'warning', 'HA is disarmed: it does not fence nodes or recover guests.', details)];
   }
   const nowS = source.facts.clockMs / 1000;
-  const found = [...findSilentLrms(facts, ha, ha.manager, nowS), ...findStoppedGuests(facts, ha, ha.manager)];
+  const found = [
+    ...findSilentLrms(facts, findLrmReports(hosts), ha.manager, nowS),
+    ...findStoppedGuests(facts, ha, ha.manager),
+  ];
   if (nowS - (ha.manager.timestamp ?? 0) <= SILENT_S) return found;
   const summary = 'No HA manager is active';
   const remedy = {
@@ -149,7 +152,12 @@ const proxmox: Rule<Facts> = (facts) => {
   ];
 };
 
-function findSilentLrms({ nodes }: Facts, { lrms }: ProxmoxHa, manager: HaManager, nowS: number): Finding[] {
+function findSilentLrms(
+  { nodes }: Facts,
+  reports: ReadonlyMap<string, number>,
+  manager: HaManager,
+  nowS: number,
+): Finding[] {
   const silent = nodes.flatMap(({ faults, host, name, state }) => {
     // Another finding names frozen guests, and a node without /etc/pve.
     if (state !== 'member' || faults.length > 0 || frozenOn(manager, name).length > 0) return [];
@@ -158,7 +166,7 @@ function findSilentLrms({ nodes }: Facts, { lrms }: ProxmoxHa, manager: HaManage
         ? valueOf(host.observation.proxmoxHa)
         : null;
     const hasGuests = manager.services.some(({ node }) => node === name);
-    return own?.runsLrm === false || (hasGuests && nowS - (lrms[name]?.timestamp ?? 0) > SILENT_S) ? name : [];
+    return own?.runsLrm === false || (hasGuests && nowS - (reports.get(name) ?? nowS) > SILENT_S) ? name : [];
   });
   if (silent.length === 0) return [];
   const message = `pve-ha-lrm is not responding on ${listed(silent)}, so HA cannot start or recover resources there.`;

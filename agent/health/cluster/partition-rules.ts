@@ -85,9 +85,11 @@ const noProvider: Rule<Facts> = (facts) => {
   ];
 };
 
-const notAMember: Rule<Facts> = ({ nodes }) =>
-  nodes.flatMap(({ name, role, stray }) => {
+const notAMember: Rule<Facts> = ({ cluster, nodes }) =>
+  nodes.flatMap(({ entry, name, role, stray }) => {
     if (stray === undefined || role === undefined || role === 'unknown') return [];
+    // A join lists the node before its host has the configuration.
+    if (entry?.isChanging === true || cluster.underWay.length > 0) return [];
     const { observation } = stray;
     const own = statusOf(observation)?.clusterName;
     const hasHa =

@@ -25,3 +25,9 @@ export function isHaDisarmed(nodes: readonly HaNodeFacts[]): boolean {
   );
   return manager.disarm !== null || (manager.services.length > 0 && areAllStopped);
 }
+
+/** The time of each LRM's last report. pmxcfs does not replace a file atomically, so one node's read may miss it. */
+export function findLrmReports(nodes: readonly HaNodeFacts[]): ReadonlyMap<string, number> {
+  const reports = quorateOf(nodes).flatMap(({ facts }) => Object.entries(facts.ha?.lrms ?? {}));
+  return new Map(reports.map(([name, { timestamp }]) => [name, timestamp] as const).sort((a, b) => a[1] - b[1]));
+}

@@ -19,12 +19,15 @@ export const haNodeShell = (trialDirectory: string): string => `${WATCHDOG_SHELL
 [ ! -L /run/systemd/units/invocation:pve-ha-lrm.service ] || echo 'lrm running'
 [ ! -e ${trialDirectory}/disarmed ] || echo 'timer pending'`;
 
-/** Prints the queued commands, the resources with their requested states, and the time and mode of each LRM. */
-export const HA_FILES_SHELL = `cd /etc/pve && grep -sHoE '^(dis)?arm-ha|^(vm|ct):[[:space:]]*[0-9]+|^[[:space:]]+state[[:space:]]+[a-z]+|"(timestamp|mode)": ?"?[a-z0-9]+' ha/crm_commands ha/resources.cfg nodes/*/lrm_status; exit 0`;
+/**
+ * Prints the queued commands, the resources with their requested states, and the time and mode of each LRM. A file is missing for
+ * an instant while pmxcfs replaces it, so those that change every round are read twice.
+ */
+export const HA_FILES_SHELL = `cd /etc/pve && grep -sHoE '^(dis)?arm-ha|^(vm|ct):[[:space:]]*[0-9]+|^[[:space:]]+state[[:space:]]+[a-z]+|"(timestamp|mode)": ?"?[a-z0-9]+' nodes/*/lrm_status ha/crm_commands ha/resources.cfg nodes/*/lrm_status; exit 0`;
 
 /** One read: the manager replaces the file every round, and a second read could return the tail of the new one. */
-export const HA_MANAGER_SHELL =
-  '[ ! -e /etc/pve/ha/manager_status ] || dd if=/etc/pve/ha/manager_status bs=1M count=1 2>/dev/null';
+export const HA_MANAGER_SHELL = `for _ in 1 2; do dd if=/etc/pve/ha/manager_status bs=1M count=1 2>/dev/null && exit; done
+[ ! -e /etc/pve/ha/manager_status ]`;
 
 interface HaService {
   /** vm:100 or ct:101 */
