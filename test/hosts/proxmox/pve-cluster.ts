@@ -174,7 +174,7 @@ ${isHa ? `ha-manager add vm:${vmid} --state started` : ''}`);
 
   /** Resolves when each HA guest is `started` and runs on its node, and the watchdog of that node is armed. */
   async waitForHa(): Promise<void> {
-    const node = this.members.find((host) => host.isOn);
+    const node = [...this.members, ...this.spares].find((host) => host.isOn);
     assert.ok(node, 'all nodes are off');
     const isSettled = async (): Promise<boolean> => {
       const resources = await node.attemptOnConsole(`timeout 10 sed -n 's/^vm: //p' /etc/pve/ha/resources.cfg`);

@@ -117,7 +117,6 @@ describe('pvecm create', () => {
     version: '9.1.6',
     isMounted: true,
     isInCluster: false,
-    isWatchdogArmed: false,
     addresses: ['192.0.2.1', '2001:db8::1'],
     resolved: new Map([
       ['', ['192.0.2.1']],
@@ -160,7 +159,6 @@ describe('pvecm create', () => {
 
   test('refuses a host that is not ready, and warns of a name in use', () => {
     assert.match(refusal({}, { isMounted: false }), /not mounted/);
-    assert.match(refusal({}, { isWatchdogArmed: true }), /watchdog/);
     assert.match(refusal({}, { version: '5.4-3' }), /Corosync 2/);
     assert.match(refusal({}, { resolved: new Map() }), /host name pve1 does not resolve/);
     assert.ok(creation.checkCreation(host, { ...request, clusterName: 'lab' }).some(({ state }) => state === 'warn'));

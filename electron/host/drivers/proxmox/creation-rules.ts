@@ -15,7 +15,6 @@ export interface CreationFacts {
   readonly isMounted: boolean;
   /** /etc/pve/corosync.conf exists, or the local file describes a cluster. */
   readonly isInCluster: boolean;
-  readonly isWatchdogArmed: boolean;
   /** The IP addresses of its NICs. */
   readonly addresses: readonly string[];
   /** The addresses of the host names among the links, and under the key '' those of the node's own name. */
@@ -63,14 +62,11 @@ function whyNotLinks(facts: CreationFacts, { links }: CreateRequest): string | n
   return addresses.flatMap((address) => whyNotLocal(facts, address) ?? []).join(' ') || null;
 }
 
-function whyNotHost({ isInCluster, isMounted, isWatchdogArmed, name, version }: CreationFacts): string | null {
+function whyNotHost({ isInCluster, isMounted, name, version }: CreationFacts): string | null {
   if (Number.parseInt(version ?? '6', 10) < 6)
     return `${name} runs Proxmox VE ${version} with Corosync 2, which this app cannot configure. Run "pvecm create" there, or upgrade the host.`;
   if (!isMounted) return `/etc/pve is not mounted on ${name}. Run "systemctl start pve-cluster" there.`;
-  if (isInCluster) return `${name} already has a corosync.conf. Separate the host from its cluster first.`;
-  return isWatchdogArmed
-    ? `HA has armed the watchdog of ${name}, which would reset the host if Corosync failed to start. Run "systemctl stop pve-ha-lrm pve-ha-crm" there first, and start both afterwards.`
-    : null;
+  return isInCluster ? `${name} already has a corosync.conf. Separate the host from its cluster first.` : null;
 }
 
 export function checkCreation(facts: CreationFacts, request: CreateRequest): Check[] {

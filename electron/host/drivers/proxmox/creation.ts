@@ -1,7 +1,6 @@
 /** Creates a cluster on a standalone Proxmox VE host with "pvecm create". */
 import { familyOf } from '../../../../agent/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
-import { readWatchdog, WATCHDOG_SHELL } from '../../../../agent/health/readers/proxmox-ha.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import { quote, quoteAll } from '../../../../agent/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -15,6 +14,7 @@ import { commandStep, prepareProcedure } from '../adopted/membership/procedure.t
 import type { HostAction, HostStep, PreparedProcedure } from '../adopted/membership/procedure.ts';
 import { until } from '../adopted/wait.ts';
 import { checkCreation, formatCreateCommand } from './creation-rules.ts';
+import { planDisarmForCreation } from './disarm.ts';
 import { findPvecmError } from './pvecm-output.ts';
 import { connectTo, runSeparationScript } from './separation-script.ts';
 
@@ -27,7 +27,6 @@ const AUTHKEY = '/etc/corosync/authkey';
 /** One short command, because the page asks while the administrator types. */
 const questionsFor = (names: readonly string[]): string => `limited 3 test -e /etc/pve/.members && echo mounted
 limited 3 test -e ${TREE_CONF} && echo in-cluster
-${WATCHDOG_SHELL}
 [ "$(readlink /etc/systemd/system/corosync.service)" != /dev/null ] || echo masked
 for file in ${AUTHKEY} ${LOCAL_CONF}; do [ ! -e $file ] || echo $file; done
 grep -Eq '^PermitRootLogin[[:space:]]+yes[[:space:]]*$' /etc/ssh/sshd_config || echo restricts-root
@@ -111,7 +110,6 @@ async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequ
       version: link.adopted?.versions.proxmox ?? null,
       isMounted: lines.includes('mounted'),
       isInCluster: lines.includes('in-cluster') || (link.adopted !== null && link.adopted.status !== null),
-      isWatchdogArmed: readWatchdog(lines.join('\n')) !== false,
       addresses: valuesOf('address').flat(),
       resolved: new Map(names.map((name) => [name, resolve(name)])),
       clusterNames: fleet.clusters().map(({ name }) => name),
@@ -135,9 +133,10 @@ async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequ
       run: () => waitForCluster(link, request.clusterName),
     },
   ];
+  const disarm = planDisarmForCreation(link);
   return prepareProcedure({
     tool: 'pvecm',
-    checks,
+    checks: [...checks, ...disarm.checks],
     losses: [
       ...oldFiles.map((file) => `${file} is backed up and replaced.`),
       ...(lines.includes('restricts-root')
@@ -146,6 +145,7 @@ async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequ
     ],
     steps: [
       backup,
+      ...disarm.steps,
       ...changes.map((step, index) => (index === 0 ? { ...step, undo: undoCreation(link, backup) } : step)),
     ],
   });

@@ -1,6 +1,7 @@
-/** Disarms HA of Proxmox VE for a join, a removal or a repair. A timer on each node arms it again when the app is gone. */
+/** Disarms HA of Proxmox VE for a creation, a join, a removal or a repair. A timer on each node arms it again when the app is gone. */
 import { randomUUID } from 'node:crypto';
 import { listed } from '../../../../agent/conf/named-node.ts';
+import type { HaNodeFacts } from '../../../../agent/health/cluster/proxmox-ha.ts';
 import type { Say } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import type { Check } from '../../api.ts';
@@ -23,8 +24,17 @@ interface HeldNode {
 /** If the manager's node has died, the next manager waits 120 s for its lock. */
 const ARM_MS = 180_000;
 
+/** A standalone host runs no Corosync, and its pmxcfs tells HA that it has quorum. */
+const STANDALONE = { quorate: true, localNode: 0, members: [], votes: { expected: 1, total: 1 } };
+
+async function inspectHa(links: readonly RemoteHost[]): Promise<HaNodeFacts[]> {
+  const facts = links.length === 1 ? await links[0]?.inspect() : null;
+  if (facts?.treeMounted !== true || facts.status !== null) return inspectNodes(links);
+  return [{ name: facts.hostname.replace(/\..*/, ''), facts: { ...facts, quorum: STANDALONE } }];
+}
+
 export const waitUntilArmed = (links: readonly RemoteHost[], withinMs = ARM_MS): Promise<void> =>
-  until(withinMs, async () => whyNotArmed(await inspectNodes(links)));
+  until(withinMs, async () => whyNotArmed(await inspectHa(links)));
 
 /** Uses the current connection, because the first one may be lost during the procedure. */
 function hostOf({ link: { ssh }, name }: HeldNode): TrialHost {
@@ -38,7 +48,7 @@ export class HaHold {
   readonly #by: ProxmoxDisarming;
   #endLease: (() => Promise<void>) | null = null;
 
-  /** `nodes`: all members of the quorate partition. */
+  /** `nodes`: all members of the quorate partition, or a standalone host. */
   constructor(nodes: readonly HeldNode[], by: ProxmoxDisarming) {
     this.#nodes = nodes;
     this.#by = by;
@@ -68,6 +78,22 @@ export class HaHold {
   }
 }
 
+const DISARM_CHECK = { id: 'disarm-ha', title: 'HA is disarmed for this change' };
+
+function disarmStep(nodes: readonly HeldNode[], by: ProxmoxDisarming): HostStep {
+  const hold = new HaHold(nodes, by);
+  const where = listed(nodes.slice(0, by === 'proxmox' ? 1 : undefined).map(({ name }) => name));
+  const { arm, disarm } = DISARM_COMMANDS[by];
+  return {
+    id: 'disarm-ha',
+    title: 'Disarm HA',
+    where,
+    command: disarm,
+    run: ({ log }) => hold.disarm(log),
+    release: { id: 'arm-ha', title: 'Arm HA again', where, command: arm, run: ({ log }) => hold.arm(log) },
+  };
+}
+
 /**
  * The step that disarms HA, and the check that announces it. Neither is needed without a `reason` (a sentence), or where no
  * watchdog is armed. `leaving`: the ids of the online nodes that stop their own HA services.
@@ -79,30 +105,33 @@ export function planDisarm(
 ): { checks: Check[]; steps: HostStep[] } {
   const unconnected = unconnectedOf(survey);
   if (reason === null || !isHaArmed(survey.nodes, unconnected.length > 0)) return { checks: [], steps: [] };
-  const check = { id: 'disarm-ha', title: 'HA is disarmed for this change' };
   const why = `${reason} HA fences a node 60 s after it loses quorum.`;
   if (unconnected.length > 0) {
     const detail = `${why} To disarm HA, this app must be connected to ${listed(unconnected)}. Add every node as a host first.`;
-    return { checks: [{ ...check, title: 'HA can be disarmed', state: 'fail', detail }], steps: [] };
+    return { checks: [{ ...DISARM_CHECK, title: 'HA can be disarmed', state: 'fail', detail }], steps: [] };
   }
   const isOnline = (id: number): boolean =>
     survey.status.members.some(({ nodeId, state }) => nodeId === id && state === 'member');
   const nodes = survey.nodes.filter(({ nodeId }) => isOnline(nodeId) && !leaving.includes(nodeId));
-  const by = disarmMethodOf(survey.nodes);
-  const hold = new HaHold(nodes, by);
-  const where = listed(nodes.slice(0, by === 'proxmox' ? 1 : undefined).map(({ name }) => name));
-  const { arm, disarm } = DISARM_COMMANDS[by];
   return {
-    checks: [{ ...check, state: 'warn', detail: `${why} ${WHILE_DISARMED}` }],
-    steps: [
-      {
-        id: 'disarm-ha',
-        title: 'Disarm HA',
-        where,
-        command: disarm,
-        run: ({ log }) => hold.disarm(log),
-        release: { id: 'arm-ha', title: 'Arm HA again', where, command: arm, run: ({ log }) => hold.arm(log) },
-      },
-    ],
+    checks: [{ ...DISARM_CHECK, state: 'warn', detail: `${why} ${WHILE_DISARMED}` }],
+    steps: [disarmStep(nodes, disarmMethodOf(survey.nodes))],
+  };
+}
+
+/**
+ * The same for a standalone host that creates a cluster. From then on it has quorum only while Corosync runs.
+ * It stops the HA services on every version: a manager that runs while pmxcfs restarts may lose its lock for 120 s.
+ */
+export function planDisarmForCreation(link: RemoteHost): { checks: Check[]; steps: HostStep[] } {
+  const {
+    adopted: facts,
+    entry: { name },
+  } = link;
+  if (facts !== null && !isHaArmed([{ name, facts }])) return { checks: [], steps: [] };
+  const detail = `HA would reset ${name} after 60 s if Corosync failed to start. Its guests keep running while HA is disarmed, but are not restarted if they fail.`;
+  return {
+    checks: [{ ...DISARM_CHECK, state: 'warn', detail }],
+    steps: [disarmStep([{ name, link }], 'proxmox-services')],
   };
 }
