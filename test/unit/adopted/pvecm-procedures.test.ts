@@ -1,4 +1,4 @@
-/** The pure rules of creation, QDevice and separation on Proxmox VE. pvecm-procedures.long.test.ts runs the procedures. */
+/** The pure rules of creation, QDevice and separation on Proxmox VE. hosts/adopted/proxmox runs the procedures. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { cmapOf, newConf, setNodeKey, setValue, withDevice, withoutDevice } from '../../../agent/conf/index.ts';
