@@ -81,9 +81,10 @@ function membersOf(output: string): QuorumTool['members'] {
   const head = lines.findIndex((line) => /^\s*Nodeid\s+Votes\s/.test(line));
   if (head < 0) return [];
   const withDevice = /\sQdevice\s/.test(lines[head] ?? '');
+  // A node without a name in the nodelist has none here.
   const row = withDevice
-    ? /^\s*(0x[0-9a-f]+|\d+)\s+(\d+)\s+(\S+)\s+(.+?)(\s+\(local\))?\s*$/
-    : /^\s*(0x[0-9a-f]+|\d+)\s+(\d+)(\s+)(.+?)(\s+\(local\))?\s*$/;
+    ? /^\s*(0x[0-9a-f]+|\d+)\s+(\d+)\s+(\S+)\s*(.*?)\s*(\(local\))?\s*$/
+    : /^\s*(0x[0-9a-f]+|\d+)\s+(\d+)(\s+|$)(.*?)\s*(\(local\))?\s*$/;
   return lines.slice(head + 1).flatMap((line) => {
     const found = row.exec(line);
     const nodeId = idOf(found?.[1] ?? null);

@@ -159,3 +159,11 @@ test('an observation is plain JSON without the key, and a fact that was not answ
   const { diskConf } = facts('db1', { conf: { kind: 'late' } }, keyed, 5000).observation;
   assert.deepEqual(diskConf, { state: 'unreadable', reason: 'timed out', atMs: 5000 });
 });
+
+test('a member without a name is online', () => {
+  const quorum = said(recorded('knet.quorum-s').replace(/db[12]/g, ''));
+  assert.deepEqual(
+    facts('db1', { quorum }).quorum?.members.map(({ nodeId }) => nodeId),
+    [1, 2, 3],
+  );
+});
