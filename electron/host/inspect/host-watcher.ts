@@ -2,7 +2,7 @@
 import { inspectionOf, type Inspection } from '../../../agent/health/observation/inspection.ts';
 import type { Observation } from '../../../agent/health/observation/observation.ts';
 import type { Answers, Question } from '../../../agent/health/readers/sections.ts';
-import type { Change } from '../../../agent/inspect/observation/questions.ts';
+import { pickQuestions, type Change } from '../../../agent/inspect/observation/questions.ts';
 import {
   readObservation,
   readSecrets,
@@ -17,6 +17,8 @@ import {
 import { sanitized } from '../agent/received.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
 import { HOST_SILENT, ShellSession } from './shell-session.ts';
+
+const MEMBERSHIP_QUESTIONS = pickQuestions('quorum', 'cmap', 'stats');
 
 interface WatcherEvents {
   observed(inspection: Inspection): void;
@@ -112,6 +114,17 @@ export class HostWatcher {
       await ask(questions);
       await ask(questions.filter(({ name }) => answers.get(name)?.kind === 'late'));
     };
+    const read = (): Inspection =>
+      inspectionOf(
+        withoutControlCharacters(readObservation(answers, Date.now(), last?.observation)),
+        readSecrets(answers),
+      );
+    // Pacemaker and pmxcfs are slow to answer while the membership changes, so that is shown before they are asked.
+    if (announced.has('ring') && last !== null) {
+      await ask(MEMBERSHIP_QUESTIONS);
+      const early = read();
+      if (early.quorum !== null && !this.#isClosed) this.#events.observed(early);
+    }
     const contact = { answers, last, nowMs: Date.now() };
     const signs = listSignQuestions(contact, isThorough || announced.size > 0);
     await askTwice(signs);
@@ -121,8 +134,7 @@ export class HostWatcher {
     for (const { name } of blocked) answers.set(name, { kind: 'late', atMs: Date.now() });
     await askTwice(due.filter((question) => !blocked.includes(question)));
 
-    const observation = withoutControlCharacters(readObservation(answers, Date.now(), last?.observation));
-    const inspection = inspectionOf(observation, readSecrets(answers));
+    const inspection = read();
     [this.#answers, this.#last] = [answers, inspection];
     if (this.#isClosed) return inspection;
     this.#events.observed(inspection);
