@@ -121,9 +121,9 @@ export class PveCluster {
   }
 
   /** Makes the host a freshly installed standalone host with new keys, from any state. The cluster is not told. */
-  async reinstall(host: Host, { isHostKeyKnown = true } = {}): Promise<void> {
+  async reinstall(host: Host): Promise<void> {
     await this.#watchdogs.waitForResets();
-    await this.lab.reinstall(host, { isHostKeyKnown });
+    await this.lab.reinstall(host);
     await installProxmox(host, this.#programs);
   }
 

@@ -1,5 +1,6 @@
 /** The hosts of a `PveCluster` by their names, as the app and corosync.conf know them. Scripts run on the console. */
 import assert from 'node:assert/strict';
+import { copyFileSync } from 'node:fs';
 import { quote } from '../../../agent/shell-word.ts';
 import type { HostAddress } from '../../../electron/host/api.ts';
 import { must, type Ran } from '../../../electron/lab/run.ts';
@@ -18,7 +19,9 @@ export class PveHosts {
 
   private constructor(cluster: PveCluster) {
     this.cluster = cluster;
-    this.paths = { knownHosts: cluster.lab.knownHostsFile };
+    // The app has its own copy, so that the new key of a reinstalled host is unknown to it.
+    this.paths = { knownHosts: `${cluster.lab.knownHostsFile}.app` };
+    copyFileSync(cluster.lab.knownHostsFile, this.paths.knownHosts);
   }
 
   static async up(options?: PveOptions): Promise<PveHosts> {

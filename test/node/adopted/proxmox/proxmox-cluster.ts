@@ -2,14 +2,14 @@
  * A Proxmox VE cluster, standalone Proxmox VE hosts, and a host with corosync-qnetd. Corosync and sshd are real, and init scripts
  * take the place of systemd. pve-programs.ts chooses pmxcfs and pvecm. There are no guests and no HA.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { quote } from '../../../../agent/shell-word.ts';
 import { knownHostsLine } from '../../../../electron/lab/keys.ts';
 import { nodeNamespace, switchNamespace } from '../../../../electron/lab/namespace/network.ts';
 import { must } from '../../../../electron/lab/run.ts';
 import { CorosyncHosts } from '../../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
-import { installProxmox, reinstallProxmox, startStandalone } from './pve-installation.ts';
+import { installProxmox, startStandalone } from './pve-installation.ts';
 import { installScript, whyNoStandIn, type PvePrograms } from './pve-programs.ts';
 
 export const NODES = ['pve1', 'pve2', 'pve3'] as const;
@@ -127,21 +127,6 @@ export class ProxmoxCluster {
   async reboot(name: string): Promise<void> {
     await this.hosts.cutPower([name]);
     await this.hosts.boot([name]);
-  }
-
-  /**
-   * Makes the host a freshly installed standalone host with new keys, from any state. The cluster is not told.
-   * `isHostKeyKnown`: the app's known_hosts gets the new host key in place of the old one.
-   */
-  async reinstall(name: string, { isHostKeyKnown = true } = {}): Promise<void> {
-    const hostKey = await reinstallProxmox(this.hosts, name);
-    if (!isHostKeyKnown) return;
-    const { knownHosts } = this.hosts.paths;
-    const address = this.hosts.address(name);
-    const others = readFileSync(knownHosts, 'utf8')
-      .split(/(?<=\n)/)
-      .filter((line) => line.split(/[ ,]/)[0] !== address);
-    writeFileSync(knownHosts, [...others, knownHostsLine([address, name], 22, hostKey)].join(''));
   }
 
   /** Replaces /etc/pve/corosync.conf, as the administration guide describes. */

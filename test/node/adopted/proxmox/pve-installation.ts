@@ -1,7 +1,6 @@
 /** Turns a test host into a Proxmox VE host as its installer leaves it: with keys of its own, and trusting no other host. */
-import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { chmodSync, copyFileSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { ensureKey } from '../../../../electron/lab/keys.ts';
 import type { CorosyncHosts } from '../../corosync-hosts.ts';
 import { installPmxcfs, installPvecm, installScript, type PvePrograms } from './pve-programs.ts';
 
@@ -49,17 +48,6 @@ pvecm updatecerts
 printf 'dir: local\n\tpath /var/lib/vz\n\tcontent iso,vztmpl,backup\n\nlvmthin: local-lvm\n\tthinpool data\n\tvgname pve\n\tcontent rootdir,images\n' > /etc/pve/storage.cfg
 echo 'user:root@pam:1:0:::root@example.com::' > /etc/pve/user.cfg`;
 
-/** A reinstallation empties these directories, and removes these files. */
-const STATE_DIRECTORIES = ['etc/pve', 'etc/corosync', 'var/lib/corosync', 'root/.ssh'];
-const STATE_FILES = [
-  'var/lib/pve-cluster',
-  'var/lib/ringmaster-backups',
-  'etc/ssh/ssh_known_hosts',
-  'etc/ssh/ssh_host_ed25519_key',
-  'etc/systemd/system/corosync.service',
-  'etc/rc2.d/S03corosync-qdevice',
-];
-
 /** pve-cluster does not run yet afterwards. */
 export async function installProxmox(hosts: CorosyncHosts, name: string, programs: PvePrograms): Promise<void> {
   const home = hosts.path(name, '');
@@ -77,20 +65,4 @@ export async function installProxmox(hosts: CorosyncHosts, name: string, program
 
 export async function startStandalone(hosts: CorosyncHosts, name: string): Promise<void> {
   await hosts.run(name, START_STANDALONE);
-}
-
-/** Cuts the power, and boots the host with new keys and an /etc/pve of its own. Resolves to its new public host key. */
-export async function reinstallProxmox(hosts: CorosyncHosts, name: string): Promise<string> {
-  await hosts.cutPower([name]);
-  const contents = STATE_DIRECTORIES.flatMap((path) => {
-    mkdirSync(hosts.path(name, path), { recursive: true });
-    return readdirSync(hosts.path(name, path)).map((entry) => join(path, entry));
-  });
-  for (const path of [...contents, ...STATE_FILES]) rmSync(hosts.path(name, path), { recursive: true, force: true });
-  copyFileSync(`${hosts.paths.clientKey}.pub`, hosts.path(name, 'root/.ssh/authorized_keys'));
-  const hostKey = await ensureKey(hosts.path(name, 'etc/ssh/ssh_host_ed25519_key'), `root@${name}`);
-  await hosts.boot([name]);
-  await hosts.run(name, `${CREATE_KEYS}\nsystemctl enable corosync`);
-  await startStandalone(hosts, name);
-  return hostKey;
 }
