@@ -4,7 +4,7 @@ import type { Finding } from '../health/finding.ts';
 import type { RepairCause, RepairPlan } from './plan-types.ts';
 
 /** The planner sees only the symptoms of these. Its steps end a split brain, but not the others. */
-const ROOT_CAUSES = new Set(['split-brain', 'running-twice', 'no-quorum-provider']);
+const ROOT_CAUSES = new Set(['split-brain', 'forked-nodelist', 'running-twice', 'no-quorum-provider']);
 const ENDED_BY_STEPS = new Set(['split-brain', 'running-twice']);
 
 export function withAssessedCauses(plan: RepairPlan, findings: readonly Finding[]): RepairPlan {

@@ -11,7 +11,7 @@ import { hostnameOf, valueOf, type Observation } from '../observation/observatio
 import { isFinished } from '../observation/trial-state.ts';
 import { verdictOf, type Verdict } from '../verdict.ts';
 import type { BrokenLink, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
-import { listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
+import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
 import { versionOf } from './inspected.ts';
 import { agentOf, assessNodes, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
@@ -52,7 +52,8 @@ export function assessCluster<Host extends ObservedHost>(
   const { primary } = found;
   if (primary === undefined) return null;
   const partitions = live.length > 0 ? found.partitions : [];
-  const { members } = primary.status;
+  const omitted = primary.status.members.length === 0 ? [] : listOmitted(reporters, primary);
+  const members = [...primary.status.members, ...omitted.map((node) => ({ ...node, state: 'absent' as const }))];
   const scene = { primary, partitions, reporters, others, entries: entries ?? [] };
   const nodes = assessNodes(scene, members.length > 0 ? members : lastNodes).sort((a, b) => a.nodeId - b.nodeId);
   // A node that was removed, and is off, says what it said last.

@@ -79,6 +79,7 @@ const DIFFERENCES = new Set([
   'restart-risk',
   'keys-differ',
   'forced-quorum',
+  'forked-nodelist',
   'not-a-member',
   'ha-paused',
   'no-fencing',

@@ -102,6 +102,20 @@ const pacemaker: Rule<Facts> = (facts) => {
       finding('ha-paused', 'warning', `${summary}: HA does not recover resources there.`, { summary, remedy }),
     );
   }
+  const ignored =
+    isPaused || unmanaged.length > 0
+      ? []
+      : resources.flatMap(({ id, isManaged, isWanted }) => (isWanted && !isManaged ? id : []));
+  if (ignored.length > 0) {
+    const summary = `${listed(ignored)} ${isOrAre(ignored)} unmanaged`;
+    const remedy = 'When maintenance is finished, let Pacemaker manage the resources again.';
+    found.push(
+      finding('ha-paused', 'warning', `${summary}: Pacemaker does not recover unmanaged resources.`, {
+        summary,
+        remedy,
+      }),
+    );
+  }
   const unpromoted = resources.filter(
     ({ isManaged, isWanted, needsPromotion, promotedOn, state }) =>
       needsPromotion && isWanted && isManaged && state === 'running' && promotedOn.length === 0,

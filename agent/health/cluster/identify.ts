@@ -1,4 +1,5 @@
 /** Decides once which host is which node, which hosts are former nodes, and which listed nodes have left the cluster. Pure. */
+import { isMajority } from '../../quorum/majority.ts';
 import { shortName } from '../observation/configured-cluster.ts';
 import type { EngineStatus, MemberStatus } from '../observation/engine-status.ts';
 import { inspectionOf } from '../observation/inspection.ts';
@@ -119,11 +120,37 @@ export function withoutFormerNodes<R extends Reporter>(reporters: readonly R[]):
   const listing = reporters.filter((host) => ownEntry(host) !== undefined);
   const current = listing.filter((host) => !listing.some((other) => isMoreCurrent(other, host)));
   const nodelist = current.flatMap(({ status }) => status.members);
-  return reporters.filter((host) => {
+  const omitted = listing.filter((host) => {
     const own = ownEntry(host);
-    return own === undefined || hasQuorum(host) || nodelist.some((node) => isSameNode(node, own));
+    return own !== undefined && !hasQuorum(host) && !nodelist.some((node) => isSameNode(node, own));
   });
+  return reporters.filter((host) => !omitted.includes(host) || wasForkedFrom(host, omitted, current));
 }
+
+/**
+ * Somebody may instead have cut the nodelist down on the nodes that have quorum. No removal changes the cluster key, and none
+ * leaves the majority of the votes running outside.
+ */
+function wasForkedFrom(host: Reporter, omitted: readonly Reporter[], current: readonly Reporter[]): boolean {
+  if (!host.isLive || host.observation.source !== 'shell') return false;
+  const { members } = host.status;
+  const keyOf = ({ observation }: Reporter): string | null => valueOf(observation.keyDigest);
+  const hasOtherKey =
+    keyOf(host) !== null && current.every((other) => keyOf(other) !== null && keyOf(other) !== keyOf(host));
+  const isOutside = (node: MemberStatus): boolean =>
+    omitted.some(({ isLive, status }) => isLive && status.localNode === node.nodeId);
+  const votesOf = (some: readonly MemberStatus[]): number => some.reduce((sum, { votes }) => sum + votes, 0);
+  const outnumbers = isMajority(votesOf(members.filter(isOutside)), votesOf(members));
+  const isMinority = current.every(({ status }) => !isMajority(votesOf(status.members), votesOf(members)));
+  return outnumbers || (hasOtherKey && isMinority);
+}
+
+/** The nodes that run with a nodelist of their own, and are missing from that of `primary`. */
+export const listOmitted = (reporters: readonly Reporter[], primary: Reporter): MemberStatus[] =>
+  reporters.flatMap((host) => {
+    const own = host.isLive && host.observation.source === 'shell' ? ownEntry(host) : undefined;
+    return own === undefined || primary.status.members.some(({ nodeId }) => nodeId === own.nodeId) ? [] : own;
+  });
 
 /**
  * Checks whether `stale` lists the host `other` at addresses that the cluster has given up since. The names of a cluster and of its nodes

@@ -34,6 +34,22 @@ const splitBrain: Rule<Facts> = ({ partitions }) => {
   ];
 };
 
+/** With quorum on both sides this is a split brain already. */
+const forkedNodelist: Rule<Facts> = ({ cluster, nodes, partitions }) => {
+  const [quorate, ...others] = partitions.filter((partition) => partition.quorate);
+  if (quorate === undefined || others.length > 0 || cluster.underWay.length > 0) return [];
+  const members = quorate.reporters[0]?.status.members ?? [];
+  const names = nodes.flatMap(({ name, nodeId }) => (members.some((member) => member.nodeId === nodeId) ? [] : name));
+  if (names.length === 0) return [];
+  const message = `The partition (${namesIn(quorate).join(', ')}) has quorum with a nodelist that lacks ${listed(names)}.`;
+  return [
+    finding('forked-nodelist', 'error', message, {
+      evidence: [{ node: reporterOf(quorate), text: `The running nodelist does not have ${listed(names)}.` }],
+      remedy: `If the omitted nodes reach quorum too, that is a split brain. If they were removed, stop Corosync there and delete their corosync.conf. Otherwise, restore the full nodelist.`,
+    }),
+  ];
+};
+
 const forcedQuorum: Rule<Facts> = ({ cluster, partitions }) =>
   // A removal lowers the expected votes before it changes the nodelist.
   (cluster.underWay.length > 0 ? [] : partitions).flatMap((partition) => {
@@ -114,4 +130,4 @@ const notAMember: Rule<Facts> = ({ cluster, nodes }) =>
     );
   });
 
-export const PARTITION_RULES = [splitBrain, noProvider, forcedQuorum, notAMember];
+export const PARTITION_RULES = [splitBrain, forkedNodelist, noProvider, forcedQuorum, notAMember];

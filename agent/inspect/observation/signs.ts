@@ -90,11 +90,13 @@ const textOf = (answer: Answer | undefined): string => (answer?.kind === 'said' 
 /** `before`: the answers of the last contact. */
 export function findChanges(before: TimedAnswers, { answers, last }: Contact): Set<Change> {
   const differs = (name: string, isRelevant: (line: string) => boolean = () => true): boolean => {
+    // The HA manager writes the fields of its status in a random order.
     const [old, now] = [before, answers].map((all) =>
       textOf(all.get(name))
         .replace(/"timestamp": ?\d+/g, '')
-        .split('\n')
+        .split(name === PMXCFS_SIGNS.name ? /[\n{},]/ : '\n')
         .filter(isRelevant)
+        .sort()
         .join(),
     );
     return old !== now;
@@ -112,8 +114,9 @@ export function findChanges(before: TimedAnswers, { answers, last }: Contact): S
   if (isBlind || differs(RING_SIGNS, (line) => !isTraffic(line))) changes.add('ring');
   // An idle Pacemaker sends no messages.
   if (differs(RING_SIGNS, isTraffic)) changes.add('pacemaker');
-  if (differs(PMXCFS_SIGNS.name) || differs(FILE_SIGNS.name, (line) => line.startsWith('waiting ')))
-    changes.add('pmxcfs');
+  // A busy pmxcfs often has a request waiting, but rarely at two contacts in a row.
+  const isWaiting = [before, answers].every((all) => /^waiting [1-9]/m.test(textOf(all.get(FILE_SIGNS.name))));
+  if (differs(PMXCFS_SIGNS.name) || isWaiting) changes.add('pmxcfs');
   for (const change of last === null ? [] : listUnsettled(last)) changes.add(change);
   return changes;
 }

@@ -47,7 +47,7 @@ function pacemaker({ dc = 'db1', on = 'db1', options = '', resource = '' } = {})
     packages: said('corosync 3.1.7-1 install ok installed\npacemaker 2.1.5-1 install ok installed\n'),
     monitor: said(`<pacemaker-result><summary><current_dc present="${dc !== ''}" name="${dc}" with_quorum="true"/>
 <cluster_options ${options}/></summary><nodes>${nodes.join('')}</nodes><resources>
-<resource id="app" resource_agent="ocf:pacemaker:Dummy" managed="true" ${resource} ${state}</resource></resources></pacemaker-result>`),
+<resource id="app" resource_agent="ocf:pacemaker:Dummy" ${resource.includes('managed') ? '' : 'managed="true"'} ${resource} ${state}</resource></resources></pacemaker-result>`),
   };
 }
 
@@ -60,6 +60,7 @@ test('Healthy needs a DC, and every resource in its requested state', () => {
     [pacemaker({ dc: '' }), /no DC/],
     [pacemaker({ on: '' }), /^app should be running/],
     [pacemaker({ resource: 'failed="true"' }), /\bapp has failed/],
+    [pacemaker({ resource: 'managed="false"' }), /^app is unmanaged/],
     [pacemaker({ options: 'maintenance-mode="true"' }), /maintenance mode/],
     [{ ...pacemaker(), monitor: { kind: 'late' } }, /unknown: no node has reported the status of Pacemaker/],
   ] as const) {
@@ -166,4 +167,12 @@ test('a member without a name is online', () => {
     facts('db1', { quorum }).quorum?.members.map(({ nodeId }) => nodeId),
     [1, 2, 3],
   );
+});
+
+test('a node that has cut its nodelist down does not hide the others, although they have no quorum', () => {
+  const cmap = said(recorded('knet.cmap').replace(/^nodelist\.node\.[12]\..*\n/gm, ''));
+  const others = [facts('db2', { quorum: partition([2]) }), facts('db3', { quorum: partition([3]) })];
+  const view = assess([facts('db1', { cmap, quorum: partition([1], 1) }), ...others]);
+  assert.match(view.health.headline, /The partition \(db1\) has quorum with a nodelist that lacks db2 and db3/);
+  assert.deepEqual([view.members.length, view.islands.length], [3, 3]);
 });
