@@ -90,10 +90,10 @@ const textOf = (answer: Answer | undefined): string => (answer?.kind === 'said' 
 /** `before`: the answers of the last contact. */
 export function findChanges(before: TimedAnswers, { answers, last }: Contact): Set<Change> {
   const differs = (name: string, isRelevant: (line: string) => boolean = () => true): boolean => {
-    // The HA manager writes the fields of its status in a random order.
+    // The HA manager writes the fields of its status in a random order, and gives each service a new uid in every round.
     const [old, now] = [before, answers].map((all) =>
       textOf(all.get(name))
-        .replace(/"timestamp": ?\d+/g, '')
+        .replace(/"timestamp": ?\d+|"uid": ?"[^"]*"/g, '')
         .split(name === PMXCFS_SIGNS.name ? /[\n{},]/ : '\n')
         .filter(isRelevant)
         .sort()

@@ -110,6 +110,7 @@ class Replica:
         self.is_quorate = not self.is_clustered
         self.store_files()
         self.members = []
+        self.has_synchronized = False
         self.states = {}
         # Each node reports its own address, because /etc/hosts need not name the others.
         self.addresses = {}
@@ -226,6 +227,8 @@ class Replica:
             self.write_members()
             if len(self.states) == len(self.members):
                 self.synchronize()
+                self.has_synchronized = True
+                self.write_members()
 
     def synchronize(self):
         """The copy with the most changes wins, whatever the majority has. The real one does not reload Corosync here."""
@@ -253,8 +256,8 @@ class Replica:
                     'name': ''.join(re.findall(r'cluster_name:\s*(\S+)', conf)[:1]),
                     'version': local_conf.read_version(conf.encode()),
                     'nodes': len(nodes),
-                    # Tests wait for this before they write, which also needs the process group.
-                    'quorate': int(self.is_quorate and bool(self.members)),
+                    # Tests wait for this before they write, which also needs the process group and the cluster's files.
+                    'quorate': int(self.is_quorate and bool(self.members) and self.has_synchronized),
                 }
                 lines += [f'"cluster": {{ {json.dumps(cluster)[1:-1]} }}', '"nodelist": {\n' + ',\n'.join(nodes) + '\n  }']
             replace_file(MEMBERS, ('{\n' + ',\n'.join(lines) + '\n}\n').encode())
