@@ -110,7 +110,8 @@ async function benchCluster(name: keyof typeof CLUSTERS, seconds: number, rounds
   try {
     await resetTarget(target, buildScenario({ change: 'comment', fault: 'none', state }, target, 100));
     await Promise.all(target.nodes.map(addUser));
-    const [watched, unwatched]: [Cost[], Cost[]] = [[], []];
+    const watched: Cost[] = [];
+    const unwatched: Cost[] = [];
     for (let round = 0; round < rounds; round += 1) {
       watched.push(await withApp(target, () => sleep(SETTLE_MS).then(() => measureCost(node, seconds))));
       // systemd ends the manager of a user 10 s after the last session.

@@ -78,7 +78,12 @@ export function differingFiles(files: readonly { readonly name: string; readonly
   return others.map(([text, nodes]) => {
     const own = versionOf(text) ?? 'none';
     const usual = versionOf(most[0]) ?? 'none';
-    const versions = own === usual ? `both are version ${own}` : `version ${own} and ${usual}`;
+    const versions =
+      own === usual
+        ? own === 'none'
+          ? 'neither has a config_version'
+          : `both are version ${own}`
+        : `version ${own} and ${usual}`;
     const message = `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} a different corosync.conf than ${listed(most[1])}: ${versions}.`;
     return finding('drift', 'error', message, {
       nodes,

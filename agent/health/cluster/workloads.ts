@@ -70,7 +70,8 @@ function listSightings({ nodes, partitions }: Pick<Facts, 'nodes' | 'partitions'
   const hasOurCib = ({ nodes: listed }: PacemakerStatus, own: string): boolean =>
     listed.some(({ name }) => name !== own && nodes.some((node) => node.name === name));
   const forks = hosts.flatMap(({ isStray, observation }) => {
-    const [status, engine] = [valueOf(observation.pacemaker), valueOf(observation.engine)];
+    const status = valueOf(observation.pacemaker);
+    const engine = valueOf(observation.engine);
     if (!isStray || status === null || engine === null || !hasOurCib(status, hostnameOf(observation))) return [];
     return { nodeIds: [engine.localNode], reporters: [{ observation }] };
   });

@@ -79,7 +79,8 @@ export class ClockBounds {
   }
 
   result(): Pick<NodeAnswers, 'clock' | 'nowMs'> {
-    const [leastMs, mostMs] = [this.#leastMs, this.#mostMs];
+    const leastMs = this.#leastMs;
+    const mostMs = this.#mostMs;
     return {
       // The bounds are no numbers where date(1) knows no %N.
       clock: Number.isFinite(leastMs + mostMs) ? { leastMs, mostMs } : null,

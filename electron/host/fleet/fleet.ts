@@ -11,7 +11,6 @@ import type {
   ClusterMark,
   ClusterState,
   ClusterView,
-  ConnectionState,
   HostAddress,
   HostView,
   LabView,
@@ -28,9 +27,9 @@ import { withoutDefaultName } from './host-names.ts';
 import { isSameHost, loginOfJump, wakeHostsBehind, wakeHostsOf } from './jump-hosts.ts';
 import { type Keychain, RememberedSecrets } from '../ssh/remembered-secrets.ts';
 import { sameQuestion } from '../ssh/credentials.ts';
-import { stoppedAnswering } from '../ssh/login-failures.ts';
 import { SharedSessions } from '../ssh/sessions.ts';
 import { observedHostOf } from './host-report.ts';
+import { connectionOf, findListing } from './host-state.ts';
 import { paceOf } from './pace.ts';
 import { RemoteHost } from './remote-host.ts';
 
@@ -533,19 +532,4 @@ export class Fleet {
     this.#stale = true;
     this.#events.changed();
   }
-}
-
-/** A connection over which nothing comes counts as lost, before SSH gives it up. */
-const connectionOf = ({ silent, connection, entry, heardMs }: RemoteHost): ConnectionState =>
-  silent && connection.kind === 'connected'
-    ? { kind: 'unreachable', reason: stoppedAnswering(entry.name), sinceMs: heardMs }
-    : connection;
-
-/** A host that is joining is listed before it knows. */
-function findListing(hostId: string, clusters: readonly ClusterView[]): Pick<HostView, 'listedIn'> {
-  for (const { adopted, id: clusterId, members } of clusters) {
-    const role = members.find((member) => member.hostId === hostId && member.changing === undefined)?.down?.role;
-    if (adopted !== null && role !== undefined && role !== 'unknown') return { listedIn: { clusterId, role } };
-  }
-  return {};
 }

@@ -3,7 +3,7 @@ import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { hasCorosync, type Inspection } from '../../../agent/health/observation/inspection.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/result.ts';
-import type { EventEntry, NodeReport, Step } from '../../../agent/rpc/api.ts';
+import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type {
   AdoptedNode,
   AgentState,
@@ -20,7 +20,6 @@ import {
   detectAgent,
   isUpgrade,
   readManifest,
-  type FetchRuntime,
   removeAgent,
   returnToAgent,
   whyNotRemove,
@@ -28,9 +27,7 @@ import {
 import { openAgent, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, parseReport, unlessLimitExceeded } from '../agent/received.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
-import type { RememberedSecrets } from '../ssh/remembered-secrets.ts';
 import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
-import { EventLimiter } from '../event-log.ts';
 import { HostWatcher } from '../inspect/host-watcher.ts';
 import { summarize } from '../inspect/summary.ts';
 import { AgentPulse, newsIn, newsInObservation, paceOf } from './pace.ts';
@@ -38,55 +35,17 @@ import { shownName } from './host-names.ts';
 import { HostLogin } from './host-login.ts';
 import { whyNoServer } from '../ssh/presented-key.ts';
 import { CONNECTION_CLOSED } from '../ssh/login-failures.ts';
+import { limitEvents } from './agent-events.ts';
+import { connectOptionsOf, type RemoteHostOptions } from './host-options.ts';
 import type { HostReport } from './host-report.ts';
 import { retryDelayMs, interruptibleWait } from './reconnect.ts';
 
-interface RemoteHostEvents {
-  /** The connection, the agent or the report has changed. */
-  changed(): void;
-  /** Only its measurements have changed. */
-  measured(): void;
-  /** An event reported by the agent. */
-  event(entry: EventEntry): void;
-  /** An event of the connection itself. */
-  logged(severity: EventEntry['severity'], message: string): void;
-  step(operation: string, step: Step): void;
-  treeChanged(path: string): void;
-  /** The login has succeeded. */
-  connected?(): void;
-  /** A host without an agent was inspected. */
-  inspected(facts: Inspection): void;
-}
-
-interface RemoteHostOptions {
-  readonly id: string;
-  readonly entry: HostAddress;
-  /** The node's name, where it is known before the first report. */
-  readonly nodeName?: string;
-  /** The known_hosts of the lab; null for hosts that are not in the lab. */
-  readonly labKnownHosts: string | null;
-  /** Reaches a host of the demo, in place of SSH. */
-  readonly connectSimulated?: (() => ReturnType<typeof openConnection>) | undefined;
-  readonly appKnownHosts: string;
-  readonly bundleDirectory: string;
-  readonly fetchRuntime?: FetchRuntime | undefined;
-  readonly remembered?: RememberedSecrets;
-  readonly listed?: ConnectOptions['listed'];
-  readonly shared?: ConnectOptions['shared'];
-  /** Nobody looks at the window. */
-  readonly isUnwatched: () => boolean;
-  readonly events: RemoteHostEvents;
-}
-
 const GIVES_UP_MS = 10_000;
-const CONNECT_WITHIN_MS = 10_000;
 const PAST_EVENTS = 200;
 /** How often a node of the lab is searched for an agent, in milliseconds. */
 const LAB_SEARCH_MS = 2000;
 /** After this time without an answer a report counts as the last known state. */
 const STALE_MS = 45_000;
-/** How often dropped events are reported, in milliseconds. */
-const REPORT_DROPPED_EVERY_MS = 2000;
 
 export const notConnected = (name: string): string => `${name} is not connected.`;
 
@@ -505,23 +464,14 @@ export class RemoteHost {
 
   async #listen(ssh: SshConnection): Promise<void> {
     const { events } = this.#options;
-    const limiter = new EventLimiter();
-    let droppedTimer: NodeJS.Timeout | undefined;
-    const reportDropped = (): void => {
-      droppedTimer = undefined;
-      const dropped = limiter.describeDropped();
-      if (dropped !== null) events.logged('warning', dropped);
-    };
+    const limited = limitEvents(events);
     // Nothing may wait between the first report and the client: a join would take the agent for missing, and install it.
     const bundled = (await readManifest(this.#options.bundleDirectory).catch(() => null))?.version ?? null;
     const client = await openAgent(
       ssh,
       {
         report: (report) => this.#takeReport(report),
-        event: (entry) => {
-          if (limiter.allows(performance.now())) events.event(entry);
-          else droppedTimer ??= setTimeout(reportDropped, REPORT_DROPPED_EVERY_MS);
-        },
+        event: limited.pass,
         step: (operation, step) => events.step(operation, step),
         treeChanged: (path) => events.treeChanged(path),
       },
@@ -549,7 +499,7 @@ export class RemoteHost {
       if (reason instanceof LimitExceeded) throw reason;
       if (this.#installing === null) this.#setAgent({ kind: 'failed', reason: reason.message });
     } finally {
-      clearTimeout(droppedTimer);
+      limited.stop();
       this.#pulse.stop();
       [this.#client, this.#pulse] = [null, null];
       client.close();
@@ -588,18 +538,7 @@ export class RemoteHost {
   }
 
   connectOptions(): ConnectOptions {
-    const { labKnownHosts, appKnownHosts, listed, shared } = this.#options;
-    if (labKnownHosts !== null) {
-      // The user's SSH configuration and agent are not used for the lab.
-      return { knownHostsFiles: [labKnownHosts], timeoutMs: CONNECT_WITHIN_MS, userConfig: '', agent: null };
-    }
-    return {
-      knownHostsFiles: [appKnownHosts],
-      timeoutMs: CONNECT_WITHIN_MS,
-      secrets: this.secrets.read,
-      listed,
-      shared,
-    };
+    return connectOptionsOf(this.#options, this.secrets);
   }
 
   #setConnection(state: ConnectionState): void {

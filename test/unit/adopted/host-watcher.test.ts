@@ -21,7 +21,8 @@ function watchedHost(answers: Record<string, number | string | (number | string)
   const host = { answers, asked: [] as string[], sessions: 0, wake: (): void => undefined };
   const open = (): Promise<OpenedCommand> => {
     host.sessions += 1;
-    const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+    const stdin = new PassThrough();
+    const stdout = new PassThrough();
     let mark = '';
     host.wake = () => void stdout.write(`${mark} wake\n`);
     stdin.setEncoding('utf8').on('data', (script: string) => {
