@@ -1,0 +1,123 @@
+/** The faults that both types of cluster can have: files, keys, names, services, networks and votes. Pure. */
+import { pick, shuffle } from './choose.ts';
+import { addressOf, AUTHKEY, CONF, formatConf, LINKS, NODES, type Link } from './cluster.ts';
+import { damageConf } from './conf-damage.ts';
+import { pickNodes, restartCorosync, stopUnit, writeFile, type FaultGenerator } from './fault.ts';
+
+export const damageFile: FaultGenerator = (chance, type) => {
+  const { label, text } = damageConf(chance, formatConf(type));
+  const nodes = pickNodes(chance);
+  const write = { nodes, script: writeFile(CONF, text) };
+  const damaged = `corosync.conf of ${nodes.join(' ')}: ${label}`;
+  const then = pick(chance, ['nothing', 'reload', 'restart', 'restart'] as const);
+  if (then === 'nothing') return { label: damaged, steps: [write], recovery: 'none' };
+  const restarted = chance.happens(0.7) ? nodes : nodes.slice(0, 1);
+  const reload = { nodes: nodes.slice(0, 1), script: 'timeout 5 corosync-cfgtool -R' };
+  return {
+    label: `${damaged}, ${then === 'reload' ? 'reloaded' : `${restarted.join(' ')} restarted`}`,
+    steps: [write, ...(then === 'reload' ? [reload] : restartCorosync(type, restarted))],
+    changesMembership: then === 'reload',
+    recovery: 'restart-corosync',
+  };
+};
+
+export const damageKey: FaultGenerator = (chance, type) => {
+  const [verb, script] = pick(chance, [
+    ['replaced', `head -c 256 /dev/urandom > ${AUTHKEY}`],
+    ['replaced', `head -c 256 /dev/urandom > ${AUTHKEY}`],
+    ['deleted', `rm ${AUTHKEY}`],
+    ['truncated', `truncate -s 20 ${AUTHKEY}`],
+  ] as const);
+  const nodes = pickNodes(chance);
+  const isRestarted = chance.happens(0.7);
+  return {
+    label: `authkey of ${nodes.join(' ')} ${verb}${isRestarted ? ', restarted' : ''}`,
+    steps: [{ nodes, script }, ...(isRestarted ? restartCorosync(type, nodes) : [])],
+    recovery: isRestarted ? 'restart-corosync' : 'none',
+  };
+};
+
+/** The nodelist gets names for link 0, which one node resolves wrongly or not at all. */
+export const damageName: FaultGenerator = (chance, type) => {
+  const victim = pick(chance, NODES);
+  const named = pick(chance, NODES);
+  const wrong = pick(chance, ['', '127.0.1.1', '10.10.10.77']);
+  const conf = formatConf(type).replace(/10\.10\.10\.(\d)/g, 'ring-hp$1');
+  const entries = NODES.map((node) => `echo '${addressOf(node, LINKS[0])} ring-${node}' >> /etc/hosts`);
+  const edit = wrong === '' ? 'd' : `s/^[^ ]*/${wrong}/`;
+  const isRestarted = chance.happens(0.75);
+  return {
+    label: `${victim} resolves ring-${named} to ${wrong || 'nothing'}${isRestarted ? ', restarted' : ''}`,
+    steps: [
+      { nodes: NODES, script: [writeFile(CONF, conf), ...entries].join('\n') },
+      { nodes: [victim], script: `sed -i '/ ring-${named}$/${edit}' /etc/hosts` },
+      ...(isRestarted ? restartCorosync(type, [victim]) : []),
+    ],
+    recovery: isRestarted ? 'restart-corosync' : 'none',
+  };
+};
+
+const UNITS = {
+  pcs: ['corosync', 'pacemaker'],
+  proxmox: ['corosync', 'corosync', 'pve-cluster', 'pve-cluster', 'pve-ha-crm', 'pve-ha-lrm'],
+} as const;
+
+export const breakService: FaultGenerator = (chance, type) => {
+  const unit = pick(chance, UNITS[type]);
+  const stop = unit === 'corosync' && type === 'pcs' ? `${stopUnit('pacemaker')}\n${stopUnit(unit)}` : stopUnit(unit);
+  const [verb, script] = pick(chance, [
+    ['stopped', stop],
+    ['masked', `${stop}\nsystemctl mask --runtime ${unit}`],
+    ['killed', `systemctl kill --signal=KILL ${unit}`],
+    ['paused', `systemctl kill --signal=STOP ${unit}`],
+  ] as const);
+  const nodes = pickNodes(chance);
+  return {
+    label: `${unit} ${verb} on ${nodes.join(' ')}`,
+    steps: [{ nodes, script }],
+    changesMembership: verb === 'killed' || verb === 'paused',
+    // A new HA daemon would wait two minutes for the lock of the old one.
+    recovery: type === 'pcs' || unit.startsWith('pve-ha') ? 'reset' : 'none',
+  };
+};
+
+const dropPackets = (hook: string, match: string): string =>
+  `nft 'add table inet fault; add chain inet fault ${hook} { type filter hook ${hook} priority 0; }; add rule inet fault ${hook} ${match} drop'`;
+
+const NETWORK_FAULTS: readonly (readonly [string, (link: Link) => string])[] = [
+  ['firewall drops incoming UDP', ({ nic }) => dropPackets('input', `iifname ${nic} udp dport 5405-5412`)],
+  ['firewall drops outgoing packets', ({ nic }) => dropPackets('output', `oifname ${nic}`)],
+  ['interface down', ({ nic }) => `ip link set ${nic} down`],
+  ['address removed', ({ nic }) => `ip -4 address flush dev ${nic}`],
+  ['route deleted', ({ network }) => `ip route delete ${network}.0/24`],
+  ['policy rule discards packets', ({ network }) => `ip rule add priority 5000 to ${network}.0/24 blackhole`],
+];
+
+export const breakNetwork: FaultGenerator = (chance, type) => {
+  const [label, breakLink] = pick(chance, NETWORK_FAULTS);
+  const links = chance.happens(0.65) ? LINKS : [pick(chance, LINKS)];
+  const nodes = pickNodes(chance);
+  return {
+    label: `${label} on ${links.map(({ nic }) => nic).join(' ')} of ${nodes.join(' ')}`,
+    steps: [{ nodes, script: links.map(breakLink).join('\n') }],
+    changesMembership: true,
+    // Pacemaker would go on trying to fence the node that it has lost.
+    recovery: type === 'pcs' && links.length > 1 ? 'reset' : 'none',
+  };
+};
+
+/** What `pvecm expected 1` does, on a node that is cut off or is the last one that runs. */
+export const forceQuorum: FaultGenerator = (chance, type) => {
+  const [node = 'hp1', ...others] = shuffle(chance, NODES);
+  const isCutOff = chance.happens(0.7);
+  const isolate = isCutOff
+    ? { nodes: [node], script: ['input', 'output'].map((hook) => dropPackets(hook, 'udp dport 5405-5412')).join('\n') }
+    : { nodes: others, script: `${type === 'pcs' ? stopUnit('pacemaker') : ''}\n${stopUnit('corosync')}` };
+  const force = `timeout 20 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *1"; do sleep 0.3; done'
+corosync-quorumtool -e 1`;
+  return {
+    label: `quorum forced on ${node}, which is ${isCutOff ? 'cut off' : 'the last node'}`,
+    steps: [isolate, { nodes: [node], script: force }],
+    recovery: 'reset',
+  };
+};

@@ -1,0 +1,54 @@
+/** What a fault is, and the shell scripts that several faults share. Pure. */
+import { quote } from '../../agent/shell-word.ts';
+import type { Chance } from '../../electron/simulator/chance.ts';
+import { pick, shuffle } from './choose.ts';
+import { NODES, type ClusterType, type NodeName } from './cluster.ts';
+
+/** Runs on these nodes at once. Its exit code is ignored, because a broken cluster refuses many commands. */
+export interface Step {
+  readonly nodes: readonly NodeName[];
+  readonly script: string;
+}
+
+export interface Fault {
+  readonly label: string;
+  readonly steps: readonly Step[];
+  /** Its steps need a working cluster, so they precede those of another fault. */
+  readonly isFirst?: true;
+  /** Corosync needs a token timeout and a consensus timeout to notice it. */
+  readonly changesMembership?: boolean;
+  /** The least that brings the cluster back once files, networks and units are restored. */
+  readonly recovery: 'none' | 'restart-corosync' | 'reset';
+  /** Reverts what the restoration of files, networks and units does not. */
+  readonly undo?: Step;
+}
+
+export type FaultGenerator = (chance: Chance, type: ClusterType) => Fault;
+
+/** One node in half of the cases, otherwise two or all. */
+export const pickNodes = (chance: Chance): NodeName[] =>
+  shuffle(chance, NODES)
+    .slice(0, pick(chance, [1, 1, 1, 2, 3, 3]))
+    .sort();
+
+export const writeFile = (path: string, text: string): string => `printf %s ${quote(text)} > ${path}`;
+
+/** Waits at most `seconds` until the command succeeds. */
+export const waitFor = (command: string, seconds: number): string =>
+  `timeout ${seconds} bash -c ${quote(`until ${command}; do sleep 0.5; done`)}`;
+
+/** A clean stop waits for a DC, for quorum or for a paused peer, which may never come. */
+export const stopUnit = (unit: string): string => `timeout 6 systemctl stop ${unit} ||
+  { systemctl kill --signal=KILL ${unit}; timeout 10 systemctl stop ${unit}; }`;
+
+export const stopCorosync = (type: ClusterType): string =>
+  `${type === 'pcs' ? stopUnit('pacemaker') : ''}\n${stopUnit('corosync')}`;
+
+/** Corosync reports to systemd only after it has started, and with some files it hangs before that. */
+export const startCorosync = (type: ClusterType): string =>
+  `timeout 10 systemctl start corosync${type === 'pcs' ? ' && systemctl start --no-block pacemaker' : ''}`;
+
+export const restartCorosync = (type: ClusterType, nodes: readonly NodeName[]): Step[] => [
+  { nodes, script: stopCorosync(type) },
+  { nodes, script: startCorosync(type) },
+];

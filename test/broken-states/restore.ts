@@ -1,0 +1,32 @@
+/** Shell scripts that save and restore what the faults change on a node: files, networks and units. Pure. */
+import { addressOf, AUTHKEY, CONF, LINKS, type NodeName } from './cluster.ts';
+
+const ARCHIVE = '/root/intact.tar';
+
+/**
+ * A damaged file can have any address, and no packet to it may leave the lab. Without lingering, each login would start root's systemd.
+ */
+export const PREPARE_NODE = `install -D /dev/null /var/lib/systemd/linger/root
+sed -i '/^Gateway=/d' /etc/systemd/network/10-host0.network
+networkctl reload
+ip route flush exact 0.0.0.0/0
+: > /etc/resolv.conf`;
+
+export const saveFiles = (more = ''): string => `tar -cPf ${ARCHIVE} ${CONF} ${AUTHKEY} /etc/hosts ${more}`;
+
+export const RESTORE_FILES = `tar -xmPf ${ARCHIVE}`;
+
+export const restoreNode = (node: NodeName): string => `
+${RESTORE_FILES}
+nft flush ruleset
+while ip rule delete priority 5000; do :; done
+${LINKS.map((link) => {
+  const address = addressOf(node, link);
+  return `ip link set ${link.nic} up
+ip address replace ${address}/24 dev ${link.nic}
+ip route replace ${link.network}.0/24 dev ${link.nic} proto kernel scope link src ${address}`;
+}).join('\n')}
+masks=$(find /run/systemd/system -maxdepth 1 -lname /dev/null -print -delete)
+[ -z "$masks" ] || systemctl daemon-reload
+ps -eo state=,pid= | sed -n 's/^T //p' | xargs -r kill -CONT
+true`;

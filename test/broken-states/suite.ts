@@ -1,0 +1,90 @@
+/** The broken states as a test suite for one type of cluster. test/README.md describes its environment variables. */
+import assert from 'node:assert/strict';
+import { relative } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { messageOf } from '../../agent/result.ts';
+import { whyNoHosts } from '../hosts/lab/host-lab.ts';
+import type { ClusterType } from './cluster.ts';
+import { resetCluster } from './drive-cluster.ts';
+import { packRecordings, saveRecording } from './recording.ts';
+import { runState } from './run-state.ts';
+import { describeState, generateState, type BrokenState } from './states.ts';
+import type { Target } from './target.ts';
+
+/** Each has a double start and a quick state. They are fixed, because a new state may find a fault that the commit has not caused. */
+const DEFAULT_STATES = { pcs: '1.21,1.12', proxmox: '1.41,1.13' } as const;
+const DEFAULT_COUNT = 18;
+
+function readNumber(name: string, defaultValue: number): number {
+  const text = process.env[name] ?? '';
+  if (!/^\d*$/.test(text)) throw new Error(`${name} is "${text}", and must be a whole number.`);
+  return text === '' ? defaultValue : Number(text);
+}
+
+function selectStates(type: ClusterType): BrokenState[] {
+  const isSeeded = Boolean(process.env['BROKEN_STATES_SEED'] || process.env['BROKEN_STATES_COUNT']);
+  const only = process.env['BROKEN_STATES_ONLY'] || (isSeeded ? '' : DEFAULT_STATES[type]);
+  if (only !== '')
+    return only.split(',').map((id) => {
+      const [, seed, number] = /^(\d+)\.([1-9]\d*)$/.exec(id) ?? [];
+      if (seed === undefined) throw new Error(`BROKEN_STATES_ONLY has "${id}". A state is SEED.NUMBER, such as 1.17.`);
+      return generateState(type, Number(seed), Number(number));
+    });
+  const seed = readNumber('BROKEN_STATES_SEED', 1);
+  const length = readNumber('BROKEN_STATES_COUNT', DEFAULT_COUNT);
+  return Array.from({ length }, (_, index) => generateState(type, seed, index + 1));
+}
+
+export function describeBrokenStates(type: ClusterType, open: () => Promise<Target>): void {
+  const states = selectStates(type);
+  const directory = process.env['BROKEN_STATES_RECORD'] ?? '';
+  describe(`broken states on ${type}`, { skip: whyNoHosts() }, () => {
+    let target: Target | undefined;
+    let isIntact = false;
+    const counts = { right: 0, wrong: 0, unsteady: 0, aborted: 0 };
+
+    before(async () => {
+      target = await open();
+    });
+    after(async () => {
+      const summary = Object.entries(counts).map(([result, count]) => `${count} ${result}`);
+      console.log(`broken states on ${type}: ${states.length} states, ${summary.join(', ')}`);
+      await target?.close();
+      if (directory !== '' && counts.aborted < states.length) packRecordings(directory, type);
+    });
+
+    for (const state of states)
+      test(`${state.id} ${describeState(state)}`, async () => {
+        assert.ok(target);
+        const startedMs = performance.now();
+        const elapsed = (): string => `${((performance.now() - startedMs) / 1000).toFixed(0)} s`;
+        const steps: string[] = [];
+        const log = (line: string): void => {
+          steps.push(`${elapsed().padStart(7)}  ${line}`);
+          if (process.env['BROKEN_STATES_VERBOSE']) console.log(steps.at(-1));
+        };
+        const finish = (result: keyof typeof counts, details: string, mistakes: readonly string[]): void => {
+          counts[result] += 1;
+          console.log(`${result} ${state.id} (${elapsed()}) ${describeState(state)} | ${details}`);
+          if (mistakes.length === 0) return;
+          console.log(mistakes.map((mistake) => `    ! ${mistake}`).join('\n'));
+          const replay = `BROKEN_STATES_ONLY=${state.id} node build/runtime.cjs ${relative('.', process.argv[1] ?? '')}`;
+          assert.fail([...mistakes, ...steps, `Replay: ${replay}`].join('\n'));
+        };
+        const run = async (cluster: Target) => {
+          if (!isIntact) await resetCluster(cluster, log);
+          isIntact = false;
+          const report = await runState(cluster, state, log);
+          isIntact = true;
+          return report;
+        };
+        const report = await run(target).catch(messageOf);
+        if (typeof report === 'string') return finish('aborted', 'the test cluster failed', [report]);
+        const { headlines, mistakes, problems, recording } = report;
+        if (directory !== '') saveRecording(directory, recording);
+        const result = mistakes.length > 0 ? 'wrong' : recording.broken === null ? 'unsteady' : 'right';
+        const tools = problems.length > 0 ? `${problems.length} problems, such as ${problems[0]}` : 'no problem';
+        finish(result, `tools: ${tools} | app: ${headlines.join(' / ') || 'no cluster'}`, mistakes);
+      });
+  });
+}

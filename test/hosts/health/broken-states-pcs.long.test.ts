@@ -1,0 +1,5 @@
+/** What the app says about generated broken states of a Pacemaker cluster that the real pcs created. */
+import { describeBrokenStates } from '../../broken-states/suite.ts';
+import { openPcsTarget } from './pcs-states-target.ts';
+
+describeBrokenStates('pcs', openPcsTarget);

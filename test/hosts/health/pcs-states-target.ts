@@ -1,0 +1,48 @@
+/** The cluster that pcs created, as a target of the broken states. */
+import { CONF, formatConf } from '../../broken-states/cluster.ts';
+import { stopUnit, writeFile } from '../../broken-states/fault.ts';
+import { PREPARE_NODE, saveFiles } from '../../broken-states/restore.ts';
+import type { Target } from '../../broken-states/target.ts';
+import { setEnabled } from '../matrix-hosts.ts';
+import { FIRST_CIB, PcsCluster } from '../pcs-cluster.ts';
+
+/** Pacemaker sees the load of this machine, and would run one action at a time. */
+const NO_THROTTLING = `CIB_file=${FIRST_CIB} crm_attribute --name load-threshold --update 10000%`;
+const VERSIONS = `echo $(pacemakerd --version | head -1), $(corosync -v | head -1), Debian $(cat /etc/debian_version)`;
+
+export async function openPcsTarget(): Promise<Target> {
+  const cluster = await PcsCluster.up();
+  const { lab, nodes, power, qnetd } = cluster;
+  try {
+    const conf = formatConf('pcs');
+    // Only pcs itself talks to pcsd, which takes much processor time.
+    const prepare = `set -e
+${stopUnit('pcsd pcsd-ruby')}
+${NO_THROTTLING}
+${setEnabled('pcsd pcsd-ruby', false)}
+${PREPARE_NODE}
+${writeFile(CONF, conf)}
+${saveFiles()}`;
+    await Promise.all([qnetd.cutPower(), ...nodes.map((host) => host.runOnConsole(prepare))]);
+    return {
+      type: 'pcs',
+      origin: (await nodes[0].runOnConsole(VERSIONS)).trim(),
+      lab,
+      nodes,
+      async prepare({ fencing }) {
+        power.isEnabled = fencing === 'works';
+        if (fencing === 'disabled') await nodes[0].runOnConsole('crm_attribute --name stonith-enabled --update false');
+      },
+      async resume({ faults, fencing }) {
+        if (faults.some(({ recovery }) => recovery !== 'none')) return false;
+        if (fencing === 'disabled') await nodes[0].attemptOnConsole('crm_attribute --name stonith-enabled --delete');
+        return true;
+      },
+      reset: () => cluster.restart(conf),
+      close: () => cluster.down(),
+    };
+  } catch (error) {
+    await cluster.down();
+    throw error;
+  }
+}
