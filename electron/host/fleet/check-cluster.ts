@@ -72,7 +72,8 @@ async function examine(
   return told.ok ? ok(readExamination(subject, told.value, host.answers ? facts.status : null, facts)) : told;
 }
 
-const CLOCK: Question = { name: 'clock', isInline: true, command: 'date +%s.%N' };
+/** With env, the long-lived shell does not use a path that it has remembered. */
+const CLOCK: Question = { name: 'clock', isInline: true, command: 'env date +%s.%N' };
 
 /** Uses the session that is open already, so the check costs no sudo and no entry in the journal. */
 async function askWatched(

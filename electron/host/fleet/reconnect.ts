@@ -62,3 +62,6 @@ export function interruptibleWait(): InterruptibleWait {
     },
   };
 }
+
+export const reasonIn = (failure: ConnectFailure): string =>
+  'reason' in failure ? failure.reason : 'its host key has changed';

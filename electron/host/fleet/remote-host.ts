@@ -38,7 +38,7 @@ import { CONNECTION_CLOSED } from '../ssh/login-failures.ts';
 import { limitEvents } from './agent-events.ts';
 import { connectOptionsOf, type RemoteHostOptions } from './host-options.ts';
 import type { HostReport } from './host-report.ts';
-import { retryDelayMs, interruptibleWait } from './reconnect.ts';
+import { interruptibleWait, reasonIn, retryDelayMs } from './reconnect.ts';
 
 const GIVES_UP_MS = 10_000;
 const PAST_EVENTS = 200;
@@ -552,6 +552,3 @@ export class RemoteHost {
     this.#options.events[isSame ? 'measured' : 'changed']();
   }
 }
-
-const reasonIn = (failure: ConnectFailure): string =>
-  'reason' in failure ? failure.reason : 'its host key has changed';
