@@ -85,18 +85,40 @@ export function roleOf({ observation }: ObservedHost): StrayRole | null {
   return manager === 'proxmox' || conf !== null ? 'standalone' : 'wiped';
 }
 
-/** Two clusters may use the same private addresses and node names, so a node of another one must also be reached at that address. */
+/** A node that was forked keeps these nodes in its CIB or HA status, although its own nodelist has lost them. */
+function remembersOneOf({ observation }: ObservedHost, nodes: readonly ListedNode[]): boolean {
+  const { pacemaker, proxmoxHa } = observation;
+  const remembered = [
+    ...(valueOf(pacemaker)?.nodes ?? []).map(({ name }) => name),
+    ...Object.keys(valueOf(proxmoxHa)?.lrms ?? {}),
+  ];
+  const own = statusOf(observation)?.members ?? [];
+  return remembered.some(
+    (name) =>
+      name !== hostnameOf(observation) &&
+      nodes.some((node) => node.name === name) &&
+      !own.some((node) => node.name === name),
+  );
+}
+
+/**
+ * Two clusters may use the same private addresses and node names. So a node of another one must also be reached at that address, or
+ * remember the nodes of `nodelist`.
+ */
 export const findStray = <Host extends ObservedHost>(
   node: ListedNode,
   others: readonly Host[],
   idAtAddress: string | null,
+  nodelist: readonly ListedNode[],
 ): Host | undefined =>
-  others.find(
-    (host) =>
-      host.isLive &&
-      roleOf(host) !== null &&
-      (host.id === idAtAddress || (roleOf(host) !== 'other-cluster' && hasName(node, host) && hasAddress(node, host))),
-  );
+  others.find((host) => {
+    const role = host.isLive ? roleOf(host) : null;
+    const looksLikeIt = hasName(node, host) && hasAddress(node, host);
+    return (
+      role !== null &&
+      (host.id === idAtAddress || (looksLikeIt && (role !== 'other-cluster' || remembersOneOf(host, nodelist))))
+    );
+  });
 
 const ownEntry = ({ status }: Reporter): MemberStatus | undefined =>
   status.members.find(({ nodeId }) => nodeId === status.localNode);

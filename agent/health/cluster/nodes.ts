@@ -79,7 +79,7 @@ export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonl
       ({ address }) => address === listedName || addresses.some((own) => own.address === address),
     );
     const stray =
-      host === undefined && state === 'absent' ? findStray(named, others, atAddress?.id ?? null) : undefined;
+      host === undefined && state === 'absent' ? findStray(named, others, atAddress?.id ?? null, listed) : undefined;
     const entry = entries.find(({ id }) => id === (host ?? stray)?.id) ?? (host === undefined ? atAddress : undefined);
     const own = host?.isLive === true ? host.observation : null;
     const isSilent = own?.engine.state === 'unreadable';

@@ -155,7 +155,14 @@ function isUseless({ name, needs }: ObservationQuestion, last: Inspection, chang
 }
 
 /** Neither a reload nor the vote of a QDevice gives a sign. */
-function isAwaited({ name }: Question, contact: Contact, { cmap, conf, status }: Inspection): boolean {
+function isAwaited(
+  { name }: Question,
+  contact: Contact,
+  { cmap, conf, observation: { guests }, status }: Inspection,
+): boolean {
+  // A guest runs twice only if two readings overlap in time, so a new list is soon confirmed.
+  if (name === 'guests')
+    return guests.state === 'known' && guests.value.running.length > 0 && guests.atMs - guests.sinceMs < 10_000;
   if (name === 'cmap') return conf !== null && cmap.size > 0 && findDrift(conf, cmap).length > 0;
   const device = status?.quorum.witness;
   if (name !== 'quorum' || device === undefined) return false;
