@@ -40,6 +40,11 @@ ${RESTORE_FILES}`;
 const START_COROSYNC = `systemctl start corosync
 ${waitFor('corosync-quorumtool -s | grep -q "^Nodes: *3"', 30)}`;
 
+/** The device file appears when watchdog-mux listens. A CRM that cannot connect dies with the manager lock, which lasts two minutes. */
+const START_HA = `systemctl start watchdog-mux
+${DISCONNECT_WATCHDOG}
+systemctl start ${HA_UNITS}`;
+
 const startGuests = (node: string): string =>
   GUESTS.filter((guest) => guest.node === node)
     .map(({ vmid }) => `PVE_CALLER=ha qm start ${vmid}`)
@@ -91,8 +96,7 @@ export async function openProxmoxTarget(): Promise<Target> {
         await attemptOnAll(START_COROSYNC);
         await attemptOnAll('systemctl start pve-cluster');
         await cluster.waitUntilWritable();
-        const start = (node: string): string =>
-          `${startGuests(node)}\nsystemctl start ${HA_UNITS}\n${DISCONNECT_WATCHDOG}`;
+        const start = (node: string): string => `${startGuests(node)}\n${START_HA}`;
         await Promise.all(nodes.map((host) => host.attemptOnConsole(start(host.name))));
       },
       close: () => cluster.down(),
