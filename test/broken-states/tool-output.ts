@@ -35,7 +35,7 @@ ask paused - echo "$paused"
 ask clock - date +%s`,
 };
 
-export interface Corosync {
+interface Corosync {
   readonly nodeId: number;
   readonly clusterName: string;
   readonly ringId: string;
@@ -48,7 +48,7 @@ export interface Corosync {
   readonly links: readonly { readonly link: number; readonly address: string; readonly down: readonly number[] }[];
 }
 
-export interface Pacemaker {
+interface Pacemaker {
   readonly dc: string | null;
   readonly online: readonly string[];
   readonly isInMaintenance: boolean;
@@ -62,7 +62,7 @@ export interface Pacemaker {
   }[];
 }
 
-export interface Proxmox {
+interface Proxmox {
   /** Null on a standalone node. */
   readonly isQuorate: boolean | null;
   readonly offline: readonly string[];

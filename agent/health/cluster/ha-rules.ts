@@ -142,11 +142,11 @@ const proxmox: Rule<Facts> = (facts) => {
   if (source === undefined || !ha?.manager || !ha.requested) return [];
   if (Object.values(ha.requested).every((state) => state === 'ignored')) return [];
   if (isHaDisarmed(hosts)) {
-    const command =
+    const step =
       ha.manager.disarm === null
-        ? 'systemctl start pve-ha-crm pve-ha-lrm" on every node'
-        : 'ha-manager crm-command arm-ha"';
-    const details = { summary: 'HA is disarmed', remedy: `When maintenance is finished, run "${command}.` };
+        ? 'run "systemctl start pve-ha-crm pve-ha-lrm" on every node'
+        : 'run "ha-manager crm-command arm-ha"';
+    const details = { summary: 'HA is disarmed', remedy: `When maintenance is finished, ${step}.` };
     return [finding('no-fencing', 'warning', 'HA is disarmed: it does not fence nodes or recover guests.', details)];
   }
   const nowS = source.facts.clockMs / 1000;

@@ -10,7 +10,7 @@ export interface Question {
   readonly command: string;
   /** A time limit of its own; 0 for none. */
   readonly seconds?: number;
-  /** It runs in the asking shell, which saves the processes of a time limit. It must neither block nor exit. */
+  /** A shell that stays open runs it itself, which saves the processes of a time limit. It must neither block nor exit. */
   readonly isInline?: true;
 }
 
@@ -38,9 +38,11 @@ export const ifExists = (path: string, command: string): string =>
 export const readFile = (path: string): string => ifExists(path, 'cat "$file"');
 
 /**
- * Prepares a shell for `askLines`. `mark` is a word that no answer contains.
+ * Prepares a shell for `askLine`. `mark` is a word that no answer contains.
  * @param seconds how long each question may take
  */
+// shellcheck allow SC2030: A caller may run several scripts, each in a subshell.
+// shellcheck allow SC2031: The same reason.
 export const askPreamble = (mark: string, seconds: number): string =>
   [
     // An account's PATH may leave out the sbin directories; the tools' words are read in English.
@@ -51,18 +53,15 @@ export const askPreamble = (mark: string, seconds: number): string =>
     '',
   ].join('\n');
 
-export const askLines = (questions: readonly Question[], mark: string): string =>
-  questions
-    .map(({ name, command, isInline, seconds }) => {
-      if (isInline)
-        return `echo ${mark} begin ${name}; {\n${command}\n} </dev/null 2>&1; printf '\\n%s end %s %s\\n' ${mark} ${name} "$?"\n`;
-      const line = `ask ${quote(name)} ${quote(command)} </dev/null`;
-      return seconds === undefined ? `${line}\n` : `([ -z "$limit" ] || limit='timeout -k 1 ${seconds}'; ${line})\n`;
-    })
-    .join('');
+// shellcheck allow SC2030 limit: A subshell keeps the limit of one question from the others.
+// shellcheck allow SC2031 limit: The same reason.
+export function askLine({ name, command, seconds }: Question): string {
+  const line = `ask ${quote(name)} ${quote(command)} </dev/null`;
+  return seconds === undefined ? `${line}\n` : `([ -z "$limit" ] || limit='timeout -k 1 ${seconds}'; ${line})\n`;
+}
 
 export const askScript = (questions: readonly Question[], mark: string, seconds: number): string =>
-  `${askPreamble(mark, seconds)}${askLines(questions, mark)}exit 0\n`;
+  `${askPreamble(mark, seconds)}${questions.map((question) => askLine(question)).join('')}exit 0\n`;
 
 /** The answers by name. A question whose answer did not come whole has none. */
 export function readSections(output: string, mark: string): Answers {

@@ -47,6 +47,7 @@ for file in /sys/fs/fuse/connections/*/waiting; do read -r line 2>/dev/null < "$
 true`,
 };
 
+// shellcheck allow SC2154 limit: The preamble of the session sets it.
 const PMXCFS_SIGNS: Question = {
   name: 'pmxcfs-signs',
   isInline: true,
@@ -56,6 +57,7 @@ const PMXCFS_SIGNS: Question = {
 const RING_SIGNS = 'ring-signs';
 const COUNTERS = ['operational_entered', 'mcast_retx', 'mcast_rx', 'mcast_tx'].map((name) => `stats.srp.${name}`);
 
+// shellcheck allow SC2154 limit: The preamble of the session sets it.
 function ringSigns({ links }: Inspection): Question {
   const connected = links.map(({ link, peer }) => `stats.knet.node${peer}.link${link}.connected`);
   const keys = [...COUNTERS, ...connected].join(' ');

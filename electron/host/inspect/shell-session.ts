@@ -1,7 +1,7 @@
 /** One root shell on a host, which stays open: so watching takes one SSH session, one sudo and one entry in the journal. */
 import { randomBytes } from 'node:crypto';
 import {
-  askLines,
+  askLine,
   askPreamble,
   readSections,
   type Answers,
@@ -19,6 +19,9 @@ const JOB_SILENT_MS = 90_000;
 const MAX_OUTPUT = 16 * 1024 * 1024;
 
 export const HOST_SILENT = 'The host did not respond.';
+
+const askInline = ({ command, name }: Question, mark: string): string =>
+  `echo '${mark} begin ${name}'; {\n${command}\n} </dev/null 2>&1; printf '\\n%s end %s %s\\n' '${mark}' ${name} "$?"\n`;
 
 /** One output stream of the shell. It carries one request at a time. */
 class Lane {
@@ -87,6 +90,7 @@ export class ShellSession {
     shell.stderr.setEncoding('utf8').on('data', (chunk: string) => this.#jobs.add(chunk));
     shell.stdin.on('error', () => this.close());
     void shell.closed.then(() => this.close());
+    // shellcheck allow SC2034 mark: The functions of session.sh read it.
     shell.stdin.write(`mark=${this.#mark}\n${askPreamble(this.#mark, QUESTION_S)}${SESSION_SHELL}`);
   }
 
@@ -96,7 +100,7 @@ export class ShellSession {
 
   /** Rejects when the shell has ended or hangs. */
   async ask(questions: readonly Question[]): Promise<Answers> {
-    const script = `${askLines(questions, this.#mark)}echo "$mark done"\n`;
+    const script = `${questions.map((question) => (question.isInline ? askInline(question, this.#mark) : askLine(question))).join('')}echo '${this.#mark} done'\n`;
     const end = new RegExp(`${this.#mark} done\\n`);
     return readSections(await this.#request(this.#questions, script, end, SILENT_MS), this.#mark);
   }

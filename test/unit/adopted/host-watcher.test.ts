@@ -34,7 +34,7 @@ function watchedHost(answers: Record<string, number | string | (number | string)
         const [text, code] = typeof answer === 'number' ? ['', answer] : [answer, 0];
         stdout.write(`${mark} begin ${name}\n${text}\n${mark} end ${name} ${code}\n`);
       }
-      if (script.includes('$mark done')) stdout.write(`${mark} done\n`);
+      if (script.includes(`${mark} done`)) stdout.write(`${mark} done\n`);
     });
     const closed = once(stdin, 'end').then(() => 0);
     return Promise.resolve({ stdin, stdout, stderr: new PassThrough(), closed, close: () => undefined });
