@@ -53,7 +53,7 @@ export const askPreamble = (mark: string, seconds: number): string =>
     '',
   ].join('\n');
 
-// shellcheck allow SC2030 limit: A subshell keeps the limit of one question from the others.
+// shellcheck allow SC2030: A subshell keeps the limit of one question from the others.
 // shellcheck allow SC2031 limit: The same reason.
 export function askLine({ name, command, seconds }: Question): string {
   const line = `ask ${quote(name)} ${quote(command)} </dev/null`;
