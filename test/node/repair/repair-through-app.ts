@@ -62,8 +62,6 @@ export class RepairThroughApp {
         return false;
       }
       const kinds = new Set(last.plan.causes.map(({ kind }) => kind));
-      // The assessment adds the effect of a cause, such as a split brain.
-      if (causes.length > 0 && !causes.includes('finding')) kinds.delete('finding');
       return kinds.size === causes.length && causes.every((kind) => kinds.has(kind)) && isReady(last.plan);
     };
     const isDone = await until(isFound, PLAN_MS, 1000);

@@ -192,10 +192,11 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
     await run('pve3', 'for n in $(seq 100); do echo $n > /etc/pve/only-on-pve3; done');
     await waitFor('pve1', 'echo kept > /etc/pve/of-the-majority');
     await cluster.writeSharedConf('pve1', `${raise(await readConf())}}\n`);
-    const plan = await app.plan(['authkey', 'invalid-file']);
+    const plan = await app.plan(['finding', 'authkey', 'invalid-file']);
+    assert.match(plan.causes[0]?.title ?? '', /^Split brain/);
     assert.match(plan.confirmations.map(({ text }) => text).join(), /only in the config\.db of pve3: only-on-pve3\./);
     assert.match((await app.attempt(plan, {}, [])).error ?? '', /^Confirm this first/);
-    const { conf } = await app.repairInPage(['authkey', 'invalid-file']);
+    const { conf } = await app.repairInPage(['finding', 'authkey', 'invalid-file']);
     await checkAfterReboot(conf.text);
     assert.equal(await run('pve3', 'cat /etc/pve/of-the-majority; [ ! -e /etc/pve/only-on-pve3 ]'), 'kept\n');
   });
@@ -209,7 +210,7 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
     await waitFor('pve3', 'corosync-quorumtool -e 1; echo kept > /etc/pve/of-the-minority');
     await waitFor('pve1', 'echo > /etc/pve/discarded');
     await run('pve1', 'for n in $(seq 50); do echo $n > /etc/pve/discarded; done');
-    const plan = await app.repairInPage(['authkey'], { keepDataOf: 'pve3' });
+    const plan = await app.repairInPage(['finding', 'authkey'], { keepDataOf: 'pve3' });
     assert.match(
       plan.confirmations.map((found) => found.text).join(),
       /only in the config\.db of pve1 and pve2: discarded\./,
