@@ -13,6 +13,8 @@ export function withAssessedCauses(plan: RepairPlan, findings: readonly Finding[
     ({ id, severity }) =>
       severity !== 'info' && (ROOT_CAUSES.has(id) || (explained.length === 0 && plan.steps.length === 0)),
   );
+  // A guest can also run twice on a host that has left the cluster, which the steps do not touch.
+  const endsSplitBrain = plan.steps.length > 0 && shown.some(({ id }) => id === 'split-brain');
   const causes = shown.map(({ evidence, id, message, nodes, remedy }): RepairCause => {
     const advice =
       remedy?.text.replace(USE_REPAIR, '').replace(/ +/g, ' ').trim() || 'The repair has no steps for this.';
@@ -21,7 +23,7 @@ export function withAssessedCauses(plan: RepairPlan, findings: readonly Finding[
       nodes,
       title: message.replace(/\.$/, ''),
       details: evidence.map(({ node, text }) => `${node}: ${text}`),
-      advice: ENDED_BY_STEPS.has(id) && plan.steps.length > 0 ? null : advice,
+      advice: ENDED_BY_STEPS.has(id) && endsSplitBrain ? null : advice,
     };
   });
   const hasRootCause = shown.some(({ id }) => ROOT_CAUSES.has(id));

@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { removeNode, setValue } from '../../../agent/conf/index.ts';
+import { finding } from '../../../agent/health/finding.ts';
 import type { Inspection } from '../../../agent/health/observation/inspection.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { conf, facts, NAMES, NO_SUCH_FILE, recorded, reportOf, said } from '../adopted/recorded-cluster.ts';
-import { SimulatedCluster } from '../repair/simulated-cluster.ts';
+import { FAULTS, SimulatedCluster } from '../repair/simulated-cluster.ts';
 
 type Answers = Record<string, Answer | null>;
 
@@ -175,4 +176,13 @@ test('a node that has cut its nodelist down does not hide the others, although t
   const view = assess([facts('db1', { cmap, quorum: partition([1], 1) }), ...others]);
   assert.match(view.health.headline, /The partition \(db1\) has quorum with a nodelist that lacks db2 and db3/);
   assert.deepEqual([view.members.length, view.islands.length], [3, 3]);
+});
+
+test('a repair with steps for another fault still says how to stop a guest that runs twice', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  FAULTS['other key'](cluster, cluster.node(2));
+  const plan = cluster.plan({});
+  const twice = finding('running-twice', 'error', 'vm:100 is running twice.', { remedy: 'Stop one copy.' });
+  assert.ok(plan.steps.length > 0);
+  assert.equal(withAssessedCauses(plan, [twice]).causes[0]?.advice, 'Stop one copy.');
 });
