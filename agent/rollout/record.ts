@@ -113,7 +113,7 @@ export const stageOf = ({ stages, stage: index }: Rollout): Stage => {
   return found;
 };
 
-/** The time in which one node must run the change, and thus also its former state again. */
+/** The timeout for one node to load the new file. A rollback has the same timeout. */
 export const loadTimeOf = ({ stages }: Rollout): number => stages.find(({ name }) => name === 'load')?.withinMs ?? 0;
 
 /** The state that a node publishes of its firewall. */

@@ -115,7 +115,7 @@ export async function runRollout(
 export const stepOf = ({ name, between }: Stage): string => (between === undefined ? name : `between-${between}`);
 
 /**
- * Yields for each look. The last one begins after the deadline: the nodes may have finished while this process stood still.
+ * Yields once for each poll. The last poll begins after the deadline, because the nodes may have finished while this process was paused.
  * `withinMs` is asked each time, because the nodes may extend a stage.
  */
 async function* looks(clock: Ports['clock'], withinMs: () => number, signal?: AbortSignal): AsyncGenerator<void> {

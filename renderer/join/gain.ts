@@ -51,7 +51,7 @@ const OPTIONS: Readonly<Record<string, string>> = {
   LastManStanding: 'last_man_standing',
 };
 
-/** A file with the votes and quorum options that the cluster runs. */
+/** Builds a corosync.conf with the running votes and quorum options, because the page does not have the real file. */
 function toConf({ members, quorum: { flags, witness } }: Joined, hasDevice: boolean): string {
   const nodes = members.map(({ nodeId, votes }) => ({ ...placeholder(nodeId), votes }));
   const text = flags

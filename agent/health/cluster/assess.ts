@@ -18,7 +18,7 @@ import { findPartitions, type Partition } from './partitions.ts';
 import { clusterFindings } from './rules.ts';
 
 export interface ObservedCluster<Host extends ObservedHost> {
-  /** The hosts that take themselves for its nodes. */
+  /** The hosts that are configured as its nodes. */
   readonly hosts: readonly Host[];
   /** All other hosts. The cluster may list some of them. */
   readonly others?: readonly ObservedHost[];
@@ -210,7 +210,7 @@ function describeChange({ agent, trial }: Observation): string | null {
   return state.decided === 'open' ? describeApply(state.meta) : null;
 }
 
-/** The work of a rollback timer, which may outlast the app that has started it. */
+/** Describes the change that this host's rollback timer is handling, or returns null. The timer also runs without the app. */
 function describeTimer({ proxmoxHa, trial }: Observation): string | null {
   const state = valueOf(trial);
   if (state?.decided === 'open') return 'A change is waiting for confirmation';

@@ -12,7 +12,7 @@ export interface ObservedHost {
   readonly observation: Observation;
 }
 
-/** A host that takes itself for a node of a cluster. */
+/** A host that is configured as a node of a cluster. */
 export interface Reporter extends ObservedHost {
   readonly status: EngineStatus;
 }
@@ -74,7 +74,7 @@ export function findHostOf<R extends Reporter>(
   );
 }
 
-/** What a reachable host is that a cluster lists as its node, but that does not take itself for one. */
+/** The state of a reachable host that is in the nodelist, but is no longer configured as that node. */
 export type StrayRole = 'wiped' | 'standalone' | 'other-cluster';
 
 export function roleOf({ observation }: ObservedHost): StrayRole | null {

@@ -58,7 +58,7 @@ export function whyRestartFails(host: Inspection): string | null {
 
 const DEFAULT_PORT = 5405;
 
-/** One text for each link of a node, which begins with the number of the link. */
+/** Returns "LINK ADDRESS PORT TRANSPORT" for each link of a node. */
 function listEndpoints({ nodelist }: CorosyncConf, keys: ReadonlyMap<string, string>, id: number): string[] {
   return (nodelist.find(({ nodeId }) => nodeId === id)?.addresses ?? []).map(({ address, link }) => {
     const setting = (name: string): string | undefined => keys.get(`totem.interface.${link}.${name}`);

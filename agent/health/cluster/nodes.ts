@@ -28,9 +28,9 @@ export type ListedMember = Pick<MemberStatus, 'addresses' | 'left' | 'name' | 's
 
 export interface AssessedNode<R extends Reporter = Reporter> extends Omit<ListedMember, 'name'> {
   readonly name: string;
-  /** The host that takes itself for this node. It may be unreachable. */
+  /** The host that is configured as this node. It may be unreachable. */
   readonly host: R | undefined;
-  /** The reachable host at this node's place that does not. */
+  /** A reachable host with this node's name or address that is no longer configured as this node. */
   readonly stray: ObservedHost | undefined;
   readonly entry: HostEntry | undefined;
   /** Why an absent node is absent, where that is known and no failure. `unknown`: nothing says that it is absent. */

@@ -14,7 +14,7 @@ export interface Placement {
 interface Sighting {
   readonly fromMs: number;
   readonly untilMs: number;
-  /** `isSingle`: it may be active only once. */
+  /** `isSingle`: the resource or guest must not run on two nodes. False for a clone, and during a migration. */
   readonly placements: readonly (Placement & { readonly isSingle: boolean })[];
 }
 
@@ -81,7 +81,7 @@ function listSightings({ nodes, partitions }: Pick<Facts, 'nodes' | 'partitions'
   ];
 }
 
-/** What the reachable nodes run. Null when none of them has told. */
+/** Lists the resources and guests on the reachable nodes. Returns null when no node has reported them. */
 export function listPlacements(facts: Pick<Facts, 'nodes' | 'partitions'>): Placement[] | null {
   const sightings = listSightings(facts);
   const all = Map.groupBy(

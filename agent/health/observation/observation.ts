@@ -67,7 +67,7 @@ export interface PacemakerResource {
   readonly needsPromotion: boolean;
   readonly isWanted: boolean;
   readonly isManaged: boolean;
-  /** Of a clone, the state of its worst instance. */
+  /** A clone has the state of its worst instance. */
   readonly state: 'running' | 'starting' | 'stopping' | 'moving' | 'stopped' | 'failed' | 'blocked';
   /** The online nodes on which it is active. */
   readonly nodes: readonly string[];
@@ -150,7 +150,7 @@ export interface Observation {
   readonly sbd: Fact<SbdState & { readonly hasTimeoutOption: boolean }>;
   readonly standby: Fact<readonly NodeStandby[]>;
 
-  /** The change that a rollback timer of the app watches. */
+  /** The apply or firewall change for which the app has started a rollback timer on this host. */
   readonly trial: Fact<TrialState>;
   readonly agent: Fact<AgentFacts>;
 }

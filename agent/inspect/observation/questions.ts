@@ -16,7 +16,7 @@ export const LOCAL_CONF = '/etc/corosync/corosync.conf';
 export const TREE_CONF = '/etc/pve/corosync.conf';
 export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
 
-/** What has changed on a host. signs.ts finds that out. */
+/** The kinds of change on a host that signs.ts detects. */
 export type Change = 'software' | 'files' | 'services' | 'ring' | 'pacemaker' | 'pmxcfs' | 'guests';
 
 export interface ObservationQuestion extends Question {

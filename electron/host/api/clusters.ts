@@ -20,7 +20,7 @@ export interface MemberDown {
   readonly why: string;
   /** The host answers over SSH although the ring does not hear it. */
   readonly ssh: boolean;
-  /** What its host is instead of a member. `unknown`: no connected node can tell whether it is online. */
+  /** Set when its host is wiped, standalone or in another cluster. `unknown`: no connected node can tell whether it is online. */
   readonly role?: StrayRole | 'unknown';
 }
 

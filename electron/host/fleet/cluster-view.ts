@@ -52,7 +52,7 @@ export function withCheckup<State extends ClusterState>(cluster: State, checkup:
 }
 
 interface Surroundings {
-  /** The reports of the hosts that take themselves for no node of this cluster. */
+  /** The reports of the hosts that are not configured as nodes of this cluster. */
   readonly others?: readonly HostReport[];
   /** The title of the operation by which this app is changing the cluster. */
   readonly operation?: string | null;

@@ -1,4 +1,4 @@
-/** What a RemoteHost gets from the fleet, and what it reports back. */
+/** The options and events of a RemoteHost. */
 import type { Inspection } from '../../../agent/health/observation/inspection.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';

@@ -1,4 +1,4 @@
-/** What the page shows of one host without our agent. The snapshot has the same fields for every host. Pure. */
+/** Summarizes a host without our agent for the page. The snapshot has the same fields for every host. Pure. */
 import { PROXMOX_WATCHDOG } from '../../../agent/conf/watchdogs/proxmox-limits.ts';
 import { watchdogOfSbd } from '../../../agent/conf/watchdogs/self-fencing.ts';
 import { versionOf } from '../../../agent/health/cluster/inspected.ts';
