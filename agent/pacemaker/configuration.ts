@@ -23,8 +23,11 @@ export interface Configuration {
 const GUEST_AGENT = 'ocf:ringmaster:guest';
 
 /** `text`: what `cibadmin --query` prints, or the file cib.xml. */
-export function readConfiguration(text: string): Configuration {
-  const configuration = childOf(readXml(text, "Pacemaker's configuration"), 'configuration');
+export const readConfiguration = (text: string): Configuration =>
+  configurationIn(readXml(text, "Pacemaker's configuration"));
+
+export function configurationIn(cib: Element): Configuration {
+  const configuration = childOf(cib, 'configuration');
   const all = configuration ?? readXml('<none/>', '');
   const templates = new Map(allIn(all, 'template').map((template) => [valueOf(template, 'id'), template]));
   const primitives = allIn(all, 'primitive').map((one) =>
@@ -63,7 +66,7 @@ function primitiveOf(element: Element, template: Element | null): Primitive {
   };
 }
 
-const pairsIn = (parent: Element | null, set: string): Map<string, string> =>
+export const pairsIn = (parent: Element | null, set: string): Map<string, string> =>
   new Map(
     childrenOf(parent, set)
       .flatMap((one) => childrenOf(one, 'nvpair'))

@@ -84,6 +84,20 @@ export interface PacemakerStatus {
   readonly resources: readonly PacemakerResource[];
 }
 
+export interface CibOptions {
+  /** The value of maintenance-mode as it is written; empty when it is not set. */
+  readonly maintenanceMode: string;
+  readonly isFencingEnabled: boolean;
+}
+
+interface Cib {
+  readonly hasResources: boolean;
+  /** Stands in for a corosync.conf that is lost. */
+  readonly draftedConf: string | null;
+  /** Only from a running Pacemaker. */
+  readonly options?: CibOptions;
+}
+
 export interface NodeStandby {
   readonly nodeId: number;
   readonly sinceMs: number | null;
@@ -127,8 +141,8 @@ export interface Observation {
   readonly sharedConf: Fact<string>;
   /** The beginning of the SHA-256 of the cluster key. */
   readonly keyDigest: Fact<string>;
-  /** The CIB on the disk. `draftedConf` stands in for a corosync.conf that is lost. */
-  readonly cib: Fact<{ readonly hasResources: boolean; readonly draftedConf: string | null }>;
+  /** The CIB of the running Pacemaker, or else the file on the disk. */
+  readonly cib: Fact<Cib>;
   /** The cluster that the files describe, even if they are damaged. Absent on a standalone host. */
   readonly configured: Fact<ClusterSettings>;
 

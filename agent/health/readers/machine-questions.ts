@@ -35,15 +35,8 @@ export interface InterfaceAddress {
   readonly isTransient?: true;
 }
 
-/** Adds a line for each address resource in the CIB on the disk. Fence devices have a parameter `ip` too. */
-export const ADDRESSES_AND_SERVICE_IPS = `ip -o addr show up scope global && {
-  tr '<\\n' '\\n ' < /var/lib/pacemaker/cib/cib.xml |
-    sed -nE '/^primitive .*type="IP(addr2?|v6addr)"(.*[^/])?>/,/^\\/primitive/ { /^nvpair .*name="ip(v6addr)?"/ s/.* value="([^"/]*).*/service-ip \\1/p }'
-  true
-} 2>/dev/null`;
-
-export function readAddresses(output: string): InterfaceAddress[] {
-  const serviceIps = [...output.matchAll(/^service-ip (\S+)$/gm)].map(([, address = '']) => plainAddress(address));
+/** `output`: of `ip -o addr show`. `serviceIps`: the addresses that Pacemaker manages. */
+export function readAddresses(output: string, serviceIps: readonly string[] = []): InterfaceAddress[] {
   return output.split('\n').flatMap((line) => {
     const [, name = '', address, prefix, flags = ''] =
       /^\d+:\s+(\S+)\s+inet6?\s+([0-9a-f.:]+)(?: peer [^/]+)?\/(\d+)(.*)/.exec(line) ?? [];

@@ -42,6 +42,8 @@ export interface HaManager {
   /** Null unless "ha-manager crm-command disarm-ha" is in effect. */
   readonly disarm: 'disarming' | 'disarmed' | null;
   readonly services: readonly HaService[];
+  /** The nodes whose maintenance it has accepted. */
+  readonly maintained?: readonly string[];
   /** The time of its last round, in seconds since 1970. */
   readonly timestamp?: number;
 }
@@ -65,6 +67,7 @@ export interface ProxmoxHa {
 const managerStatus = z.looseObject({
   timestamp: z.coerce.number().optional(),
   disarm: z.looseObject({ state: z.string() }).nullish(),
+  node_request: z.record(z.string(), z.looseObject({ maintenance: z.unknown().optional() })).nullish(),
   service_status: z
     .record(
       z.string(),
@@ -73,10 +76,15 @@ const managerStatus = z.looseObject({
     .nullish(),
 });
 
-function readManager(text: string): HaManager | null {
+/** Null when the text is not /etc/pve/ha/manager_status. */
+export function readManager(text: string): HaManager | null {
   try {
-    const { disarm, service_status: services, timestamp } = managerStatus.parse(JSON.parse(text.trim() || '{}'));
+    const status = managerStatus.parse(JSON.parse(text.trim() || '{}'));
+    const { disarm, node_request: requests, service_status: services, timestamp } = status;
     return {
+      maintained: Object.keys(requests ?? {})
+        .filter((node) => Boolean(requests?.[node]?.maintenance))
+        .sort(),
       ...(timestamp !== undefined && { timestamp }),
       disarm: disarm ? (disarm.state === 'disarmed' ? 'disarmed' : 'disarming') : null,
       services: Object.entries(services ?? {})

@@ -10,6 +10,7 @@ import { hangScript } from '../../health/readers/machine-questions.ts';
 import type { Question } from '../../health/readers/sections.ts';
 import { forwardingScript } from '../../health/readers/ssh-forwarding.ts';
 import { VM_SUPPORT_SCRIPT } from '../../health/readers/vm-support.ts';
+import { READ_PUBLIC_CIB } from '../../pacemaker/read-cib.ts';
 import { quoteAll } from '../../shell-word.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
 import { CRM_MON, pickQuestions } from '../observation/questions.ts';
@@ -120,12 +121,9 @@ grep -asH '' "$@" | sed -E 's/^([^:]*:[[:space:]]*(cipassword|password|http_prox
 grep -asH '^[[:space:]]*pool:' user.cfg
 exit 0`;
 
-/** Options of resources may be passwords, so only the targets stay. */
 const PACEMAKER = `pidof pacemakerd >/dev/null || exit 0
-cib=$(cibadmin --query --scope configuration) || exit
-echo '<cib>'
-printf '%s\\n' "$cib" | awk '!/<nvpair/ || /name="(stonith-|fencing-|have-watchdog|pcmk_host_)/'
-printf '</cib>\\f'
+${READ_PUBLIC_CIB}
+printf '\\f'
 ${CRM_MON}`;
 
 const PAUSES = `cat "$RINGMASTER_ROOT"/var/log/ringmaster/events.jsonl* 2>/dev/null |

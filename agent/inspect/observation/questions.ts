@@ -1,20 +1,14 @@
 /** The shell commands that collect the observation of a host. They change nothing. Pure. */
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
-import {
-  ADDRESSES_AND_SERVICE_IPS,
-  hangScript,
-  KEY_DIGEST,
-  LOAD_COUNTERS,
-} from '../../health/readers/machine-questions.ts';
+import { hangScript, KEY_DIGEST, LOAD_COUNTERS } from '../../health/readers/machine-questions.ts';
 import { HA_FILES_SHELL, HA_MANAGER_SHELL, haNodeShell } from '../../health/readers/proxmox-ha.ts';
 import { READ_STATS } from '../../health/readers/read-cmap.ts';
 import { NO_FILE, readFile, type Question } from '../../health/readers/sections.ts';
 import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
-import { CIB_STANDBY } from './read-standby.ts';
+import { READ_CIB_S, READ_PUBLIC_CIB } from '../../pacemaker/read-cib.ts';
 
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
 export const TREE_CONF = '/etc/pve/corosync.conf';
-export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
 
 /** The kinds of change on a host that signs.ts detects. */
 export type Change = 'software' | 'files' | 'services' | 'ring' | 'pacemaker' | 'pmxcfs' | 'guests';
@@ -65,19 +59,16 @@ export const TOOL_SIGNS = `for tool in pcs crm; do ! command -v $tool >/dev/null
 ! grep -qs 'Cluster [Ii]nternal on' /var/lib/pacemaker/.ssh/id_*.pub ~hacluster/.ssh/id_*.pub || echo crm-key
 ! grep -qs '^[[:space:]]*transport:[[:space:]]*udpu' ${LOCAL_CONF} || echo udpu`;
 
-/** A node that has left its cluster may still have the CIB, but has neither corosync.conf nor the authkey. */
-const CIB_SUMMARY = `[ -e ${CIB_FILE} ] || exit ${NO_FILE}
-! grep -q '<primitive ' ${CIB_FILE} || echo has-resources
-if [ -e ${LOCAL_CONF} ] || [ -e /etc/corosync/authkey ]; then grep -e '<node ' -e 'name="cluster-name"' ${CIB_FILE}; fi
-exit 0`;
-
 const TRIAL = `cd ${TRIAL_DIRECTORY} 2>/dev/null && [ -e meta.json ] || exit ${NO_FILE}
 cat meta.json && echo && cat deadline phase && { cat decided 2>/dev/null || echo open; } || exit 0
 for name in why due incomplete; do [ ! -e "$name" ] || sed "s/^/$name /" "$name"; done
 [ ! -e outcome ] || cat outcome
 exit 0`;
 
-/** Does not use /etc/pve, so it also answers on a node that has lost its cluster. A task without a status is still running. */
+/**
+ * Does not use /etc/pve, so it also answers on a node that has lost its cluster. The paths are those of vm_pidfile_name in qemu-server and
+ * of lxc.cgroup.dir.container in pve-container. The line of a running task has only two fields (write_active_workers in pve-common).
+ */
 const GUESTS = `for file in /run/qemu-server/*.pid; do
   { read -r pid < "$file" && read -r name < "/proc/$pid/comm"; } 2>/dev/null || continue
   id=\${file##*/}
@@ -88,7 +79,7 @@ for file in /sys/fs/cgroup/lxc/*/cgroup.events /sys/fs/cgroup/unified/lxc/*/cgro
   id=\${file%/*}
   [ "$populated" != 1 ] || echo "ct:\${id##*/}"
 done
-[ ! -e /var/log/pve/tasks/active ] || sed -n 's/.*:qmigrate:\\([0-9]*\\):.* [01]$/leaving vm:\\1/p' /var/log/pve/tasks/active`;
+[ ! -e /var/log/pve/tasks/active ] || sed -n 's/^[^ ]*:qmigrate:\\([0-9]*\\):[^ ]* [01]$/leaving vm:\\1/p' /var/log/pve/tasks/active`;
 
 /** Older versions know only --as-xml. */
 export const CRM_MON = 'crm_mon --one-shot --inactive --output-as=xml 2>/dev/null || crm_mon --inactive --as-xml';
@@ -123,10 +114,10 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   { name: 'conf', command: readFile(LOCAL_CONF), after: ['files'] },
   { name: 'key', command: KEY_DIGEST, after: ['files'] },
   { name: 'trial', command: TRIAL, after: ['files'] },
-  { name: 'addresses', command: ADDRESSES_AND_SERVICE_IPS, after: ['ring'], everyS: 30 },
+  { name: 'addresses', command: 'ip -o addr show up scope global', after: ['ring'], everyS: 30 },
   { name: 'units', command: UNIT_STATES, after: ['services'], seconds: 15, isExpensive: true },
   { name: 'sbd', command: SBD_SHELL, after: ['services', 'files'] },
-  { name: 'cib', command: CIB_SUMMARY, after: ['files'], isExpensive: true },
+  { name: 'cib', command: READ_PUBLIC_CIB, after: ['files', 'pacemaker', 'services'], seconds: READ_CIB_S },
   { name: 'tool-signs', command: TOOL_SIGNS, after: ['software', 'files'], isExpensive: true },
   {
     name: 'monitor',
@@ -136,7 +127,6 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
     seconds: 8,
     needs: 'pacemaker',
   },
-  { name: 'standby', command: CIB_STANDBY, after: ['pacemaker', 'services'], needs: 'pacemaker' },
   software('os', '. /etc/os-release 2>/dev/null; printf %s "${PRETTY_NAME:-$(uname -sr)}"'),
   software('corosync-version', 'corosync -v'),
   software('pve-version', 'pveversion'),

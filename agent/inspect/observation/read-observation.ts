@@ -24,11 +24,11 @@ import { readProxmoxHa } from '../../health/readers/proxmox-ha.ts';
 import { knetLinks, missedSchedules, readCmap, readObjects, ringStatistics } from '../../health/readers/read-cmap.ts';
 import { NO_FILE, textOf, type Answer } from '../../health/readers/sections.ts';
 import { readSbd } from '../../pacemaker/fencing/sbd.ts';
+import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
 import { messageOf } from '../../result.ts';
 import { findLocalNode, readEngine } from './read-engine.ts';
-import { pacemakerStandby, proxmoxStandby } from './read-standby.ts';
 import { readCfgTool, readQuorumTool } from './read-tools.ts';
 
 /** An answer without a time is from now. */
@@ -76,21 +76,23 @@ class Reader {
     return this.#answers.get(name)?.kind === 'said';
   }
 
-  /** `parse` returns null for a fact that is absent, and throws on a text that it cannot read. */
-  fact<T>(name: string, parse: (text: string) => T | null): Fact<T> {
+  /** `parse` returns null for a fact that is absent, and throws on a text that it cannot read. `key` tells two facts of one answer apart. */
+  fact<T>(name: string, parse: (text: string) => T | null, key = name): Fact<T> {
     const answer = this.#answers.get(name);
     if (answer?.kind === 'said' && answer.code === NO_FILE) return absent(this.timeOf(name));
     if (answer?.kind !== 'said' || answer.code !== 0) return this.failure(name);
     try {
       const results = parsed.get(answer) ?? new Map<string, unknown>();
       parsed.set(answer, results);
-      if (!results.has(name)) results.set(name, parse(answer.text));
-      return knownOrAbsent(results.get(name) as T | null, this.timeOf(name));
+      if (!results.has(key)) results.set(key, parse(answer.text));
+      return knownOrAbsent(results.get(key) as T | null, this.timeOf(name));
     } catch (error) {
       return unreadable(messageOf(error), this.timeOf(name));
     }
   }
 }
+
+const readCibSummary = (read: Reader) => read.fact('cib', summarizeCib, 'cib-summary');
 
 const words = (text: string | null): string[] => (text ?? '').split(/\s+/).filter((word) => word !== '');
 
@@ -140,6 +142,7 @@ function readHost(read: Reader, previous: Observation | null): Host {
   const isMounted = read.text('tree-mount') !== null && !isDead;
   const members = [...(read.text('tree-members') ?? '').matchAll(/"id": *(\d+), *"online": *(\d)/g)];
   const offline = members.flatMap(([, id, online]) => (online === '0' ? Number(id) : []));
+  const serviceIps = valueOf(readCibSummary(read))?.serviceAddresses ?? [];
   const pmxcfs = { hangs: read.text('tree-hangs')?.trim() === 'yes', offline: members.length > 0 ? offline : null };
   return {
     system:
@@ -161,7 +164,7 @@ function readHost(read: Reader, previous: Observation | null): Host {
         ? known(loadBetween(former, counters), read.nowMs)
         : unreadable(NOT_COLLECTED, read.nowMs),
     software: read.hasEnded('packages') ? known(readSoftware(read), read.timeOf('packages')) : read.failure('packages'),
-    addresses: read.fact('addresses', readAddresses),
+    addresses: read.fact('addresses', (text) => readAddresses(text, serviceIps), `addresses ${serviceIps.join()}`),
     processes,
     units: read.fact('units', readUnits),
     pmxcfs: read.hasEnded('tree-mount')
@@ -207,10 +210,23 @@ type Files = Pick<Observation, 'cib' | 'configured' | 'diskConf' | 'keyDigest' |
 function readFiles(read: Reader, host: Host): Files {
   const diskConf = read.fact('conf', hideInlineKey);
   const sharedConf = host.pmxcfs.state === 'absent' ? host.pmxcfs : read.fact('tree-conf', hideInlineKey);
-  const cib = read.fact('cib', (text) => ({
-    hasResources: /^has-resources$/m.test(text),
-    draftedConf: draftConfFromCib(text),
-  }));
+  const keyDigest = read.fact('key', (text) => {
+    const digest = readKeyDigest(text);
+    if (digest === null) throw new Error('the key cannot be read');
+    return digest === NO_KEY ? null : digest;
+  });
+  // A node that has left its cluster may still have the CIB, but has neither corosync.conf nor the authkey.
+  const hasLeft = diskConf.state === 'absent' && keyDigest.state === 'absent';
+  // The first two values also come from a CIB that is damaged.
+  const parseCib = (text: string) => {
+    const summary = valueOf(readCibSummary(read));
+    return {
+      hasResources: text.includes('<primitive '),
+      draftedConf: hasLeft ? null : draftConfFromCib(text),
+      ...(summary?.standby && { options: summary.options }),
+    };
+  };
+  const cib = read.fact('cib', parseCib, `cib ${hasLeft}`);
   const texts = [valueOf(sharedConf), valueOf(diskConf), valueOf(cib)?.draftedConf ?? null];
   const cluster = readConfiguredCluster(
     texts.filter((text) => text !== null),
@@ -225,11 +241,7 @@ function readFiles(read: Reader, host: Host): Files {
     sharedConf,
     cib,
     configured: cluster === null && diskConf.state === 'unreadable' ? diskConf : knownOrAbsent(cluster, diskConf.atMs),
-    keyDigest: read.fact('key', (text) => {
-      const digest = readKeyDigest(text);
-      if (digest === null) throw new Error('the key cannot be read');
-      return digest === NO_KEY ? null : digest;
-    }),
+    keyDigest,
     trial: read.fact('trial', readTrialState),
   };
 }
@@ -293,20 +305,29 @@ function readHa(read: Reader, facts: Corosync & Files & Host): Ha {
   if (facts.pmxcfs.state !== 'known' && proxmox === null && !('pve-cluster' in packages)) {
     const none = absent(read.timeOf('running'));
     const isOff = isStopped(facts, 'pacemakerd');
+    const cib = readCibSummary(read);
     return {
       sbd,
       proxmoxHa: none,
       guests: none,
       pacemaker: isOff ? none : read.fact('monitor', readPacemakerStatus),
-      standby: isOff ? none : read.fact('standby', pacemakerStandby),
+      standby: isOff
+        ? none
+        : cib.state !== 'known'
+          ? cib
+          : cib.value.standby
+            ? known(cib.value.standby, cib.atMs)
+            : unreadable('Pacemaker is not responding', cib.atMs),
     };
   }
   // The scripts print nothing both for a file that does not exist and for a mount that does not work.
   const isServed = facts.pmxcfs.state === 'known' && (read.text('tree-conf') ?? read.text('tree-members')) !== null;
   const fromTree = (name: string): string | null => (isServed ? read.text(name) : null);
-  const manager = fromTree('ha-manager');
-  const ha = readProxmoxHa(read.text('ha-node'), fromTree('ha-files'), manager);
-  const standby = manager === null ? undefined : proxmoxStandby(manager, valueOf(facts.engine)?.members ?? []);
+  const ha = readProxmoxHa(read.text('ha-node'), fromTree('ha-files'), fromTree('ha-manager'));
+  const maintained = ha?.manager?.maintained;
+  const standby = (valueOf(facts.engine)?.members ?? []).flatMap(({ name, nodeId }) =>
+    maintained?.includes(name ?? '') === true ? { nodeId, sinceMs: null, by: null } : [],
+  );
   return {
     sbd,
     pacemaker: absent(read.nowMs),
@@ -315,6 +336,6 @@ function readHa(read: Reader, facts: Corosync & Files & Host): Ha {
       running: text.match(/^(vm|ct):\d+$/gm) ?? [],
       leaving: text.match(/(?<=^leaving )vm:\d+$/gm) ?? [],
     })),
-    standby: standby === undefined ? read.failure('ha-manager') : known(standby, read.timeOf('ha-manager')),
+    standby: maintained === undefined ? read.failure('ha-manager') : known(standby, read.timeOf('ha-manager')),
   };
 }

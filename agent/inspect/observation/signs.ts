@@ -7,8 +7,9 @@ import type { Inspection } from '../../health/observation/inspection.ts';
 import { valueOf } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import type { Answer, Question } from '../../health/readers/sections.ts';
+import { CONFIGURATION_FILE } from '../../os/pacemaker-note.ts';
 import { SBD_FILES } from '../../pacemaker/fencing/sbd.ts';
-import { CIB_FILE, CLOCK_QUESTIONS, QUESTIONS, TREE_CONF, UNITS } from './questions.ts';
+import { CLOCK_QUESTIONS, QUESTIONS, TREE_CONF, UNITS } from './questions.ts';
 import type { Change, ObservationQuestion } from './questions.ts';
 import type { TimedAnswers } from './read-observation.ts';
 
@@ -18,7 +19,7 @@ const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
   files: [
     '/etc/corosync/*',
     `${TRIAL_DIRECTORY}/*`,
-    CIB_FILE,
+    CONFIGURATION_FILE,
     '/etc/hostname',
     ...SBD_FILES,
     '/var/lib/pcsd/known-hosts',
@@ -151,6 +152,7 @@ function isUseless({ name, needs }: ObservationQuestion, last: Inspection, chang
   const mayHaveStarted = changes.has('services') || changes.has('ring');
   if (name === 'objects' && last.major !== 1) return true;
   if (name === 'links' && last.links.length > 0) return true;
+  if (name === 'cib' && last.manager === 'proxmox') return true;
   if (needs === 'corosync') return !last.running.corosync && !mayHaveStarted;
   if (needs === 'pacemaker') return last.manager === 'proxmox' || (!last.running.pacemaker && !mayHaveStarted);
   return needs !== undefined && last.manager !== 'proxmox';
@@ -160,11 +162,13 @@ function isUseless({ name, needs }: ObservationQuestion, last: Inspection, chang
 function isAwaited(
   { name }: Question,
   contact: Contact,
-  { cmap, conf, observation: { guests }, status }: Inspection,
+  { cmap, conf, observation: { guests, standby }, running, status }: Inspection,
 ): boolean {
   // A guest runs twice only if two readings overlap in time, so a new list is soon confirmed.
   if (name === 'guests')
     return guests.state === 'known' && guests.value.running.length > 0 && guests.atMs - guests.sinceMs < 10_000;
+  if (name === 'cib')
+    return running.pacemaker && standby.state === 'unreadable' && isOlder(contact, name, SIGNS_EVERY_S);
   if (name === 'cmap') return conf !== null && cmap.size > 0 && findDrift(conf, cmap).length > 0;
   const device = status?.quorum.witness;
   if (name !== 'quorum' || device === undefined) return false;

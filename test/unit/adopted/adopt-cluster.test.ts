@@ -413,7 +413,10 @@ describe('a node that runs Corosync without Pacemaker', () => {
   test('puts the cluster at risk without a health check', () => {
     assert.equal(healthOf(running, running, running).label, 'Healthy');
     assert.equal(healthOf(running, stopped, running).headline, 'At risk. Pacemaker is not running on db2.');
-    const configured = { packages, cib: said('has-resources\n') };
+    const configured = {
+      packages,
+      cib: said('<cib><configuration><resources><primitive id="web"/></resources></configuration></cib>'),
+    };
     assert.equal(
       healthOf(configured, configured, configured).headline,
       'At risk. Pacemaker is not running on db1, db2 and db3.',

@@ -15,7 +15,7 @@ import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts'
 import { fileState } from '../../../electron/host/drivers/adopted/trial/file-state.ts';
 import { graceS } from '../../../electron/host/drivers/adopted/trial/timer-settings.ts';
 import { offeredForm } from '../../../renderer/hosts/host-form.ts';
-import { observe, recorded } from './recorded-cluster.ts';
+import { observe, pacemaker, recorded } from './recorded-cluster.ts';
 
 const conf = (count: number): string =>
   newConf({
@@ -142,21 +142,22 @@ describe('after a trial', () => {
 });
 
 describe('high availability', () => {
+  const fencingWith = (properties: Record<string, string>, more = {}) =>
+    fencingOfPacemaker(observe({ ...pacemaker({ properties }), ...more }).observation);
   test('that nobody uses, or that is in maintenance mode, is not mentioned', () => {
-    assert.equal(fencingOfPacemaker('resources=0\nmaintenance-mode=\nstonith-enabled=\n'), null);
-    assert.equal(fencingOfPacemaker('resources=2\nmaintenance-mode=true\nstonith-enabled=\n'), null);
+    assert.equal(fencingWith({}, { monitor: '<pacemaker-result/>' }), null);
+    assert.equal(fencingWith({ 'maintenance-mode': 'true' }), null);
+  });
+  test('is unknown while Pacemaker does not answer, also with a CIB on the disk', () => {
+    for (const more of [{ monitor: { kind: 'late' } }, { cib: '<cib><configuration/></cib>' }])
+      assert.throws(() => fencingWith({}, more), /Pacemaker is not responding/);
   });
   test('of Pacemaker is restored to exactly what it was', () => {
-    assert.deepEqual(fencingOfPacemaker('resources=2\nmaintenance-mode=\nstonith-enabled=\n')?.disarm, {
-      by: 'pacemaker',
-      before: '',
-    });
+    assert.deepEqual(fencingWith({})?.disarm, { by: 'pacemaker', before: '' });
     // Pacemaker 3.0.2 has renamed the options.
-    const renamed = fencingOfPacemaker('resources=1\nmaintenance-mode=\nstonith-enabled=\nfencing-enabled=false\n');
-    assert.match(renamed?.sentence ?? '', /will stop it if quorum is lost/);
-    const unclear = fencingOfPacemaker('resources=1\nmaintenance-mode=\nstonith-enabled=maybe\n');
-    assert.doesNotMatch(unclear?.sentence ?? '', /will stop it if quorum is lost/);
-    const off = fencingOfPacemaker('resources=1\nmaintenance-mode=false\nstonith-enabled=false\n');
+    assert.match(fencingWith({ 'fencing-enabled': 'false' })?.sentence ?? '', /will stop it if quorum is lost/);
+    assert.match(fencingWith({ 'stonith-enabled': 'maybe' })?.sentence ?? '', /it fences/);
+    const off = fencingWith({ 'maintenance-mode': 'false', 'stonith-enabled': 'false' });
     assert.deepEqual(off?.disarm, { by: 'pacemaker', before: 'false' });
     assert.match(off?.sentence ?? '', /will stop it if quorum is lost/);
   });

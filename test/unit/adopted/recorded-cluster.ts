@@ -78,3 +78,31 @@ export function facts(
   ]);
   return observe({ ...Object.fromEntries(answers), ...more }, previous, nowMs);
 }
+
+interface PacemakerScene {
+  readonly dc?: string;
+  /** The node that runs the resource "app". */
+  readonly on?: string;
+  /** Attributes of crm_mon's elements. */
+  readonly options?: string;
+  readonly resource?: string;
+  /** The cluster options in the CIB. */
+  readonly properties?: Readonly<Record<string, string>>;
+}
+
+/** The answers of a host with Pacemaker. Written by hand after test/fixtures/pacemaker. */
+export function pacemaker(scene: PacemakerScene = {}): Record<string, Answer> {
+  const { dc = 'db1', on = 'db1', options = '', properties = {}, resource = '' } = scene;
+  const nodes = NAMES.map((name, index) => `<node name="${name}" id="${index + 1}" online="true" type="member"/>`);
+  const state = on === '' ? 'role="Stopped" active="false">' : `role="Started" active="true"><node name="${on}"/>`;
+  const pairs = Object.entries(properties).map(([name, value]) => `<nvpair name="${name}" value="${value}"/>`);
+  return {
+    running: said('corosync\npacemakerd\n'),
+    packages: said('corosync 3.1.7-1 install ok installed\npacemaker 2.1.5-1 install ok installed\n'),
+    cib: said(`<cib><configuration><crm_config><cluster_property_set>${pairs.join('')}</cluster_property_set></crm_config>
+</configuration><status><node_state id="1"/></status></cib>`),
+    monitor: said(`<pacemaker-result><summary><current_dc present="${dc !== ''}" name="${dc}" with_quorum="true"/>
+<cluster_options ${options}/></summary><nodes>${nodes.join('')}</nodes><resources>
+<resource id="app" resource_agent="ocf:pacemaker:Dummy" ${resource.includes('managed') ? '' : 'managed="true"'} ${resource} ${state}</resource></resources></pacemaker-result>`),
+  };
+}

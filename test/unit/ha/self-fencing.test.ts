@@ -21,6 +21,7 @@ import type { Result } from '../../../agent/result.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { withSbd } from '../../../electron/host/drivers/adopted/fencing.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/pacemaker/fencing.ts';
+import { observe, pacemaker } from '../adopted/recorded-cluster.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 
 const ONE = confOf(1);
@@ -160,7 +161,7 @@ void test('the settings of sbd are read as sbd reads them', () => {
 
 void test('on an adopted cluster sbd is never offered for disarming, and a new node needs it', () => {
   for (const mode of ['', 'true']) {
-    const fencing = fencingOfPacemaker(`resources=2\nmaintenance-mode=${mode}\n`);
+    const fencing = fencingOfPacemaker(observe(pacemaker({ properties: { 'maintenance-mode': mode } })).observation);
     const armed = withSbd(fencing, [{ node: 'a', sbd: sbd() }]);
     assert.deepEqual([armed?.canDisarm, armed?.disarm], [false, null]);
     assert.equal(withSbd(fencing, [{ node: 'a', sbd: sbd({ hasDisk: true }) }]), fencing);

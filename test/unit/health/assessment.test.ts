@@ -8,7 +8,7 @@ import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { conf, facts, NAMES, NO_SUCH_FILE, recorded, reportOf, said } from '../adopted/recorded-cluster.ts';
+import { conf, facts, NAMES, NO_SUCH_FILE, pacemaker, recorded, reportOf, said } from '../adopted/recorded-cluster.ts';
 import { FAULTS, SimulatedCluster } from '../repair/simulated-cluster.ts';
 
 type Answers = Record<string, Answer | null>;
@@ -37,19 +37,6 @@ function partition(members: readonly number[], expected = 3, local = members[0])
       .replace(/(Quorum: +)2/, `$1${needed}`)
       .replace(/^ +(\d) +1 .*\n/gm, (row, id: string) => (members.includes(Number(id)) ? row : '')),
   );
-}
-
-/** Written by hand after test/fixtures/pacemaker/mixed-monitor.xml. */
-function pacemaker({ dc = 'db1', on = 'db1', options = '', resource = '' } = {}): Answers {
-  const nodes = NAMES.map((name, index) => `<node name="${name}" id="${index + 1}" online="true" type="member"/>`);
-  const state = on === '' ? 'role="Stopped" active="false">' : `role="Started" active="true"><node name="${on}"/>`;
-  return {
-    running: said('corosync\npacemakerd\n'),
-    packages: said('corosync 3.1.7-1 install ok installed\npacemaker 2.1.5-1 install ok installed\n'),
-    monitor: said(`<pacemaker-result><summary><current_dc present="${dc !== ''}" name="${dc}" with_quorum="true"/>
-<cluster_options ${options}/></summary><nodes>${nodes.join('')}</nodes><resources>
-<resource id="app" resource_agent="ocf:pacemaker:Dummy" ${resource.includes('managed') ? '' : 'managed="true"'} ${resource} ${state}</resource></resources></pacemaker-result>`),
-  };
 }
 
 const STOPPED: Answers = { running: said(''), cmap: said('', 1), quorum: said('', 1), stats: said('', 1) };

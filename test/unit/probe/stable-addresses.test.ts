@@ -1,13 +1,9 @@
 /** Floating, secondary, temporary and /32 addresses are not offered for a link. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { after, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { offer } from '../../../agent/changes/join/new-node.ts';
 import { listStableAddresses } from '../../../agent/conf/stable-addresses.ts';
-import { ADDRESSES_AND_SERVICE_IPS, readAddresses } from '../../../agent/health/readers/machine-questions.ts';
+import { observe } from '../adopted/recorded-cluster.ts';
 
 /** Written by hand in the format of `ip -o addr show`, without the lifetimes. */
 const IP_OUTPUT = `2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0\\
@@ -40,22 +36,16 @@ const CIB = `<cib><configuration><resources>
 </resources></configuration></cib>`;
 
 describe('the addresses for a link', () => {
-  const directory = mkdtempSync(join(tmpdir(), 'ringmaster-addresses-'));
-  after(() => rmSync(directory, { recursive: true }));
-  writeFileSync(join(directory, 'cib.xml'), CIB);
-  const readHost = (cib: string): ReturnType<typeof readAddresses> => {
-    const script = `ip() { cat; }\n${ADDRESSES_AND_SERVICE_IPS.replace('/var/lib/pacemaker/cib/cib.xml', cib)}`;
-    return readAddresses(execFileSync('sh', ['-c', script], { cwd: directory, input: IP_OUTPUT, encoding: 'utf8' }));
-  };
+  const readHost = (cib?: string) => observe({ addresses: IP_OUTPUT, ...(cib !== undefined && { cib }) }).addresses;
   const list = (entries: readonly { address: string }[]): string[] => entries.map(({ address }) => address);
 
   test('exclude those of Pacemaker, but not the address of a fence device', () => {
-    assert.equal(readHost('cib.xml').length, 8);
-    assert.deepEqual(list(listStableAddresses(readHost('cib.xml'))), ['10.0.0.1', 'fd00::1', '10.2.0.1']);
+    assert.equal(readHost(CIB).length, 8);
+    assert.deepEqual(list(listStableAddresses(readHost(CIB))), ['10.0.0.1', 'fd00::1', '10.2.0.1']);
   });
 
   test('are read on a host without a CIB', () => {
-    assert.deepEqual(list(listStableAddresses(readHost('none.xml'))), [
+    assert.deepEqual(list(listStableAddresses(readHost())), [
       '10.0.0.1',
       'fd00::80',
       'fd00::1',
@@ -75,7 +65,7 @@ describe('the addresses for a link', () => {
   });
 
   test('of a joining host exclude the floating address by which it is reached', () => {
-    assert.deepEqual(list(offer('10.0.0.50', readHost('cib.xml'))), ['10.0.0.1', 'fd00::1', '10.2.0.1']);
+    assert.deepEqual(list(offer('10.0.0.50', readHost(CIB))), ['10.0.0.1', 'fd00::1', '10.2.0.1']);
   });
 
   test('of a joining host keep the /32 address of a cloud server', () => {

@@ -14,6 +14,3 @@ export interface Fencing extends ActiveHa {
   /** The way to disarm it; null where that would not help. */
   readonly disarm: Disarmed | null;
 }
-
-/** The time that a node has to tell it. */
-export const ASK_FENCING_MS = 50_000;

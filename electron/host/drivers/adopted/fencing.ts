@@ -5,7 +5,7 @@
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import type { Fencing } from './active-ha.ts';
 import { onAnyNode } from './on-nodes.ts';
-import { askPacemakerFencing } from '../pacemaker/fencing.ts';
+import { fencingOfPacemaker } from '../pacemaker/fencing.ts';
 import { fencingOfProxmox } from '../proxmox/fencing.ts';
 import { unconnectedOf, type Survey, type SurveyedNode } from './survey.ts';
 
@@ -18,11 +18,11 @@ export const nodesWithHa = ({ manager, nodes }: Asked): SurveyedNode[] =>
 export const onNodeWithHa = <T>(asked: Asked, work: (node: SurveyedNode) => Promise<T>): Promise<T | null> =>
   onAnyNode(nodesWithHa(asked), work);
 
-/** Null where nothing is active. */
+/** As of the survey. Null where nothing is active. */
 export const askFencing = async (survey: Pick<Survey, 'manager' | 'nodes' | 'status'>): Promise<Fencing | null> =>
   survey.manager === 'proxmox'
     ? fencingOfProxmox(survey.nodes, unconnectedOf(survey).length > 0)
-    : onNodeWithHa(survey, askPacemakerFencing);
+    : onNodeWithHa(survey, async ({ facts }) => fencingOfPacemaker(facts.observation));
 
 /** Adds what a plan says of sbd without a disk. Maintenance mode is not offered then, because it would promise safety. */
 export function withSbd(fencing: Fencing | null, nodes: readonly NodeSbd[]): Fencing | null {

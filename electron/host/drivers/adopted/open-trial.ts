@@ -168,7 +168,9 @@ function untilArmed(survey: Survey): Promise<string> {
   const waiting =
     survey.manager === 'proxmox'
       ? waitUntilArmed(links, ARMED_MS)
-      : until(ARMED_MS, async () => ((await askFencing(survey)) === null ? HA_NOT_ARMED_YET : null));
+      : until(ARMED_MS, async () =>
+          (await askFencing({ ...survey, nodes: await inspectNodes(links) })) === null ? HA_NOT_ARMED_YET : null,
+        );
   return waiting.then(
     () => 'HA is armed again.',
     () => HA_NOT_ARMED_YET,

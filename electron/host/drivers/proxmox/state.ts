@@ -1,5 +1,5 @@
 /** Asks Proxmox VE for its guests, its HA and HA's rules in one command. Pure: makes the script and reads its answer. */
-import { nodesInMaintenance } from '../../../../agent/inspect/observation/read-standby.ts';
+import { readManager } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { LIST_GUESTS, readResources } from './guests.ts';
 import type { GuestView } from '../../api.ts';
 import { readHaRules, type RuledHa } from './ha-rules.ts';
@@ -33,10 +33,12 @@ printf '\\f'
 export function readState(printed: string, silent: ReadonlySet<string>): ProxmoxState {
   const [time = '', guests = '', current = '[]', manager = '', groups = '', rules = ''] = printed.split('\f');
   const status = readHaStatus(current, silent);
+  const maintained = readManager(manager)?.maintained;
+  if (maintained === undefined) throw new Error('/etc/pve/ha/manager_status cannot be read');
   return {
     time: Number(time),
     guests: readResources(guests, silent),
     ha: { ...status, rules: readHaRules(rules, groups, status.services) },
-    maintained: nodesInMaintenance(manager),
+    maintained,
   };
 }

@@ -1,0 +1,68 @@
+/** Reads the CIB of a host, whether or not its Pacemaker runs. The observation, the health check and the repair share this. Pure. */
+import type { Element } from '@xmldom/xmldom';
+import { plainAddress } from '../conf/address.ts';
+import type { CibOptions, NodeStandby } from '../health/observation/observation.ts';
+import { ifExists } from '../health/readers/sections.ts';
+import { CONFIGURATION_FILE } from '../os/pacemaker-note.ts';
+import { quote } from '../shell-word.ts';
+import { configurationIn, fencingOption, isTrue, pairsIn } from './configuration.ts';
+import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
+
+/** The time limit for a question that reads the CIB, in seconds. */
+export const READ_CIB_S = 10;
+
+const LOAD_CIB = `{ command -v cibadmin && pidof pacemakerd; } >/dev/null && cib=$(timeout -k 1 6 cibadmin --query 2>/dev/null) ||
+  cib=$(${ifExists(CONFIGURATION_FILE, 'cat "$file"')}) || exit`;
+
+/** Prints the CIB of the running Pacemaker, or else the file on the disk. Exits with NO_FILE without one. It may hold passwords. */
+export const READ_CIB = `${LOAD_CIB}\nprintf '%s\\n' "$cib"`;
+
+const PUBLIC_NAMES =
+  '(stonith-|fencing-|pcmk_host_)[a-z-]*|have-watchdog|cluster-name|maintenance-mode|(ringmaster-)?standby|ip|ipv6addr';
+
+/** Gets one tag on each line, without its "<". The history of the resources is left out, because it is most of a large CIB. */
+const FILTER = `1d; /^\\/?lrm/d; /^nvpair .*name="(${PUBLIC_NAMES})"/!s/[[:space:]]value=("[^"]*"|'[^']*')//; s/^/</`;
+
+/** The same, with only the values that are known to be no passwords. */
+export const READ_PUBLIC_CIB = `${READ_CIB} | tr '<\\n' '\\n ' | sed -E ${quote(FILTER)}`;
+
+interface CibSummary {
+  /** The addresses that Pacemaker moves between the nodes. */
+  readonly serviceAddresses: readonly string[];
+  readonly options: CibOptions;
+  /** Null for the file on the disk. It has no status section, which holds a standby until the next reboot. */
+  readonly standby: readonly NodeStandby[] | null;
+}
+
+/** Throws when the text is not XML. */
+export function summarizeCib(text: string): CibSummary {
+  const root = readXml(text, 'the CIB');
+  const configuration = configurationIn(root);
+  const nodes = childrenOf(childOf(childOf(root, 'configuration'), 'nodes'), 'node');
+  const isLive = childOf(root, 'status') !== null;
+  return {
+    // Fence devices have a parameter `ip` too.
+    serviceAddresses: configuration.primitives
+      .filter(({ agent }) => /:IP(addr2?|v6addr)$/.test(agent))
+      .flatMap(({ options }) => (options.get('ip') ?? options.get('ipv6addr'))?.split('/', 1).map(plainAddress) ?? []),
+    options: {
+      maintenanceMode: configuration.properties.get('maintenance-mode') ?? '',
+      isFencingEnabled: isTrue(fencingOption(configuration, 'enabled'), true),
+    },
+    standby: isLive ? listStandby([...nodes, ...allIn(root, 'transient_attributes')]) : null,
+  };
+}
+
+/** Both kinds of element have Corosync's node id as their id. That of a remote node is a name. */
+function listStandby(elements: readonly Element[]): NodeStandby[] {
+  const found = elements
+    .map((element) => ({ nodeId: Number(valueOf(element, 'id')), pairs: pairsIn(element, 'instance_attributes') }))
+    .filter(({ nodeId, pairs }) => nodeId > 0 && isTrue(pairs.get('standby'), false));
+  return [...Map.groupBy(found, ({ nodeId }) => nodeId)].map(([nodeId, some]) => ({
+    nodeId,
+    sinceMs: null,
+    by: null,
+    // drivers/pacemaker/standby.ts sets this attribute beside its own standby.
+    isForeign: !some.every(({ pairs }) => pairs.has('ringmaster-standby')),
+  }));
+}
