@@ -37,6 +37,7 @@ import type { ArmedWatchdog } from '../health/cluster/facts.ts';
 import type { Finding } from '../health/finding.ts';
 import type { NodeFinding } from '../health/node/fault.ts';
 import type { HealthProblem } from '../health/node/reported.ts';
+import type { Observation } from '../health/observation/observation.ts';
 import type { NodeSeries, SeriesQuery } from '../health/link-history/series.ts';
 import type { RollingApi } from '../changes/rolling/calls.ts';
 import type { StorageApi } from '../changes/storage/calls.ts';
@@ -145,6 +146,8 @@ export interface NodeReport {
   readonly watchdog?: ArmedWatchdog;
   /** The same watchdog, also while the node has quorum. Missing from older agents. */
   readonly armedWatchdog?: ArmedWatchdog;
+  /** The input of the app's assessment. Missing from older agents, whose other fields the app converts. */
+  readonly observation?: Observation;
 }
 
 export interface RejectedConf {

@@ -4,8 +4,8 @@ import { BUNDLED } from '../conf/engines.ts';
 import { openApply } from '../changes/edit-conf/apply.ts';
 import type { FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
-import { messageOf } from '../result.ts';
-import { modelOf, versionOf } from '../node/conf-write.ts';
+import { err, messageOf, ok } from '../result.ts';
+import { modelOf, readTreeConf, versionOf } from '../node/conf-write.ts';
 import { readStandby } from '../node/standby.ts';
 import { nodeLayout } from '../os/layout.ts';
 import { networkAddresses } from '../os/network-addresses.ts';
@@ -13,6 +13,7 @@ import { agentVersion } from '../os/program.ts';
 import { armedWatchdog, recentWatchdog } from '../pacemaker/fencing/own-sbd.ts';
 import type { Node } from '../node/node.ts';
 import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
+import { observeSelf } from '../inspect/observation/observe-self.ts';
 import { presentStatus } from '../inspect/present-status.ts';
 import { changeUnderWay } from '../rollout/store.ts';
 import type { InspectNode } from '../inspect/inspect-node.ts';
@@ -45,6 +46,8 @@ export async function composeReport(
   }: Pick<NodeReport, 'load' | 'guests' | 'guestsWaiting'> & { firewallTrial(): FirewallTrial | null },
 ): Promise<NodeReport> {
   const isClustered = latest?.mode === 'cluster';
+  // It is read together with the others, so that a pmxcfs that hangs delays the report only once.
+  const sharedConf = latest === null ? null : withDeadline(node.clock, readTreeConf(node).then(ok, err));
   const [apply, firewallChange, underWay, services, standby] = await Promise.all([
     isClustered ? withDeadline(node.clock, openApply(node)) : null,
     isClustered ? withDeadline(node.clock, openFirewallChange(node, firewallTrial())) : null,
@@ -71,7 +74,7 @@ export async function composeReport(
   const watchdog = status !== null && lacksVotes(status) ? await withDeadline(node.clock, armedWatchdog()) : null;
   const armed =
     status?.engine === 'corosync' ? await withDeadline(node.clock, recentWatchdog(node.clock.monotonic())) : null;
-  return {
+  const report: NodeReport = {
     hostname: nodeLayout().hostname,
     agentVersion: agentVersion(),
     os: node.packages.osName(),
@@ -94,6 +97,13 @@ export async function composeReport(
     ...(armed !== null && armed !== 'late' && { armedWatchdog: armed }),
     ...measured,
   };
+  const readSharedConf = async (): Promise<string | null> => {
+    const read = (await sharedConf) ?? 'late';
+    if (read === 'late') throw new Error('pmxcfs is not responding');
+    if (!read.ok) throw read.error;
+    return read.value;
+  };
+  return { ...report, observation: await observeSelf(report, node.files, readSharedConf, report.clockMs) };
 }
 
 /** sbd follows Corosync alone: a /etc/pve that refuses writes for its own reasons resets no node. */

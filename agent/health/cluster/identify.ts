@@ -187,7 +187,10 @@ export function listsAtOldAddress(stale: Reporter, other: Reporter, wereTogether
 
 /** A typo can change the cluster name or destroy the nodelist of one node. Its key then still shows where it belongs. */
 export function listsWithSameKey({ observation, status }: Reporter, other: Reporter): boolean {
-  const [key, otherKey] = [observation, other.observation].map(({ keyDigest }) => valueOf(keyDigest));
+  // Our agent runs no damaged file.
+  const [key, otherKey] = [observation, other.observation].map(({ keyDigest, source }) =>
+    source === 'shell' ? valueOf(keyDigest) : null,
+  );
   if (key !== otherKey && other.status.members.length > 0) return false;
   const isDamaged = other.observation.source === 'shell' && other.status.members.length === 0;
   return (key !== null || isDamaged) && status.members.some((node) => hasName(node, other) && hasAddress(node, other));

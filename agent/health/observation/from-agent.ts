@@ -1,4 +1,4 @@
-/** Converts the report of our agent, of any release, into an observation. */
+/** Turns the state of a node with our agent into an observation. The agent does that itself, and the app for older agents. */
 import { findingsIn, type ReportedState } from '../node/reported.ts';
 import type { InterfaceAddress, MachineLoad } from '../readers/machine-questions.ts';
 import type { EngineStatus } from './engine-status.ts';
@@ -42,9 +42,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     guestCounts: report.guests ?? null,
   };
   return {
-    version: 1,
-    source: 'agent',
-    atMs,
+    ...blankObservation(atMs),
     system: known({ hostname, os, hasSystemd: supervision === 'systemd' }, atMs),
     addresses: ifReported(report.addresses),
     load: ifReported(report.load),
@@ -52,24 +50,19 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     engine: knownOrAbsent(engine, atMs),
     standby: ifReported(report.standby),
     agent: known(agent, atMs),
-    trial: absent(atMs),
-    proxmoxHa: absent(atMs),
-    clock: missing,
-    software: missing,
-    processes: missing,
-    units: missing,
-    diskConf: missing,
-    sharedConf: missing,
-    keyDigest: missing,
-    cib: missing,
-    configured: missing,
-    runningConf: missing,
-    engineAgeS: missing,
-    statistics: missing,
-    ringFaults: missing,
-    pmxcfs: missing,
-    guests: missing,
-    pacemaker: missing,
-    sbd: missing,
   };
 }
+
+/** Our agent tells of its changes in `agent`, and never runs beside the HA of Proxmox VE. */
+export function blankObservation(atMs: number): Observation {
+  const missing = unreadable(NOT_COLLECTED, atMs);
+  const facts = Object.fromEntries(FACTS.map((name) => [name, missing])) as Record<(typeof FACTS)[number], Fact<never>>;
+  return { version: 1, source: 'agent', atMs, ...facts, trial: absent(atMs), proxmoxHa: absent(atMs) };
+}
+
+const FACTS = [
+  ...(['system', 'clock', 'load', 'software', 'addresses', 'processes', 'units'] as const),
+  ...(['diskConf', 'sharedConf', 'keyDigest', 'cib', 'configured'] as const),
+  ...(['runningConf', 'engine', 'engineAgeS', 'statistics', 'ringFaults'] as const),
+  ...(['pmxcfs', 'guests', 'pacemaker', 'sbd', 'standby', 'agent'] as const),
+];

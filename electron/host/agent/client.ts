@@ -136,7 +136,7 @@ export const AGENT_FAILED_SILENTLY = 'The agent failed without an error message.
 
 /** Starts the rpc command of the agent on the host. Rejects with a sentence when that fails. `heard` is called for every message. */
 export async function openAgent(
-  connection: SshConnection,
+  connection: Pick<SshConnection, 'closed' | 'duringCall' | 'open'>,
   events: AgentEvents,
   heard: () => void = () => undefined,
 ): Promise<AgentClient> {

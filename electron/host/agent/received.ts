@@ -13,6 +13,7 @@ import {
 } from '../../../agent/guests/reports/report-schemas.ts';
 import { SEVERITIES } from '../../../agent/health/finding.ts';
 import { MAX_POINTS, type NodeSeries } from '../../../agent/health/link-history/series.ts';
+import { blankObservation } from '../../../agent/health/observation/from-agent.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
 import * as z from 'zod';
 import type { GuestNumbers } from '../../../agent/conf/guest-numbers.ts';
@@ -154,26 +155,68 @@ const watchdog = z
   .optional()
   .catch(undefined);
 
+const addresses = z.array(z.looseObject({ interface: name, address: name, prefix: z.number() }));
+const writability = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('writable') }),
+  z.object({ kind: z.literal('read-only'), reason: sentence }),
+]);
+const findings = z.array(nodeFinding).max(100);
+const load = z.object({
+  cpu: z.number().min(0).max(1),
+  memoryUsed: z.number().min(0),
+  memoryTotal: z.number().positive(),
+});
+const guestCounts = z.array(z.object({ node: name, guests: count })).max(MAX_NODES);
+const standby = z
+  .array(
+    z.object({ nodeId: z.number(), sinceMs: time.nullable(), by: name.nullable(), isForeign: z.boolean().optional() }),
+  )
+  .max(MAX_NODES);
+
+const fact = <Value extends z.ZodType>(value: Value) =>
+  z.discriminatedUnion('state', [
+    z.object({ state: z.literal('known'), value, atMs: time, sinceMs: time }),
+    z.object({ state: z.literal('absent'), atMs: time }),
+    z.object({ state: z.literal('unreadable'), reason: sentence, atMs: time }),
+  ]);
+
+/** Facts that are not named here count as not collected, so that nothing unchecked reaches the assessment. */
+const observation = z
+  .object({
+    version: z.literal(1),
+    atMs: time,
+    system: fact(z.object({ hostname: name, os: name, hasSystemd: z.boolean() })),
+    addresses: fact(addresses),
+    load: fact(load),
+    diskConf: fact(z.string()),
+    sharedConf: fact(z.string()),
+    keyDigest: fact(name),
+    engine: fact(engine),
+    standby: fact(standby),
+    agent: fact(
+      z.object({
+        findings,
+        diskVersion: z.number().nullable(),
+        fileSystem: z.looseObject({ synced: z.boolean(), writability }).nullable(),
+        underWay: sentence.nullable(),
+        guestCounts: guestCounts.nullable(),
+      }),
+    ),
+  })
+  .transform((facts) => ({ ...blankObservation(facts.atMs), ...facts }));
+
 const report = z.looseObject({
   hostname: name,
   agentVersion: name,
   os: name,
   supervision: z.enum(['systemd', 'self']),
   clockMs: time,
-  addresses: z.array(z.looseObject({ interface: name, address: name, prefix: z.number() })),
+  addresses,
   services: z
     .array(z.looseObject({ name, state: name, restarts: z.number(), reason: sentence.nullable().optional() }))
     .max(20),
   engine: engine.nullable(),
-  fileSystem: z
-    .looseObject({
-      mode: z.enum(['local', 'cluster']),
-      writability: z.discriminatedUnion('kind', [
-        z.object({ kind: z.literal('writable') }),
-        z.object({ kind: z.literal('read-only'), reason: sentence }),
-      ]),
-    })
-    .nullable(),
+  fileSystem: z.looseObject({ mode: z.enum(['local', 'cluster']), writability }).nullable(),
   localConfigVersion: z.number().nullable(),
   leftCluster: z.looseObject({ state: name, clusterName: name, by: name, atMs: time }).nullable().optional(),
   rejectedConf: z
@@ -192,7 +235,7 @@ const report = z.looseObject({
     // A newer agent may know more parts than this app.
     .catch(undefined),
   // Without them the app shows `trouble`.
-  findings: z.array(nodeFinding).max(100).optional().catch(undefined),
+  findings: findings.optional().catch(undefined),
   underWay: sentence.nullable().optional(),
   apply: z
     .looseObject({
@@ -220,28 +263,14 @@ const report = z.looseObject({
     })
     .nullable()
     .optional(),
-  load: z
-    .object({ cpu: z.number().min(0).max(1), memoryUsed: z.number().min(0), memoryTotal: z.number().positive() })
-    .optional(),
-  guests: z
-    .array(z.object({ node: name, guests: count }))
-    .max(MAX_NODES)
-    .optional(),
+  load: load.optional(),
+  guests: guestCounts.optional(),
   guestsWaiting: sentence.nullable().optional(),
   watchdog,
   armedWatchdog: watchdog,
-  standby: z
-    .array(
-      z.object({
-        nodeId: z.number(),
-        sinceMs: time.nullable(),
-        by: name.nullable(),
-        isForeign: z.boolean().optional(),
-      }),
-    )
-    .max(MAX_NODES)
-    .optional()
-    .catch(undefined),
+  standby: standby.optional().catch(undefined),
+  // Without it, the app converts the other fields.
+  observation: observation.optional().catch(undefined),
 });
 
 const event = z.object({

@@ -38,7 +38,13 @@ const OLD_MS = 10_000;
 
 export const isOld = (heardMs: number, nowMs: number): boolean => nowMs - heardMs > OLD_MS;
 
-export const shownReport = ({ guests: _, engine: __, findings: ___, ...own }: NodeReport): ShownReport => own;
+export const shownReport = ({
+  guests: _,
+  engine: __,
+  findings: ___,
+  observation: ____,
+  ...own
+}: NodeReport): ShownReport => own;
 
 type Member = ReportedHost & Reporter;
 

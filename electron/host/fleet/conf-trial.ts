@@ -97,7 +97,8 @@ export function confTrial(
 }
 
 function extraMsOf({ observation, report }: TrialReport): number {
-  const conf = valueOf(observation.diskConf);
+  // Our agent knows the timeouts of its own engine.
+  const conf = observation.source === 'shell' ? valueOf(observation.diskConf) : null;
   const membershipMs = conf === null ? report.apply?.membershipMs : evidenceTimeouts(conf).membershipMs;
   return (membershipMs ?? 0) - MEASURED_MEMBERSHIP_MS;
 }

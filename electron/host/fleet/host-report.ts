@@ -31,12 +31,13 @@ export type HostReport = AgentHostReport | ShellHostReport;
 
 export type ReportedHost = ObservedHost & Pick<ShellHostReport, 'heardMs' | 'report' | 'reportedMs'>;
 
+/** For the reports of older agents. */
 const converted = new WeakMap<NodeReport, Observation>();
 
 export function observedHostOf(host: HostReport): ReportedHost {
   const { heardMs, hostId: id, reachable: isLive, report, reportedMs } = host;
   if (host.observation !== undefined) return { id, isLive, observation: host.observation, report, reportedMs, heardMs };
-  const observation = converted.get(host.report) ?? observeAgent(host.report, reportedMs);
+  const observation = host.report.observation ?? converted.get(host.report) ?? observeAgent(host.report, reportedMs);
   converted.set(host.report, observation);
   return { id, isLive, observation, report, reportedMs, heardMs };
 }

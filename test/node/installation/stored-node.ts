@@ -1,5 +1,5 @@
 /** Runs a node without root on the files that an earlier release has stored: test/fixtures/formats/node. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -51,6 +51,12 @@ export class StoredNode {
       timeout: COMMAND_MS,
     });
     return { code: status, out: stdout, err: stderr };
+  }
+
+  /** Starts a command that keeps running, such as `rpc`. */
+  open(...args: string[]): ChildProcessWithoutNullStreams {
+    const [command = '', ...rest] = this.#command(...args);
+    return spawn(command, rest, { env: this.#environment() });
   }
 
   async remove(): Promise<void> {

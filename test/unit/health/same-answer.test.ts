@@ -25,7 +25,7 @@ interface Scene {
   readonly change?: Rollout['change'];
   /** The findings of the last check-up. */
   readonly news?: readonly Finding[];
-  /** Replaces fields of the report that the app gets. */
+  /** Replaces fields of the report that the app gets, which is then one of an older agent. */
   readonly sent?: Partial<NodeReport>;
 }
 
@@ -40,7 +40,7 @@ async function answers({
   measuring = [1, 2, 3],
   news = [],
   others = [2, 3],
-  sent = {},
+  sent,
 }: Scene): Promise<[string, string]> {
   const node = memoryNode('pve1');
   const { ports } = node;
@@ -81,7 +81,8 @@ async function answers({
   // The clock of a node in memory ends every wait at once, so the tree would seem to hang.
   const clock = { ...ports.clock, sleep: () => new Promise<void>(() => undefined) };
   const composed = await composeReport({ ...ports, clock }, tree, async () => [], { firewallTrial: () => null });
-  const report = { ...composed, hostname: 'pve1', ...sent };
+  const { observation: _, ...ofOlderAgent } = composed;
+  const report = sent === undefined ? composed : { ...ofOlderAgent, hostname: 'pve1', ...sent };
   const reports = [{ hostId: 'h1', reachable: true, report, reportedMs: 0, heardMs: 0 }];
   const view = withCapabilities(clusterView('c', 'c', reports, [], null, 0) ?? assert.fail());
   const cluster = examined(view, inventedCheckup(view, news));
