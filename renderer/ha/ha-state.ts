@@ -7,8 +7,8 @@ import { asError } from '../connection/call.ts';
 import { useFleet } from '../stores/fleet.ts';
 
 const EVERY_MS = 4_000;
-/** Each answer of Proxmox VE takes its tool a second of a processor. */
-const PROXMOX_EVERY_MS = 15_000;
+/** The observation of HA on Proxmox VE is no newer than this. */
+const PROXMOX_EVERY_MS = 6_000;
 
 export function useHaState(clusterId: string): {
   /** Null before the first answer. */

@@ -10,12 +10,8 @@ import { withoutSilentNodes } from '../words/cluster-words.ts';
 import { doingNow, keepSame, lastKnown, stateOf, type GuestState } from '../words/guest-facts.ts';
 
 const USUALLY_EVERY_MS = 2_000;
-/** Proxmox VE is asked less often: each answer takes its tool a second of a processor. */
+/** Proxmox VE measures its guests every 10 s, and the snapshot tells of each start and stop. */
 const WHOLE_LIST_FACTOR = 5;
-/** A page that only counts the guests of Proxmox VE learns of each start and stop from the snapshot. */
-const BACKGROUND_EVERY_MS = 600_000;
-/** pvestatd reports a change within 10 s. */
-const REPEAT_MS = 12_000;
 
 interface Known extends ClusterGuests {
   readonly clusterId: string;
@@ -73,18 +69,14 @@ export const useGuests = defineStore('guests', () => {
     }
   }
 
-  function pauseMs(hasChanged: boolean): number {
-    const wanted = Math.min(...pauses);
-    if (fleet.cluster?.capabilities.listGuestsByNode !== false) return wanted;
-    if (wanted <= USUALLY_EVERY_MS) return wanted * WHOLE_LIST_FACTOR;
-    return hasChanged || error.value !== null ? REPEAT_MS : BACKGROUND_EVERY_MS;
-  }
+  const pauseMs = (): number =>
+    Math.min(...pauses) * (fleet.cluster?.capabilities.listGuestsByNode === false ? WHOLE_LIST_FACTOR : 1);
 
-  async function askAgain(hasChanged = false): Promise<void> {
+  async function askAgain(): Promise<void> {
     if (timer !== null) clearTimeout(timer);
     timer = null;
     if (!isHidden.value) await ask();
-    if (pauses.length > 0) timer ??= setTimeout(() => void askAgain(), pauseMs(hasChanged));
+    if (pauses.length > 0) timer ??= setTimeout(() => void askAgain(), pauseMs());
   }
 
   watch(
@@ -96,7 +88,7 @@ export const useGuests = defineStore('guests', () => {
       () => doing.value.size,
       isHidden,
     ],
-    () => void (pauses.length > 0 && askAgain(true)),
+    () => void (pauses.length > 0 && askAgain()),
   );
 
   /** To be called in the setup of a component that shows guests. */

@@ -10,7 +10,7 @@ import { valueOf } from '../../../agent/health/observation/observation.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { pickQuestions } from '../../../agent/inspect/observation/questions.ts';
 import { READ_CIB } from '../../../agent/pacemaker/read-cib.ts';
-import { facts, observe, pacemaker, said } from './recorded-cluster.ts';
+import { facts, observe, pacemaker, proxmox, said } from './recorded-cluster.ts';
 
 const CIB_PATH = 'var/lib/pacemaker/cib/cib.xml';
 
@@ -94,16 +94,9 @@ test('the CIB on the disk does not tell the standby, but still names the cluster
   assert.equal(observe({ cib, key: 'missing' }).status, null);
 });
 
-const PROXMOX = {
-  running: said('corosync\npmxcfs\n'),
-  'tree-mount': said('/dev/fuse /etc/pve fuse'),
-  'tree-members': said('{}'),
-  'ha-node': said('watchdog closed'),
-};
-
 test('Proxmox VE has the requests for maintenance in the status of its manager', () => {
   const standbyIn = (status: string) =>
-    valueOf(facts('db1', { ...PROXMOX, 'ha-manager': said(status) }).observation.standby);
+    valueOf(facts('db1', { ...proxmox(), 'ha-manager': said(status) }).observation.standby);
   // flush_master_status in src/PVE/HA/Manager.pm writes this field.
   assert.deepEqual(standbyIn('{"node_request":{"db1":{},"db2":{"maintenance":1}}}'), [
     { nodeId: 2, sinceMs: null, by: null },
@@ -128,7 +121,7 @@ test('a guest runs while it has a process, and is leaving only while its migrati
   for (const name of ['100', '101', 'qsd-103', '-1']) write(`run/qemu-server/${name}.pid`, `${qemu.pid}\n`);
   write('run/qemu-server/102.pid', `${process.pid}\n`);
   const guests = run(commandOf('guests').replaceAll(/ \/(?=run|sys|var)/g, ` ${root}/`));
-  assert.deepEqual(valueOf(observe({ ...PROXMOX, guests }).observation.guests), {
+  assert.deepEqual(valueOf(observe({ ...proxmox(), guests }).observation.guests), {
     running: ['vm:100', 'vm:101', 'ct:200'],
     leaving: ['vm:100'],
   });

@@ -106,3 +106,50 @@ export function pacemaker(scene: PacemakerScene = {}): Record<string, Answer> {
 <resource id="app" resource_agent="ocf:pacemaker:Dummy" ${resource.includes('managed') ? '' : 'managed="true"'} ${resource} ${state}</resource></resources></pacemaker-result>`),
   };
 }
+
+/** The output of corosync-quorumtool on the first of these members. */
+export function partition(members: readonly number[], expected = 3, local = members[0]): Answer {
+  const needed = Math.floor(expected / 2) + 1;
+  return said(
+    recorded('knet.quorum-s')
+      .replace(/(Node ID: +)1/, `$1${local}`)
+      .replace(/(Ring ID: +)1/, `$1${members[0]}`)
+      .replace(/(Quorate: +)Yes/, `$1${members.length >= needed ? 'Yes' : 'No'}`)
+      .replace(/(Expected votes: +)3/, `$1${expected}`)
+      .replace(/(Highest expected: +)3/, `$1${expected}`)
+      .replace(/(Total votes: +)3/, `$1${members.length}`)
+      .replace(/(Quorum: +)2/, `$1${needed}`)
+      .replace(/^ +(\d) +1 .*\n/gm, (row, id: string) => (members.includes(Number(id)) ? row : '')),
+  );
+}
+
+export const STOPPED: Record<string, Answer> = {
+  running: said(''),
+  cmap: said('', 1),
+  quorum: said('', 1),
+  stats: said('', 1),
+};
+
+interface ProxmoxScene {
+  /** The guests that have a process on this node. */
+  readonly guests?: string;
+  /** The state of vm:100, which HA keeps on db1. */
+  readonly state?: string;
+  /** More fields of the manager's status. */
+  readonly manager?: object;
+}
+
+/** The answers of a node of Proxmox VE with HA. Written by hand after flush_master_status in src/PVE/HA/Manager.pm. */
+export function proxmox({ guests = '', manager = {}, state = 'started' }: ProxmoxScene = {}): Record<string, Answer> {
+  const services = { 'vm:100': { node: 'db1', state, running: 1 } };
+  return {
+    running: said('corosync\npmxcfs\n'),
+    'tree-mount': said('/dev/fuse /etc/pve fuse'),
+    'tree-conf': said(conf),
+    'tree-members': said('{}'),
+    'ha-node': said('watchdog armed\nlrm running'),
+    'ha-files': said('ha/resources.cfg:vm: 100\n'),
+    'ha-manager': said(JSON.stringify({ timestamp: 1_700_000_000, service_status: services, ...manager })),
+    guests: said(guests),
+  };
+}

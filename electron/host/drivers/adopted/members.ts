@@ -2,14 +2,25 @@
 import { lacksTree, type Inspection } from '../../../../agent/health/observation/inspection.ts';
 import type { ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
 import type { Member } from '../../inspect/ask-members.ts';
+
+/** The part of the fleet that a question to the members needs. */
+export interface ObservedFleet {
+  cluster(clusterId: string): ClusterView;
+  adoptedMembers(clusterId: string): readonly {
+    readonly id: string;
+    readonly entry: { readonly name: string };
+    readonly adopted: Inspection | null;
+    readonly ssh: Member['ssh'] | null;
+    readonly watcher: Member['ssh'] | null;
+  }[];
+}
 
 /**
  * The members that can be asked. Those with quorum and a working /etc/pve come first: the others tell old news.
  * `isPoll`: the script changes nothing and is repeated, so it runs in the session that is open already.
  */
-export function membersOf(fleet: Fleet, clusterId: string, isPoll = false): Member[] {
+export function membersOf(fleet: ObservedFleet, clusterId: string, isPoll = false): Member[] {
   const isInformed = (facts: Inspection | null): number => Number(facts?.quorum?.quorate === true && !lacksTree(facts));
   const members = fleet
     .adoptedMembers(clusterId)

@@ -15,10 +15,10 @@ import { applyProxmoxFirewall } from './firewall-operation.ts';
 import { confirmFirewallTrial, rollBackFirewall } from './firewall-trial-end.ts';
 import { firewallState, reaches } from './firewall.ts';
 import { guestBackups, guestDetails } from './guest-details.ts';
-import { guestsOnProxmox } from './guests.ts';
-import { askProxmoxHa, clearHaError, pauseHa } from './ha.ts';
+import { clearHaError, pauseHa } from './ha.ts';
 import { planProxmoxJoin } from './join.ts';
 import { askProxmox } from './may-stop.ts';
+import { readGuestsPage, readHaPage } from './pages.ts';
 import { proxmoxQDevice } from './qdevice.ts';
 import { recoverGuests } from './recover-guests.ts';
 import { planProxmoxRemoval } from './remove-node.ts';
@@ -41,7 +41,7 @@ export const proxmoxDriver: ClusterDriver = {
 
   expectVotes: expectVotesThrough('pvecm expected'),
   askBeforeStop: async ({ fleet }, clusterId, { name }) => sanitized(await askProxmox(fleet, clusterId, name)),
-  haState: async ({ fleet }, clusterId) => (await askProxmoxHa(fleet, clusterId)).view,
+  haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   standby: standbyThrough(requestProxmoxStandby),
 
   join: joinWith(planProxmoxJoin),
@@ -66,7 +66,7 @@ export const proxmoxDriver: ClusterDriver = {
     reaches: ({ fleet }, clusterId, question) => reaches(fleet, clusterId, question),
   },
   guests: {
-    guests: async ({ fleet }, clusterId) => ({ guests: await guestsOnProxmox(fleet, clusterId), missing: [] }),
+    guests: async ({ fleet }, clusterId) => ({ guests: await readGuestsPage(fleet, clusterId), missing: [] }),
     guestDetails,
     guestBackups,
     changeGuests,

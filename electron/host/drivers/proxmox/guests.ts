@@ -8,10 +8,8 @@ import { quote, quoteAll } from '../../../../agent/shell-word.ts';
 import { AGENT_FAILED_SILENTLY } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { GuestView, NamedGuest } from '../../api.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers, type Member } from '../../inspect/ask-members.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
-import { membersOf, silentNodes } from '../adopted/members.ts';
 
 /** GET /cluster/resources: extract_vm_stats in PVE/API2Tools.pm of pve-manager. */
 const resource = z.looseObject({
@@ -129,13 +127,6 @@ export const filesIn = (printed: string): ReadonlyMap<string, string> =>
       return [part.slice(0, end), part.slice(end + 1)];
     }),
   );
-
-export async function guestsOnProxmox(fleet: Fleet, clusterId: string): Promise<GuestView[]> {
-  const read = (printed: string): GuestView[] =>
-    withAddresses(readResources(printed.split('\f')[0] ?? '', silentNodes(fleet.cluster(clusterId))), printed);
-  const guests = await askMembers(membersOf(fleet, clusterId, true), `${LIST_GUESTS} || exit\n${LIST_CARDS}`, read);
-  return guests.sort((a, b) => a.vmid - b.vmid);
-}
 
 export type ProxmoxRequest =
   | { readonly kind: 'start' | 'shut-down' | 'stop' | 'reboot' | 'resume' }

@@ -84,6 +84,8 @@ function stateOf(service: Service, { guests, ha }: ProxmoxState): Now {
   if (ha.nodes.some((one) => one.name === node && one.state === 'offline'))
     return { state: own, note: haSilentOn(node ?? '') };
   if (isMigrating(service)) return { state: 'moving' };
+  // The manager goes on saying "started" until the LRM's next round.
+  if (verbose === 'started' && own === 'stopped') return { state: own, doubt: 'queued' };
   const isQueued = state === null || (state === 'stopped' && wanted === 'started') || verbose === 'stopping';
   return isQueued ? { state: own, doubt: 'queued' } : { state: STATES.get(verbose) ?? own };
 }

@@ -5,7 +5,7 @@ import { quote } from '../../../../agent/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers, runOn } from '../../inspect/ask-members.ts';
 import type { Answers } from '../driver.ts';
-import { membersOf, silentNodes } from '../adopted/members.ts';
+import { membersOf, silentNodes, type ObservedFleet } from '../adopted/members.ts';
 import { HA_IS_DISARMED, HA_QUEUED, NO_HA_RUNS, switchHa, type HaAnswer } from '../adopted/maintenance-mode.ts';
 import { inspectNodes, NO_QUORUM_FOR_TREE, surveyCluster, unconnectedOf } from '../adopted/survey.ts';
 import { queued, SEEN, untilSeen } from '../adopted/until-seen.ts';
@@ -15,7 +15,7 @@ import { proxmoxHaView } from './ha-view.ts';
 import { readState, stateScript, type ProxmoxState } from './state.ts';
 
 /** The status of Proxmox VE 8 does not say that HA is disarmed, so that comes from the nodes' own facts. */
-function readClusterState(fleet: Fleet, clusterId: string, printed: string): ProxmoxState {
+export function readClusterState(fleet: ObservedFleet, clusterId: string, printed: string): ProxmoxState {
   const state = readState(printed, silentNodes(fleet.cluster(clusterId)));
   const nodes = fleet
     .adoptedMembers(clusterId)
@@ -29,7 +29,7 @@ export const proxmoxState = async (fleet: Fleet, clusterId: string, withRules: b
     readClusterState(fleet, clusterId, printed),
   );
 
-export const askProxmoxHa = (fleet: Fleet, clusterId: string): Promise<HaAnswer> =>
+const askProxmoxHa = (fleet: Fleet, clusterId: string): Promise<HaAnswer> =>
   askMembers(membersOf(fleet, clusterId), stateScript(true), (printed, member) => ({
     member,
     view: proxmoxHaView(readClusterState(fleet, clusterId, printed)),
