@@ -13,6 +13,7 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { healthProblemWords, verdictTone } from '../words/health-words.ts';
 import { notify } from './notifications.ts';
+import { isExplainedBy } from './planned-work.ts';
 import { isOnTrial, trialEndWords } from '../words/trial-words.ts';
 
 /** The colours of the icon, on light and dark windows. */
@@ -78,11 +79,9 @@ export function useAlarm(): void {
   watch(
     () => fleet.clusters,
     (clusters) => {
-      // While nodes join, leave or restart on purpose, the progress of that says enough.
-      if (fleet.operations.some(({ state, kind }) => state === 'running' && kind !== 'test-network')) return;
       for (const cluster of clusters) {
         const { id, name, health } = cluster;
-        if (isOnTrial(cluster) || isAsPlanned(cluster)) continue;
+        if (isOnTrial(cluster) || isAsPlanned(cluster) || isExplainedBy(fleet.operations, cluster)) continue;
         const before = told.get(id) ?? health;
         told.set(id, health);
         if (alarmOf(before) === alarmOf(health)) continue;

@@ -109,6 +109,6 @@ export function withoutExpected(findings: readonly Finding[], facts: Facts): Fin
   const [outage] = findings.filter((found) => isExpected(found) && OUTAGES.has(found.id));
   const rest = findings.filter((found) => !isExpected(found));
   if (outage === undefined) return rest;
-  const message = `A change is in progress${facts.change === null ? '' : `: ${facts.change}`}. ${outage.message}`;
+  const message = `A change is in progress${facts.change === null ? '' : ` (${facts.change})`}: ${outage.message}`;
   return worstFirst([...rest, finding('changing', 'warning', message, { summary: 'Changing' })]);
 }
