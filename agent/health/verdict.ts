@@ -55,6 +55,8 @@ const HA_GAPS = new Set([
   FROZEN_GUESTS,
 ]);
 
+const HA_OFF = new Set(['no-fencing', 'ha-paused', 'no-ha-manager']);
+
 /** With one of these live warnings, the cluster is not known to do its work. Its summary becomes the label. */
 const UNSOUND = new Set([
   'no-quorum-provider',
@@ -100,8 +102,10 @@ export function verdictOf(cluster: ReportedFacts, live: readonly Finding[], exam
 
   const told = ring.level === 'read-only' ? sentenceOf('running-twice') : (riskWords(risks) ?? []);
   const urgent = [reset ?? [], told].flat();
-  const forced = sentenceOf('forced-quorum');
-  if (isWorse(ring.level, 'notice')) return { ...verdict, headline: [ring.headline, ...urgent, ...forced].join(' ') };
+  // A fault of the ring weighs more while nothing would recover from it.
+  const haOff = live.filter(({ id, severity }) => HA_OFF.has(id) && severity === 'warning').slice(0, 1);
+  const caveats = [...sentenceOf('forced-quorum'), ...haOff.map(firstSentence)];
+  if (isWorse(ring.level, 'notice')) return { ...verdict, headline: [ring.headline, ...urgent, ...caveats].join(' ') };
   if (urgent.length > 0) {
     const headline = ['At risk.', ...urgent, ...(fault === undefined ? [] : [`${fault}.`])].join(' ');
     return {
@@ -111,7 +115,7 @@ export function verdictOf(cluster: ReportedFacts, live: readonly Finding[], exam
       headline,
     };
   }
-  if (ring.level === 'notice') return { ...verdict, headline: [ring.headline, ...forced].join(' ') };
+  if (ring.level === 'notice') return { ...verdict, headline: [ring.headline, ...caveats].join(' ') };
   const doubt = live.find(({ id, severity }) => UNSOUND.has(id) && severity !== 'info');
   if (doubt !== undefined)
     return { ...verdict, level: 'notice', label: doubt.summary ?? 'HA is impaired', headline: firstSentence(doubt) };

@@ -9,7 +9,7 @@ import type { Facts } from './facts.ts';
 import { answering, versionOf, type InspectedHost } from './inspected.ts';
 
 const LOCAL_CONF = '/etc/corosync/corosync.conf';
-const SHARED_CONF = '/etc/pve/corosync.conf';
+export const SHARED_CONF = '/etc/pve/corosync.conf';
 
 const describeSyntaxError = remembered((text): string | null => {
   if (text.trim() === '') return 'is empty.';

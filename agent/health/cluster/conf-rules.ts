@@ -4,7 +4,14 @@ import { listed } from '../../conf/named-node.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { finding, type Finding, type Rule } from '../finding.ts';
-import { canApply, describeCorrection, findOutdatedNodes, hasInvalidCopy, listInvalidCopies } from './conf-faults.ts';
+import {
+  canApply,
+  describeCorrection,
+  findOutdatedNodes,
+  hasInvalidCopy,
+  listInvalidCopies,
+  SHARED_CONF,
+} from './conf-faults.ts';
 import type { Facts, HostFacts } from './facts.ts';
 import { answering, clusterConf, inspected, versionOf, type InspectedHost } from './inspected.ts';
 import { differingKeys } from './keys.ts';
@@ -20,18 +27,28 @@ function notStranded(facts: Facts): InspectedHost[] {
 /** A running Corosync keeps its configuration, so nothing else shows the error before the next start. */
 const invalidFile: Rule<Facts> = (facts) => {
   const faults = answering(facts).flatMap((host) => listInvalidCopies(host.facts).map((copy) => ({ host, ...copy })));
-  return [...Map.groupBy(faults, ({ fault }) => fault)].flatMap(([fault, found]) => {
+  const isOnlyShared = ({ fault, host }: (typeof faults)[number]): boolean =>
+    !faults.some((copy) => copy.host === host && copy.fault === fault && copy.path !== SHARED_CONF);
+  return [...Map.groupBy(faults, (copy) => `${isOnlyShared(copy)} ${copy.fault}`).values()].flatMap((found) => {
     const [first] = found;
     if (first === undefined) return [];
+    const { fault } = first;
     const nodes = [...new Set(found.map(({ host }) => host.name))];
+    const evidence = found.map(({ host, path }) => ({ node: host.name, text: `${path} ${fault}` }));
+    const correction = describeCorrection(facts, first.host);
+    if (isOnlyShared(first)) {
+      const remedy = `The Proxmox VE tools read this file, and pmxcfs can install it on every node. Corosync could not start with it. ${correction}`;
+      const summary = `${SHARED_CONF} is invalid`;
+      return finding('invalid-conf', 'error', `${SHARED_CONF} ${fault}`, { nodes, summary, evidence, remedy });
+    }
     const risk = found.some(({ host }) => host.facts.running.corosync)
       ? ' Do not restart Corosync or reboot before the file is fixed.'
       : '';
     return finding('invalid-conf', 'error', `corosync.conf on ${listed(nodes)} ${fault}`, {
       nodes,
       summary: `corosync.conf is invalid on ${listed(nodes)}`,
-      evidence: found.map(({ host, path }) => ({ node: host.name, text: `${path} ${fault}` })),
-      remedy: `Corosync cannot start with this file.${risk} ${describeCorrection(facts, first.host)}`,
+      evidence,
+      remedy: `Corosync cannot start with this file.${risk} ${correction}`,
     });
   });
 };

@@ -1,7 +1,7 @@
 /** Rules for what Pacemaker or Proxmox VE HA does now, on a cluster without our agent. */
 import { listed } from '../../conf/named-node.ts';
-import { hasOrHave, isOrAre } from '../../counted.ts';
-import { haFindings } from '../checkup/ha-rules.ts';
+import { isOrAre } from '../../counted.ts';
+import { haFindings, reportFailed } from '../checkup/ha-rules.ts';
 import { finding, type Finding, type Rule } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
 import { frozenOn, type HaManager, type ProxmoxHa } from '../readers/proxmox-ha.ts';
@@ -208,9 +208,7 @@ function findStoppedGuests({ nodes }: Facts, { requested }: ProxmoxHa, { service
   const summary = `${listed(stopped)} ${isOrAre(stopped)} not running`;
   const message = `${listed(stopped)} should be running, but no online node runs ${stopped.length === 1 ? 'it' : 'them'}.`;
   return [
-    ...(failed.length === 0
-      ? []
-      : [finding('ha-failed', 'error', `${listed(failed)} ${hasOrHave(failed)} failed in HA.`, { remedy: HA_STATUS })]),
+    ...reportFailed(failed, HA_STATUS.command),
     ...(stopped.length === 0 ? [] : [finding('ha-not-running', 'warning', message, { summary, remedy: HA_STATUS })]),
   ];
 }

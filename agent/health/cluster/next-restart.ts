@@ -1,7 +1,7 @@
 /** Compares the corosync.conf on a node's disk with what its Corosync runs. Pure. */
 import { cmapOf, model, parse, type CorosyncConf } from '../../conf/index.ts';
 import { findDrift, recoverRunningConf } from '../../conf/running-conf.ts';
-import type { Inspection } from '../observation/inspection.ts';
+import { hasLostProvider, type Inspection } from '../observation/inspection.ts';
 import { describeFirstError } from './conf-faults.ts';
 
 const cache = new WeakMap<Inspection, string[]>();
@@ -32,6 +32,7 @@ export function whyRestartFails(host: Inspection): string | null {
   // Some of our rules are stricter than Corosync, so an error counts only in a file that is not the one which it has loaded.
   const error = keys.length === 0 ? null : describeFirstError(conf);
   if (error !== null) return `has an error in ${error}`;
+  if (hasLostProvider(cmap) && model(parse(conf)).quorum.provider === null) return 'has no quorum provider.';
   if (keys.length === 0 || status.members.length < 2) return null;
   const written = cmapOf(conf);
   const file = model(parse(conf));

@@ -108,6 +108,10 @@ export const listGaps = (
 export const hasCorosync = ({ conf, running, versions }: Inspection): boolean =>
   versions.corosync !== null || versions.packages.has('corosync') || conf !== null || running.corosync;
 
+/** Corosync has reloaded a file without a quorum provider. It counts votes until its next restart, but its tools no longer show them. */
+export const hasLostProvider = (cmap: Inspection['cmap']): boolean =>
+  cmap.has('runtime.votequorum.this_node_id') && !cmap.has('quorum.provider');
+
 /** A node of Proxmox VE without the cluster's /etc/pve: it votes, but neither its guests nor corosync.conf can be changed there. */
 export const lacksTree = ({ manager, running, treeConf }: Inspection): boolean =>
   manager === 'proxmox' && running.corosync && treeConf === null;

@@ -3,7 +3,9 @@ import { model, parse, type CorosyncConf } from '../../conf/index.ts';
 import { recoverRunningConf } from '../../conf/running-conf.ts';
 import { defaultTransport, isExample, toMembers } from '../../health/observation/configured-cluster.ts';
 import type { EngineStatus, LinkStatus, MemberStatus, QuorumStatus } from '../../health/observation/engine-status.ts';
+import { hasLostProvider } from '../../health/observation/inspection.ts';
 import { runtimeMembers, type KnetLink } from '../../health/readers/read-cmap.ts';
+import { majorityOf } from '../../quorum/majority.ts';
 import { nodeId } from '../../totem/ids.ts';
 import type { QuorumTool, ToolLink } from './read-tools.ts';
 
@@ -44,7 +46,7 @@ export function readEngine(corosync: RunningCorosync): EngineStatus | null {
     ringId: ring && { representative, sequence: ring.sequence },
     members,
     links: listLinks(corosync, members, local),
-    quorum: readVotes(corosync, conf, online.length),
+    quorum: readVotes(corosync, conf, online),
   };
 }
 
@@ -97,8 +99,21 @@ function listLinks(
     }));
 }
 
-function readVotes({ needsProvider, tool }: RunningCorosync, conf: CorosyncConf, online: number): QuorumStatus {
+const sumVotes = (nodes: readonly { readonly votes: number }[]): number =>
+  nodes.reduce((sum, { votes }) => sum + votes, 0);
+
+function readVotes(
+  { cmap, needsProvider, tool }: RunningCorosync,
+  conf: CorosyncConf,
+  ring: readonly MemberStatus[],
+): QuorumStatus {
+  if (tool !== null && hasLostProvider(cmap)) {
+    const expectedVotes = Number(cmap.get('runtime.votequorum.ev_barrier')) || sumVotes(conf.nodelist);
+    const votes = { expectedVotes, highestExpected: expectedVotes, totalVotes: sumVotes(ring) };
+    return { ...votes, quorate: tool.quorate, quorum: majorityOf(expectedVotes), flags: [] };
+  }
   if (!tool?.votes) {
+    const online = ring.length;
     // Without a provider, Corosync takes every partition for quorate (corosync.conf(5), quorum.provider).
     const quorate = !needsProvider && (tool?.quorate ?? online > 0);
     return { quorate, expectedVotes: online, highestExpected: 0, totalVotes: online, quorum: 0, flags: [] };
@@ -109,7 +124,7 @@ function readVotes({ needsProvider, tool }: RunningCorosync, conf: CorosyncConf,
     contact === null ? [] : { nodeId: nodeId(id), ...contact },
   );
   // corosync-quorumtool has no column for a device that no corosync-qdevice has registered. Its votes are expected all the same.
-  const isExpected = expectedVotes > conf.nodelist.reduce((sum, { votes }) => sum + votes, 0);
+  const isExpected = expectedVotes > sumVotes(conf.nodelist);
   const members =
     contacts.length === 0 && isExpected
       ? tool.members.map(({ nodeId: id }) => ({ nodeId: nodeId(id), client: 'none', votes: false }) as const)

@@ -1,7 +1,7 @@
 /** Turns the answers of a host into its observation. An answer that did not come makes a fact unreadable, never absent. Pure. */
 import { hideInlineKey } from '../../conf/inline-key.ts';
 import { readConfiguredCluster } from '../../health/observation/configured-cluster.ts';
-import type { Secrets } from '../../health/observation/inspection.ts';
+import { hasLostProvider, type Secrets } from '../../health/observation/inspection.ts';
 import {
   absent,
   known,
@@ -263,7 +263,7 @@ function readCorosync(read: Reader, host: Host, previous: Observation | null): C
   const major = majorIn(host);
   const cmap = new Map(Object.entries(runningConf.value));
   // corosync-quorumtool exits with 2 without quorum.
-  const tool = readQuorumTool(read.output('quorum'));
+  const tool = readQuorumTool(read.output('quorum'), major);
   const stats = read.fact('stats', readCmap);
   const keys = valueOf(stats) ?? new Map<string, string>();
   const knet = knetLinks(keys, findLocalNode(cmap, tool) ?? 0);
@@ -280,7 +280,8 @@ function readCorosync(read: Reader, host: Host, previous: Observation | null): C
   const isManaged = host.pmxcfs.state === 'known' || 'pve-cluster' in packages || !isStopped(host, 'pacemakerd');
   // Before Corosync 2, Pacemaker counts the votes itself.
   const needsProvider = major !== 1 && (isManaged || 'pacemaker' in packages);
-  const isSilent = !tool?.votes && cmap.has('runtime.votequorum.this_node_id');
+  const isSilent =
+    cmap.has('runtime.votequorum.this_node_id') && (hasLostProvider(cmap) ? tool === null : !tool?.votes);
   const faults = toolLinks.flatMap(({ fault, link }) => (fault === null ? [] : { link, fault }));
   return {
     runningConf,

@@ -8,7 +8,19 @@ import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { conf, facts, NAMES, NO_SUCH_FILE, pacemaker, recorded, reportOf, said } from '../adopted/recorded-cluster.ts';
+import {
+  conf,
+  facts,
+  NAMES,
+  NO_SUCH_FILE,
+  pacemaker,
+  partition,
+  proxmox,
+  recorded,
+  reportOf,
+  said,
+  STOPPED,
+} from '../adopted/recorded-cluster.ts';
 import { FAULTS, SimulatedCluster } from '../repair/simulated-cluster.ts';
 
 type Answers = Record<string, Answer | null>;
@@ -23,31 +35,13 @@ const all = (answers: Answers): Inspection[] => NAMES.map((name) => facts(name, 
 const idsOf = ({ findings }: ClusterState): string[] =>
   findings.flatMap(({ id, severity }) => (severity === 'info' ? [] : id));
 
-/** The output of corosync-quorumtool on the first of these members. */
-function partition(members: readonly number[], expected = 3, local = members[0]): Answer {
-  const needed = Math.floor(expected / 2) + 1;
-  return said(
-    recorded('knet.quorum-s')
-      .replace(/(Node ID: +)1/, `$1${local}`)
-      .replace(/(Ring ID: +)1/, `$1${members[0]}`)
-      .replace(/(Quorate: +)Yes/, `$1${members.length >= needed ? 'Yes' : 'No'}`)
-      .replace(/(Expected votes: +)3/, `$1${expected}`)
-      .replace(/(Highest expected: +)3/, `$1${expected}`)
-      .replace(/(Total votes: +)3/, `$1${members.length}`)
-      .replace(/(Quorum: +)2/, `$1${needed}`)
-      .replace(/^ +(\d) +1 .*\n/gm, (row, id: string) => (members.includes(Number(id)) ? row : '')),
-  );
-}
-
-const STOPPED: Answers = { running: said(''), cmap: said('', 1), quorum: said('', 1), stats: said('', 1) };
-
 test('Healthy needs a DC, and every resource in its requested state', () => {
   assert.equal(assess(all(pacemaker())).health.label, 'Healthy');
   assert.equal(assess(all(pacemaker({ on: '', resource: 'target_role="Stopped"' }))).health.label, 'Healthy');
   for (const [answers, words] of [
     [pacemaker({ dc: '' }), /no DC/],
     [pacemaker({ on: '' }), /^app should be running/],
-    [pacemaker({ resource: 'failed="true"' }), /\bapp has failed/],
+    [pacemaker({ resource: 'failed="true"' }), /\bHA resource app has failed\./],
     [pacemaker({ resource: 'managed="false"' }), /^app is unmanaged/],
     [pacemaker({ options: 'maintenance-mode="true"' }), /maintenance mode/],
     [{ ...pacemaker(), monitor: { kind: 'late' } }, /unknown: no node has reported the status of Pacemaker/],
@@ -172,4 +166,58 @@ test('a repair with steps for another fault still says how to stop a guest that 
   const twice = finding('running-twice', 'error', 'vm:100 is running twice.', { remedy: 'Stop one copy.' });
   assert.ok(plan.steps.length > 0);
   assert.equal(withAssessedCauses(plan, [twice]).causes[0]?.advice, 'Stop one copy.');
+});
+
+const onProxmox = (more: Answers = {}, scene: Parameters<typeof proxmox>[0] = {}): Inspection[] =>
+  NAMES.map((name) => facts(name, { ...proxmox({ guests: name === 'db1' ? 'vm:100' : '', ...scene }), ...more }));
+
+test('Proxmox VE names a guest that HA has given up, and a stopped pve-ha-lrm', () => {
+  assert.equal(assess(onProxmox()).health.label, 'Healthy');
+  assert.equal(assess(onProxmox({}, { state: 'error' })).health.headline, 'At risk. HA resource vm:100 has failed.');
+  const stopped = onProxmox({ system: said('db1 systemd'), 'ha-node': said('watchdog closed') }).slice(0, 1);
+  assert.match(assess([...stopped, ...onProxmox().slice(1)]).health.headline, /pve-ha-lrm is not responding on db1,/);
+});
+
+test('a broken /etc/pve/corosync.conf is not blamed on the files of the nodes', () => {
+  const typo = said(conf.replace('}\n', ''));
+  const messagesOf = (hosts: Inspection[]): string[] =>
+    assess(hosts).findings.flatMap(({ id, message }) => (id === 'invalid-conf' ? message.split(' has a ', 1) : []));
+  const shared = onProxmox({ 'tree-conf': typo });
+  const both = onProxmox({ 'tree-conf': typo, conf: typo });
+  assert.deepEqual(messagesOf(shared), ['/etc/pve/corosync.conf']);
+  assert.deepEqual(messagesOf(both), ['corosync.conf on db1, db2 and db3']);
+  assert.deepEqual(messagesOf([...both.slice(0, 1), ...shared.slice(1)]), [
+    'corosync.conf on db1',
+    '/etc/pve/corosync.conf',
+  ]);
+});
+
+test('a link that is down does not hide that HA is disarmed', () => {
+  const stats = said(recorded('knet.stats').replace(/(node2\.link0\.connected \(u8\) = )1/, '$10'));
+  const cmap = said(`${recorded('knet.cmap')}nodelist.node.0.ring1_addr (str) = 10.243.115.1\n`);
+  const disarmed = { manager: { disarm: { state: 'disarmed' } } };
+  const hosts = [...onProxmox({ stats, cmap }, disarmed).slice(0, 1), ...onProxmox({}, disarmed).slice(1)];
+  assert.match(assess(hosts).health.headline, /link is down.* HA is disarmed: it does not fence nodes/);
+});
+
+/** The output is that of display_quorum_data in tools/corosync-quorumtool.c when the key quorum.provider is gone. */
+test('after a reload without a quorum section Corosync still has quorum, but would not get it again', () => {
+  const text = said(conf.replace(/quorum \{[^}]*\}\n/, ''));
+  const reloaded = (name: string): Inspection => {
+    const { cmap, quorum, status } = facts(name);
+    const keys = [...cmap].flatMap(([key, value]) => (key.startsWith('quorum.') ? [] : `${key} (str) = ${value}\n`));
+    const ring = `Node ID:          ${quorum?.localNode}\nRing ID:          ${status?.ringId?.sequence.toString(16)}`;
+    const printed = `Quorum provider:  Not configured\nNodes:            3\n${ring}\nQuorate:          Yes\n`;
+    const files = { conf: text, 'tree-conf': text };
+    return facts(name, {
+      ...proxmox({ guests: name === 'db1' ? 'vm:100' : '' }),
+      ...files,
+      cmap: said(keys.join('')),
+      quorum: said(printed),
+    });
+  };
+  const view = assess(NAMES.map(reloaded));
+  assert.deepEqual([view.summary, idsOf(view)], ['Quorate: 3 of 3 votes, 2 needed.', ['restart-risk']]);
+  assert.match(view.health.headline, /could not rejoin .* corosync.conf has no quorum provider/);
+  assert.deepEqual(reloaded('db1').status?.ringId, facts('db1').status?.ringId);
 });

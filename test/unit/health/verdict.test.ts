@@ -7,7 +7,6 @@ import { readConfiguration } from '../../../agent/pacemaker/configuration.ts';
 import { readMonitor } from '../../../agent/pacemaker/monitor.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ClusterState, ClusterView } from '../../../electron/host/api.ts';
-import { proxmoxHaView } from '../../../electron/host/drivers/proxmox/ha-view.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 import { haVerdict } from '../../../renderer/ha/ha-verdict.ts';
@@ -25,7 +24,6 @@ import {
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 import { inventedHa, inventedResource } from '../../e2e/invented-ha.ts';
 import { contradictions, statementsOf } from '../../e2e/statements.ts';
-import { stateAt } from '../adopted/recorded-proxmox.ts';
 
 const UNFENCED = finding('no-fencing', 'error', 'Pacemaker cannot fence pve3.', { nodes: ['pve3'] });
 const SLOW = finding('disk-slow', 'warning', 'The disk of pve1 is slow.', { nodes: ['pve1'] });
@@ -107,19 +105,6 @@ test('a node that loses quorum beside an armed watchdog has a countdown, and one
     [reset, booted].map((one) => one.members[2]?.resetsAtMs),
     [undefined, undefined],
   );
-});
-
-test('a pve-ha-lrm that has stopped on a node in the ring is an error, and so is a guest that HA has given up', () => {
-  const found = (ha: Parameters<typeof haFindings>[0], cluster = invented()): string[] =>
-    haFindings(ha, cluster.facts, []).map(({ message, severity }) => `${severity}: ${message}`);
-  const stopped = proxmoxHaView(stateAt('power-off', 2));
-  assert.equal(
-    found(stopped)[0],
-    'error: pve-ha-lrm is not responding on pve3, so HA cannot start or recover resources there.',
-  );
-  assert.doesNotMatch(found(stopped, invented({ off: [3] })).join(), /pve-ha-lrm/);
-  assert.deepEqual(found(proxmoxHaView(stateAt('start', -1))), []);
-  assert.deepEqual(found(proxmoxHaView(stateAt('start-fails', -1))), ['error: vm:103 has failed in HA.']);
 });
 
 test('a pending node and a resource that should run are findings, and the resource is not shown as running', () => {

@@ -6,7 +6,7 @@ import { recoverRunningConf } from '../../../../agent/conf/running-conf.ts';
 import { isOrAre } from '../../../../agent/counted.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
-import { lacksTree, type Inspection } from '../../../../agent/health/observation/inspection.ts';
+import { hasLostProvider, lacksTree, type Inspection } from '../../../../agent/health/observation/inspection.ts';
 import type { AdoptedManager, ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -130,6 +130,9 @@ export function whyNotChanged({ nodes, status, manager }: Survey): string | null
   if (slow !== undefined)
     return `${slow.name} did not report its running services in time. It may be overloaded: try again.`;
   if (status.state.kind === 'down') return `Corosync is not responding: ${status.state.reason}. ${USE_REPAIR}`;
+  const blind = nodes.find(({ facts }) => hasLostProvider(facts.cmap));
+  if (blind !== undefined)
+    return `Corosync on ${blind.name} has reloaded a file without a quorum provider, so the automatic rollback could not see the membership. ${USE_REPAIR}`;
   const withoutTree = nodes.find(({ facts }) => lacksTree(facts));
   if (withoutTree !== undefined) return `${treeNotMounted(withoutTree.name)} ${START_PVE_CLUSTER}`;
   if (manager === 'proxmox' && !status.quorum.quorate) {
