@@ -11,7 +11,7 @@ import type { EventSeverity } from '../../os/event-log.ts';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { localConf } from '../../os/local-conf.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { newerFileIn } from '../news/news.ts';
+import { isOutdated } from '../news/news.ts';
 import { askMembers } from '../news/watch-news.ts';
 import { readLeftCluster } from '../../node/left-cluster/left-cluster.ts';
 import { takeNotice } from '../../node/left-cluster/take-notice.ts';
@@ -42,27 +42,31 @@ export async function prepareEngine(layout: NodeLayout, log: Log): Promise<boole
 }
 
 /** `conf`: this node's corosync.conf. Takes the news that matter before the engine starts. */
-async function takeNews(layout: NodeLayout, conf: string, log: Log): Promise<void> {
+async function takeNews(layout: NodeLayout, conf: string, isOnTrial: boolean, log: Log): Promise<void> {
   const key = readFileOrNull(layout.authkey);
   const own = { hostname: layout.hostname, addresses: new Set(localAddresses()), conf, key };
   const { answers, removal } = await askMembers(own, NEWS_MS);
-  if (removal !== null) return takeNotice(layout, removal, log);
-  const member = answers.find((one) => one.kind === 'member');
-  const changed = followKey(keyDisk(layout), member?.key ?? null);
-  if (changed !== null) log('notice', changed);
-  if (preferredEngine(layout) === 'corosync' && newerFileIn(answers, [conf])?.engine === 'corosync')
-    joinWithoutVersion(layout, log);
+  if (!isOnTrial) {
+    if (removal !== null) return takeNotice(layout, removal, log);
+    const member = answers.find((one) => one.kind === 'member');
+    const changed = followKey(keyDisk(layout), member?.key ?? null);
+    if (changed !== null) log('notice', changed);
+  }
+  if (preferredEngine(layout) === 'corosync' && isOutdated(answers, conf)) joinWithoutVersion(layout, log);
 }
 
 async function prepareConf(layout: NodeLayout, log: Log): Promise<void> {
   const overdue = putBackOverdue(layout);
   if (overdue !== null) log('warning', overdue);
   // A file on trial is rolled back by its own clock.
-  if (trialOn(layout)?.undone === false) return;
+  if (trialOn(layout)?.undone === false) {
+    const onTrial = preferredEngine(layout) === 'corosync' ? localConf(layout).read() : null;
+    return onTrial === null ? undefined : takeNews(layout, onTrial, true, log);
+  }
   const found = restoreMissingConf(layout, log);
   // This node is in no cluster.
   if (found === null) return;
-  await takeNews(layout, found, log);
+  await takeNews(layout, found, false, log);
   const conf = localConf(layout);
   const text = conf.read() ?? found;
   const record = readConfRecord(layout);

@@ -31,8 +31,10 @@ const removed = z.object({
 });
 /** A node without quorum, and the confirmed corosync.conf that has brought it none for long (rollout/last-good/fallback.ts). */
 const fallback = z.object({ kind: z.literal('fruitless'), from: z.string(), nodeId: z.number(), conf: z.string() });
+/** A node with quorum that has a corosync.conf on trial. The file may not stay, so it tells only the highest version that it may run. */
+const trial = z.object({ kind: z.literal('trial'), from: z.string(), engine: z.enum(ENGINES), version: z.number() });
 
-export const newsSchema = z.discriminatedUnion('kind', [member, leaving, removed, fallback]);
+export const newsSchema = z.discriminatedUnion('kind', [member, leaving, removed, fallback, trial]);
 export type News = z.infer<typeof newsSchema>;
 /** The engine and the corosync.conf of the cluster. */
 export type MemberNews = z.infer<typeof member>;
@@ -101,4 +103,13 @@ export function newerFileIn(answers: readonly News[], known: readonly string[]):
     return isSame && theirs.configVersion > (ours[0]?.configVersion ?? 0);
   };
   return answers.find(isNews) ?? null;
+}
+
+/** Corosync would exit if it started with this file beside the nodes that have answered. */
+export function isOutdated(answers: readonly News[], conf: string): boolean {
+  const { configVersion } = listedNodes(conf);
+  return (
+    newerFileIn(answers, [conf])?.engine === 'corosync' ||
+    answers.some((one) => one.kind === 'trial' && one.engine === 'corosync' && one.version > configVersion)
+  );
 }

@@ -91,7 +91,13 @@ export function watchNews(ports: NewsPorts): { close(): void } {
 
   const answer = async (asker: Parameters<typeof newsFor>[0]): Promise<News | null> => {
     const own = ports.own();
-    if (own === null || ports.isUnsettled()) return null;
+    if (own === null) return null;
+    if (ports.isUnsettled()) {
+      const { configVersion, nodes } = listedNodes(own.conf);
+      if (!nodes.some(({ nodeId }) => nodeId === asker?.nodeId)) return null;
+      const version = Math.max(configVersion, status().configVersion ?? 0);
+      return { kind: 'trial', from: hostname, engine: ports.engine(), version };
+    }
     const fallback = status().quorum.quorate ? null : ports.fallback();
     if (fallback === null && !status().quorum.quorate) return null;
     const news = newsFor(asker, {

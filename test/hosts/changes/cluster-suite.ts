@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../../agent/conf/engines.ts';
+import { configVersionOf } from '../../../agent/conf/index.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { installAgentOn } from '../app-on-host.ts';
@@ -135,20 +136,53 @@ export function clusterOnRealHosts(engine: EngineKind): void {
       });
     }
 
-    test('a host that was off while corosync.conf changed gets the new file when it starts', async () => {
-      const [hp1, , hp3] = hosts;
-      await hp3.cutPower();
-      const alone = await until(async () => (await status(hp1))?.quorum.totalVotes === 2, 30_000, 300);
-      assert.ok(alone, 'after 30 s the others still count its vote');
-      const version = Number(/config_version: (\d+)/.exec(await hp1.run('cat /etc/pve/corosync.conf'))?.[1]);
-      await hp1.run(
-        `sed 's/^totem {/totem {\\n  join: 60/' /etc/pve/corosync.conf > new.conf && pvecm conf apply new.conf --yes`,
+    const applyOnFirst = (key: string, options: string): Promise<string> =>
+      hosts[0].run(
+        `sed 's/^totem {/totem {\\n  ${key}/' /etc/pve/corosync.conf > new.conf && pvecm conf apply new.conf --yes ${options}`,
       );
-      await hp3.start();
+    async function cutLast(): Promise<void> {
+      await hosts[2].cutPower();
+      const alone = await until(async () => (await status(hosts[0]))?.quorum.totalVotes === 2, 30_000, 300);
+      assert.ok(alone, 'after 30 s the others still count its vote');
+    }
+    async function bootLast(): Promise<void> {
+      await hosts[2].start();
       await becomesWhole('the return of a host that missed a change');
-      const isLoaded = async (): Promise<boolean> => (await status(hp3))?.configVersion === version + 1;
+      // That exit can leave a ghost member on the other nodes.
+      assert.doesNotMatch(await hosts[2].run('journalctl --boot --unit=corosync'), /my config version/);
+    }
+    async function assertLastRunsSharedConf(): Promise<void> {
+      const [hp1, , hp3] = hosts;
+      const text = await hp1.run('cat /etc/pve/corosync.conf');
+      const isLoaded = async (): Promise<boolean> => (await status(hp3))?.configVersion === configVersionOf(text);
       assert.ok(await until(isLoaded, 30_000, 300), 'after 30 s its engine still runs the old file');
-      assert.equal(await hp3.run('cat /etc/corosync/corosync.conf'), await hp1.run('cat /etc/pve/corosync.conf'));
+      assert.equal(await hp3.run('cat /etc/corosync/corosync.conf'), text);
+    }
+
+    test('a host that was off while corosync.conf changed gets the new file when it starts', async () => {
+      await cutLast();
+      await applyOnFirst('join: 60', '');
+      await bootLast();
+      await assertLastRunsSharedConf();
+    });
+
+    test('a host that boots during a trial joins at its first start, and gets the file when it is kept', async () => {
+      await cutLast();
+      await applyOnFirst('merge: 210', '--confirm-within 600');
+      await bootLast();
+      // It has no rollback timer, so it does not get the file on trial.
+      await hosts[0].run('pvecm conf confirm --accept-loss settings');
+      await assertLastRunsSharedConf();
+    });
+
+    test('a host that lost power in a trial joins at its first start after a later change', async () => {
+      await applyOnFirst('token_warning: 70', '--confirm-within 600');
+      await cutLast();
+      // It fails, because the cluster had three nodes before.
+      await hosts[0].attempt('timeout 10 pvecm conf revert');
+      await applyOnFirst('downcheck: 1100', '');
+      await bootLast();
+      await assertLastRunsSharedConf();
     });
   });
 }
