@@ -81,7 +81,9 @@ write_shared_file() {
 # because of its higher config_version, and restore_stack writes /etc/pve later.
 restore_file() {
   state=0
-  if [ "$manager" = proxmox ]; then
+  # An administrator has copied the cluster's later file to this node, which was off. Corosync must not start with an older one.
+  if [ "$manager" = proxmox ] && [ "$(file_version "$local")" -gt "$back_version" ]; then state=2
+  elif [ "$manager" = proxmox ]; then
     temporary="$conf.rollback.$(uname -n)"
     write_shared_file
     state=$?

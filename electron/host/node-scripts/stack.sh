@@ -112,9 +112,14 @@ runs_version() {
   [ "${found:-0}" = "$1" ]
 }
 
+# Prints the config_version of a file, or 0.
+file_version() {
+  sed -n 's/^[[:space:]]*config_version[[:space:]]*:[[:space:]]*\([0-9]*\).*/\1/p' "$1" 2>/dev/null | tail -n 1 | grep . || echo 0
+}
+
 # has_exited_for_version FILE: since the boot, Corosync has started with this file's config_version and met a higher one.
 has_exited_for_version() {
-  own=$(sed -n 's/^[[:space:]]*config_version[[:space:]]*:[[:space:]]*\([0-9]*\).*/\1/p' "$1" | tail -n 1)
+  own=$(file_version "$1")
   has_systemd && limited 10 journalctl -b -n 200 -o cat -u corosync 2>/dev/null | grep -qF "than my config version ($own)"
 }
 

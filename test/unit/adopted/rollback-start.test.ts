@@ -112,6 +112,12 @@ test('a node that was off during a later change is left stopped, and Corosync is
   }
 });
 
+test('a Proxmox VE node keeps the later file that an administrator has copied to it, as the finding advises', () => {
+  const later = conf(7, 5000);
+  const { file, runs } = rollBack({ ...PROXMOX, reboots: true, local: later, settings: `${PROXMOX.settings} peers=7` });
+  assert.deepEqual([file, runs], [later, '7']);
+});
+
 test('a file that somebody has edited during the trial stays, and the rollback is incomplete', () => {
   const { file, incomplete } = rollBack({ local: `${NEW}# edited\n` });
   assert.equal(file, `${NEW}# edited\n`);
