@@ -78,6 +78,19 @@ export class PveHosts {
     return this.cluster.waitUntilWritable(names?.map((name) => this.get(name)));
   }
 
+  /** On each of these nodes, /etc/pve authorizes the app's key and root's key of all of them. */
+  async assertKeysAuthorized(names: readonly string[]): Promise<void> {
+    const keys = await Promise.all([
+      must('ssh-keygen', ['-y', '-f', this.cluster.lab.identityFile]),
+      ...names.map((name) => this.run(name, 'cat /root/.ssh/id_rsa.pub')),
+    ]);
+    for (const name of names) {
+      const authorized = await this.run(name, 'cat /etc/pve/priv/authorized_keys');
+      const missing = keys.filter((key) => !authorized.includes(key.trim().split(' ')[1] ?? assert.fail(key)));
+      assert.deepEqual(missing, [], `keys that ${name} does not authorize`);
+    }
+  }
+
   /** Replaces /etc/pve/corosync.conf, as the administration guide describes. */
   async writeSharedConf(name: string, text: string): Promise<void> {
     await this.run(name, `printf %s ${quote(text)} > ${SHARED_CONF}.test && mv ${SHARED_CONF}.test ${SHARED_CONF}`);

@@ -119,6 +119,7 @@ export class ProceduresOnPve extends AppOnCluster {
     await this.assertVotes(names, names.length + Number(hasQDevice));
     for (const name of names)
       await this.run(name, `cmp ${SHARED_CONF} ${LOCAL_CONF} && echo > /etc/pve/probe && rm /etc/pve/probe`);
+    await this.hosts.assertKeysAuthorized(names);
   }
 
   async assertNoQDevice(names: readonly string[]): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * A Proxmox VE cluster, standalone Proxmox VE hosts, and a host with corosync-qnetd. Corosync and sshd are real, and init scripts
+ * A Proxmox VE cluster and a host with corosync-qnetd. Corosync and sshd are real, and init scripts
  * take the place of systemd. pve-programs.ts chooses pmxcfs and pvecm. There are no guests and no HA.
  */
 import { writeFileSync } from 'node:fs';
@@ -9,21 +9,14 @@ import { nodeNamespace, switchNamespace } from '../../../../electron/lab/namespa
 import { must } from '../../../../electron/lab/run.ts';
 import { CorosyncHosts } from '../../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
-import { installProxmox, startStandalone } from './pve-installation.ts';
-import { installScript, whyNoStandIn, type PvePrograms } from './pve-programs.ts';
+import { installProxmox } from './pve-installation.ts';
+import { whyNoStandIn, type PvePrograms } from './pve-programs.ts';
 
 export const NODES = ['pve1', 'pve2', 'pve3'] as const;
 export const CLUSTER_NAME = 'virt';
 export const SHARED_CONF = '/etc/pve/corosync.conf';
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
 const QNETD = 'qnetd';
-const QNETD_INIT = `#!/bin/sh
-case $1 in
-  start) mkdir -p /run/corosync-qnetd && corosync-qnetd </dev/null ;;
-  stop) corosync-qnetd-tool -H ;;
-esac
-`;
-
 const START_MS = 90_000;
 
 export const whyNoProxmoxCluster = whyNoCorosyncLab || whyNoStandIn;
@@ -67,13 +60,6 @@ interface ResetOptions {
   readonly isEnabledAtBoot: boolean;
 }
 
-interface Layout {
-  /** The members of the cluster. Without any there is no cluster. */
-  readonly nodes?: readonly string[];
-  /** Freshly installed hosts. */
-  readonly standalone?: readonly string[];
-}
-
 export class ProxmoxCluster {
   readonly hosts: CorosyncHosts;
   /** The members at the start. */
@@ -85,16 +71,14 @@ export class ProxmoxCluster {
   }
 
   /** Resolves when /etc/pve is writable on every host. The cluster uses link 0 only, and no QDevice. */
-  static async create(programs: PvePrograms, { nodes = NODES, standalone = [] }: Layout = {}): Promise<ProxmoxCluster> {
-    const names = [...nodes, ...standalone];
-    const hosts = await CorosyncHosts.make([...names, QNETD]);
-    const cluster = new ProxmoxCluster(hosts, nodes);
+  static async create(programs: PvePrograms): Promise<ProxmoxCluster> {
+    const hosts = await CorosyncHosts.make([...NODES, QNETD]);
+    const cluster = new ProxmoxCluster(hosts, NODES);
     try {
-      await Promise.all(names.map((name) => installProxmox(hosts, name, programs)));
-      await cluster.#addSecondNetwork(names);
+      await Promise.all(NODES.map((name) => installProxmox(hosts, name, programs)));
+      await cluster.#addSecondNetwork(NODES);
       await hosts.run(QNETD, 'mkdir -p /run/corosync-qnetd && corosync-qnetd -s off </dev/null');
-      await Promise.all(standalone.map((name) => startStandalone(hosts, name)));
-      if (nodes.length > 0) await (programs.pvecm === null ? cluster.#formFromFile() : cluster.#formWithPvecm());
+      await (programs.pvecm === null ? cluster.#formFromFile() : cluster.#formWithPvecm());
       await cluster.waitUntilWritable();
       return cluster;
     } catch (error) {
@@ -106,12 +90,6 @@ export class ProxmoxCluster {
   /** corosync-qnetd runs there without TLS. */
   get qnetdAddress(): string {
     return this.hosts.address(QNETD);
-  }
-
-  /** Stops corosync-qnetd, and gives it a service that starts it with TLS. */
-  async resetQnetd(): Promise<void> {
-    installScript(this.hosts.path(QNETD, ''), '/etc/init.d/corosync-qnetd', QNETD_INIT);
-    await this.hosts.run(QNETD, 'service corosync-qnetd stop');
   }
 
   /** The node's address on eth1. The QDevice host is not on that network, and `hosts.cut` does not affect it. */

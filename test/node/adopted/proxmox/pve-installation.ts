@@ -41,13 +41,6 @@ ssh-keygen -q -t rsa -b 2048 -N '' -f /root/.ssh/id_rsa
 grep -q ssh_host_rsa_key /etc/ssh/sshd_config || echo 'HostKey /etc/ssh/ssh_host_rsa_key' >> /etc/ssh/sshd_config
 for pid in $(pidof sshd); do ! grep -q '^PPid:.1$' "/proc/$pid/status" || kill -HUP "$pid"; done`;
 
-/** A new installation has the storages local and local-lvm, and the user root@pam. */
-const START_STANDALONE = String.raw`set -e
-service pve-cluster start
-pvecm updatecerts
-printf 'dir: local\n\tpath /var/lib/vz\n\tcontent iso,vztmpl,backup\n\nlvmthin: local-lvm\n\tthinpool data\n\tvgname pve\n\tcontent rootdir,images\n' > /etc/pve/storage.cfg
-echo 'user:root@pam:1:0:::root@example.com::' > /etc/pve/user.cfg`;
-
 /** pve-cluster does not run yet afterwards. */
 export async function installProxmox(hosts: CorosyncHosts, name: string, programs: PvePrograms): Promise<void> {
   const home = hosts.path(name, '');
@@ -61,8 +54,4 @@ export async function installProxmox(hosts: CorosyncHosts, name: string, program
   symlinkSync('../init.d/pve-cluster', join(home, 'etc/rc2.d/S02pve-cluster'));
   await hosts.run(name, `mv /etc/rc2.d/S02corosync /etc/rc2.d/S03corosync; /etc/rc.local; /etc/init.d/syslog start`);
   await hosts.run(name, CREATE_KEYS);
-}
-
-export async function startStandalone(hosts: CorosyncHosts, name: string): Promise<void> {
-  await hosts.run(name, START_STANDALONE);
 }

@@ -24,13 +24,6 @@ export function readPvePrograms(): PvePrograms {
   return { pmxcfs, pvecm };
 }
 
-export function describePvePrograms({ pmxcfs, pvecm }: PvePrograms): string {
-  if (pmxcfs === null) return 'the stand-ins for pmxcfs and pvecm';
-  return pvecm === null
-    ? `the real pmxcfs (${pmxcfs}) and the stand-in for pvecm`
-    : `the real pmxcfs (${pmxcfs}) and pvecm (${pvecm})`;
-}
-
 const PVE_CLUSTER_INIT = `#!/bin/sh
 PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 case $1 in

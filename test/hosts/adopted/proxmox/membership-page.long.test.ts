@@ -6,20 +6,19 @@ import { setValue } from '../../../../agent/conf/index.ts';
 import { buildPage } from '../../../../build/page.ts';
 import type { OperationKind } from '../../../../electron/host/api.ts';
 import { serveBrowser, type BrowserServer } from '../../../../electron/host/web/server.ts';
-import { NODES, ProxmoxCluster, whyNoProxmoxCluster } from '../../../node/adopted/proxmox/proxmox-cluster.ts';
-import { describePvePrograms, readPvePrograms } from '../../../node/adopted/proxmox/pve-programs.ts';
+import { openPage, project, type OpenPage } from '../../../e2e/app.ts';
+import { replaceDraft } from '../../../e2e/configuration/replace-draft.ts';
+import { inAllLooks } from '../../../e2e/looks.ts';
 import { AppOnCluster } from '../../../node/app-on-cluster.ts';
 import { until } from '../../../node/lab-nodes.ts';
-import { openPage, project, type OpenPage } from '../../app.ts';
-import { replaceDraft } from '../../configuration/replace-draft.ts';
-import { inAllLooks } from '../../looks.ts';
+import { whyNoHosts } from '../../lab/host-lab.ts';
+import { NODES, PveHosts } from '../../proxmox/pve-hosts.ts';
 
-const programs = readPvePrograms();
 const WAIT_MS = 90_000;
 const OPERATION_MS = 400_000;
 
-describe(`membership through the page, with ${describePvePrograms(programs)}`, { skip: whyNoProxmoxCluster }, () => {
-  let rig: ProxmoxCluster;
+describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () => {
+  let hosts: PveHosts;
   let on: AppOnCluster;
   let server: BrowserServer;
   let view: OpenPage;
@@ -45,15 +44,14 @@ describe(`membership through the page, with ${describePvePrograms(programs)}`, {
 
   async function assertVotes(votes: number): Promise<void> {
     const pattern = new RegExp(`Quorate: +Yes.*Expected votes: +${votes}\\n.*Total votes: +${votes}\\n`, 's');
-    assert.match(await rig.hosts.run('pve1', 'pvecm status'), pattern);
+    assert.match(await hosts.run('hp1', 'pvecm status'), pattern);
   }
 
   before(async () => {
     const staticDirectory = await buildPage(project);
-    rig = await ProxmoxCluster.create(programs, { nodes: [], standalone: NODES });
-    await rig.resetQnetd();
-    on = new AppOnCluster(rig.hosts, 'virt');
-    for (const name of NODES) await on.app.api.addHost(rig.hosts.host(name));
+    hosts = await PveHosts.up({ nodeCount: 0, spareCount: 3, hasQnetd: true });
+    on = new AppOnCluster(hosts, 'virt');
+    for (const name of NODES) await on.app.api.addHost(hosts.login(name));
     await until('the hosts', WAIT_MS, () => on.app.snapshot().hosts.every(({ adopted }) => adopted !== null));
     server = await serveBrowser(on.app, { staticDirectory });
     view = await openPage(server.address());
@@ -63,17 +61,17 @@ describe(`membership through the page, with ${describePvePrograms(programs)}`, {
   after(async () => {
     await view?.close();
     await server?.close();
-    await (on === undefined ? rig?.remove() : on.remove());
+    await (on === undefined ? hosts?.remove() : on.remove());
   });
 
   test('a cluster is created on a standalone host', async () => {
-    await page.getByRole('button', { name: 'Actions for pve1' }).click();
+    await page.getByRole('button', { name: 'Actions for hp1' }).click();
     await choose(/^Create a cluster/);
     const dialog = at('create-dialog');
     await dialog.getByLabel('Cluster name').fill('virt');
-    await dialog.getByLabel('Address on link 0').selectOption(rig.hosts.address('pve1'));
+    await dialog.getByLabel('Address on link 0').selectOption(hosts.address('hp1'));
     await dialog.getByRole('button', { name: /steps with pvecm/ }).click();
-    await dialog.getByText(`pvecm create virt --link0 ${rig.hosts.address('pve1')}`).waitFor();
+    await dialog.getByText(`pvecm create virt --link0 ${hosts.address('hp1')}`).waitFor();
     await inAllLooks(view, 'pvecm-create');
     await start(dialog.getByRole('button', { name: 'Create', exact: true }), 'create');
     await assertVotes(1);
@@ -81,21 +79,22 @@ describe(`membership through the page, with ${describePvePrograms(programs)}`, {
 
   test('of two freshly installed hosts, one is dragged in and one is typed into corosync.conf', async () => {
     const waitUntilReady = (name: string) => at(`ghost-${name}`).and(page.locator('[data-state="ready"]')).waitFor();
-    await at('host-pve2').dragTo(at('ring'), { sourcePosition: { x: 80, y: 12 } });
-    await waitUntilReady('pve2');
+    await at('host-hp2').dragTo(at('ring'), { sourcePosition: { x: 80, y: 12 } });
+    await waitUntilReady('hp2');
     await openScreen('Configuration');
-    const node = `node {\nname: pve3\nnodeid: 7\nring0_addr: ${rig.hosts.address('pve3')}\n}\n`;
+    const node = `node {\nname: hp3\nnodeid: 7\nring0_addr: ${hosts.address('hp3')}\n}\n`;
     await replaceDraft(page, setValue(await readConf(), 'totem', 'token', '4000').replace('nodelist {\n', `$&${node}`));
-    await page.getByRole('button', { name: 'Join pve3…' }).click();
-    assert.equal(await at('join-node-dialog').getByLabel('Address on link 0').inputValue(), rig.hosts.address('pve3'));
+    await page.getByRole('button', { name: 'Join hp3…' }).click();
+    assert.equal(await at('join-node-dialog').getByLabel('Address on link 0').inputValue(), hosts.address('hp3'));
     await at('join-node-continue').click();
-    await waitUntilReady('pve3');
-    assert.match(await at('plan-losses').innerText(), /pve2.*storage/s);
+    await waitUntilReady('hp3');
+    assert.match(await at('plan-losses').innerText(), /hp2.*storage/s);
     assert.match(await at('plan-tolerance').innerText(), /0 → 1/);
     await inAllLooks(view, 'pvecm-join');
     await start(at('join-confirm'), 'join');
     await assertVotes(3);
-    assert.doesNotMatch(await rig.hosts.run('pve1', 'cat /etc/pve/corosync.conf'), /token: 4000|nodeid: 7/);
+    await hosts.assertKeysAuthorized(NODES);
+    assert.doesNotMatch(await hosts.run('hp1', 'cat /etc/pve/corosync.conf'), /token: 4000|nodeid: 7/);
   });
 
   test('the rest of that draft is kept, and a node cannot be renamed', async () => {
@@ -105,7 +104,7 @@ describe(`membership through the page, with ${describePvePrograms(programs)}`, {
       .filter({ hasText: /Compare\s*1$/ })
       .waitFor();
     await page.getByRole('button', { name: 'Discard changes' }).click();
-    await at('draft-node-pve3').getByRole('button').first().click();
+    await at('draft-node-hp3').getByRole('button').first().click();
     await at('diagram-rename-node').click();
     await at('part-editor').getByText('identifies a node by its host name').waitFor();
     await inAllLooks(view, 'pvecm-rename');
@@ -114,27 +113,31 @@ describe(`membership through the page, with ${describePvePrograms(programs)}`, {
   });
 
   test('a node is separated', async () => {
-    await openNodeMenu('pve3');
-    await choose(/^Separate pve3/);
+    await openNodeMenu('hp3');
+    await choose(/^Separate hp3/);
     assert.match(await at('plan-tolerance').innerText(), /1 → 0/);
     await inAllLooks(view, 'pvecm-separate');
     await start(at('separate-confirm'), 'remove-node');
     await assertVotes(2);
-    await at('host-pve3').waitFor();
+    await at('host-hp3').waitFor();
   });
 
   test('a QDevice that is typed into corosync.conf is set up, and removed again', async () => {
-    const { id } = await on.app.api.addHost(rig.hosts.host('qnetd'));
+    const { id } = await on.app.api.addHost(hosts.login('qnetd'));
     await openScreen('Configuration');
-    const device = `device {\nmodel: net\nvotes: 1\nnet {\nhost: ${rig.qnetdAddress}\nalgorithm: ffsplit\n}\n}\n`;
+    const device = `device {\nmodel: net\nvotes: 1\nnet {\nhost: ${hosts.address('qnetd')}\nalgorithm: ffsplit\n}\n}\n`;
     await replaceDraft(page, (await readConf()).replace('votequorum\n', `$&${device}`));
     await page.getByRole('button', { name: 'Set up the QDevice…' }).click();
     await at('witness-dialog')
       .getByLabel('Host', { exact: true })
       .locator(`option[value="${id}"]:checked`)
       .waitFor({ state: 'attached' });
+    await at('witness-dialog').getByText('Checking the cluster').waitFor({ state: 'detached' });
+    assert.equal(await at('plan-steps').count(), 1, await at('witness-dialog').innerText());
     await at('plan-steps').getByRole('button').click();
-    await at('witness-dialog').getByText(`pvecm qdevice setup ${rig.qnetdAddress}`).waitFor();
+    await at('witness-dialog')
+      .getByText(`pvecm qdevice setup ${hosts.address('qnetd')}`)
+      .waitFor();
     await inAllLooks(view, 'pvecm-qdevice');
     await start(at('witness-confirm'), 'add-witness');
     await assertVotes(3);
@@ -148,10 +151,10 @@ describe(`membership through the page, with ${describePvePrograms(programs)}`, {
   });
 
   test('the dead node of a pair is removed, after the confirmation that it is off', async () => {
-    await rig.hosts.cutPower(['pve2']);
+    await hosts.cutPower(['hp2']);
     await until('the loss of quorum', WAIT_MS, () => !on.cluster.quorum.quorate);
-    await openNodeMenu('pve2');
-    await choose(/^Remove pve2/);
+    await openNodeMenu('hp2');
+    await choose(/^Remove hp2/);
     await at('is-off').waitFor();
     assert.ok(await at('remove-confirm').isDisabled());
     await at('is-off').check();
