@@ -6,25 +6,40 @@ import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 export type SeenState = Pick<HaState, 'isPaused' | 'isQuorate' | 'nodes' | 'resources' | 'rules' | 'fencing'>;
 
-export function readMonitor(text: string, configuration: Configuration): SeenState {
-  const root = readXml(text, 'the output of crm_mon');
+/** The part of the output that needs no CIB. Throws when the text is not XML. */
+export function readSummary(text: string) {
+  // crm_mon may print warnings first.
+  const root = readXml(text.slice(Math.max(0, text.search(/^</m))), 'the output of crm_mon');
   const summary = childOf(root, 'summary');
   const options = childOf(summary, 'cluster_options');
-  const controller = childOf(summary, 'current_dc');
+  const dc = childOf(summary, 'current_dc');
+  const nodes = childrenOf(childOf(root, 'nodes'), 'node').map((node) => ({
+    ...nodeOf(node),
+    nodeId: valueOf(node, 'type') === 'remote' ? null : Number(valueOf(node, 'id')) || null,
+  }));
+  return {
+    root,
+    dc: dc !== null && valueOf(dc, 'present') === 'true' ? valueOf(dc, 'name') : null,
+    isQuorate: dc !== null && valueOf(dc, 'with_quorum') === 'true',
+    isPaused: options !== null && valueOf(options, 'maintenance-mode') === 'true',
+    nodes,
+    /** Nothing is monitored on these nodes, so crm_mon shows what ran there last. */
+    unmonitored: nodes.flatMap(({ name, state }) => (state === 'pending' || state === 'unclean' ? name : [])),
+    failures: failuresIn(childOf(root, 'failures')),
+  };
+}
+
+export function readMonitor(text: string, configuration: Configuration): SeenState {
+  const { failures, isPaused, isQuorate, nodes, root, unmonitored } = readSummary(text);
   const seen = seenResources(childOf(root, 'resources'));
-  const failures = failuresIn(childOf(root, 'failures'));
   const devices = fenceDevices(configuration).map((device) => ({
     ...device,
     runsOn: seen.get(device.id)?.nodes[0] ?? null,
   }));
-  const nodes = childrenOf(childOf(root, 'nodes'), 'node').map(nodeOf);
-  // No Pacemaker monitors anything on a pending or unclean node, so crm_mon shows what ran there last.
-  const isUnmonitored = (node: string): boolean =>
-    nodes.some(({ name, state }) => name === node && (state === 'pending' || state === 'unclean'));
   return {
-    isPaused: options !== null && valueOf(options, 'maintenance-mode') === 'true',
-    isQuorate: controller !== null && valueOf(controller, 'with_quorum') === 'true',
-    nodes,
+    isPaused,
+    isQuorate,
+    nodes: nodes.map(({ name, state }) => ({ name, state })),
     resources: configuration.primitives
       .filter((one) => !isDevice(one))
       .map((primitive): HaResource => {
@@ -39,7 +54,7 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
           ...(found.promotedOn && { promotedOn: found.promotedOn }),
           ...(found.state === 'running' &&
             found.nodes.length > 0 &&
-            found.nodes.every(isUnmonitored) && { doubt: 'unknown' }),
+            found.nodes.every((node) => unmonitored.includes(node)) && { doubt: 'unknown' }),
           isManaged: found.isManaged,
           isWanted: found.isWanted,
           state: found.state === 'stopped' && found.isWanted && own.length > 0 ? 'failed' : found.state,
@@ -55,7 +70,7 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
   };
 }
 
-export function nodeOf(element: Element): HaNode {
+function nodeOf(element: Element): HaNode {
   const is = (name: string): boolean => valueOf(element, name) === 'true';
   const state = (): HaNode['state'] => {
     if (is('unclean')) return 'unclean';
@@ -133,7 +148,7 @@ function timeOf(text: string): number | null {
 const newestFirst = (one: { atMs: number | null }, other: { atMs: number | null }): number =>
   (other.atMs ?? Infinity) - (one.atMs ?? Infinity) || 0;
 
-export function failuresIn(list: Element | null): { readonly resource: string; readonly failure: HaFailure }[] {
+function failuresIn(list: Element | null): { readonly resource: string; readonly failure: HaFailure }[] {
   return childrenOf(list, 'failure')
     .map((element) => {
       // vm-100_migrate_to_0

@@ -1,32 +1,19 @@
 /** Reads the output of `crm_mon --one-shot --inactive --output-as=xml` without the CIB, for the observation of a host. Pure. */
 import type { Element } from '@xmldom/xmldom';
 import type { PacemakerResource, PacemakerStatus } from '../health/observation/observation.ts';
-import { failuresIn, nodeOf, seenIn } from './monitor.ts';
-import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
+import { readSummary, seenIn } from './monitor.ts';
+import { allIn, childOf, valueOf } from './xml.ts';
 
 /** Throws when the text is not XML. */
 export function readPacemakerStatus(text: string): PacemakerStatus {
-  // crm_mon may print warnings first.
-  const root = readXml(text.slice(Math.max(0, text.search(/^</m))), 'the output of crm_mon');
-  const summary = childOf(root, 'summary');
-  const options = childOf(summary, 'cluster_options');
-  const dc = childOf(summary, 'current_dc');
-  const nodes = childrenOf(childOf(root, 'nodes'), 'node').map((node) => ({
-    ...nodeOf(node),
-    nodeId: valueOf(node, 'type') === 'remote' ? null : Number(valueOf(node, 'id')) || null,
-  }));
-  // Nothing is monitored on these nodes, so crm_mon shows what ran there last.
-  const unmonitored = nodes.flatMap(({ name, state }) => (state === 'pending' || state === 'unclean' ? name : []));
-  const failed = failuresIn(childOf(root, 'failures')).map(({ resource }) => resource);
+  const { failures, root, unmonitored, ...summary } = readSummary(text);
+  const failed = failures.map(({ resource }) => resource);
   const list = childOf(root, 'resources');
   const instances = Map.groupBy(list === null ? [] : allIn(list, 'resource'), (element) =>
     valueOf(element, 'id').replace(/:\d+$/, ''),
   );
   return {
-    dc: dc !== null && valueOf(dc, 'present') === 'true' ? valueOf(dc, 'name') : null,
-    isQuorate: dc !== null && valueOf(dc, 'with_quorum') === 'true',
-    isPaused: options !== null && valueOf(options, 'maintenance-mode') === 'true',
-    nodes,
+    ...summary,
     resources: [...instances].map(([id, elements]) => readResource(id, elements, unmonitored, failed.includes(id))),
   };
 }

@@ -9,7 +9,7 @@ import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from '../../conf/watchdogs/proxmo
 import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
 import { runsDaemonOf } from '../../health/baseline/from-observation.ts';
 import type { Inspection } from '../../health/observation/inspection.ts';
-import { readMonitor } from '../../pacemaker/monitor.ts';
+import { readMonitor, readSummary } from '../../pacemaker/monitor.ts';
 
 /** Null where Pacemaker does not run. Throws when the answer is no XML. */
 export function readPacemaker(text: string): PacemakerFacts | null {
@@ -25,9 +25,7 @@ export function readPacemaker(text: string): PacemakerFacts | null {
     isActing: isQuorate && !isPaused,
     devices: fencing.devices.map(({ id, runsOn, targets }) => ({ id, targets, runs: runsOn !== null })),
     // Pacemaker fences a guest node by stopping its resource.
-    nodes: names.filter(
-      (name) => !monitor.split('\n').some((line) => line.includes(`name="${name}"`) && line.includes('type="remote"')),
-    ),
+    nodes: readSummary(monitor).nodes.flatMap(({ name, nodeId }) => (nodeId === null ? [] : name)),
     unfenced: names.filter((name) => fencing.resets.find(({ node }) => node === name)?.state === 'failed'),
   };
 }
