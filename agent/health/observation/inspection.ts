@@ -108,7 +108,7 @@ export const listGaps = (
 export const hasCorosync = ({ conf, running, versions }: Inspection): boolean =>
   versions.corosync !== null || versions.packages.has('corosync') || conf !== null || running.corosync;
 
-/** Corosync has reloaded a file without a quorum provider. It counts votes until its next restart, but its tools no longer show them. */
+/** Corosync has reloaded a file without a quorum provider. It counts votes until its next restart, but corosync-quorumtool fails. */
 export const hasLostProvider = (cmap: Inspection['cmap']): boolean =>
   cmap.has('runtime.votequorum.this_node_id') && !cmap.has('quorum.provider');
 

@@ -102,16 +102,22 @@ function listLinks(
 const sumVotes = (nodes: readonly { readonly votes: number }[]): number =>
   nodes.reduce((sum, { votes }) => sum + votes, 0);
 
+/** Counts as votequorum does, from the keys that it keeps up to date (calculate_quorum in exec/votequorum.c). */
+function countVotes(cmap: RunningCorosync['cmap'], conf: CorosyncConf, ring: readonly MemberStatus[]): QuorumStatus {
+  const valueOf = (key: string): number => Number(cmap.get(`runtime.votequorum.${key}`));
+  const expectedVotes = valueOf('ev_barrier') || sumVotes(conf.nodelist);
+  const totalVotes = sumVotes(ring);
+  const quorum = valueOf('two_node') === 1 ? 1 : majorityOf(expectedVotes);
+  const quorate = totalVotes >= quorum && valueOf('wait_for_all_status') !== 1;
+  return { quorate, expectedVotes, highestExpected: expectedVotes, totalVotes, quorum, flags: [] };
+}
+
 function readVotes(
   { cmap, needsProvider, tool }: RunningCorosync,
   conf: CorosyncConf,
   ring: readonly MemberStatus[],
 ): QuorumStatus {
-  if (tool !== null && hasLostProvider(cmap)) {
-    const expectedVotes = Number(cmap.get('runtime.votequorum.ev_barrier')) || sumVotes(conf.nodelist);
-    const votes = { expectedVotes, highestExpected: expectedVotes, totalVotes: sumVotes(ring) };
-    return { ...votes, quorate: tool.quorate, quorum: majorityOf(expectedVotes), flags: [] };
-  }
+  if (!tool?.votes && hasLostProvider(cmap)) return countVotes(cmap, conf, ring);
   if (!tool?.votes) {
     const online = ring.length;
     // Without a provider, Corosync takes every partition for quorate (corosync.conf(5), quorum.provider).

@@ -263,7 +263,7 @@ function readCorosync(read: Reader, host: Host, previous: Observation | null): C
   const major = majorIn(host);
   const cmap = new Map(Object.entries(runningConf.value));
   // corosync-quorumtool exits with 2 without quorum.
-  const tool = readQuorumTool(read.output('quorum'), major);
+  const tool = readQuorumTool(read.output('quorum'));
   const stats = read.fact('stats', readCmap);
   const keys = valueOf(stats) ?? new Map<string, string>();
   const knet = knetLinks(keys, findLocalNode(cmap, tool) ?? 0);
@@ -280,8 +280,8 @@ function readCorosync(read: Reader, host: Host, previous: Observation | null): C
   const isManaged = host.pmxcfs.state === 'known' || 'pve-cluster' in packages || !isStopped(host, 'pacemakerd');
   // Before Corosync 2, Pacemaker counts the votes itself.
   const needsProvider = major !== 1 && (isManaged || 'pacemaker' in packages);
-  const isSilent =
-    cmap.has('runtime.votequorum.this_node_id') && (hasLostProvider(cmap) ? tool === null : !tool?.votes);
+  const isCounted = hasLostProvider(cmap) ? read.hasEnded('quorum') : Boolean(tool?.votes);
+  const isSilent = !isCounted && cmap.has('runtime.votequorum.this_node_id');
   const faults = toolLinks.flatMap(({ fault, link }) => (fault === null ? [] : { link, fault }));
   return {
     runningConf,

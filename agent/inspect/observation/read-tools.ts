@@ -30,7 +30,7 @@ const FLAGS: readonly QuorumFlag[] = [
 ];
 
 /** `-s`; null when it is no such output. Node ids are decimal (3.x) or hexadecimal with `0x` (2.x, as the chapter shows). */
-export function readQuorumTool(output: string, major: number | null = null): QuorumTool | null {
+export function readQuorumTool(output: string): QuorumTool | null {
   const field = (name: string): string | null =>
     new RegExp(`^${name}:[ \\t]+(.*?)[ \\t]*$`, 'm').exec(output)?.[1] ?? null;
   const quorate = field('Quorate');
@@ -48,7 +48,7 @@ export function readQuorumTool(output: string, major: number | null = null): Quo
   return {
     provider: field('Quorum provider') ?? field('Quorum type'),
     localNode: idOf(field('Node ID')),
-    ringId: ringIdOf(field('Ring ID'), major),
+    ringId: ringIdOf(field('Ring ID')),
     quorate: quorate === 'Yes',
     votes:
       expected === null || total === null || quorum === null
@@ -65,9 +65,7 @@ function idOf(text: string | null): number | null {
 }
 
 /** `1.d` (3.x: the sequence in hexadecimal), `1/1928` (2.x), `1928` (older): the last two in decimal. */
-function ringIdOf(text: string | null, major: number | null): QuorumTool['ringId'] {
-  // Without votequorum, 3.x prints the sequence alone.
-  if (major === 3 && /^[0-9a-f]+$/.test(text ?? '')) return { representative: null, sequence: Number(`0x${text}`) };
+function ringIdOf(text: string | null): QuorumTool['ringId'] {
   const dotted = /^([0-9a-f]+)\.([0-9a-f]+)$/.exec(text ?? '');
   if (dotted !== null) {
     return { representative: Number.parseInt(dotted[1] ?? '', 16), sequence: Number.parseInt(dotted[2] ?? '', 16) };

@@ -200,24 +200,21 @@ test('a link that is down does not hide that HA is disarmed', () => {
   assert.match(assess(hosts).health.headline, /link is down.* HA is disarmed: it does not fence nodes/);
 });
 
-/** The output is that of display_quorum_data in tools/corosync-quorumtool.c when the key quorum.provider is gone. */
+/** hosts/health/quiet-operations has this state on a real Corosync. */
 test('after a reload without a quorum section Corosync still has quorum, but would not get it again', () => {
   const text = said(conf.replace(/quorum \{[^}]*\}\n/, ''));
   const reloaded = (name: string): Inspection => {
-    const { cmap, quorum, status } = facts(name);
+    const { cmap } = facts(name);
     const keys = [...cmap].flatMap(([key, value]) => (key.startsWith('quorum.') ? [] : `${key} (str) = ${value}\n`));
-    const ring = `Node ID:          ${quorum?.localNode}\nRing ID:          ${status?.ringId?.sequence.toString(16)}`;
-    const printed = `Quorum provider:  Not configured\nNodes:            3\n${ring}\nQuorate:          Yes\n`;
     const files = { conf: text, 'tree-conf': text };
     return facts(name, {
       ...proxmox({ guests: name === 'db1' ? 'vm:100' : '' }),
       ...files,
       cmap: said(keys.join('')),
-      quorum: said(printed),
+      quorum: said('Unable to start votequorum status tracking: CS_ERR_BAD_HANDLE', 1),
     });
   };
   const view = assess(NAMES.map(reloaded));
   assert.deepEqual([view.summary, idsOf(view)], ['Quorate: 3 of 3 votes, 2 needed.', ['restart-risk']]);
   assert.match(view.health.headline, /could not rejoin .* corosync.conf has no quorum provider/);
-  assert.deepEqual(reloaded('db1').status?.ringId, facts('db1').status?.ringId);
 });
