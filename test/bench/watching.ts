@@ -3,7 +3,7 @@
  * The app logs in as a user with sudo rights. The peer is the same node without the app, in alternating spans, and for the delay
  * Corosync's own log. Proxmox VE has HA armed and a guest on each node.
  *
- *   --only pcs,proxmox    --seconds 120    --rounds 2
+ *   --only pcs,proxmox    --seconds 120    --rounds 2    --pages (the pages Guests and High availability are open)
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -85,6 +85,16 @@ async function measureCost(node: TargetNode, seconds: number): Promise<Cost> {
   return { percent: ticks / seconds, processes: processes / seconds, lines };
 }
 
+/** Asks as often as the open pages Guests and High availability of Proxmox VE do. Returns a function that stops it. */
+function openPages(app: HostApp): () => void {
+  const id = app.snapshot().clusters[0]?.id ?? '';
+  const timers = [
+    setInterval(() => void app.api.guests(id).catch(console.error), 10_000),
+    setInterval(() => void app.api.haState(id).catch(console.error), 6000),
+  ];
+  return () => timers.forEach(clearInterval);
+}
+
 /** Resolves to the milliseconds from Corosync's log line on the first node to the app's snapshot. */
 async function measureDelay(
   app: HostApp,
@@ -102,10 +112,16 @@ async function measureDelay(
   return shownMs - Number.parseFloat(logged) * 1000;
 }
 
-async function benchCluster(name: keyof typeof CLUSTERS, seconds: number, rounds: number): Promise<void> {
+async function benchCluster(
+  name: keyof typeof CLUSTERS,
+  seconds: number,
+  rounds: number,
+  hasPages: boolean,
+): Promise<void> {
   const { open, state } = CLUSTERS[name];
   const target = await open();
-  const [, node] = target.nodes;
+  // The pages ask the first node.
+  const node = target.nodes[hasPages ? 0 : 1];
   const print = (text: string): void => console.log(`${name.padEnd(8)}${text}`);
   try {
     await resetTarget(target, buildScenario({ change: 'comment', fault: 'none', state }, target, 100));
@@ -113,7 +129,12 @@ async function benchCluster(name: keyof typeof CLUSTERS, seconds: number, rounds
     const watched: Cost[] = [];
     const unwatched: Cost[] = [];
     for (let round = 0; round < rounds; round += 1) {
-      watched.push(await withApp(target, () => sleep(SETTLE_MS).then(() => measureCost(node, seconds))));
+      const measure = async (app: HostApp): Promise<Cost> => {
+        const closePages = hasPages && name === 'proxmox' ? openPages(app) : undefined;
+        await sleep(SETTLE_MS);
+        return measureCost(node, seconds).finally(closePages);
+      };
+      watched.push(await withApp(target, measure));
       // systemd ends the manager of a user 10 s after the last session.
       await sleep(15_000);
       const left = (await node.attempt(`pgrep -a -u ${USER}; pgrep -a 'corosync-quorum|^sudo$'`)).stdout.trim();
@@ -153,6 +174,7 @@ export async function benchWatching(args: readonly string[]): Promise<void> {
       only: { type: 'string', default: 'pcs,proxmox' },
       seconds: { type: 'string', default: '120' },
       rounds: { type: 'string', default: '2' },
+      pages: { type: 'boolean', default: false },
     },
   });
   const names = values.only.split(',');
@@ -163,5 +185,5 @@ export async function benchWatching(args: readonly string[]): Promise<void> {
   const why = whyNoHosts();
   if (why !== false) throw new Error(why);
   console.log('The limits are 1 % of a core, 5 processes a second, 10 journal lines an hour, and 1000 ms.');
-  for (const name of clusters) await benchCluster(name, Number(values.seconds), Number(values.rounds));
+  for (const name of clusters) await benchCluster(name, Number(values.seconds), Number(values.rounds), values.pages);
 }

@@ -100,6 +100,7 @@ describe('a remote command', { skip: whyNoSudoHost }, () => {
     const opened = await openConnection(host.target('root', null), host.options());
     assert.ok(!opened.ok && opened.error.kind === 'needs-credentials', JSON.stringify(opened));
     assert.match(opened.error.reason, /If root login is disabled there, enter a user with sudo rights/);
+    assert.match(opened.error.reason, /key login also fails while pve-cluster is not running/);
   });
 
   test('is refused with the words of a login shell that runs none', async () => {

@@ -76,6 +76,19 @@ test('a file that was missing is read as soon as it appears', async (t) => {
   assert.equal((await watcher.poll()).conf, conf);
 });
 
+test('HA that was armed again is seen with the next sign of /etc/pve', async (t) => {
+  const status = (text: string) => ({ 'ha-manager': text, 'pmxcfs-signs': text });
+  const mounted = { running: 'corosync pmxcfs', 'tree-mount': '/dev/fuse', 'ha-node': 'watchdog closed' };
+  const { host, watcher } = watchedHost({ ...member(), ...mounted, ...status('{"disarm":{"state":"disarmed"}}') });
+  t.after(() => watcher.close());
+  t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
+  await watcher.poll();
+  assert.equal((await watcher.poll()).ha?.manager?.disarm, 'disarmed');
+  Object.assign(host.answers, status('{}'));
+  t.mock.timers.tick(6000);
+  assert.equal((await watcher.poll()).ha?.manager?.disarm, null);
+});
+
 test('a notification of Corosync reads the membership without a poll', async (t) => {
   const { host, watcher } = watchedHost(member());
   t.after(() => watcher.close());

@@ -87,6 +87,27 @@ test('a dead node that the ring has yet to drop is no link that is down, and its
   );
 });
 
+test('lowered votes show as forced quorum', () => {
+  const alone = inventedReport({ name: 'prod', nodes: 3, off: [2, 3] }, 1);
+  const engine = alone.engine ?? assert.fail();
+  const quorum = { ...engine.quorum, quorate: true, expectedVotes: 1, quorum: 1 };
+  const { headline } = viewOf([
+    { ...alone, fileSystem: null, services: [], engine: { ...engine, quorum } },
+    null,
+    null,
+  ]).health;
+  assert.match(headline, /Quorum is forced on pve1: the expected votes were lowered from 3 to 1\./);
+});
+
+test('an old health check no longer says that the QDevice is missing', () => {
+  const cluster = invented();
+  const last = inventedCheckup(cluster, [finding('no-witness', 'warning', 'The cluster has no QDevice.')]);
+  assert.deepEqual(
+    [false, true].map((isOld) => examined(cluster, last, isOld).health.label),
+    ['1 warning', 'Healthy'],
+  );
+});
+
 test('a node that loses quorum beside an armed watchdog has a countdown, and one that boots without quorum has none', () => {
   const watchdog = { by: 'sbd', timeoutS: 60 } as const;
   const reports = (apart: number[]): NodeReport[] =>

@@ -5,7 +5,7 @@ import type { ClusterView } from '../../../electron/host/api.ts';
 import { CARD, hops, layOut } from '../../../renderer/ring/geometry.ts';
 import { partsOf } from '../../../renderer/topology/islands.ts';
 import { linksToBlame } from '../../../renderer/words/member-links.ts';
-import { outcomeOf } from '../../../renderer/topology/outcome.ts';
+import { outcomeOf, survivals } from '../../../renderer/topology/outcome.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 
 function shown(cluster: Omit<InventedCluster, 'name'>): ClusterView {
@@ -70,6 +70,11 @@ test('nodes and links that fail in thought: votes, quorum, and what stops', () =
   const broken = [1, 2, 3].map((other) => ({ nodes: [other, 4] as const, links: [1] }));
   const cut = outcomeOf(cluster, broken, { nodeIds: [], link: 0 });
   assert.deepEqual([cut.votes, cut.quorate], [3, true]);
+  // The others keep quorum, but a node would be isolated.
+  assert.deepEqual(survivals(cluster, broken).slice(1), [
+    { text: 'Link 0', answer: 'no' },
+    { text: 'Link 1', answer: 'yes' },
+  ]);
 });
 
 test('a second link over the same interface is no redundancy', () => {
