@@ -13,9 +13,9 @@ import { readClusterState } from './ha.ts';
 import { stateScript } from './state.ts';
 
 /** .vmlist has a counter of the changes of each guest's file. pvestatd writes the state and the usage of the guests into .rrd. */
-const READ_SIGNS = `cd /etc/pve || exit 0
-printf '\\fchecksums\\n'; limited 5 cksum .vmlist ha/resources.cfg ha/groups.cfg ha/rules.cfg 2>/dev/null
-printf '\\f.rrd\\n'; limited 5 grep -E '^pve[0-9.]*-vm' .rrd 2>/dev/null
+const READ_SIGNS = `printf '\\fchecksums\\n'
+limited 5 cksum /etc/pve/.vmlist /etc/pve/ha/resources.cfg /etc/pve/ha/groups.cfg /etc/pve/ha/rules.cfg 2>/dev/null
+printf '\\f.rrd\\n'; limited 5 grep -E '^pve[0-9.]*-vm' /etc/pve/.rrd 2>/dev/null
 printf '\\farp\\n'; cat /proc/net/arp; exit 0`;
 
 const MAX_AGE_MS = 1_200_000;

@@ -154,14 +154,19 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
   });
 
   test('guests of a node that is off are unknown, and another node answers when pve-cluster is stopped on one', async () => {
+    // The pages call pvesh again only after a change in /etc/pve.
+    const breakPvesh = (name: string): void => {
+      rmSync(hosts.path(name, 'root/pvesh'), { recursive: true });
+      for (const node of NAMES) writeFileSync(hosts.path(node, 'etc/pve/ha/groups.cfg'), `# ${name}\n`);
+    };
     for (const name of NAMES) {
       show('power-off', 0);
-      rmSync(hosts.path(name, 'root/pvesh'), { recursive: true });
+      breakPvesh(name);
       const [guest] = (await on.app.api.guests(on.cluster.id)).guests;
       assert.deepEqual([guest?.state, guest?.detail], ['unknown', 'pve3 is not responding. Last known: running.']);
       assert.equal((await on.app.api.haState(on.cluster.id)).resources[0]?.doubt, 'unknown');
     }
-    rmSync(hosts.path('pve1', 'root/pvesh'), { recursive: true });
+    breakPvesh('pve1');
     await assert.rejects(on.app.api.guests(on.cluster.id), /pve\d: ipcc_send_rec.* pve\d: ipcc_send_rec/);
   });
 
