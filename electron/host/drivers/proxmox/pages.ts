@@ -15,7 +15,7 @@ import { stateScript } from './state.ts';
 /** .vmlist has a counter of the changes of each guest's file. pvestatd writes the state and the usage of the guests into .rrd. */
 const READ_SIGNS = `printf '\\fchecksums\\n'
 limited 5 cksum /etc/pve/.vmlist /etc/pve/ha/resources.cfg /etc/pve/ha/groups.cfg /etc/pve/ha/rules.cfg 2>/dev/null
-printf '\\f.rrd\\n'; limited 5 grep -E '^pve[0-9.]*-vm' /etc/pve/.rrd 2>/dev/null
+printf '\\f.rrd\\n'; limited 5 grep -aE '^pve[0-9.]*-vm' /etc/pve/.rrd 2>/dev/null
 printf '\\farp\\n'; cat /proc/net/arp; exit 0`;
 
 const MAX_AGE_MS = 1_200_000;
@@ -29,18 +29,20 @@ interface KeptAnswer {
 /** By the cluster and the script. */
 const keptAnswers = new WeakMap<ObservedFleet, Map<string, KeptAnswer>>();
 
-/** The columns are those of extract_vm_stats in PVE/API2Tools.pm. Version 9 has the second form of the key. */
+/** The columns are those of extract_vm_stats in PVE/API2Tools.pm. After an upgrade, the key of version 9 wins over the old one. */
 const readUsage = (rrd: string) =>
   new Map(
-    [...rrd.matchAll(/^(?:pve2\.3-vm|pve-vm-9\.0)\/(\d+):(.*)$/gm)].map(([, vmid, values = '']) => {
-      const [uptime, , status, , , , cpu, , memory] = values.split(':');
-      const usage = {
-        upMs: (Number(uptime) || 0) * 1000,
-        cpu: Math.min(1, Number(cpu) || 0),
-        memoryUsed: Number(memory) || 0,
-      };
-      return [Number(vmid), { status, usage }];
-    }),
+    [...rrd.matchAll(/^pve2\.3-vm\/(\d+):(.*)$/gm), ...rrd.matchAll(/^pve-vm-9\.0\/(\d+):(.*)$/gm)].map(
+      ([, vmid, values = '']) => {
+        const [uptime, , status, , , , cpu, , memory] = values.split(':');
+        const usage = {
+          upMs: (Number(uptime) || 0) * 1000,
+          cpu: Math.min(1, Number(cpu) || 0),
+          memoryUsed: Number(memory) || 0,
+        };
+        return [Number(vmid), { status, usage }];
+      },
+    ),
   );
 
 function listObserved(fleet: ObservedFleet, { id, members }: ClusterView): ReadonlyMap<string, Inspection> {
