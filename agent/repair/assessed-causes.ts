@@ -1,31 +1,135 @@
-/** Puts the findings of the assessment among the causes of a plan, so that the repair never contradicts the alarm. Pure. */
+/** Puts the findings of the assessment among the causes of a plan, with the commands for those that the repair has no steps for. */
 import { USE_REPAIR } from '../conf/repair-advice.ts';
 import type { Finding } from '../health/finding.ts';
-import type { RepairCause, RepairPlan } from './plan-types.ts';
+import { shortName } from '../health/observation/configured-cluster.ts';
+import type { IdWithCommands } from '../health/ways-out.ts';
+import { quote } from '../shell-word.ts';
+import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
+import { findGuestOwners, formatGuestStop } from './guests.ts';
+import type { ManualCommand, RepairCause, RepairPlan } from './plan-types.ts';
 
-/** The planner sees only the symptoms of these. Its steps end a split brain, but not the others. */
-const ROOT_CAUSES = new Set(['split-brain', 'forked-nodelist', 'running-twice', 'no-quorum-provider']);
-const ENDED_BY_STEPS = new Set(['split-brain', 'running-twice']);
+/** `source`: a node with quorum, or else any. */
+type Commands = (finding: Finding, source: NodeEvidence, evidence: ClusterEvidence) => readonly ManualCommand[];
 
-export function withAssessedCauses(plan: RepairPlan, findings: readonly Finding[]): RepairPlan {
-  const explained = plan.causes.filter(({ kind }) => kind !== 'unknown');
-  const shown = findings.filter(
-    ({ id, severity }) =>
-      severity !== 'info' && (ROOT_CAUSES.has(id) || (explained.length === 0 && plan.steps.length === 0)),
+const on = ({ hostname }: NodeEvidence, commands: readonly string[]): ManualCommand[] =>
+  commands.map((command) => ({ where: shortName(hostname), command }));
+
+const resumePacemaker: Commands = ({ summary = '' }, source) => {
+  const { isPaused = false, nodes = [], resources = [] } = source.pacemaker ?? {};
+  if (isPaused) return on(source, ['crm_attribute --name maintenance-mode --delete']);
+  const paused = nodes.flatMap(({ name, state }) =>
+    state === 'maintenance' ? `crm_attribute --node ${quote(name)} --name maintenance --delete` : [],
   );
-  // A guest can also run twice on a host that has left the cluster, which the steps do not touch.
-  const endsSplitBrain = plan.steps.length > 0 && shown.some(({ id }) => id === 'split-brain');
-  const causes = shown.map(({ evidence, id, message, nodes, remedy }): RepairCause => {
-    const advice =
-      remedy?.text.replace(USE_REPAIR, '').replace(/ +/g, ' ').trim() || 'The repair has no steps for this.';
-    return {
+  const unmanaged = resources.flatMap(({ id, isManaged }) =>
+    !isManaged && summary.includes(id)
+      ? `crm_resource --resource ${quote(id)} --meta --set-parameter is-managed --parameter-value true`
+      : [],
+  );
+  return on(source, paused.length > 0 ? paused : unmanaged);
+};
+
+/** HA of Proxmox VE accepts only "disabled" for a resource in the error state. */
+const retryGuest = (sid: string): string =>
+  `ha-manager set ${sid} --state disabled && until ha-manager status | grep -q ${quote(`${sid} (.*, disabled)`)}; do sleep 2; done && ha-manager set ${sid} --state started`;
+
+const retryResources: Commands = (_finding, source) => {
+  const guests = (source.haManager?.services ?? []).flatMap(({ sid, state }) =>
+    state === 'error' ? retryGuest(quote(sid)) : [],
+  );
+  if (source.haManager !== null) return on(source, guests.length > 0 ? guests : ['ha-manager status']);
+  if (source.ha?.stopsAll === true) return on(source, ['crm_attribute --name stop-all-resources --delete']);
+  return on(source, ['crm_mon --one-shot --inactive --failcounts', 'crm_resource --cleanup']);
+};
+
+/** The copy on the node that has the guest's configuration is the one that the cluster knows. */
+const stopSecondCopies: Commands = ({ message }, source, { nodes }) => {
+  const owners = findGuestOwners(source);
+  const copies = nodes.flatMap((node) =>
+    on(
+      node,
+      node.guests
+        .filter((id) => message.includes(id) && owners.has(id) && owners.get(id) !== shortName(node.hostname))
+        .map(formatGuestStop),
+    ),
+  );
+  if (copies.length > 0 || source.haManager !== null) return copies;
+  const others = nodes.filter(
+    (node) => isRunning(node, 'pacemaker') && !source.ring?.members.includes(node.ring?.nodeId ?? 0),
+  );
+  return others.length === 0
+    ? on(source, ['crm_resource --refresh'])
+    : others.flatMap((node) => on(node, ['systemctl stop pacemaker']));
+};
+
+const armHa: Commands = (_finding, source, { disarming, nodes }) =>
+  disarming === null ? [] : (disarming.isPerNode ? nodes : [source]).flatMap((node) => on(node, [disarming.arm]));
+
+const startPveCluster: Commands = ({ nodes: names }, _source, { nodes }) =>
+  names
+    .filter((name) => !nodes.some(({ hostname }) => shortName(hostname) === name))
+    .map((where) => ({ where, command: 'systemctl unmask --runtime pve-cluster; systemctl restart pve-cluster' }));
+
+const COMMANDS: ReadonlyMap<string, Commands> = new Map(
+  Object.entries({
+    'ha-failed': retryResources,
+    'ha-not-running': retryResources,
+    'ha-paused': resumePacemaker,
+    'ha-stopped': ({ nodes }, _source, { kind }) =>
+      nodes.map((where) => ({
+        where,
+        command: `systemctl restart ${kind === 'proxmox' ? 'pve-ha-lrm' : 'pacemaker'}`,
+      })),
+    'no-fencing': armHa,
+    'no-tree': startPveCluster,
+    'ring-faulty': ({ nodes }) => nodes.map((where) => ({ where, command: 'corosync-cfgtool -r' })),
+    'running-twice': stopSecondCopies,
+  } satisfies Record<IdWithCommands, Commands>),
+);
+
+/** The planner sees only the symptoms of these. */
+const ROOT_CAUSES = new Set(['split-brain', 'forked-nodelist', 'running-twice', 'no-quorum-provider']);
+
+/** The repair then never contradicts the alarm. */
+export function withAssessedCauses(
+  plan: RepairPlan,
+  findings: readonly Finding[],
+  evidence: ClusterEvidence,
+): RepairPlan {
+  const isMember = ({ hostId }: NodeEvidence): boolean => !evidence.strays.some((stray) => stray.hostId === hostId);
+  const [source] = evidence.nodes
+    .filter(isMember)
+    .sort(
+      (a, b) =>
+        Number(b.ring?.isQuorate === true) - Number(a.ring?.isQuorate === true) ||
+        (b.ring?.members.length ?? 0) - (a.ring?.members.length ?? 0),
+    );
+  const hasSteps = plan.steps.length > 0;
+  const isExplained = hasSteps || plan.causes.some(({ kind }) => kind !== 'unknown' && kind !== 'unreachable');
+  // Other faults come first, because they make resources stop and fail.
+  const mustWait = hasSteps || plan.causes.some(({ kind }) => kind === 'service-hung' || kind === 'network');
+  const joinsNodes = plan.steps.some(({ action }) => action.kind === 'wait-for-members');
+  const causes = findings.flatMap((finding): RepairCause | [] => {
+    const { evidence: lines, id, message, nodes, remedy, severity } = finding;
+    const isRoot = ROOT_CAUSES.has(id);
+    const commands = source === undefined ? [] : (COMMANDS.get(id)?.(finding, source, evidence) ?? []);
+    const isUrgent = isRoot || (id === 'no-tree' && commands.length > 0);
+    if (severity === 'info' || !(isUrgent || (commands.length > 0 ? !mustWait : !isExplained))) return [];
+    const cause = {
       kind: 'finding',
       nodes,
       title: message.replace(/\.$/, ''),
-      details: evidence.map(({ node, text }) => `${node}: ${text}`),
-      advice: ENDED_BY_STEPS.has(id) && endsSplitBrain ? null : advice,
-    };
+      details: lines.map(({ node, text }) => `${node}: ${text}`),
+    } as const;
+    // A guest that runs on two members is no matter of the membership.
+    const endsWithSteps =
+      id === 'running-twice'
+        ? joinsNodes && (evidence.kind !== 'proxmox' || plan.steps.some(({ action }) => action.kind === 'stop-guests'))
+        : isRoot && hasSteps;
+    if (endsWithSteps) return { ...cause, advice: null };
+    const advice =
+      remedy?.text.replace(USE_REPAIR, '').replace(/ +/g, ' ').trim() || 'The repair has no steps for this.';
+    return { ...cause, advice, commands };
   });
-  const hasRootCause = shown.some(({ id }) => ROOT_CAUSES.has(id));
-  return { ...plan, causes: [...causes, ...(hasRootCause ? explained : plan.causes)] };
+  const hasRootCause = findings.some(({ id }) => id === 'no-quorum-provider' || id === 'forked-nodelist');
+  return { ...plan, causes: [...causes, ...plan.causes.filter(({ kind }) => kind !== 'unknown' || !hasRootCause)] };
 }

@@ -36,28 +36,31 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
   const proven = members.filter(
     ({ node }) => main?.hasMajority === true && main.nodes.includes(node) && node.key?.isNewerThanProcess === false,
   );
+  const isOfFork = ({ node }: Member): number => Number(main?.nodes.includes(node) === true && main.isFork);
   const [best] = members
     .filter((member) => digestOf(member) !== null)
     .sort(
       (a, b) =>
         count(b, proven) - count(a, proven) ||
         count(b, members) - count(a, members) ||
+        isOfFork(a) - isOfFork(b) ||
         (a.node.key?.changedAt ?? 0) - (b.node.key?.changedAt ?? 0),
     );
   const source = best ?? members[0] ?? null;
   const wrong = members.filter((member) => best === undefined || digestOf(member) !== digestOf(best));
   const repair = { source, isNew: best === undefined, receivers: wrong.filter((member) => member !== source) };
-  if (wrong.length === 0) return repair;
+  const faulty = wrong.filter(({ node }) => node.isCleared !== true);
+  if (faulty.length === 0) return repair;
   const file = findKeyFile(text);
   const describeFault = ({ node: { key } }: Member): string => {
     if (key === null) return 'does not exist';
     if (key.bytes < MIN_KEY_BYTES) return `has ${key.bytes} bytes, but needs ${MIN_KEY_BYTES}`;
     return `differs from the one on ${source?.name}`;
   };
-  const details = [...Map.groupBy(wrong, describeFault)].map(
+  const details = [...Map.groupBy(faulty, describeFault)].map(
     ([fault, some]) => `${file} on ${listed(nodeNames(some))} ${fault}.`,
   );
-  const nodes = nodeNames(wrong);
+  const nodes = nodeNames(faulty);
   const title = `The authkey is missing or different on ${listed(nodes)}`;
   return { ...repair, causes: [{ kind: 'authkey', nodes, title, details, advice: null }] };
 }

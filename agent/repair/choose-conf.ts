@@ -1,8 +1,8 @@
 /** Chooses the corosync.conf that a repair starts from, and gives the final file its config_version. */
 import { configVersionOf, model, parse, setConfigVersion, setValue } from '../conf/index.ts';
 import { neutralizeVersionComments, pmxcfsVersionOf } from '../conf/pmxcfs-version.ts';
-import { fixSyntax, shortName } from '../health/observation/configured-cluster.ts';
-import { findErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
+import { shortName } from '../health/observation/configured-cluster.ts';
+import { findErrors, fixErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
 import { hasSharedConf, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import { type Partition } from './members.ts';
 
@@ -11,6 +11,8 @@ export interface BaseConf {
   readonly source: string;
   /** All nodes are online and have this file on disk, so settings that wait for a restart are no fault. */
   readonly isAgreed: boolean;
+  /** A majority runs with it. */
+  readonly isRunning?: boolean;
   /** No current copy is left, so the text comes from corosync.conf.bak or the CIB. */
   readonly isFallback?: boolean;
 }
@@ -24,7 +26,7 @@ interface Candidate {
 export function chooseConf(
   evidence: ClusterEvidence,
   running: ReadonlyMap<NodeEvidence, string>,
-  [first, second]: readonly Partition[],
+  partitions: readonly Partition[],
 ): BaseConf {
   const collect = (nodes: readonly NodeEvidence[], what: string, read: (node: NodeEvidence) => string | null) =>
     nodes.flatMap((node): Candidate[] => {
@@ -38,16 +40,21 @@ export function chooseConf(
   const best = (candidates: readonly Candidate[]): Candidate | undefined =>
     rank(candidates.filter(({ text }) => isValid(text, evidence)));
 
-  const { nodes } = evidence;
+  // A node that was cut down to a cluster of its own has lost the other nodes, whatever its version is.
+  const nodes = evidence.nodes.filter(
+    (node) => !partitions.some(({ isFork, nodes: some }) => isFork && some.includes(node)),
+  );
+  const [first, second] = partitions;
   const files = [
     ...collect(nodes, '/etc/corosync/corosync.conf', ({ diskConf }) => diskConf),
     ...collect(nodes, '/etc/pve/corosync.conf', ({ sharedConf }) => sharedConf),
   ];
-  const fixed = files.flatMap((file) =>
-    isValid(file.text, evidence)
-      ? []
-      : { ...file, text: fixSyntax(file.text, evidence.dialect), source: `${file.source}, with its syntax corrected` },
-  );
+  const fixed = files.flatMap((file) => {
+    if (isValid(file.text, evidence)) return [];
+    const { fixes, text } = fixErrors(file.text, evidence);
+    const how = fixes.length === 0 ? 'its syntax corrected' : `these quick fixes: ${fixes.join(', ')}`;
+    return { ...file, text, source: text === file.text ? file.source : `${file.source}, with ${how}` };
+  });
   // Two partitions may both have a majority by their own files, after a node was edited to stand alone.
   const isLeading = first?.hasMajority === true && (second?.hasMajority !== true || first.memberIds.length > 1);
   const proven = isLeading ? best(loaded(first.nodes)) : undefined;
@@ -59,6 +66,10 @@ export function chooseConf(
     isAgreed(disk.text, proven.text, first, evidence)
   )
     return { text: disk.text, source: `${disk.source}.`, isAgreed: true };
+
+  const staged = collect(first?.nodes ?? [], 'The file of an interrupted repair', ({ stagedConf }) => stagedConf);
+  const resumed = proven && best(staged.filter(({ text }) => onlyAddsNodes(proven.text, text)));
+  if (resumed !== undefined) return { text: resumed.text, source: `${resumed.source}.`, isAgreed: false };
 
   const newest = best([...loaded(nodes), ...files, ...fixed]);
   // A newer file with an error that has no quick fix may hold changes that no older file has, unless Corosync never loaded them.
@@ -76,7 +87,15 @@ export function chooseConf(
       ),
     );
   if (chosen === undefined) return { text: '', source: 'No node has a corosync.conf.', isAgreed: false };
-  return { text: chosen.text, source: `${chosen.source}.`, isAgreed: false, isFallback: current === undefined };
+  const state = { isAgreed: false, isRunning: proven !== undefined, isFallback: current === undefined };
+  return { text: chosen.text, source: `${chosen.source}.`, ...state };
+}
+
+/** A repair takes a node with a new address out of the running nodelist for a moment (restarts.ts). */
+function onlyAddsNodes(before: string, after: string): boolean {
+  const changes = listChanges(before, after);
+  const isSameVersion = configVersionOf(before) === configVersionOf(after);
+  return isSameVersion && changes.length > 0 && changes.every(({ kind }) => kind === 'node-added');
 }
 
 const versionOf = (candidate: Candidate | undefined): number => configVersionOf(candidate?.text ?? '') ?? 0;
@@ -90,12 +109,15 @@ function rank(candidates: readonly Candidate[]): Candidate | undefined {
     .sort((a, b) => b.version - a.version || b.count - a.count)[0]?.candidate;
 }
 
+/** A node that restarts with another value of these cannot rejoin the others. */
+const ISOLATING = /^(transport|secauth|crypto_cipher|crypto_hash|mcastport|knet_transport|provider)$/;
+
 function isAgreed(disk: string, loaded: string, { memberIds }: Partition, evidence: ClusterEvidence): boolean {
   return (
     isValid(disk, evidence) &&
     memberIds.length === model(parse(loaded)).nodelist.length &&
     evidence.nodes.every(({ diskConf }) => isCopyOf(diskConf, disk, evidence)) &&
-    listChanges(loaded, disk).every(({ kind }) => kind === 'value')
+    listChanges(loaded, disk).every((change) => change.kind === 'value' && !ISOLATING.test(change.name))
   );
 }
 

@@ -3,11 +3,13 @@
  * has, which rules out `set -e`, here-documents and `cp -p`.
  */
 import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
+import { CONFIGURATION_FILE as CIB_FILE } from '../os/pacemaker-note.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { findKeyFile, hasHiddenKey } from './authkey.ts';
 import { splitAtHiddenKey } from './conf-files.ts';
 import type { ClusterEvidence, NodeEvidence, ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
+import { listNodes, withoutNodes } from './members.ts';
 import type { RepairAction } from './plan-types.ts';
 import { COPY_DATABASE, PVE_DATABASE } from './pve-database.ts';
 
@@ -17,7 +19,6 @@ export interface CommandContext {
   readonly backupDirectory: string;
 }
 
-export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
 const AGENT_DATABASE = '/var/lib/ringmaster/tree/config.db';
 
 export const UNITS: Readonly<Record<ServiceName, string>> = {
@@ -25,18 +26,26 @@ export const UNITS: Readonly<Record<ServiceName, string>> = {
   pmxcfs: 'pve-cluster',
   qdevice: 'corosync-qdevice',
   pacemaker: 'pacemaker',
+  sbd: 'sbd',
+  'ha-crm': 'pve-ha-crm',
+  'ha-lrm': 'pve-ha-lrm',
 };
 
 /** Pacemaker elects a DC after dc-deadtime, 20 s by default. */
 const WAIT_S = 90;
 
-function controlUnit(verb: 'start' | 'stop', unit: string, hasSystemd: boolean): string {
+export function controlUnit(verb: 'start' | 'stop', unit: string, hasSystemd: boolean): string {
   if (!hasSystemd)
     return `service ${unit} ${verb} </dev/null >/dev/null 2>&1 || { echo '${unit} did not ${verb}.'; exit 1; }`;
   if (verb === 'stop') return `systemctl stop ${unit}`;
   return `systemctl reset-failed ${unit} 2>/dev/null
 systemctl start ${unit} || { journalctl -n 10 -o cat --no-pager -u ${unit}; exit 1; }`;
 }
+
+/** pmxcfs in local mode was started by hand, so it is not part of its unit. */
+export const STOP_PMXCFS_PROCESS = `pkill -x pmxcfs
+for _ in $(seq 60); do pidof pmxcfs >/dev/null || break; sleep 0.5; done
+! pidof pmxcfs >/dev/null || { echo 'pmxcfs did not stop.'; exit 1; }`;
 
 export const formatQnetdCommand = (hasSystemd: boolean): string =>
   `${hasSystemd ? 'systemctl unmask corosync-qnetd && systemctl enable corosync-qnetd || exit\n' : ''}${controlUnit('start', 'corosync-qnetd', hasSystemd)}`;
@@ -93,7 +102,7 @@ export function formatCommand(action: RepairAction, node: NodeEvidence, context:
   const status = isAgent ? `${agent} pvecm status` : 'corosync-quorumtool -s -i';
   const seconds = WAIT_S + Math.ceil(evidenceTimeouts(text).membershipMs / 1000);
   // Each call of our agent starts Node.js, which is too slow for faster polling.
-  const pollsPerSecond = isAgent ? 1 : 2;
+  const pollsPerSecond = isAgent ? 1 : 4;
   const waitUntil = (condition: string, failure: string): string => `for _ in $(seq ${seconds * pollsPerSecond}); do
   ${condition} && exit 0
   sleep ${1 / pollsPerSecond}
@@ -123,6 +132,16 @@ ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
     }
     case 'install-file':
       return `sync ${staged} && mv -f ${staged} ${file} && sync ${quote(`${root}/etc/corosync`)}`;
+    case 'unlist-nodes': {
+      const temporary = quote(`${root}${DISK_FILE}.unlisted`);
+      const shorter = withoutNodes(
+        text,
+        listNodes(text).filter(({ name }) => action.names.includes(name)),
+      );
+      return `${formatUpload(shorter, temporary, action.digest)}\nsync ${temporary} && mv -f ${temporary} ${file}`;
+    }
+    case 'stop-local-pmxcfs':
+      return STOP_PMXCFS_PROCESS;
     case 'reload':
       return isAgent ? `${agent} service reload engine` : 'corosync-cfgtool -R';
     case 'publish-file': {
@@ -170,6 +189,11 @@ done`;
       return waitUntil(
         `count=$(${status} 2>/dev/null | sed -n 's/^Nodes: *//p')\n  [ "\${count:-0}" -ge ${action.count} ]`,
         `Fewer than ${action.count} nodes are online. Check the network and the firewall.`,
+      );
+    case 'wait-for-nodelist':
+      return waitUntil(
+        `[ "$(corosync-cmapctl nodelist.node | grep -c '[.]nodeid ')" = ${action.count} ]`,
+        'Corosync has not loaded the nodelist.',
       );
     case 'wait-for-quorum':
       return waitUntil(`${status} 2>/dev/null | grep -q '^Quorate: *Yes'`, 'The cluster has no quorum.');

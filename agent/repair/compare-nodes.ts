@@ -45,8 +45,9 @@ export function compareNodes(
   running: ReadonlyMap<NodeEvidence, string>,
   evidence: ClusterEvidence,
 ): NodeComparison[] {
-  const compare = (name: string, node: NodeEvidence, isMember: boolean): NodeComparison => {
-    const loaded = running.get(node);
+  const compare = (name: string, planned: NodeEvidence, isMember: boolean): NodeComparison => {
+    const node = evidence.nodes.find(({ hostId }) => hostId === planned.hostId) ?? planned;
+    const loaded = running.get(planned);
     const state = node.ring === null ? 'stopped' : node.ring.isQuorate ? 'quorate' : 'no-quorum';
     return {
       name,
@@ -59,7 +60,7 @@ export function compareNodes(
       log: node.log,
     };
   };
-  const others = evidence.nodes.filter((host) => !members.some(({ node }) => node === host));
+  const others = evidence.nodes.filter((host) => !members.some(({ node }) => node.hostId === host.hostId));
   const hasNodelist = members.length + missing.length + remote.length > 0;
   const unread = {
     hostId: null,
@@ -71,7 +72,7 @@ export function compareNodes(
     log: [],
   } as const;
   return [
-    ...members.map(({ name, node }) => compare(name, node, true)),
+    ...members.map(({ name, node }) => compare(name, node, node.isCleared !== true)),
     ...others.map((node) => compare(shortName(node.hostname), node, !hasNodelist)),
     ...[...remote, ...missing]
       .filter(({ name }) => !others.some(({ hostname }) => shortName(hostname) === name))

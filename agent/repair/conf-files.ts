@@ -1,6 +1,14 @@
 /** Validates, fixes and compares the copies of corosync.conf that a repair finds. */
 import { changesBetween } from '../conf/difference.ts';
-import { configVersionOf, findEngineErrors, parse, plannedChanges } from '../conf/index.ts';
+import {
+  applyEdits,
+  configVersionOf,
+  diagnose,
+  findEngineErrors,
+  model,
+  parse,
+  plannedChanges,
+} from '../conf/index.ts';
 import { syntaxErrorOf, type Diagnostic, type Dialect } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { recoverRunningConf } from '../conf/running-conf.ts';
@@ -9,17 +17,43 @@ import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
 
 export const splitAtHiddenKey = (text: string): string[] => text.split(/(?<=^[ \t]*key[ \t]*:[ \t]*)\(hidden\)/m);
 
-const listErrors = (text: string, dialect: Dialect): Diagnostic[] => findEngineErrors(text, { dialect });
+/** Corosync starts without a quorum provider, but Pacemaker and pmxcfs then never get quorum. */
+const findMissingProvider = (text: string, { dialect, kind }: ClusterEvidence): Diagnostic[] =>
+  (kind !== 'pacemaker' && kind !== 'proxmox') || model(parse(text)).quorum.provider !== null
+    ? []
+    : diagnose(text, { dialect }).filter(
+        ({ message, rule }) => rule === 'no-quorum' || message.includes('corosync_votequorum'),
+      );
 
 /** Some of our rules are stricter than Corosync, so a file that `corosync -t` has accepted on a node has no errors. */
-export function findErrors(text: string, { dialect, nodes }: ClusterEvidence): Diagnostic[] {
+export function findErrors(text: string, evidence: ClusterEvidence): Diagnostic[] {
+  const { dialect, nodes } = evidence;
   const isAccepted = nodes.some(
     ({ diskConf, startCheck }) =>
       startCheck?.isAccepted === true && diskConf !== null && haveSameSettings(diskConf, text),
   );
-  const errors = listErrors(text, dialect);
-  if (isAccepted && syntaxErrorOf(errors) === null) return [];
-  return errors.filter(({ line }) => text.split('\n')[line - 1]?.endsWith(HIDDEN_KEY) !== true);
+  const found = findEngineErrors(text, { dialect });
+  const errors =
+    isAccepted && syntaxErrorOf(found) === null
+      ? []
+      : found.filter(({ line }) => text.split('\n')[line - 1]?.endsWith(HIDDEN_KEY) !== true);
+  return errors.length > 0 ? errors : findMissingProvider(text, evidence);
+}
+
+const MAX_FIXES = 20;
+
+/** Applies the editor's quick fixes, one at a time. `fixes`: what they have changed besides the syntax. */
+export function fixErrors(text: string, evidence: ClusterEvidence): { text: string; fixes: string[] } {
+  let fixed = fixSyntax(text, evidence.dialect);
+  const fixes: string[] = [];
+  while (fixes.length < MAX_FIXES && fixed.trim() !== '') {
+    const errors = findErrors(fixed, evidence);
+    const { fix = null, line } = syntaxErrorOf(errors) ?? errors.find((error) => error.fix !== null) ?? {};
+    if (fix === null) break;
+    fixed = applyEdits(fixed, fix.edits);
+    fixes.push(`${fix.title} (line ${line})`);
+  }
+  return { text: fixed, fixes };
 }
 
 export const isValid = (text: string | null, evidence: ClusterEvidence): text is string =>

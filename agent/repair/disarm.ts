@@ -3,9 +3,9 @@ import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { nodeNames, type Member } from './members.ts';
-import type { Findings, RepairStep } from './plan-types.ts';
-
-type Step = Omit<RepairStep, 'id'>;
+import type { Findings } from './plan-types.ts';
+import type { Restarts } from './restarts.ts';
+import type { Step } from './step.ts';
 
 export interface Disarming extends Findings {
   /** Each has one step, or none. */
@@ -26,15 +26,13 @@ const isQuorate = ({ node }: Member): boolean => node.ring?.isQuorate === true;
 const describeResets = (names: readonly string[]): string =>
   `The HA watchdog is armed on ${listed(names)}, which ${isOrAre(names)} without quorum, so HA cannot be disarmed there. The watchdog resets a node about 60 s after it lost quorum, unless quorum returns first. A reset stops the guests on that node and interrupts the repair: regenerate the plan after the boot.`;
 
-/** `starting`: the members on which Corosync starts or restarts. */
 export function planDisarming(
   members: readonly Member[],
-  starting: readonly Member[],
+  { starting }: Restarts,
   { disarming }: ClusterEvidence,
 ): Disarming {
   const doomed = nodeNames(members.filter((member) => isArmed(member) && !isQuorate(member)));
   const warnings = doomed.length === 0 ? [] : [describeResets(doomed)];
-  // A partition restarts as a whole or not at all.
   const held = starting.filter(isQuorate);
   const [first] = held;
   if (disarming === null || first === undefined || !held.some(isArmed)) return { before: [], after: [], warnings };

@@ -1,18 +1,22 @@
 /** The input of the repair planner: what each reachable host reports about itself. It holds no key, only digests. */
 import type { Dialect } from '../conf/index.ts';
 import type { StrayRole } from '../health/cluster/identify.ts';
+import type { PacemakerStatus } from '../health/observation/observation.ts';
 import type { InterfaceAddress } from '../health/readers/machine-questions.ts';
+import type { HaManager } from '../health/readers/proxmox-ha.ts';
+import type { NetworkEvidence } from './network/evidence.ts';
 
 /** `plain` is Corosync without Pacemaker. */
 export type ClusterKind = 'agent' | 'proxmox' | 'pacemaker' | 'plain';
 
 /** `corosync` also stands for the bundled engine, and `pmxcfs` for pve-cluster. */
-export type ServiceName = 'corosync' | 'pmxcfs' | 'qdevice' | 'pacemaker';
+export type ServiceName = 'corosync' | 'pmxcfs' | 'qdevice' | 'pacemaker' | 'sbd' | 'ha-crm' | 'ha-lrm';
 
 export interface ServiceEvidence {
   readonly isRunning: boolean;
   /** Null without systemd, and where our agent decides what starts at boot. */
   readonly boot: 'enabled' | 'disabled' | 'masked' | null;
+  readonly hasFailed?: boolean;
 }
 
 /** The membership as one node sees it. */
@@ -24,8 +28,8 @@ export interface RingEvidence {
   readonly totalVotes: number;
   readonly expectedVotes: number;
   readonly hasQDeviceVote: boolean;
-  /** The nodes that knet reaches. They need not be members. */
-  readonly connectedPeers: readonly number[];
+  /** The links on which knet reaches a node. It need not be a member. */
+  readonly connectedLinks: readonly { readonly peer: number; readonly link: number }[];
   /** The addresses that this node's entry resolved to when Corosync started. */
   readonly boundAddresses: readonly string[];
   /** Null when the file has no config_version. */
@@ -66,6 +70,8 @@ export interface HaEvidence {
   readonly hasFencing: boolean;
   /** The HA of Proxmox VE resets this node 60 s after it has lost quorum. */
   readonly isWatchdogArmed: boolean;
+  /** The cluster property stop-all-resources of Pacemaker is set. */
+  readonly stopsAll?: boolean;
 }
 
 export interface HostLogin {
@@ -89,14 +95,18 @@ export interface NodeEvidence extends HostLogin {
   readonly backupConf: string | null;
   /** A file drafted from the CIB; null unless the file on disk is empty or missing. */
   readonly draftedConf: string | null;
+  /** The file that an interrupted repair has uploaded and not installed. */
+  readonly stagedConf: string | null;
   /** The result of `corosync -t`; null when it did not run. */
   readonly startCheck: { readonly isAccepted: boolean; readonly message: string } | null;
   /** The version of the package corosync; null when it is not known. */
   readonly corosyncPackage: string | null;
   /** Null while Corosync is not running. */
   readonly ring: RingEvidence | null;
-  /** `isFloating`: a secondary address or a host route, such as that of a service. */
-  readonly addresses: readonly (InterfaceAddress & { readonly isFloating: boolean })[];
+  /** `isFloating`: a secondary address or a host route, such as that of a service. `isMissing`: only the network configuration has it. */
+  readonly addresses: readonly (InterfaceAddress & { readonly isFloating: boolean; readonly isMissing?: boolean })[];
+  /** Null while all links work, and when it could not be read. */
+  readonly network: NetworkEvidence | null;
   /** The host names of the nodelist that resolve on this node. */
   readonly resolved: ReadonlyMap<string, string>;
   readonly hostsFile: string;
@@ -109,15 +119,28 @@ export interface NodeEvidence extends HostLogin {
   /** pmxcfs runs without a cluster, as after `pmxcfs -l`. */
   readonly isLocalMode: boolean;
   readonly hasDlm: boolean;
+  /** Its process runs, but does not answer. */
+  readonly isCorosyncSilent: boolean;
+  /** The units whose processes are stopped by a signal. */
+  readonly pausedUnits: readonly string[];
+  /** Of the QDevice client. `ca`: the digest of the CA. Null without a database, and missing when that is not known. */
+  readonly certificates?: { readonly ca: string | null; readonly isValid: boolean } | null;
   /** The TCP port of the QDevice server accepts connections from this node; null when that is not known. */
   readonly reachesQnetd: boolean | null;
   /** The addresses of unreachable nodes that respond to this node. */
   readonly respondingAddresses: readonly string[];
   readonly store: StoreEvidence | null;
   readonly ha: HaEvidence | null;
+  /** What Pacemaker, or the HA manager of Proxmox VE, reports there now. */
+  readonly pacemaker: PacemakerStatus | null;
+  readonly haManager: HaManager | null;
+  /** The guests of Proxmox VE that run there: `vm:100`. */
+  readonly guests: readonly string[];
   readonly log: readonly string[];
   /** The facts that could not be read. Nothing is planned while there are any. */
   readonly gaps: readonly string[];
+  /** Set by the planner for a stray that the repair brings back. */
+  readonly isCleared?: boolean;
 }
 
 interface QnetdEvidence extends HostLogin {
@@ -125,6 +148,8 @@ interface QnetdEvidence extends HostLogin {
   readonly service: ServiceEvidence;
   /** The ids of this cluster's nodes that are connected to it. */
   readonly clients: readonly number[];
+  /** The digest of its CA; null when it could not be read. */
+  readonly ca: string | null;
 }
 
 export interface ClusterEvidence {
@@ -137,7 +162,7 @@ export interface ClusterEvidence {
   /** The ids of nodes whose host responds to the app, although the app cannot log in. */
   readonly respondingNodes: readonly number[];
   /** The listed nodes whose host is reachable, but is no node of this cluster any more. */
-  readonly strays?: readonly { readonly nodeId: number; readonly role: StrayRole }[];
+  readonly strays: readonly { readonly nodeId: number; readonly hostId: string; readonly role: StrayRole }[];
   /** The QDevice server, if it is in the host list. */
   readonly qnetd: QnetdEvidence | null;
   /** How HA is disarmed; null except on Proxmox VE. `isPerNode`: the commands run on every node, and not once. */

@@ -5,9 +5,12 @@ import type { BaseConf } from './choose-conf.ts';
 import { describeChanges, findErrors, isCopyOf, isValid } from './conf-files.ts';
 import { hasSharedConf, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import type { RepairCause } from './plan-types.ts';
+import type { UnloadedEdit } from './unloaded-edit.ts';
 
 export const DISK_FILE = '/etc/corosync/corosync.conf';
 export const SHARED_FILE = '/etc/pve/corosync.conf';
+
+const RUNNING = 'The running configuration';
 
 interface Fault {
   readonly name: string;
@@ -20,12 +23,15 @@ export function findFileCauses(
   members: readonly { readonly name: string; readonly node: NodeEvidence }[],
   running: ReadonlyMap<NodeEvidence, string>,
   evidence: ClusterEvidence,
+  edits: readonly UnloadedEdit[],
 ): RepairCause[] {
   const invalid: Fault[] = [];
   const different: Fault[] = [];
   const isBaseValid = isValid(base.text, evidence);
   const compare = (name: string, subject: string, copy: string): void => {
     if (!isBaseValid || isCopyOf(copy, base.text, evidence)) return;
+    // That has a cause of its own.
+    if (subject !== RUNNING && edits.some(({ copies }) => copies.includes(copy))) return;
     const version = configVersionOf(copy);
     const wanted = configVersionOf(base.text);
     const text =
@@ -47,18 +53,19 @@ export function findFileCauses(
     }
     const loaded = running.get(node);
     if (loaded !== undefined && !(base.isAgreed && configVersionOf(loaded) === configVersionOf(base.text)))
-      compare(name, 'The running configuration', loaded);
+      compare(name, RUNNING, loaded);
   }
   return [
     ...summarize('invalid-file', 'corosync.conf is invalid, empty or missing', invalid),
-    ...summarize('files-differ', 'corosync.conf is outdated or different', different),
+    ...summarize('files-differ', "corosync.conf differs from the cluster's", different),
   ];
 }
 
 function describeInvalid(copy: string | null, evidence: ClusterEvidence): string {
   if (copy === null) return 'does not exist.';
   const [error] = copy.trim() === '' ? [] : findErrors(copy, evidence);
-  return error === undefined ? 'is empty.' : `has an error in line ${error.line}: ${error.message}`;
+  if (error === undefined) return 'is empty.';
+  return `has an error in line ${error.line}: ${error.message}${error.fix === null ? '' : ` Quick fix: ${error.fix.title}.`}`;
 }
 
 function summarize(kind: RepairCause['kind'], title: string, faults: readonly Fault[]): RepairCause[] {

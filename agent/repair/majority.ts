@@ -1,15 +1,22 @@
 /** Decides whether the reachable nodes can have quorum, and guards every way of getting it with fewer votes. */
 import { plainAddress } from '../conf/address.ts';
 import { changesVotes } from '../conf/difference.ts';
-import { fitVotes, model, parse, removeKey, removeNode, setValue, withoutDevice } from '../conf/index.ts';
+import { fitVotes, model, parse, removeKey, setValue, withoutDevice } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { couldHaveQuorum, twoQuorumsOf } from '../conf/two-quorums.ts';
 import { counted, isOrAre } from '../counted.ts';
-import { STRAY_STATES } from '../health/cluster/identify.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
 import { isValid, listChanges } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import { listNodes, matchNodes, nodeNames, ownsAddress, type ListedNode, type Roster } from './members.ts';
+import {
+  listNodes,
+  matchNodes,
+  nodeNames,
+  ownsAddress,
+  withoutNodes,
+  type ListedNode,
+  type Roster,
+} from './members.ts';
 import type { Findings, MissingNodesChoice, RepairCause } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 
@@ -27,10 +34,7 @@ export function reachesMajority(text: string, roster: Roster, hasQDeviceVote: bo
 
 /** Like pcs, it sets two_node for a Pacemaker pair without a QDevice. */
 export function removeNodes(text: string, nodes: readonly ListedNode[], { kind }: ClusterEvidence): string {
-  const rest = nodes.reduce((before, { nodeId }) => {
-    const removed = removeNode(before, nodeId);
-    return removed.ok ? removed.value : before;
-  }, text);
+  const rest = withoutNodes(text, nodes);
   const count = model(parse(rest)).nodelist.length;
   if (count === 1) return fitVotes(removeKey(withoutDevice(rest), 'quorum', 'two_node'));
   const fitted = fitVotes(rest);
@@ -45,7 +49,7 @@ function findSignOfLife({ entry, name, nodeId }: ListedNode, evidence: ClusterEv
     return 'Corosync is running there';
   if (evidence.respondingNodes.includes(nodeId)) return 'the app can reach its host';
   if (evidence.qnetd?.clients.includes(nodeId) === true) return 'it is connected to the QDevice server';
-  const peer = evidence.nodes.find(({ ring }) => ring?.connectedPeers.includes(nodeId) === true);
+  const peer = evidence.nodes.find(({ ring }) => ring?.connectedLinks.some((link) => link.peer === nodeId) === true);
   if (peer !== undefined) return `${peer.hostname} has a working link to it`;
   const responding = new Set(evidence.nodes.flatMap((node) => node.respondingAddresses.map(plainAddress)));
   const found = entry.addresses.find(
@@ -75,10 +79,13 @@ interface Situation {
   readonly roster: Roster;
   readonly restarts: Restarts;
   readonly hasQDeviceVote: boolean;
+  /** The names of the strays. The app sees that they are not running as nodes of this cluster. */
+  readonly strays: readonly string[];
 }
 
 export function planMajority(situation: Situation): Majority {
-  const { base, before, choice, evidence, hasQDeviceVote, restarts, roster, text } = situation;
+  const { base, before, choice, evidence, hasQDeviceVote, restarts, roster, strays, text } = situation;
+  const missing = before.missing.filter(({ name }) => !strays.includes(name));
   const staysQuorate = restarts.anchor?.isQuorate === true;
   const hasVotes = staysQuorate || reachesMajority(text, roster, hasQDeviceVote);
   const lowers = !hasVotes && choice !== 'wait' && roster.missing.length > 0;
@@ -86,8 +93,8 @@ export function planMajority(situation: Situation): Majority {
   const votes = presentOf(roster).reduce((sum, { entry }) => sum + entry.votes, deviceVotes);
   const rewrites = listChanges(base, text).some(changesVotes);
   // A QDevice that gets its one vote takes nothing from the missing nodes that they could use.
-  const excluded = lowers || (rewrites && choice !== 'wait') || gainsWeight(situation) ? before.missing : [];
-  const names = nodeNames(before.missing);
+  const excluded = lowers || (rewrites && choice !== 'wait') || gainsWeight(situation) ? missing : [];
+  const names = nodeNames(missing);
   const isLost = !staysQuorate && !reachesMajority(base, before, hasQDeviceVote) && names.length > 0;
   const split = rewrites ? twoQuorumsOf(model(parse(text)), evidence.dialect) : null;
   const dropped = presentOf(before).filter(({ name }) => !nodeNames(presentOf(roster)).includes(name));
@@ -103,7 +110,7 @@ export function planMajority(situation: Situation): Majority {
     willBeQuorate: hasVotes || lowers,
     expectedVotes: lowers ? votes : null,
     isHeldByQDevice,
-    causes: names.length === 0 ? [] : [describeMissing(before.missing, isLost, choice, evidence)],
+    causes: names.length === 0 ? [] : [describeMissing(missing, isLost, choice, evidence)],
     blockers: [
       ...(losesQuorum
         ? [`Corosync must restart, and would not regain quorum without ${listed(names) || 'the QDevice'}.`]
@@ -177,30 +184,18 @@ function describeMissing(
   evidence: ClusterEvidence,
 ): RepairCause {
   const nodes = nodeNames(missing);
-  const roleOf = (node: ListedNode) => evidence.strays?.find(({ nodeId }) => nodeId === node.nodeId)?.role;
-  const strays = missing.flatMap((node) => {
-    const role = roleOf(node);
-    return role === undefined ? [] : { name: node.name, state: `${node.name} ${STRAY_STATES[role]}` };
-  });
-  const silent = missing.filter((node) => roleOf(node) === undefined);
-  const details = [...Map.groupBy(silent, (node) => findSignOfLife(node, evidence))].map(([sign, some]) => {
+  const details = [...Map.groupBy(missing, (node) => findSignOfLife(node, evidence))].map(([sign, some]) => {
     const names = nodeNames(some);
     return sign === null
       ? `${listed(names)} may be powered off, or still running but disconnected from the network.`
       : `${listed(names)} ${isOrAre(names)} running (${sign}) but not in the cluster, and the app cannot log in there.`;
   });
-  const start = [
-    ...(silent.length === 0 ? [] : [`Start ${listed(nodeNames(silent))}, and make sure that the app can log in.`]),
-    ...strays.map(({ name }) => `Remove ${name} from the cluster, then join it again.`),
-  ].join(' ');
+  const start = `Start ${listed(nodes)}, and make sure that the app can log in.`;
   const votes = counted(
     missing.reduce((sum, { entry }) => sum + entry.votes, 0),
     'vote',
   );
-  const unreachable = [
-    ...(silent.length === 0 ? [] : [`${listed(nodeNames(silent))} ${isOrAre(nodeNames(silent))} unreachable`]),
-    ...strays.map(({ state }) => state),
-  ].join(', and ');
+  const unreachable = `${listed(nodes)} ${isOrAre(nodes)} unreachable`;
   return isLost
     ? {
         kind: 'no-majority',

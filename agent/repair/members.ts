@@ -1,5 +1,5 @@
 /** Matches the reachable hosts with the nodes of a corosync.conf, and finds the partitions that they form. */
-import { model, parse, plainAddress, type ConfNode } from '../conf/index.ts';
+import { configVersionOf, model, parse, plainAddress, removeNode, type ConfNode } from '../conf/index.ts';
 import { proxmoxName } from '../conf/named-node.ts';
 import { fixSyntax, shortName } from '../health/observation/configured-cluster.ts';
 import { isMajority } from '../quorum/majority.ts';
@@ -29,6 +29,8 @@ export interface Partition {
   readonly isQuorate: boolean;
   /** It has quorum by the votes of its configuration, and not only because the expected votes were lowered. */
   readonly hasMajority: boolean;
+  /** It has quorum only because the other nodes were deleted from its file. */
+  readonly isFork: boolean;
 }
 
 export const nodeNames = (nodes: readonly { readonly name: string }[]): string[] => nodes.map(({ name }) => name);
@@ -38,7 +40,7 @@ export const ownsAddress = (node: NodeEvidence, address: string): boolean =>
   node.addresses.some((own) => plainAddress(own.address) === plainAddress(node.resolved.get(address) ?? address));
 
 /**
- * A host that was reinstalled or separated may still have the name and the address of a node. It must join again: a copied file would
+ * A host that was reinstalled or separated may still have the name and the address of a node. It is a stray: a copied file alone would
  * let its own config.db or CIB compete with the cluster's.
  */
 export function selectClusterHosts({ dialect, name, nodes }: ClusterEvidence): NodeEvidence[] {
@@ -63,6 +65,12 @@ export function listNodes(text: string): ListedNode[] {
     entry,
   }));
 }
+
+export const withoutNodes = (text: string, nodes: readonly Pick<ListedNode, 'nodeId'>[]): string =>
+  nodes.reduce((rest, { nodeId }) => {
+    const removed = removeNode(rest, nodeId);
+    return removed.ok ? removed.value : rest;
+  }, text);
 
 /** The name decides first, because addresses may have changed. A node id alone proves nothing: it may have been reused. */
 const MATCHES: readonly ((listed: ListedNode, node: NodeEvidence) => boolean)[] = [
@@ -118,19 +126,46 @@ export function findPartitions(
     ({ ring }) => ring?.members.join(),
   );
   return [...groups.values()]
-    .map((nodes) => ({
-      nodes,
-      memberIds: nodes[0]?.ring?.members ?? [],
-      isQuorate: nodes.some(({ ring }) => ring?.isQuorate),
-      hasMajority: nodes.some((node) => hasMajority(node, running.get(node))),
-    }))
+    .map((nodes) => {
+      const isQuorate = nodes.some(({ ring }) => ring?.isQuorate);
+      const isFork = isQuorate && wasForked(nodes, hosts, running);
+      const memberIds = nodes[0]?.ring?.members ?? [];
+      const hasVotes = nodes.some((node) => hasMajority(node, running.get(node)));
+      return { nodes, memberIds, isQuorate, isFork, hasMajority: hasVotes && !isFork };
+    })
     .sort(comparePartitions);
 }
 
 const comparePartitions = (a: Partition, b: Partition): number =>
   Number(b.hasMajority) - Number(a.hasMajority) ||
+  Number(a.isFork) - Number(b.isFork) ||
   Number(b.isQuorate) - Number(a.isQuorate) ||
   b.memberIds.length - a.memberIds.length;
+
+/** No removal changes the key, and none leaves the majority of the nodes outside with their files. */
+function wasForked(
+  nodes: readonly NodeEvidence[],
+  hosts: readonly NodeEvidence[],
+  running: ReadonlyMap<NodeEvidence, string>,
+): boolean {
+  const [first] = nodes;
+  if (first === undefined || !running.has(first)) return false;
+  const own = running.get(first) ?? '';
+  const listed = matchNodes(own, hosts).members.map(({ node }) => node);
+  const omitted = hosts.filter((host) => !listed.includes(host) && host.isCleared !== true);
+  return omitted.some((host) => {
+    const text = running.get(host) ?? host.diskConf ?? '';
+    const found = matchNodes(text, hosts).members.map(({ node }) => node);
+    const size = listNodes(text).length;
+    if (!found.includes(host) || !found.includes(first) || isMajority(listNodes(own).length, size)) return false;
+    const hasOtherKey = host.key !== null && first.key !== null && host.key.digest !== first.key.digest;
+    const outside = omitted.filter((other) => found.includes(other));
+    // After a removal for good, the former nodes may return with their older file.
+    const isOlder =
+      (configVersionOf(text) ?? 0) < (configVersionOf(own) ?? 0) || outside.every(({ ring }) => !ring?.isQuorate);
+    return hasOtherKey || (isMajority(outside.length, size) && !isOlder);
+  });
+}
 
 function hasMajority({ ring }: NodeEvidence, text: string | undefined): boolean {
   if (ring?.isQuorate !== true) return false;

@@ -4,6 +4,7 @@
  */
 import { listed } from '../conf/named-node.ts';
 import { isRunning, type ClusterEvidence, type StoreEvidence } from './evidence.ts';
+import { GUEST_FILE } from './guests.ts';
 import { nodeNames, type Member, type Partition } from './members.ts';
 import type { DataChoice, Findings } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
@@ -29,7 +30,7 @@ const MAX_NAMED = 12;
 
 /** The services rewrite these by themselves. corosync.conf has its own steps. */
 const VOLATILE =
-  /^(corosync\.conf|ha\/(manager_status|crm_commands)$|nodes\/[^/]+\/lrm_status|priv\/lock\/|(priv\/)?authkey\.)/;
+  /^(corosync\.conf|ha\/(manager_status|crm_commands)(\.tmp.*)?$|nodes\/[^/]+\/lrm_status|priv\/lock\/|(priv\/)?authkey\.)/;
 
 const compareStores = (a: StoreEvidence, b: StoreEvidence): number =>
   a.generation - b.generation || a.counter - b.counter;
@@ -72,9 +73,9 @@ export function planMerge(
     return { ...none, blockers: [`${wanted} has no ${subject} to keep.`] };
   // A partition with quorum is in production, whatever the counters say.
   const inUse = partitions.flatMap((partition) =>
-    copies.filter((copy) => copy.partition === partition && partition.isQuorate),
+    copies.filter((copy) => copy.partition === partition && partition.isQuorate && !partition.isFork),
   );
-  const kept = chosen ?? inUse[0] ?? highest;
+  const kept = chosen ?? inUse[0] ?? copies.find(({ partition }) => partition?.isFork !== true) ?? highest;
   const others = copies.filter((copy) => copy !== kept);
   const isContested = (copy: Copy): boolean =>
     compareStores(copy.store, kept.store) >= 0 || copy.partition?.isQuorate === true;
@@ -118,10 +119,13 @@ export function planMerge(
 }
 
 /** An entry that only an outdated copy has may have been deleted since, or created there. The two cannot be told apart. */
-function listLosses(loser: StoreEvidence, winner: StoreEvidence, isContested: boolean): string[] {
+export function listLosses(loser: StoreEvidence, winner: StoreEvidence, isContested: boolean): string[] {
+  // HA moves the file of a guest that it recovers, and a migration does too.
+  const guestOf = (name: string): string => name.replace(GUEST_FILE, '$2/$3');
+  const kept = new Map([...winner.entries].map(([name, entry]) => [guestOf(name), entry]));
   return [...loser.entries]
     .flatMap(([name, { changedAt, stamp }]) => {
-      const other = winner.entries.get(name);
+      const other = kept.get(guestOf(name));
       if (VOLATILE.test(name) || other?.stamp === stamp) return [];
       if (other === undefined) return name;
       const isNewer = changedAt === null || other.changedAt === null ? isContested : changedAt >= other.changedAt;
@@ -130,5 +134,5 @@ function listLosses(loser: StoreEvidence, winner: StoreEvidence, isContested: bo
     .sort();
 }
 
-const abbreviate = (names: readonly string[]): string =>
+export const abbreviate = (names: readonly string[]): string =>
   listed(names.length <= MAX_NAMED ? names : [...names.slice(0, MAX_NAMED), `${names.length - MAX_NAMED} more`]);

@@ -8,6 +8,12 @@ import type { ServiceName } from './evidence.ts';
  */
 export type MissingNodesChoice = 'wait' | 'temporary' | 'permanent';
 
+/** How to treat listed nodes whose host was reinstalled, wiped or separated. */
+export type StrayChoice = 'rejoin' | 'remove';
+
+/** How to treat an edit of corosync.conf that the running cluster has not loaded. */
+export type FileEditChoice = 'undo' | 'complete';
+
 export interface RepairRequest {
   /** Replaces the proposed corosync.conf. */
   readonly text?: string | undefined;
@@ -15,15 +21,24 @@ export interface RepairRequest {
   readonly missingNodes?: MissingNodesChoice | undefined;
   /** The name of the node whose config.db or CIB is kept. */
   readonly keepDataOf?: string | undefined;
+  /** The default is `rejoin`. */
+  readonly strayNodes?: StrayChoice | undefined;
+  /** The default is `undo`, which needs a confirmation. */
+  readonly fileEdit?: FileEditChoice | undefined;
 }
 
 export type CauseKind =
   | 'invalid-file'
   | 'files-differ'
+  | 'unloaded-edit'
   | 'address-changed'
+  | 'name-resolution'
+  | 'network'
+  | 'not-a-member'
   | 'authkey'
   | 'service-stopped'
   | 'service-masked'
+  | 'service-hung'
   | 'no-majority'
   | 'qdevice'
   | 'unreachable'
@@ -39,6 +54,14 @@ export interface RepairCause {
   readonly details: readonly string[];
   /** Set when the steps do not fix this cause: what the administrator can do. */
   readonly advice: string | null;
+  /** The commands for that advice, in their order. The administrator runs them as root; the app never does. */
+  readonly commands?: readonly ManualCommand[];
+}
+
+export interface ManualCommand {
+  /** The name of the node. */
+  readonly where: string;
+  readonly command: string;
 }
 
 export interface FileComparison {
@@ -68,20 +91,41 @@ export interface NodeComparison {
 /** The meaning of a step. commands.ts turns it into shell. */
 export type RepairAction =
   | { readonly kind: 'back-up' | 'create-key' | 'install-file' | 'reload' | 'publish-file' }
-  | { readonly kind: 'wait-for-quorum' | 'wait-for-qdevice' | 'wait-for-pacemaker' | 'start-qnetd' }
+  | {
+      readonly kind:
+        | 'stop-local-pmxcfs'
+        | 'wait-for-quorum'
+        | 'wait-for-qdevice'
+        | 'wait-for-pacemaker'
+        | 'start-qnetd';
+    }
   /** `digest`: of the key that arrives on standard input. Null for a new authkey, and for a file without totem.key. */
   | { readonly kind: 'copy-key' | 'check-file'; readonly digest: string | null }
   | { readonly kind: 'unmask' | 'enable' | 'stop' | 'start'; readonly service: ServiceName }
-  | { readonly kind: 'wait-for-members' | 'expect-votes' | 'prefer-data'; readonly count: number }
+  | { readonly kind: 'wait-for-members' | 'wait-for-nodelist' | 'expect-votes' | 'prefer-data'; readonly count: number }
+  | { readonly kind: 'unlist-nodes'; readonly names: readonly string[]; readonly digest: string | null }
   | { readonly kind: 'remove-nodes'; readonly names: readonly string[] };
+
+/** The files of these subjects have the commands: names.ts, stray-steps.ts, qdevice.ts and qdevice-certificates.ts. */
+type SubjectAction =
+  | { readonly kind: 'fix-hosts'; readonly hostname: string }
+  | {
+      readonly kind:
+        | 'clear-ha'
+        | 'stop-guests'
+        | 'clear-cib'
+        | 'copy-files'
+        | 'replace-database'
+        | 'update-certificates';
+    }
+  | { readonly kind: 'request-certificate' | 'sign-certificate' | 'import-certificate' | 'copy-certificates' }
+  | { readonly kind: 'remove-qdevice-client' };
 
 /** The app runs these with a timer on each node, which arms HA again if the app dies. `hostIds`: the quorate nodes. */
 type HaAction = { readonly kind: 'disarm-ha'; readonly hostIds: readonly string[] } | { readonly kind: 'arm-ha' };
 
-interface NodeCommand {
-  readonly where: string;
+interface NodeCommand extends ManualCommand {
   readonly hostId: string;
-  readonly command: string;
 }
 
 export interface RepairStep {
@@ -96,7 +140,7 @@ export interface RepairStep {
   readonly input: NodeCommand | null;
   /** For a step on several nodes: what the script runs in place of `command`. */
   readonly parts?: readonly NodeCommand[];
-  readonly action: RepairAction | HaAction;
+  readonly action: RepairAction | SubjectAction | HaAction;
 }
 
 interface ProposedConf {
@@ -126,6 +170,10 @@ export interface RepairPlan {
   readonly conf: ProposedConf;
   /** Null unless unreachable nodes are needed for a majority. */
   readonly missingNodes: { readonly names: readonly string[]; readonly selected: MissingNodesChoice } | null;
+  /** Null unless the host of a listed node is reachable, and no longer configured as that node. */
+  readonly strayNodes: { readonly names: readonly string[]; readonly selected: StrayChoice } | null;
+  /** Null unless these nodes have an edit of corosync.conf that the running cluster has not loaded. */
+  readonly fileEdit: { readonly names: readonly string[]; readonly selected: FileEditChoice } | null;
   /** Null unless copies of config.db or the CIB with different contents are about to merge. */
   readonly keepData: DataChoice | null;
   /** The reasons why the repair is refused. There are no steps while there are any. */

@@ -1,16 +1,60 @@
-/** Finds out why a QDevice does not vote, and whether it will after the repair. */
+/** Finds out why a QDevice does not vote, and whether it will after the repair. Also finds the rest of one that was half removed. */
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
+import { quote } from '../shell-word.ts';
 import { isRunning, type ClusterEvidence } from './evidence.ts';
 import { nodeNames, type Member } from './members.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
+import { formatCertificateRemoval, planCertificates } from './qdevice-certificates.ts';
 import type { Restarts } from './restarts.ts';
+import { stepOn, type Step } from './step.ts';
 
 export interface QDeviceRepair extends Findings {
   readonly willVote: boolean;
   readonly startsServer: boolean;
   /** Nodes that keep Corosync running, and restart only their QDevice client. */
   readonly restarting: readonly Member[];
+  /** The clients cannot connect whatever the repair does, so it does not start them. */
+  readonly isBlocked?: boolean;
+  /** These run while the clients are stopped. */
+  readonly steps: readonly Step[];
+}
+
+const NONE = { willVote: false, startsServer: false, restarting: [], steps: [] };
+
+/** A new setup fails while the old certificates exist. */
+function planLeftovers(members: readonly Member[], { kind }: ClusterEvidence, backupDirectory: string): QDeviceRepair {
+  // Debian's package enables the client, which then fails at every boot. Only certificates show that there was a QDevice.
+  const hasLeftovers = members.some(({ node }) => (node.certificates ?? null) !== null);
+  const left = members.filter(
+    ({ node: { hasSystemd, services } }) =>
+      hasSystemd && (services.qdevice?.hasFailed === true || (hasLeftovers && services.qdevice?.boot === 'enabled')),
+  );
+  const wasUsed = hasLeftovers || kind === 'proxmox';
+  if (kind === 'agent' || !wasUsed || left.length === 0) return NONE;
+  const nodes = nodeNames(left);
+  const details = left.map(
+    ({ name, node }) =>
+      `corosync-qdevice.service on ${name} ${node.services.qdevice?.hasFailed === true ? 'has failed' : 'starts at boot'}, but corosync.conf has no QDevice.`,
+  );
+  const command = `SYSTEMCTL_SKIP_SYSV=1 systemctl disable --now corosync-qdevice || exit
+systemctl reset-failed corosync-qdevice 2>/dev/null
+${formatCertificateRemoval(backupDirectory)}`;
+  const affected = members.filter((member) => left.includes(member) || (member.node.certificates ?? null) !== null);
+  return {
+    ...NONE,
+    causes: [
+      { kind: 'qdevice', nodes, title: `The QDevice is only half removed on ${listed(nodes)}`, details, advice: null },
+    ],
+    steps: affected.map((member) =>
+      stepOn(
+        member,
+        { kind: 'remove-qdevice-client' },
+        'Disable the QDevice client and delete its certificates',
+        command,
+      ),
+    ),
+  };
 }
 
 /** `base`: the file before the repair. */
@@ -19,26 +63,31 @@ export function planQDevice(
   text: string,
   { staying, starting }: Restarts,
   evidence: ClusterEvidence,
+  backupDirectory: string,
 ): QDeviceRepair {
   const { nodelist, quorum } = model(parse(text));
   const { device } = quorum;
-  const none = { willVote: false, startsServer: false, restarting: [] };
-  if (device === null) return none;
   const members = [...staying, ...starting];
+  if (device === null)
+    return model(parse(base)).quorum.device === null ? planLeftovers(members, evidence, backupDirectory) : NONE;
   const silent = staying.filter(({ node }) => node.ring?.hasQDeviceVote !== true);
   const isVoting = silent.length < staying.length;
-  const report = (some: readonly Member[], detail: string, advice: string | null): RepairCause[] => {
+  const report = (
+    some: readonly Member[],
+    detail: string,
+    advice: string | null,
+    commands: RepairCause['commands'] = [],
+  ): RepairCause[] => {
     const nodes = nodeNames(some);
-    return [
-      { kind: 'qdevice', nodes, title: `The QDevice is not voting for ${listed(nodes)}`, details: [detail], advice },
-    ];
+    const title = `The QDevice is not voting for ${listed(nodes)}`;
+    return [{ kind: 'qdevice', nodes, title, details: [detail], advice, commands }];
   };
-  if (silent.length === 0 && starting.length === 0) return { ...none, willVote: true };
+  if (silent.length === 0 && starting.length === 0) return { ...NONE, willVote: true };
 
   const weighted = nodelist.filter(({ votes }) => votes !== 1);
   if (!isVoting && device.algorithm === 'ffsplit' && weighted.length > 0) {
     const detail = 'The ffsplit algorithm needs exactly one vote for each node. Otherwise, the QDevice client exits.';
-    return { ...none, causes: report(members, detail, 'Set quorum_votes to 1 for every node.') };
+    return { ...NONE, causes: report(members, detail, 'Set quorum_votes to 1 for every node.') };
   }
   const { qnetd } = evidence;
   const startsServer = qnetd !== null && !qnetd.service.isRunning;
@@ -46,13 +95,33 @@ export function planQDevice(
   if (!startsServer && cutOff.length > 0) {
     const detail = `${device.host} does not accept connections on TCP port ${device.port}.`;
     const advice = `Start corosync-qnetd on ${device.host}, and check the firewall and the route to it.`;
-    return { ...none, willVote: isVoting, causes: report(cutOff, detail, advice) };
+    const commands = qnetd === null ? [{ where: device.host, command: 'systemctl enable --now corosync-qnetd' }] : [];
+    return { ...NONE, willVote: isVoting, causes: report(cutOff, detail, advice, commands) };
   }
   if (evidence.dialect === 'bundled') {
-    const advice = 'Run "pvecm qdevice status" on a node to see why.';
-    const causes = silent.length === 0 ? [] : report(silent, `The QDevice is on ${device.host}.`, advice);
-    return { ...none, willVote: silent.length === 0, causes };
+    const commands = nodeNames(silent.slice(0, 1)).map((where) => ({
+      where,
+      command: `${quote(evidence.agentProgram)} pvecm qdevice status`,
+    }));
+    const causes =
+      silent.length === 0 ? [] : report(silent, `The QDevice is on ${device.host}.`, 'Its status shows why.', commands);
+    return { ...NONE, willVote: silent.length === 0, causes };
   }
+  const { faults, steps } = planCertificates(text, members, evidence, backupDirectory);
+  const faulty = [...faults].filter(([{ node }]) => node.isCleared !== true);
+  const nodes = faulty.map(([{ name }]) => name);
+  const certificates: RepairCause = {
+    kind: 'qdevice',
+    nodes,
+    title: `The QDevice certificates are missing or do not match on ${listed(nodes)}`,
+    details: faulty.map(([{ name }, fault]) => `${name}: ${fault}`),
+    advice:
+      steps.length > 0
+        ? null
+        : `Add ${device.host} as a host, so that the repair can issue new certificates. If the QDevice is no longer wanted, delete the device section in the proposed corosync.conf.`,
+  };
+  if (faulty.length > 0 && steps.length === 0)
+    return { ...NONE, willVote: isVoting, isBlocked: true, causes: [certificates] };
   const restarting = silent.filter(({ node }) => isRunning(node, 'qdevice'));
   const oldVotes = model(parse(base)).quorum.device?.votes ?? device.votes;
   // With fewer than half of the nodes, ffsplit withholds its vote on purpose.
@@ -65,8 +134,14 @@ export function planQDevice(
           `The ffsplit algorithm needs "votes: 1" in the device section, but the current value is ${oldVotes}.`,
           null,
         )
-      : restarting.length > 0 && isEntitled && starting.length === 0
+      : restarting.length > 0 && isEntitled && starting.length === 0 && faulty.length === 0
         ? report(restarting, `The QDevice client is running, and ${device.host} accepts connections.`, null)
         : [];
-  return { willVote: isEntitled, startsServer, restarting: isEntitled ? restarting : [], causes };
+  return {
+    willVote: isEntitled,
+    startsServer,
+    restarting: restarting.filter((member) => isEntitled || faults.has(member)),
+    causes: [...(faulty.length === 0 ? [] : [certificates]), ...causes],
+    steps,
+  };
 }

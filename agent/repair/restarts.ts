@@ -1,13 +1,14 @@
-/** Decides which nodes keep running, which reload and which restart, and finds the nodes whose state no known cause explains. */
+/** Decides which nodes keep running, which reload and which restart. A majority keeps running whenever it can. */
 import { changesVotes } from '../conf/difference.ts';
 import { methodOf } from '../conf/effects.ts';
-import { configVersionOf, plannedChanges } from '../conf/index.ts';
+import { configVersionOf, model, parse, plannedChanges } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
+import { isMajority } from '../quorum/majority.ts';
 import { isBoundToOldAddress } from './addresses.ts';
 import { hasHiddenKey, type KeyRepair } from './authkey.ts';
 import { haveSameSettings, listChanges } from './conf-files.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
-import { nodeNames, type Member, type Partition, type Roster } from './members.ts';
+import { nodeNames, withoutNodes, type Member, type Partition, type Roster } from './members.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
 export interface Restarts extends Findings {
@@ -19,10 +20,16 @@ export interface Restarts extends Findings {
   /** They keep Corosync running, and stop Pacemaker until all nodes are online. */
   readonly pausing: readonly Member[];
   readonly needsReload: boolean;
+  /** A reload cannot change an address. So the running nodes load a nodelist without these nodes first, and then the full one. */
+  readonly relisted: readonly Member[];
+  /** They run apart from the staying nodes, and neither files nor keys explain that. */
+  readonly isolated: readonly Member[];
 }
 
 interface Situation {
   readonly evidence: ClusterEvidence;
+  /** The cluster's file before the repair, and the one that is installed. */
+  readonly original: string;
   readonly text: string;
   /** The file on every disk, if its settings may wait for the next restart. */
   readonly agreed: string | null;
@@ -30,10 +37,12 @@ interface Situation {
   readonly running: ReadonlyMap<NodeEvidence, string>;
   readonly partitions: readonly Partition[];
   readonly key: KeyRepair;
+  /** The nodes whose Corosync has resolved a host name wrongly. */
+  readonly misled: readonly string[];
 }
 
 export function planRestarts(situation: Situation): Restarts {
-  const { evidence, key, partitions, roster, running, text } = situation;
+  const { evidence, key, misled, partitions, roster, running, text } = situation;
   const { members } = roster;
   const membersOf = (partition: Partition): Member[] => members.filter(({ node }) => partition.nodes.includes(node));
   const isOutdated = ({ node }: Member): boolean => {
@@ -50,20 +59,25 @@ export function planRestarts(situation: Situation): Restarts {
     key.source !== null &&
     !hasHiddenKey(text) &&
     partition.nodes.every((node) => node.key?.isNewerThanProcess === true);
-  const rebound = members.filter(isBoundToOldAddress);
+  const rebound = members.filter((member) => !misled.includes(member.name) && isBoundToOldAddress(member));
   const mustRestart = (partition: Partition): boolean =>
     rebound.length > 0 ||
+    partition.isFork ||
     hasWrongKey(partition) ||
-    partition.nodes.some((node) => needsRestart(node, partition, situation));
+    membersOf(partition).some((member) => needsRestart(member, partition, situation, []));
 
   const candidates = partitions.filter((partition) => !mustRestart(partition));
   const [first] = partitions;
+  const spared =
+    first === undefined || candidates.includes(first) || hasWrongKey(first)
+      ? null
+      : spareMajority(first, rebound, situation);
   // A quorate partition that restarts must not be replaced by a smaller one that has different data.
   const anchor =
     first?.isQuorate === true
-      ? (candidates.find((partition) => partition === first) ?? null)
+      ? (partitions.find((partition) => partition === first && (spared !== null || candidates.includes(first))) ?? null)
       : (candidates.find((partition) => !mayHaveOldKey(partition)) ?? candidates[0] ?? null);
-  const staying = anchor === null ? [] : membersOf(anchor);
+  const { relisted, staying } = spared ?? { relisted: [], staying: anchor === null ? [] : membersOf(anchor) };
   const others = partitions.filter((partition) => partition !== anchor);
   const unexplained = others.filter(
     (partition) =>
@@ -78,9 +92,11 @@ export function planRestarts(situation: Situation): Restarts {
   const causes = [
     ...describe('address-changed', rebound, 'Corosync still uses an old address on', []),
     ...describe('authkey', notReloaded, 'The authkey was replaced after Corosync had started on', []),
-    ...describeIsolated(isolated, staying),
   ];
-  const needsReload = staying.some(isOutdated);
+  // Corosync 3.1 reads the authkey again at a reload. Without that, the nodes that start could have another key than the running ones.
+  const reloadsKey =
+    anchor !== null && evidence.kind !== 'agent' && mayHaveOldKey(anchor) && starting.length + key.receivers.length > 0;
+  const needsReload = staying.some(isOutdated) || relisted.length > 0 || reloadsKey;
   const changesRemote = roster.remote.filter(
     ({ nodeId }) => needsReload || anchor?.memberIds.includes(nodeId) !== true,
   );
@@ -101,20 +117,65 @@ export function planRestarts(situation: Situation): Restarts {
     first?.isQuorate === true && anchor === null
       ? ['Corosync restarts on all nodes, so the cluster has no quorum for a few seconds.']
       : [];
-  return { anchor, staying, starting, pausing, needsReload, causes, blockers, confirmations, warnings };
+  return {
+    anchor,
+    staying,
+    starting,
+    pausing,
+    needsReload,
+    relisted,
+    isolated,
+    causes,
+    blockers,
+    confirmations,
+    warnings,
+  };
 }
 
+/** Finds a majority of this partition that can keep running while the others restart. Our agent would undo the two reloads. */
+function spareMajority(
+  partition: Partition,
+  rebound: readonly Member[],
+  situation: Situation,
+): Pick<Restarts, 'relisted' | 'staying'> | null {
+  const { evidence, original, roster, text } = situation;
+  if (!partition.hasMajority || evidence.dialect !== 'corosync3') return null;
+  const changed = listChanges(original, text).flatMap((change) =>
+    change.kind === 'address' ? change.node.nodeId : [],
+  );
+  const relisted = roster.members.filter((member) => rebound.includes(member) || changed.includes(member.nodeId));
+  if (relisted.length > 0 && evidence.kind === 'agent') return null;
+  const staying = roster.members.filter(
+    (member) =>
+      partition.nodes.includes(member.node) &&
+      !relisted.includes(member) &&
+      !needsRestart(member, partition, situation, relisted),
+  );
+  const { nodelist, quorum } = model(parse(text));
+  const deviceVotes = quorum.device?.votes ?? 0;
+  const hasDeviceVote = staying.some(({ node }) => node.ring?.hasQDeviceVote);
+  const present = [...staying, ...roster.remote.filter(({ nodeId }) => partition.memberIds.includes(nodeId))];
+  const votes = present.reduce((sum, { entry }) => sum + entry.votes, hasDeviceVote ? deviceVotes : 0);
+  const all = nodelist.reduce((sum, node) => sum + node.votes, deviceVotes);
+  const keepsQuorum = isMajority(votes, all) || (quorum.twoNode && nodelist.length === 2);
+  return staying.length > 0 && keepsQuorum ? { relisted, staying } : null;
+}
+
+/** `relisted`: the nodes whose addresses do not count. */
 function needsRestart(
-  node: NodeEvidence,
+  { name, node }: Member,
   { isQuorate }: Partition,
-  { agreed, evidence, running, text }: Situation,
+  { agreed, evidence, misled, running, text }: Situation,
+  relisted: readonly Member[],
 ): boolean {
   const loaded = running.get(node);
+  if (misled.includes(name)) return true;
   if (agreed !== null && haveSameSettings(agreed, text)) return false;
   if (loaded === undefined) return !isQuorate && node.ring?.version !== configVersionOf(text);
   // A reload does not end wait_for_all, and the bundled engine does not take new votes without quorum.
   if (!isQuorate && listChanges(loaded, text).some(changesVotes)) return true;
-  return methodOf(plannedChanges(loaded, text, evidence.dialect)) !== 'reload';
+  const [before = loaded, after = text] = [loaded, text].map((conf) => withoutNodes(conf, relisted));
+  return methodOf(plannedChanges(before, after, evidence.dialect)) !== 'reload';
 }
 
 const listResources = (name: string, { ha }: NodeEvidence): string[] =>
@@ -154,14 +215,4 @@ function describe(
 ): RepairCause[] {
   const nodes = nodeNames(members);
   return nodes.length === 0 ? [] : [{ kind, nodes, title: `${title} ${listed(nodes)}`, details, advice: null }];
-}
-
-function describeIsolated(isolated: readonly Member[], staying: readonly Member[]): RepairCause[] {
-  const details = [
-    `${listed(nodeNames(isolated))} cannot reach ${listed(nodeNames(staying))}, although the configuration, the authkey and the addresses match.`,
-    ...isolated.flatMap(({ name, node }) => node.log.slice(-3).map((line) => `${name}: ${line}`)),
-  ];
-  const advice =
-    'Check the network between the nodes: cables, switches, MTU, and firewall rules for the UDP ports of Corosync.';
-  return describe('unknown', isolated, 'No known cause found for', details).map((cause) => ({ ...cause, advice }));
 }

@@ -1,6 +1,7 @@
 /** Finds the services that a node needs and that are stopped, masked or not enabled. */
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
+import { UNITS } from './commands.ts';
 import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { nodeNames, type Member } from './members.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
@@ -8,11 +9,12 @@ import type { Findings, RepairCause } from './plan-types.ts';
 export function describeService(service: ServiceName, { dialect, kind }: ClusterEvidence): string {
   if (service === 'corosync') return dialect === 'bundled' ? 'the cluster engine' : 'Corosync';
   if (service === 'pmxcfs') return kind === 'proxmox' ? 'pve-cluster' : 'pmxcfs';
-  return service === 'qdevice' ? 'the QDevice client' : 'Pacemaker';
+  if (service === 'qdevice') return 'the QDevice client';
+  return service === 'pacemaker' ? 'Pacemaker' : UNITS[service];
 }
 
 export const capitalize = (text: string): string =>
-  /^(pve-cluster|pmxcfs)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
+  /^(pve-|pmxcfs|sbd)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
 
 export function listNeededServices(text: string, evidence: ClusterEvidence): ServiceName[] {
   // The package alone does not mean that the cluster uses Pacemaker.
@@ -22,11 +24,13 @@ export function listNeededServices(text: string, evidence: ClusterEvidence): Ser
       : evidence.kind === 'pacemaker' &&
         evidence.nodes.some((node) => isRunning(node, 'pacemaker') || (node.ha?.resources.length ?? 0) > 0);
   const usesQDevice = model(parse(text)).quorum.device !== null && evidence.dialect !== 'bundled';
+  const usesHa = evidence.kind === 'proxmox' && evidence.nodes.some(({ ha }) => (ha?.resources.length ?? 0) > 0);
   return [
     ...(hasSharedConf(evidence) ? (['pmxcfs'] as const) : []),
     'corosync',
     ...(usesQDevice ? (['qdevice'] as const) : []),
     ...(usesPacemaker ? (['pacemaker'] as const) : []),
+    ...(usesHa ? (['ha-crm', 'ha-lrm'] as const) : []),
   ];
 }
 
@@ -53,16 +57,20 @@ export function checkServices(
   evidence: ClusterEvidence,
   isExplained: (member: Member) => boolean,
 ): Findings {
-  // On our agent, the evidence has Pacemaker only for the nodes that use it.
+  // On our agent, the evidence has Pacemaker only for the nodes that use it. The HA services are known only through systemd.
   const isUnused = ({ services }: Member['node'], service: ServiceName): boolean =>
-    evidence.kind === 'agent' && service === 'pacemaker' && services.pacemaker === undefined;
+    services[service] === undefined &&
+    (service.startsWith('ha-') || (evidence.kind === 'agent' && service === 'pacemaker'));
   const known = members.filter((member) => !areServicesUnknown(member));
+  const local = members.filter(({ node }) => node.isLocalMode);
   const causes = needed.flatMap((service): RepairCause[] => {
     const label = describeService(service, evidence);
     const masked = members.filter(({ node }) => node.services[service]?.boot === 'masked');
     const stopped = known.filter((member) => {
       const { node } = member;
-      if (isRunning(node, service) || masked.includes(member) || isUnused(node, service)) return false;
+      if (isRunning(node, service) || masked.includes(member) || isUnused(node, service) || node.isCleared)
+        return false;
+      if (service === 'pmxcfs' && node.isLocalMode) return false;
       if (service === 'corosync') return !isExplained(member);
       return service === 'pmxcfs' || isRunning(node, 'corosync');
     });
@@ -73,6 +81,7 @@ export function checkServices(
     };
     return [
       ...describe('service-masked', masked, 'masked'),
+      ...describe('service-stopped', service === 'pmxcfs' ? local : [], 'running in local mode'),
       ...describe(service === 'qdevice' ? 'qdevice' : 'service-stopped', stopped, 'not running'),
     ];
   });
@@ -82,14 +91,13 @@ export function checkServices(
         ? `${capitalize(describeService(service, evidence))} is not installed on ${name}. Install it first.`
         : [],
     ),
-    ...(node.isLocalMode
+    // A host in this state is a stray, unless no other node is left.
+    ...(evidence.kind === 'proxmox' &&
+    node.sharedConf === null &&
+    (node.isLocalMode || !isRunning(node, 'pmxcfs')) &&
+    !node.isCleared
       ? [
-          `pmxcfs is running in local mode on ${name}. Stop that process, start the pve-cluster service, and then regenerate the plan.`,
-        ]
-      : []),
-    ...(evidence.kind === 'proxmox' && node.sharedConf === null && !isRunning(node, 'pmxcfs')
-      ? [
-          `config.db on ${name} has no corosync.conf, so pve-cluster would start there in standalone mode. Join ${name} to the cluster again.`,
+          `config.db on ${name} has no corosync.conf, so it is a standalone host. Add a node that still has the cluster's config.db as a host.`,
         ]
       : []),
   ]);

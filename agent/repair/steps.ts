@@ -11,12 +11,16 @@ import type { Disarming } from './disarm.ts';
 import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
 import type { Majority } from './majority.ts';
-import type { Member } from './members.ts';
+import { listNodes, nodeNames, type Member } from './members.ts';
 import type { Merge } from './merge.ts';
 import type { RepairAction, RepairStep } from './plan-types.ts';
 import type { QDeviceRepair } from './qdevice.ts';
 import type { Restarts } from './restarts.ts';
 import { describeService, shouldEnable } from './services.ts';
+import { commandOn, stepOn, type Step } from './step.ts';
+import { clearHaStep, planRejoinSteps, replaceDatabaseStep, type StraySteps } from './stray-steps.ts';
+import { findReference, listCopiedResources } from './strays.ts';
+import type { Survey } from './survey.ts';
 
 interface Decisions extends CommandContext {
   readonly members: readonly Member[];
@@ -27,25 +31,37 @@ interface Decisions extends CommandContext {
   readonly majority: Majority;
   readonly merge: Merge;
   readonly disarming: Disarming;
+  readonly survey: Survey;
+  readonly nameSteps: readonly Step[];
   /** The nodes that leave the cluster for good. */
   readonly removed: readonly string[];
 }
 
-type Task = readonly [member: Member, action: RepairAction];
+/** A step that another file has worded, or an action whose command is in commands.ts. */
+type Task = Step | { readonly member: Member; readonly action: RepairAction };
 
-const on = (members: readonly Member[], action: RepairAction): Task[] => members.map((member) => [member, action]);
+const on = (members: readonly Member[], action: RepairAction): Task[] => members.map((member) => ({ member, action }));
 const when = (condition: boolean, tasks: readonly Task[]): readonly Task[] => (condition ? tasks : []);
 
-const listOutdated = ({ evidence, key, members, text }: Decisions): Member[] =>
+const listOutdated = ({ evidence, key, members, restarts, text }: Decisions): Member[] =>
   members.filter(
     (member) =>
-      !isCopyOf(member.node.diskConf, text, evidence) || (hasHiddenKey(text) && key.receivers.includes(member)),
+      !isCopyOf(member.node.diskConf, text, evidence) ||
+      restarts.relisted.length > 0 ||
+      (hasHiddenKey(text) && key.receivers.includes(member)),
   );
+
+const inlineKeyOf = ({ key, text }: Decisions): string | null =>
+  hasHiddenKey(text) ? (key.source?.node.inlineKeyDigest ?? null) : null;
+
+/** One step then installs its file and starts its services. */
+const needsNewDatabase = ({ node }: Member, { kind }: ClusterEvidence): boolean =>
+  kind === 'proxmox' && node.isCleared === true;
 
 function listPreparations(decisions: Decisions): Task[] {
   const { key, text } = decisions;
   const outdated = listOutdated(decisions);
-  if (hasHiddenKey(text)) return on(outdated, { kind: 'check-file', digest: key.source?.node.inlineKeyDigest ?? null });
+  if (hasHiddenKey(text)) return on(outdated, { kind: 'check-file', digest: inlineKeyOf(decisions) });
   const digest = key.isNew ? null : (key.source?.node.key?.digest ?? null);
   return [
     ...on(key.isNew && key.source !== null ? [key.source] : [], { kind: 'create-key' }),
@@ -57,7 +73,10 @@ function listPreparations(decisions: Decisions): Task[] {
 function listInstallations(decisions: Decisions): Task[] {
   const { evidence, members, services } = decisions;
   return [
-    ...on(listOutdated(decisions), { kind: 'install-file' }),
+    ...on(
+      listOutdated(decisions).filter((member) => !needsNewDatabase(member, evidence)),
+      { kind: 'install-file' },
+    ),
     ...services.flatMap((service) => [
       ...on(
         members.filter(({ node }) => node.services[service]?.boot === 'masked'),
@@ -71,11 +90,26 @@ function listInstallations(decisions: Decisions): Task[] {
   ];
 }
 
-function listChangeTasks(decisions: Decisions): Task[] {
+/** The uploaded file stays beside the shorter one, so that an interrupted repair still knows the nodes. */
+function listUnlisting(decisions: Decisions): Task[] {
+  const { relisted, staying } = decisions.restarts;
+  if (relisted.length === 0) return [];
+  return [
+    ...on(staying, { kind: 'unlist-nodes', names: nodeNames(relisted), digest: inlineKeyOf(decisions) }),
+    ...on(staying.slice(0, 1), { kind: 'reload' }),
+    ...on(staying, { kind: 'wait-for-nodelist', count: listNodes(decisions.text).length - relisted.length }),
+  ];
+}
+
+function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
   const { evidence, key, majority, members, merge, qdevice, removed, restarts, services, text } = decisions;
   const { anchor, staying } = restarts;
   // Two nodes with quorum could otherwise write past the version of the copy that is to be kept.
-  const starting = restarts.starting.toSorted((a, b) => Number(b === merge.keeper) - Number(a === merge.keeper));
+  const starting = restarts.starting.toSorted(
+    (a, b) =>
+      Number(b === merge.keeper) - Number(a === merge.keeper) ||
+      Number(a.node.isCleared ?? false) - Number(b.node.isCleared ?? false),
+  );
   const leader = [...staying, ...starting].slice(0, 1);
   const stops = (service: ServiceName): Member[] =>
     [
@@ -109,30 +143,38 @@ function listChangeTasks(decisions: Decisions): Task[] {
   const removeOn = (some: readonly Member[]): readonly Task[] =>
     when(removed.length > 0, on(some, { kind: 'remove-nodes', names: removed }));
   const startPmxcfs = (some: readonly Member[]): Task[] =>
-    on(
-      starts('pmxcfs').filter((member) => some.includes(member)),
-      { kind: 'start', service: 'pmxcfs' },
-    );
+    starts('pmxcfs')
+      .filter((member) => some.includes(member))
+      .flatMap((member) => [
+        ...on(member.node.isLocalMode ? [member] : [], { kind: 'stop-local-pmxcfs' }),
+        ...on([member], { kind: 'start', service: 'pmxcfs' }),
+      ]);
+  // pve-cluster starts Corosync too (Wants=), so it waits for the node's turn.
+  const startNode = (member: Member): Task[] =>
+    needsNewDatabase(member, evidence)
+      ? [replaceDatabaseStep(member)]
+      : [...startPmxcfs([member]), ...on([member], { kind: 'start', service: 'corosync' })];
   const installations = listInstallations(decisions);
   const stopTasks = (['qdevice', 'corosync'] as const).flatMap((service) =>
     on(stops(service), { kind: 'stop', service }),
   );
   const isPacemaker = evidence.kind === 'pacemaker';
+  // While it has quorum, our agent replaces a local file that differs from the one in /etc/pve.
+  const stopsFirst = evidence.kind === 'agent' || restarts.relisted.length > 0;
   return [
+    ...strays.stops,
     ...on(stops('pacemaker'), { kind: 'stop', service: 'pacemaker' }),
     // Once the file is installed, a new plan after an interruption would no longer know of the removed nodes.
     ...removeOn(isPacemaker ? stoppedCibs : []),
-    // While it has quorum, our agent replaces a local file that differs from the one in /etc/pve.
-    ...(evidence.kind === 'agent' ? [...stopTasks, ...installations] : [...installations, ...stopTasks]),
+    ...(stopsFirst ? [...stopTasks, ...listUnlisting(decisions), ...installations] : [...installations, ...stopTasks]),
+    ...qdevice.steps,
     ...when(restarts.needsReload, on(evidence.dialect === 'bundled' ? staying : leader, { kind: 'reload' })),
     ...(merge.keeper === null || merge.raiseTo === null
       ? []
       : on([merge.keeper], { kind: 'prefer-data', count: merge.raiseTo })),
     ...startPmxcfs(staying),
     ...starting.flatMap((member, index) => [
-      // pve-cluster starts Corosync too (Wants=), so it waits for the node's turn.
-      ...startPmxcfs([member]),
-      ...on([member], { kind: 'start', service: 'corosync' }),
+      ...startNode(member),
       ...on([member], { kind: 'wait-for-members', count: online + index + 1 }),
     ]),
     ...on(starts('qdevice'), { kind: 'start', service: 'qdevice' }),
@@ -140,6 +182,8 @@ function listChangeTasks(decisions: Decisions): Task[] {
     ...(majority.expectedVotes === null ? [] : on(leader, { kind: 'expect-votes', count: majority.expectedVotes })),
     ...when(regainsQuorum, on(leader, { kind: 'wait-for-quorum' })),
     ...when(needsPublishing, on(publisher, { kind: 'publish-file' })),
+    ...when(majority.willBeQuorate, strays.last),
+    ...(['ha-crm', 'ha-lrm'] as const).flatMap((service) => on(starts(service), { kind: 'start', service })),
     ...removeOn(evidence.kind === 'agent' ? leader : isPacemaker ? runningCibs : []),
     ...on(starts('pacemaker'), { kind: 'start', service: 'pacemaker' }),
     ...on(starts('pacemaker'), { kind: 'wait-for-pacemaker' }),
@@ -147,43 +191,55 @@ function listChangeTasks(decisions: Decisions): Task[] {
 }
 
 export function listSteps(decisions: Decisions): RepairStep[] {
-  const { disarming, evidence, key, members, qdevice, text } = decisions;
-  const preparations = listPreparations(decisions);
-  const changes = listChangeTasks(decisions);
-  const isChanging = [...preparations, ...changes].some(([, { kind }]) => !kind.startsWith('wait-'));
+  const { backupDirectory, disarming, evidence, key, members, nameSteps, qdevice, removed, survey, text } = decisions;
+  const reference = findReference(members);
+  const strays = planRejoinSteps(survey.rejoining, { evidence, reference, stopped: survey.stopped, backupDirectory });
+  const leaving = survey.strays.filter(
+    (stray) =>
+      evidence.kind === 'proxmox' &&
+      removed.includes(stray.name) &&
+      !stray.isForeign &&
+      listCopiedResources(stray, reference).length > 0,
+  );
+  const preparations = [
+    ...strays.first,
+    ...leaving.map(clearHaStep),
+    ...nameSteps,
+    ...strays.preparations,
+    ...listPreparations(decisions),
+  ];
+  const changes = listChangeTasks(decisions, strays);
+  const isChanging = [...preparations, ...changes].some(({ action }) => !action.kind.startsWith('wait-'));
   const { qnetd } = evidence;
   const startsServer = qdevice.startsServer && qnetd !== null;
   if (!isChanging && !startsServer) return [];
-  const toStep = ([{ name, node }, action]: Task): Omit<RepairStep, 'id'> => ({
-    title: describeAction(action, decisions),
-    where: name,
-    hostId: node.hostId,
-    command: formatCommand(action, node, decisions),
-    input:
-      (action.kind === 'copy-key' || (action.kind === 'check-file' && action.digest !== null)) && key.source !== null
-        ? {
-            where: key.source.name,
-            hostId: key.source.node.hostId,
-            command: formatReadKeyCommand(key.source.node, text),
-          }
-        : null,
-    action,
-  });
+  const toStep = (task: Task): Step => {
+    if (!('member' in task)) return task;
+    const { action, member } = task;
+    const { source } = key;
+    const readsKey = action.kind === 'copy-key' || ('digest' in action && action.digest !== null);
+    const input = readsKey && source !== null ? commandOn(source, formatReadKeyCommand(source.node, text)) : null;
+    return stepOn(
+      member,
+      action,
+      describeAction(action, decisions),
+      formatCommand(action, member.node, decisions),
+      input,
+    );
+  };
   const action = { kind: 'start-qnetd' } as const;
   const server = startsServer
     ? [
-        {
-          title: describeAction(action, decisions),
-          where: qnetd.hostname,
-          hostId: qnetd.hostId,
-          command: formatQnetdCommand(qnetd.hasSystemd),
-          input: null,
+        stepOn(
+          { name: qnetd.hostname, node: qnetd },
           action,
-        },
+          describeAction(action, decisions),
+          formatQnetdCommand(qnetd.hasSystemd),
+        ),
       ]
     : [];
   return [
-    ...when(isChanging, on(members, { kind: 'back-up' })).map(toStep),
+    ...when(isChanging, on([...members, ...leaving], { kind: 'back-up' })).map(toStep),
     ...server,
     ...preparations.map(toStep),
     ...disarming.before,
@@ -213,6 +269,12 @@ function describeAction(action: RepairAction, { backupDirectory, evidence, key }
       return `Replace ${DISK_FILE}`;
     case 'publish-file':
       return `Replace ${SHARED_FILE}`;
+    case 'unlist-nodes':
+      return `Take ${listed(action.names)} out of the nodelist for a moment, because a reload cannot change an address`;
+    case 'wait-for-nodelist':
+      return 'Wait until Corosync has loaded the nodelist';
+    case 'stop-local-pmxcfs':
+      return 'Stop pmxcfs in local mode';
     case 'reload':
       return 'Reload the configuration';
     case 'unmask':
@@ -240,6 +302,6 @@ function describeAction(action: RepairAction, { backupDirectory, evidence, key }
     case 'wait-for-qdevice':
       return 'Wait for the QDevice vote';
     case 'wait-for-pacemaker':
-      return 'Wait until Pacemaker has joined';
+      return 'Wait until Pacemaker has a DC and has joined';
   }
 }

@@ -1,12 +1,13 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { Action, Finding } from '../../agent/health/finding.ts';
+import { isRepairable } from '../../agent/health/ways-out.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { canRepair, isRepairable, openRepair } from '../stores/repair-offer.ts';
+import { canRepair, openRepair } from '../stores/repair-offer.ts';
 import Button from '../ui/Button.vue';
 import CopyButton from '../ui/CopyButton.vue';
 

@@ -1,8 +1,10 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import { listed } from '../../agent/conf/named-node.ts';
-import type { MissingNodesChoice, RepairPlan, RepairRequest } from '../../electron/host/api.ts';
+import type { RepairPlan, RepairRequest } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
+import RepairCauses from './RepairCauses.vue';
+import RepairChoice from './RepairChoice.vue';
 import RepairStepList from './RepairStepList.vue';
 
 /** The causes of a failure, the decisions that the repair needs, and its steps. */
@@ -14,13 +16,24 @@ const { plan } = defineProps<{
 const confirmed = defineModel<string[]>('confirmed', { required: true });
 const emit = defineEmits<{ choose: [choices: RepairRequest] }>();
 
-const MISSING_CHOICES: readonly { value: MissingNodesChoice; text: string; hint: string }[] = [
+const STRAY_CHOICES = [
+  { value: 'rejoin', text: 'Bring back', hint: 'The name, node ID, constraints and fencing stay.' },
+  { value: 'remove', text: 'Remove from the cluster', hint: 'The host stays as it is.' },
+] as const;
+
+const EDIT_CHOICES = [
+  { value: 'undo', text: 'Undo the edit', hint: 'All nodes get the configuration that is running.' },
+  { value: 'complete', text: 'Complete the edit', hint: 'All nodes load the edited file.' },
+] as const;
+
+const MISSING_CHOICES = [
   { value: 'wait', text: 'Wait', hint: 'The votes are not changed.' },
   { value: 'temporary', text: 'Lower the expected votes', hint: 'Use this if the missing nodes will return.' },
   { value: 'permanent', text: 'Remove from the cluster', hint: 'Use this if the missing nodes will never return.' },
-];
+] as const;
 
 const unseen = computed(() => plan.nodes.flatMap(({ hostId, name }) => (hostId === null ? name : [])));
+const isWaiting = computed(() => plan.steps.length === 0 && plan.causes.some(({ commands }) => commands?.length));
 const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.startsWith('powered-off:')));
 </script>
 
@@ -32,38 +45,40 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       <template v-if="unseen.length > 0">Not checked: {{ listed(unseen) }}.</template> The health check covers other
       problems.
     </Banner>
-    <section v-for="(cause, index) in plan.causes" :key="index" class="stack-1" :data-testid="`cause-${cause.kind}`">
-      <h3 class="heading">{{ cause.title }}</h3>
-      <p v-for="(detail, line) in cause.details" :key="line" class="muted breaks">{{ detail }}</p>
-      <p v-if="cause.advice !== null" class="breaks">{{ cause.advice }}</p>
-    </section>
+    <RepairCauses :causes="plan.causes" />
 
-    <fieldset v-if="plan.missingNodes !== null" class="choices stack-2">
-      <legend class="heading">Quorum without {{ listed(plan.missingNodes.names) }}</legend>
-      <label v-for="{ value, text, hint } in MISSING_CHOICES" :key="value" class="choice">
-        <input
-          type="radio"
-          name="missing-nodes"
-          :checked="plan.missingNodes.selected === value"
-          :data-testid="`missing-${value}`"
-          @change="emit('choose', { missingNodes: value })"
-        />
-        <span>{{ text }} <span class="muted">· {{ hint }}</span></span>
-      </label>
-    </fieldset>
-    <fieldset v-if="plan.keepData !== null" class="choices stack-2">
-      <legend class="heading">Data to keep when the partitions merge</legend>
-      <label v-for="{ node, label } in plan.keepData.options" :key="node" class="choice">
-        <input
-          type="radio"
-          name="keep-data"
-          :checked="plan.keepData.selected === node"
-          :data-testid="`keep-${node}`"
-          @change="emit('choose', { keepDataOf: node })"
-        />
-        <span>{{ label }}</span>
-      </label>
-    </fieldset>
+    <RepairChoice
+      v-if="plan.strayNodes !== null"
+      name="stray"
+      :legend="`Membership of ${listed(plan.strayNodes.names)}`"
+      :options="STRAY_CHOICES"
+      :selected="plan.strayNodes.selected"
+      @choose="emit('choose', { strayNodes: $event })"
+    />
+    <RepairChoice
+      v-if="plan.fileEdit !== null"
+      name="edit"
+      :legend="`The edit on ${listed(plan.fileEdit.names)}`"
+      :options="EDIT_CHOICES"
+      :selected="plan.fileEdit.selected"
+      @choose="emit('choose', { fileEdit: $event })"
+    />
+    <RepairChoice
+      v-if="plan.missingNodes !== null"
+      name="missing"
+      :legend="`Quorum without ${listed(plan.missingNodes.names)}`"
+      :options="MISSING_CHOICES"
+      :selected="plan.missingNodes.selected"
+      @choose="emit('choose', { missingNodes: $event })"
+    />
+    <RepairChoice
+      v-if="plan.keepData !== null"
+      name="keep"
+      legend="Data to keep when the partitions merge"
+      :options="plan.keepData.options.map(({ node, label }) => ({ value: node, text: label }))"
+      :selected="plan.keepData.selected"
+      @choose="emit('choose', { keepDataOf: $event })"
+    />
 
     <Banner v-for="blocker in plan.blockers" :key="blocker" tone="bad" data-testid="repair-blocker">{{
       blocker
@@ -89,6 +104,9 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
         <span>{{ text }}</span>
       </label>
     </div>
+    <p v-if="isWaiting" class="muted" data-testid="repair-waiting">
+      The app does not run these commands. Run them as root, and then read the nodes again.
+    </p>
     <section v-if="plan.steps.length > 0" class="stack-1">
       <h3 class="heading">Steps <span class="note muted">· no automatic rollback</span></h3>
       <p v-if="plan.notes.length > 0" class="muted" data-testid="repair-notes">{{ plan.notes.join(' ') }}</p>
@@ -109,17 +127,6 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
 
 .risk {
   color: var(--bad);
-}
-
-.choices {
-  margin: 0;
-  padding: 0;
-  border: 0;
-}
-
-.choices legend {
-  margin-bottom: var(--gap-2);
-  padding: 0;
 }
 
 .choice {

@@ -1,29 +1,9 @@
 /** Decides where the page offers the repair of a cluster. */
-import type { Finding } from '../../agent/health/finding.ts';
+import { isRepairable } from '../../agent/health/ways-out.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import { useDialogs } from './dialogs.ts';
 import { useFleet } from './fleet.ts';
-
-/** The findings have no action for the repair, because an app of an older release could not show it. */
-const REPAIRABLE = new Set([
-  'address',
-  'drift',
-  'invalid-conf',
-  'keys-differ',
-  'no-quorum',
-  'no-tree',
-  'pacemaker-stopped',
-  'restart-risk',
-  'split-brain',
-  'stale',
-  'stopped',
-  'stranded',
-  'tree-drift',
-  'witness-no-vote',
-]);
-
-export const isRepairable = ({ id }: Finding): boolean => REPAIRABLE.has(id);
 
 /** A trial rolls back by itself, and Corosync 2 is read-only. */
 export function canRepair(cluster: ClusterView): boolean {
@@ -39,7 +19,7 @@ export function canRepair(cluster: ClusterView): boolean {
   return isReachable && !isRepairing && !isOnTrial(cluster) && cluster.adopted?.readOnly === undefined;
 }
 
-/** False for the alarms that a repair cannot clear, such as a failed link or missing fencing. */
+/** False for the alarms that a repair cannot clear, such as missing fencing. */
 export function needsRepair(cluster: ClusterView): boolean {
   const { checkup, findings, members, quorum, writability } = cluster;
   const lacksQDeviceVote = quorum.witness !== undefined && !quorum.witness.members.some(({ votes }) => votes);

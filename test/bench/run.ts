@@ -10,6 +10,7 @@ import { benchIdle } from './idle.ts';
 import { benchIncidents } from './incidents.ts';
 import { benchNodes } from './nodes.ts';
 import { benchOpenFile } from './open-file.ts';
+import { benchRepair } from './repair.ts';
 import { benchRing } from './ring.ts';
 import { benchSizes } from './sizes.ts';
 import { benchVisits } from './visits.ts';
@@ -28,6 +29,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   incidents: benchIncidents,
   nodes: benchNodes,
   'open-file': benchOpenFile,
+  repair: benchRepair,
   ring: benchRing,
   sizes: benchSizes,
   visits: benchVisits,

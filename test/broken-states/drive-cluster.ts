@@ -43,7 +43,7 @@ export async function waitUntilStill(target: Target): Promise<Reading> {
   return last;
 }
 
-async function runStep(target: Target, { nodes, script }: Step, log: Log): Promise<void> {
+export async function runStep(target: Target, { nodes, script }: Step, log: Log): Promise<void> {
   const hosts = target.nodes.filter((host) => nodes.some((name) => name === host.name));
   await Promise.all(
     hosts.map(async (host) => {

@@ -21,6 +21,8 @@ export interface Fault {
   readonly recovery: 'none' | 'restart-corosync' | 'reset';
   /** Reverts what the restoration of files, networks and units does not. */
   readonly undo?: Step;
+  /** The fault of a resource itself, which no cluster tool can know. The administrator fixes it once the app names the resource. */
+  readonly application?: { readonly id: string; readonly fix: Step };
 }
 
 export type FaultGenerator = (chance: Chance, type: ClusterType) => Fault;

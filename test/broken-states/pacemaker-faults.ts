@@ -31,7 +31,14 @@ export const failResource: FaultGenerator = (chance) => {
   const resource = `crm_resource --resource ${id}`;
   const script = `${resource} --set-parameter state --parameter-value /missing/state
 ${waitFor(`crm_mon -1 | grep -c '${id}.start' | grep -qx 3`, 15)}`;
-  return { label: `${id} fails to start`, steps: [{ nodes: ['hp1'], script }], isFirst: true, recovery: 'reset' };
+  const application = { id, fix: { nodes: NODES, script: `${resource} --delete-parameter state` } };
+  return {
+    label: `${id} fails to start`,
+    steps: [{ nodes: ['hp1'], script }],
+    isFirst: true,
+    recovery: 'reset',
+    application,
+  };
 };
 
 export const wipePacemakerNode: FaultGenerator = (chance) => {

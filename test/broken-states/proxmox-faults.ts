@@ -49,6 +49,7 @@ export const killGuest: FaultGenerator = (chance) => {
     steps: [{ nodes: [node], script: isHa ? [kill, block, waitForManager('"error"')].join('\n') : kill }],
     isFirst: true,
     recovery: isHa ? 'reset' : 'none',
+    application: { id: `vm:${vmid}`, fix: { nodes: [node], script: kill } },
     undo: { nodes: [node], script: isHa ? kill : `qm start ${vmid}` },
   };
 };

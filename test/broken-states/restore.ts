@@ -19,7 +19,8 @@ export const RESTORE_FILES = `tar -xmPf ${ARCHIVE}`;
 export const restoreNode = (node: NodeName): string => `
 ${RESTORE_FILES}
 nft flush ruleset
-while ip rule delete priority 5000; do :; done
+while ip rule delete priority 5000 || ip rule delete priority 4999; do :; done
+rm -f ${CONF}.repair
 ${LINKS.map((link) => {
   const address = addressOf(node, link);
   return `ip link set ${link.nic} up

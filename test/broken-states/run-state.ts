@@ -1,4 +1,4 @@
-/** Runs one state: breaks the cluster, checks a fresh app against the tools, restores the cluster, and checks the same app again. */
+/** Runs one state: breaks the cluster, checks a fresh app against the tools, repairs or restores the cluster, and checks the same app again. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../../agent/os/wait.ts';
@@ -8,6 +8,7 @@ import type { Log, Reading } from './drive-cluster.ts';
 import { FreshApp } from './fresh-app.ts';
 import { findProblems, hasHeldStill } from './oracle.ts';
 import type { Frame, Phase, Recording } from './recording.ts';
+import { repairState, type RepairReport } from './repair-state.ts';
 import { describeState, type BrokenState } from './states.ts';
 import type { Target } from './target.ts';
 
@@ -30,6 +31,7 @@ interface Report {
   /** What the app said about it. */
   readonly headlines: readonly string[];
   readonly mistakes: readonly string[];
+  readonly repair: RepairReport | null;
 }
 
 /** Watches the app until `evaluate` has a final result, or the time is over. */
@@ -82,8 +84,8 @@ async function checkRestored(target: Target, session: FreshApp, intact: Reading,
   }
 }
 
-/** The cluster must be intact, and is so afterwards unless this rejects. */
-export async function runState(target: Target, state: BrokenState, log: Log): Promise<Report> {
+/** The cluster must be intact, and is so afterwards unless this rejects. Without `repairs`, the test undoes the faults itself. */
+export async function runState(target: Target, state: BrokenState, repairs: boolean, log: Log): Promise<Report> {
   await breakCluster(target, state, log);
   log('broken');
   let session = new FreshApp(target);
@@ -105,7 +107,8 @@ export async function runState(target: Target, state: BrokenState, log: Log): Pr
       await sleep(1000);
       reading = await waitUntilStill(target);
     }
-    const intact = await restoreCluster(target, state, log);
+    const repair = repairs ? await repairState(target, state, session, log) : null;
+    const intact = await (repairs ? resetCluster(target, log) : restoreCluster(target, state, log));
     log('intact');
     const restored = await checkRestored(target, session, intact, log);
     const { origin, type } = target;
@@ -118,6 +121,7 @@ export async function runState(target: Target, state: BrokenState, log: Log): Pr
         broken: broken?.phase ?? null,
         restored: restored.phase,
       },
+      repair,
       problems: findProblems(type, reading.nodes),
       headlines: broken?.view.clusters.map(({ health }) => health.headline) ?? [],
       mistakes: [...(broken?.mistakes ?? []), ...restored.mistakes.map((mistake) => `after the fault: ${mistake}`)],

@@ -7,6 +7,7 @@ import { whyNoHosts } from '../hosts/lab/host-lab.ts';
 import type { ClusterType } from './cluster.ts';
 import { resetCluster } from './drive-cluster.ts';
 import { packRecordings, saveRecording } from './recording.ts';
+import { REPAIR_RESULTS } from './repair-state.ts';
 import { runState } from './run-state.ts';
 import { describeState, generateState, type BrokenState } from './states.ts';
 import type { Target } from './target.ts';
@@ -42,6 +43,7 @@ export function describeBrokenStates(type: ClusterType, open: () => Promise<Targ
     let target: Target | undefined;
     let isIntact = false;
     const counts = { right: 0, wrong: 0, unsteady: 0, aborted: 0 };
+    const repairs: string[] = [];
 
     before(async () => {
       target = await open();
@@ -49,6 +51,8 @@ export function describeBrokenStates(type: ClusterType, open: () => Promise<Targ
     after(async () => {
       const summary = Object.entries(counts).map(([result, count]) => `${count} ${result}`);
       console.log(`broken states on ${type}: ${states.length} states, ${summary.join(', ')}`);
+      const results = REPAIR_RESULTS.map((result) => `${repairs.filter((found) => found === result).length} ${result}`);
+      if (repairs.length > 0) console.log(`repairs on ${type}: ${results.join(', ')}`);
       await target?.close();
       if (directory !== '' && counts.aborted < states.length) packRecordings(directory, type);
     });
@@ -74,17 +78,21 @@ export function describeBrokenStates(type: ClusterType, open: () => Promise<Targ
         const run = async (cluster: Target) => {
           if (!isIntact) await resetCluster(cluster, log);
           isIntact = false;
-          const report = await runState(cluster, state, log);
+          const report = await runState(cluster, state, !process.env['BROKEN_STATES_UNDO'], log);
           isIntact = true;
           return report;
         };
         const report = await run(target).catch(messageOf);
         if (typeof report === 'string') return finish('aborted', 'the test cluster failed', [report]);
-        const { headlines, mistakes, problems, recording } = report;
+        const { headlines, mistakes, problems, recording, repair } = report;
+        repairs.push(...(repair === null ? [] : [repair.result]));
+        const failures =
+          repair === null || repair.details.length === 0 ? [] : [`${repair.result}: ${repair.details.join('; ')}`];
         if (directory !== '') saveRecording(directory, recording);
         const result = mistakes.length > 0 ? 'wrong' : recording.broken === null ? 'unsteady' : 'right';
         const tools = problems.length > 0 ? `${problems.length} problems, such as ${problems[0]}` : 'no problem';
-        finish(result, `tools: ${tools} | app: ${headlines.join(' / ') || 'no cluster'}`, mistakes);
+        const details = `tools: ${tools} | app: ${headlines.join(' / ') || 'no cluster'} | repair: ${repair?.result ?? 'none'}`;
+        finish(result, details, [...mistakes, ...failures]);
       });
   });
 }

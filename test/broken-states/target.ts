@@ -16,5 +16,7 @@ export interface Target {
   resume(state: BrokenState): Promise<boolean>;
   /** Starts the cluster again with its first data, from any state. Does not wait for its resources. */
   reset(): Promise<void>;
+  /** Cuts the power of all nodes, and starts the cluster with what is on their disks. Does not wait for its resources. */
+  reboot(): Promise<void>;
   close(): Promise<void>;
 }

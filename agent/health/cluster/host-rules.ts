@@ -1,4 +1,5 @@
 /** Rules for hosts on which a program does not run, and for those of which something is unknown. */
+import { deviceOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { finding, type Rule } from '../finding.ts';
@@ -101,6 +102,18 @@ const treeNotSeen: Rule<Facts> = ({ nodes }) =>
       }),
     );
 
+/** Only on Proxmox VE: elsewhere the package often is installed with the others, and its service fails at every boot. */
+const qdeviceLeftover: Rule<Facts> = (facts) => {
+  const nodes = answering(facts).flatMap(({ facts: { conf, manager, observation }, name }) => {
+    const hasFailed = valueOf(observation.units)?.['corosync-qdevice']?.state === 'failed';
+    return manager === 'proxmox' && hasFailed && conf !== null && deviceOf(conf) === null ? name : [];
+  });
+  if (nodes.length === 0 || facts.change !== null) return [];
+  const message = `corosync-qdevice.service has failed on ${listed(nodes)}, and corosync.conf has no QDevice.`;
+  const remedy = `A QDevice was only half removed, or never set up. ${USE_REPAIR} By hand: run "systemctl disable corosync-qdevice" and "systemctl reset-failed corosync-qdevice" there.`;
+  return [finding('qdevice-leftover', 'warning', message, { nodes, remedy })];
+};
+
 const gaps: Rule<Facts> = (facts) =>
   inspected(facts).flatMap(({ name, isLive, facts: own }) => {
     const nodes = [name];
@@ -120,4 +133,13 @@ const notCompared: Rule<Facts> = (facts) => {
   return [finding('unseen', 'info', message, { nodes, remedy })];
 };
 
-export const HOST_RULES = [stranded, corosyncStopped, pacemakerStopped, treeNotMounted, treeNotSeen, gaps, notCompared];
+export const HOST_RULES = [
+  stranded,
+  corosyncStopped,
+  pacemakerStopped,
+  treeNotMounted,
+  treeNotSeen,
+  qdeviceLeftover,
+  gaps,
+  notCompared,
+];

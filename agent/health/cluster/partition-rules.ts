@@ -45,7 +45,7 @@ const forkedNodelist: Rule<Facts> = ({ cluster, nodes, partitions }) => {
   return [
     finding('forked-nodelist', 'error', message, {
       evidence: [{ node: reporterOf(quorate), text: `The running nodelist does not have ${listed(names)}.` }],
-      remedy: `If the omitted nodes reach quorum too, that is a split brain. If they were removed, stop Corosync there and delete their corosync.conf. Otherwise, restore the full nodelist.`,
+      remedy: `If the omitted nodes reach quorum too, that is a split brain. If they were removed, stop Corosync there and delete their corosync.conf. Otherwise, restore the full nodelist. ${USE_REPAIR}`,
     }),
   ];
 };
@@ -94,8 +94,7 @@ const noProvider: Rule<Facts> = (facts) => {
           node,
           text: 'corosync-quorumtool reports no votes, and votequorum is not loaded.',
         })),
-        remedy:
-          'Set "provider: corosync_votequorum" in the quorum section of corosync.conf on every node, and restart Corosync on all of them.',
+        remedy: `${USE_REPAIR} By hand: set "provider: corosync_votequorum" in the quorum section of corosync.conf on every node, and restart Corosync on all of them.`,
       },
     ),
   ];
@@ -125,7 +124,7 @@ const notAMember: Rule<Facts> = ({ cluster, nodes }) =>
             text: own === undefined ? 'No corosync.conf of a cluster was found.' : `Its cluster is ${own}.`,
           },
         ],
-        remedy: `${stopHa}Remove ${name} from this cluster. It can then join again as a new node.`,
+        remedy: `${stopHa}The repair can bring ${name} back with its node ID, or remove it. ${USE_REPAIR} By hand: remove ${name} from this cluster, and join it again.`,
       },
     );
   });

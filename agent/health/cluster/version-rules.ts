@@ -42,7 +42,7 @@ const mixedCorosync: Rule<Facts> = (facts) => {
   const message = `The nodes have different major versions of Corosync (${listed(majors)}): ${groupWords(groupsBy(hosts, corosyncOf))}. These releases are incompatible.`;
   const remedy =
     'Bring all nodes to the same release in one maintenance window. Until then the cluster cannot be changed from this app.';
-  return [finding('mixed-majors', 'error', message, { remedy })];
+  return [finding('mixed-majors', 'error', message, { remedy: { text: remedy, command: 'corosync -v' } })];
 };
 
 const mixedProxmox = mixed(

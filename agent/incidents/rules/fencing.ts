@@ -86,9 +86,16 @@ function withWhy(timeline: Timeline, reason: Reason, node: string, orders: reado
     text: `${reason.text}, ${resource === undefined ? 'after' : 'because'} ${failure === undefined ? why : `the ${action} of ${name} had failed there (${result})`}`,
     remedy: /time/i.test(result ?? '')
       ? `Find out why the ${action} of ${name} took so long, and set a suitable timeout.`
-      : 'The resource agent’s log on that node shows why it failed. Pacemaker fences a node on which a stop fails, because the resource may still be running there.',
+      : `The resource agent’s log on that node shows why it failed. ${describeFencingRule(action)}`,
     evidence: [...reason.evidence, ...(failure === undefined ? [] : [failure])],
   };
+}
+
+function describeFencingRule(action: string | undefined): string {
+  if (action === 'stop')
+    return 'Pacemaker fences a node on which a stop fails, because the resource may still be running there.';
+  const operation = action ? `a failed ${action}` : 'a failed operation other than a stop';
+  return `Pacemaker fences a node after ${operation} only if that operation has on-fail=fence.`;
 }
 
 /** Finds the last line around that time that says why the node's watchdog was no longer fed. */

@@ -84,6 +84,8 @@ const OF_DATABASE = /memdb|config\.db/;
 function startRemedy(why: string): string {
   if (/IP address|node name/.test(why))
     return 'Map the node’s name to its network address in /etc/hosts, not to a loopback address.';
+  if (/No interfaces defined|failed to parse node address/.test(why))
+    return 'Check that every ringX_addr name in corosync.conf resolves on that node ("getent hosts NAME"), and correct /etc/hosts. "Repair…" in the app proposes the line.';
   if (why.includes('fuse_mount'))
     return 'Move the files out of /etc/pve while pmxcfs is stopped, and check that nothing is mounted there.';
   if (OF_DATABASE.test(why))

@@ -79,8 +79,10 @@ export const COROSYNC: readonly Pattern[] = [
     /Received config version \((\d+)\) is different than my config version \((\d+)\)/,
     (usual, odd) => ({ kind: 'version', peer: null, odd: Number(odd), usual: Number(usual) }),
   ],
+  // exec/totemconfig.c. The line also says "parse error", but Corosync keeps running.
+  [/new config has different address for link (\d+)/, trigger('address-not-reloaded')],
   [
-    /((?:parse error in config|parser error|Can't read file|Could not (?:open|read) (?:\S*authkey|\/\S+:)|Could only read \d+ bits|key is too (?:short|long)|Can't open logfile|Knet requires an explicit nodeid|configuration error|Configuration is not valid|No valid name found for local host|Nodes? for link \d+ have different IP families).{0,120})/,
+    /((?:parse error in config|No interfaces defined|failed to parse node address|parser error|Can't read file|Could not (?:open|read) (?:\S*authkey|\/\S+:)|Could only read \d+ bits|key is too (?:short|long)|Can't open logfile|Knet requires an explicit nodeid|configuration error|Configuration is not valid|No valid name found for local host|Nodes? for link \d+ have different IP families).{0,120})/,
     (why) => ({ kind: 'bad-config', daemon: 'engine', why: why.replace(/[.'\s]+$/, '') }),
   ],
   [/Cluster Engine exiting with status (7|8|18)\b/, refusalOf],

@@ -84,6 +84,24 @@ export const DECISIVE_TRIGGERS = {
     (error) => `HA could not open its watchdog (${error})`,
     'Load the node’s watchdog driver or softdog. Check that no other program holds /dev/watchdog open, as systemd does with RuntimeWatchdogSec.',
   ),
+  'start-dropped': known(
+    'nothing',
+    'lead',
+    ['bad-config'],
+    0,
+    (unit) => `systemd did not start ${unit}, because of an ordering cycle between units`,
+    (unit) =>
+      `Run "systemctl start ${unit}". Then find the cycle with "journalctl -b -g 'ordering cycle'", and remove the After= or Before= line that causes it, or it can recur at any boot.`,
+  ),
+  'address-not-reloaded': known(
+    'nothing',
+    'lead',
+    ['bad-config'],
+    0,
+    (link) =>
+      `a reload did not change an address of link ${link}, so corosync.conf differs from the running configuration`,
+    'Corosync cannot change the address of a link while it runs, and the next restart uses the file. Choose "Repair…" in the app to undo the edit or to complete it.',
+  ),
   'fence-device': known(
     'nothing',
     'lead',

@@ -153,6 +153,11 @@ export const SYSTEMD: readonly Pattern[] = [
     /^(\S+): (?:A process of this unit has been killed by the OOM killer|The kernel OOM killer killed some processes|Failed with result 'oom-kill')/,
     (unit) => (daemonOf(unit) === null ? null : killed(unit)),
   ],
+  // src/core/transaction.c
+  [
+    /Job ((?:corosync(?:-qdevice)?|pacemaker|sbd|pve-cluster|pve-ha-(?:crm|lrm)|ringmaster[\w-]*)\.service)\/start deleted to break ordering cycle/,
+    trigger('start-dropped'),
+  ],
   [/^corosync\.service:? [Mm]ain process exited, code=exited, status=(7|8|18)\b/, refusalOf],
   [
     /^(\S+?):? [Mm]ain process exited, code=(\w+, status=\S+)/,

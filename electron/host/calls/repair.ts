@@ -8,6 +8,8 @@ const request = z.object({
   text: confText.optional(),
   missingNodes: z.enum(['wait', 'temporary', 'permanent']).optional(),
   keepDataOf: z.string().max(255).optional(),
+  strayNodes: z.enum(['rejoin', 'remove']).optional(),
+  fileEdit: z.enum(['undo', 'complete']).optional(),
 });
 
 const approval = z.object({

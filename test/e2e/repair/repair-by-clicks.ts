@@ -12,7 +12,7 @@ const REPAIR = { timeout: 400_000 };
 export async function repairByClicks(
   { page, screenshot }: OpenPage,
   causes: readonly CauseKind[],
-  { keepDataOf, missingNodes, text }: RepairRequest = {},
+  { fileEdit, keepDataOf, missingNodes, strayNodes, text }: RepairRequest = {},
 ): Promise<{ readonly clicks: number; readonly startedMs: number }> {
   let clicks = 0;
   const click = async (target: Locator): Promise<void> => {
@@ -41,6 +41,8 @@ export async function repairByClicks(
     for (const keys of ['Control+A', 'Control+V']) await page.keyboard.press(keys);
     await choose('repair-replan');
   }
+  if (strayNodes !== undefined) await choose(`stray-${strayNodes}`);
+  if (fileEdit !== undefined) await choose(`edit-${fileEdit}`);
   if (missingNodes !== undefined) await choose(`missing-${missingNodes}`);
   if (keepDataOf !== undefined) await choose(`keep-${keepDataOf}`);
   for (const box of await dialog.getByTestId('repair-confirmation').all()) await click(box);

@@ -157,7 +157,10 @@ describe('the repair of a pcs cluster', { skip: whyNoHosts() }, () => {
     await hp1.run(`echo '}' >> ${CONF}`);
     await waitFor(hp1, 'crm_resource --wait --timeout 5');
     const first = await app.repairInPage(['address-changed', 'invalid-file']);
-    assert.match(first.confirmations.map(({ text }) => text).join(), /restarts on hp1 and hp2, which stops address/);
+    assert.deepEqual(
+      first.steps.filter(({ action }) => action.kind === 'stop'),
+      [],
+    );
     await checkAfterReboot(first.conf.text);
     assert.match(await hp3.run('corosync-cfgtool -s'), /10\.10\.10\.33/);
 

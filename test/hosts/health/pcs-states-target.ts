@@ -1,6 +1,6 @@
 /** The cluster that pcs created, as a target of the broken states. */
 import { CONF, formatConf } from '../../broken-states/cluster.ts';
-import { stopUnit, writeFile } from '../../broken-states/fault.ts';
+import { stopUnit, waitFor, writeFile } from '../../broken-states/fault.ts';
 import { PREPARE_NODE, saveFiles } from '../../broken-states/restore.ts';
 import type { Target } from '../../broken-states/target.ts';
 import { setEnabled } from '../matrix-hosts.ts';
@@ -39,6 +39,16 @@ ${saveFiles()}`;
         return true;
       },
       reset: () => cluster.restart(conf),
+      async reboot() {
+        power.isEnabled = false;
+        await power.waitForBoots();
+        await Promise.all(nodes.map((host) => host.cutPower()));
+        await Promise.all(nodes.map((host) => host.start()));
+        // As pcs leaves it, the cluster does not start at boot. With the short dc-deadtime, Pacemaker must wait for all nodes.
+        const start = `systemctl start corosync && ${waitFor('corosync-quorumtool -s | grep -q "^Nodes: *3"', 30)}`;
+        await Promise.all(nodes.map((host) => host.attemptOnConsole(start)));
+        await Promise.all(nodes.map((host) => host.attemptOnConsole('systemctl start pacemaker')));
+      },
       close: () => cluster.down(),
     };
   } catch (error) {

@@ -99,6 +99,13 @@ export async function openProxmoxTarget(): Promise<Target> {
         const start = (node: string): string => `${startGuests(node)}\n${START_HA}`;
         await Promise.all(nodes.map((host) => host.attemptOnConsole(start(host.name))));
       },
+      async reboot() {
+        await Promise.all(nodes.map((host) => host.cutPower()));
+        await Promise.all(nodes.map((host) => host.start()));
+        // HA would wait two minutes for the locks from before the power cut.
+        await nodes[0].attemptOnConsole(waitFor('rmdir /etc/pve/priv/lock/ha_*', 30));
+        await attemptOnAll(DISCONNECT_WATCHDOG);
+      },
       close: () => cluster.down(),
     };
   } catch (error) {

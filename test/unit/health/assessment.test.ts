@@ -67,7 +67,8 @@ test('Corosync without a quorum provider is not quorate, and the repair names th
   );
   const view = assess(hosts);
   assert.deepEqual([view.quorum.quorate, view.health.isSound, idsOf(view)], [false, false, ['no-quorum-provider']]);
-  const { causes } = withAssessedCauses(new SimulatedCluster('pacemaker', 3).plan({}), view.findings);
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  const { causes } = withAssessedCauses(cluster.plan({}), view.findings, cluster.evidence());
   assert.match(causes[0]?.title ?? '', /without a quorum provider/);
 });
 
@@ -165,7 +166,7 @@ test('a repair with steps for another fault still says how to stop a guest that 
   const plan = cluster.plan({});
   const twice = finding('running-twice', 'error', 'vm:100 is running twice.', { remedy: 'Stop one copy.' });
   assert.ok(plan.steps.length > 0);
-  assert.equal(withAssessedCauses(plan, [twice]).causes[0]?.advice, 'Stop one copy.');
+  assert.equal(withAssessedCauses(plan, [twice], cluster.evidence()).causes[0]?.advice, 'Stop one copy.');
 });
 
 const onProxmox = (more: Answers = {}, scene: Parameters<typeof proxmox>[0] = {}): Inspection[] =>

@@ -19,6 +19,31 @@ const pasted = (...lines: readonly string[]): Record<string, string> => ({
   'ash.log': lines.map((line, at) => `2026-03-10T04:00:${String(at).padStart(2, '0')}+00:00 ash ${line}\n`).join(''),
 });
 
+test('a dropped start, a refused address and a name that does not resolve each get their remedy', async () => {
+  // The messages of systemd's src/core/transaction.c and Corosync's exec/totemconfig.c.
+  for (const [line, remedy] of Object.entries({
+    'systemd[1]: a.service: Job corosync.service/start deleted to break ordering cycle starting with a.service/start':
+      /systemctl start corosync\.service/,
+    'corosync[1]: [TOTEM ] new config has different address for link 0 (addr changed from 10.0.0.1 to 10.0.1.1). Internal value was NOT changed.':
+      /undo the edit or to complete it/,
+    'corosync[1]: [MAIN  ] parse error in config: No interfaces defined': /\/etc\/hosts/,
+    "corosync[1]: [MAIN  ] failed to parse node address 'birch'": /\/etc\/hosts/,
+  }))
+    assert.match((await explained(pasted(line))).incidents[0]?.remedy ?? '', remedy, line);
+});
+
+test('fencing after a failed monitor does not get the remedy of a failed stop', async () => {
+  const { incidents } = await explained(
+    pasted(
+      'pacemaker-controld[1]: error: Result of monitor operation for db on birch: not running',
+      'pacemaker-schedulerd[1]: warning: Cluster node birch will be fenced: db failed there',
+    ),
+  );
+  const remedies = incidents.map(({ remedy }) => remedy).join();
+  assert.match(remedies, /on-fail=fence/);
+  assert.doesNotMatch(remedies, /a stop fails/);
+});
+
 test('a decisive line is an incident by itself', async () => {
   for (const [line, wanted] of Object.entries({
     'kernel: Out of memory: Kill process 1210 (corosync) score 300 or sacrifice child': 'ash: out-of-memory',

@@ -28,11 +28,8 @@ test('an answer that did not come is a gap, and a missing file is none', () => {
     facts,
     report: null,
   });
-  assert.deepEqual([diskConf, services], [null, { corosync: { isRunning: true, boot: 'masked' } }]);
-  assert.match(
-    gaps.join('\n'),
-    /^Corosync is running, but not responding.*\nCould not read the authkey \(timeout\).*\nCould not read the CIB /,
-  );
+  assert.deepEqual([diskConf, services], [null, { corosync: { isRunning: true, boot: 'masked', hasFailed: false } }]);
+  assert.match(gaps.join('\n'), /^Could not read the authkey \(timeout\).*\nCould not read the CIB /);
 });
 
 test('a CIB is compared by resources, constraints and properties, without their values', () => {
@@ -41,8 +38,8 @@ test('a CIB is compared by resources, constraints and properties, without their 
 <resources><primitive id="power" class="stonith"><instance_attributes id="i"><nvpair id="p" name="password" value="${password}"/></instance_attributes></primitive>
 <group id="g"><primitive id="web" class="ocf"/></group></resources>
 <constraints><rsc_location id="near" rsc="web"/></constraints></configuration><status/></cib>`;
-  const first = readCib(cib('secret', '2'), '');
-  const second = readCib(cib('other', '3'), '');
+  const first = readCib(cib('secret', '2'), null);
+  const second = readCib(cib('other', '3'), null);
   assert.ok(first && second);
   const { counter, entries, generation } = first.store;
   assert.deepEqual(
@@ -63,10 +60,16 @@ test('a CIB is compared by resources, constraints and properties, without their 
 test('a node that runs only a bundle has its resources stopped with a confirmation', () => {
   const cib = `<cib epoch="7"><configuration><resources><bundle id="shop"><podman image="httpd"/>
 <primitive id="httpd" class="ocf"/></bundle></resources></configuration></cib>`;
-  // Written by hand after Pacemaker's xml/api/resources-2.4.rng. The primitive runs on the bundle's guest node.
-  const monitor = `<bundle id="shop" type="podman"><replica id="0">
-<resource id="httpd" role="Started" active="true"><node name="shop-0" id="shop-0"/></resource>
-<resource id="shop-podman-0" role="Started" active="true"><node name="n3" id="3"/></resource></replica></bundle>`;
+  // The primitive runs on the bundle's guest node.
+  const state = { isFenceDevice: false, isClone: false, needsPromotion: false, isWanted: true, isManaged: true };
+  const resources = Object.entries({ httpd: 'shop-0', 'shop-podman-0': 'n3' }).map(([id, node]) => ({
+    ...state,
+    id,
+    state: 'running' as const,
+    nodes: [node],
+    promotedOn: [],
+  }));
+  const monitor = { dc: 'n3', isQuorate: false, isPaused: false, nodes: [], resources };
   const cluster = new SimulatedCluster('pacemaker', 3);
   FAULTS['other key'](cluster, cluster.node(2));
   const evidence = cluster.evidence(() => ({ ha: readCib(cib, monitor)?.ha ?? null }));

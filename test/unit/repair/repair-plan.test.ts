@@ -98,13 +98,13 @@ test('a changed address is proposed, a service address is not, and stale lines o
   );
 });
 
-test('a split that nothing explains is reported with the log, and gets no step', () => {
+test('a split that nothing explains stays unknown, shows no old log lines, and gets no step', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
   cluster.node(2).network = 1;
   cluster.node(0).masked.add('pacemaker');
   const plan = cluster.plan();
   assert.deepEqual([kindsOf(plan), plan.steps, plan.script], [['unknown', 'service-masked'], [], '']);
-  assert.ok(plan.causes[0]?.details.includes('n3: last line of n3'));
+  assert.doesNotMatch(plan.causes[0]?.details.join() ?? '', /last line/);
 });
 
 test('a refusal by Corosync that nothing explains gets no step', () => {
@@ -122,7 +122,7 @@ test('votes are not lowered while the missing node is seen running, in any of th
   const signs = [
     { ...cluster.evidence(), respondingNodes: [2] },
     cluster.evidence(() => ({ respondingAddresses: ['192.0.2.2'] })),
-    cluster.evidence(({ ring }) => ({ ring: ring && { ...ring, connectedPeers: [2] } })),
+    cluster.evidence(({ ring }) => ({ ring: ring && { ...ring, connectedLinks: [{ peer: 2, link: 0 }] } })),
   ];
   const alone = cluster.plan({ missingNodes: 'permanent' }).conf.text;
   for (const request of [{ missingNodes: 'temporary' }, { missingNodes: 'permanent' }, { text: alone }] as const) {
@@ -213,13 +213,9 @@ for (const kind of ['proxmox', 'pacemaker'] as const)
     }
   });
 
-test('a removed or reinstalled host is left alone', () => {
+test('a host that was removed while it was off is left alone', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
-  const host = cluster.node(2);
-  cluster.stop(host);
-  Object.assign(host, { disk: null, shared: null, key: null });
-  assert.deepEqual([cluster.plan().steps, cluster.plan().nodes.at(-1)?.state], [[], 'not-a-member']);
-  Object.assign(host, { disk: cluster.conf, shared: cluster.conf, key: 'first key' });
+  cluster.stop(cluster.node(2));
   cluster.write(
     cluster.node(0),
     cluster.conf.replace(/ {2}node \{\n {4}name: n3[^}]*\}\n/, '').replace('version: 5', 'version: 6'),
@@ -294,7 +290,7 @@ test('a QDevice that cannot vote is removed to lower the votes, unless the missi
     [false, 'n1 expect-votes', ['powered-off:n2']],
   );
   const login = { hostId: 'q', hostname: 'q', sshArguments: [], needsSudo: false, hasSystemd: true };
-  const qnetd = { ...login, service: { isRunning: true, boot: null }, clients: [2] };
+  const qnetd = { ...login, service: { isRunning: true, boot: null }, clients: [2], ca: null };
   assert.match(
     cluster.plan({ missingNodes: 'permanent' }, { ...evidence, qnetd }).blockers.join(),
     /^n2 is running: it is connected to the QDevice server/,
@@ -368,7 +364,7 @@ test('our agent gets no new file while it has quorum, and a file that was put ba
   const cluster = new SimulatedCluster('agent', 3);
   const text = cluster.conf.replace('3000', '4000');
   cluster.stop(cluster.node(2));
-  assert.match(cluster.plan({ text }).blockers.join(), /has quorum\. Run the repair without your edit/);
+  assert.match(cluster.plan({ text }).blockers.join(), /has quorum\. Run the repair without the edit/);
   cluster.stop(cluster.node(1));
   const healthy = new SimulatedCluster('agent', 3).evidence();
   assert.match(findRemainingFaults(cluster.plan({ text }), cluster.evidence(), healthy).join(), /is not using the/);

@@ -114,6 +114,61 @@ test('no step creates a second quorate partition beside a node that is cut off a
   );
 });
 
+test('faults on one node never stop Corosync or Pacemaker on the others, and never cost them quorum', () => {
+  const local = [
+    'missing file',
+    'off during a change',
+    'one address',
+    'other key',
+    'missing key',
+    'masked',
+    'reinstalled',
+  ] as const;
+  const faults = fc.array(fc.constantFrom(...local, 'stopped service', 'edited on one node'), {
+    minLength: 1,
+    maxLength: 3,
+  });
+  fc.assert(
+    fc.property(
+      fc.constantFrom(...KINDS),
+      fc.integer({ min: 3, max: 5 }),
+      fc.nat(4),
+      faults,
+      (kind, size, index, names) => {
+        // Our agent restarts all engines for a new address.
+        fc.pre(kind !== 'agent' || !(names.includes('one address') || names.includes('edited on one node')));
+        const cluster = new SimulatedCluster(kind, size);
+        const victim = cluster.node(index);
+        for (const name of names) FAULTS[name](cluster, victim);
+        const others = cluster.nodes.filter((node) => node !== victim);
+        const plan = cluster.plan();
+        for (const step of plan.steps) {
+          assert.ok(cluster.apply(step, plan), describe(plan));
+          assert.ok(step.action.kind !== 'stop' || step.where === victim.name, describe(plan));
+          assert.ok(
+            others.every((node) => cluster.isQuorate(node)),
+            `${step.id}:\n${describe(plan)}`,
+          );
+        }
+      },
+    ),
+    OPTIONS,
+  );
+});
+
+test("the cluster's data survives every repair, whatever a reinstalled node has", () => {
+  fc.assert(
+    fc.property(broken, (faults) => {
+      fc.pre(faults.kind === 'proxmox' || faults.kind === 'pacemaker');
+      const cluster = breakCluster(faults);
+      repair(cluster, { missingNodes: 'temporary' });
+      for (const { name, store } of cluster.nodes.filter(({ isOn }) => isOn))
+        assert.deepEqual([...store.files.keys()], ['resource web'], name);
+    }),
+    OPTIONS,
+  );
+});
+
 test('every node is backed up before the first change, and votes go down only with a confirmation for each missing node', () => {
   fc.assert(
     fc.property(broken, fc.constantFrom('wait', 'temporary', 'permanent'), (faults, missingNodes) => {

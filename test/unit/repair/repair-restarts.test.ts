@@ -1,6 +1,7 @@
 /** What a repair does so that a start of Corosync harms neither the running nodes nor HA. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ClusterEvidence } from '../../../agent/repair/evidence.ts';
 import { DISARM_COMMANDS } from '../../../electron/host/drivers/adopted/disarm.ts';
 import { changesOf, FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 
@@ -58,26 +59,32 @@ test('HA is disarmed around the restart of a quorate partition, and the plan nam
     cluster.evidence(({ hostname }) => ({
       ha: { resources: [], hasFencing: true, isWatchdogArmed: names.includes(hostname) },
     }));
-  FAULTS['one address'](cluster, cluster.node(2));
-  assert.doesNotMatch(changesOf(cluster.plan({}, armedOn())).join(), /arm-ha/);
+  // Only a restart of all nodes can change the transport.
+  cluster.write(
+    cluster.node(0),
+    cluster.conf.replace('version: 5', 'version: 6\n  transport: udpu').replace('secauth: on', 'secauth: off'),
+  );
+  const planOf = (evidence: ClusterEvidence) => cluster.plan({ fileEdit: 'complete' }, evidence);
+  assert.doesNotMatch(changesOf(planOf(armedOn())).join(), /arm-ha/);
 
-  const plan = cluster.plan({}, armedOn('n2'));
+  const plan = planOf(armedOn('n2'));
   assert.deepEqual([plan.blockers, changesOf(plan)[0], changesOf(plan).at(-1)], [[], 'n1 disarm-ha', 'n1 arm-ha']);
   assert.match(plan.script, /disarm-ha freeze\n.*run n2 <<'END'\n[^']*watchdog-mux.*stop corosync.* arm-ha\nEND\n\)/s);
   assert.doesNotMatch(plan.warnings.join(), /cannot be disarmed/);
 
   const disarming = { ...DISARM_COMMANDS['proxmox-services'], isPerNode: true, warning: '' };
-  const { script } = cluster.plan({}, { ...armedOn('n2'), disarming });
+  const { script } = planOf({ ...armedOn('n2'), disarming });
   assert.deepEqual(
     [...script.matchAll(/^run (\w+) <<'END'\nsystemctl (.*pve-ha.*)$/gm)].map(([, node, verb]) => `${node} ${verb}`),
     ['stop pve-ha-lrm', 'stop pve-ha-crm', 'start pve-ha-crm pve-ha-lrm'].flatMap((verb) => [
       `n1 ${verb}`,
       `n2 ${verb}`,
+      `n3 ${verb}`,
     ]),
   );
 
   FAULTS['all addresses'](cluster);
-  const inquorate = cluster.plan({}, armedOn('n1', 'n2'));
+  const inquorate = planOf(armedOn('n1', 'n2'));
   assert.doesNotMatch(changesOf(inquorate).join(), /arm-ha/);
   assert.match(inquorate.warnings.join(), /armed on n1 and n2, which are without quorum, so HA cannot be disarmed/);
 });

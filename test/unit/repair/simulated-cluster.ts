@@ -5,6 +5,7 @@ import { cmapOf, configVersionOf, diagnose, model, parse, syntaxErrorOf } from '
 import { methodOf, plannedChanges } from '../../../agent/conf/effects.ts';
 import { pmxcfsVersionOf } from '../../../agent/conf/pmxcfs-version.ts';
 import type { ClusterEvidence, ClusterKind, NodeEvidence, ServiceName } from '../../../agent/repair/evidence.ts';
+import { withoutNodes } from '../../../agent/repair/members.ts';
 import type { RepairPlan, RepairRequest, RepairStep } from '../../../agent/repair/plan-types.ts';
 import { planRepair } from '../../../agent/repair/plan.ts';
 import { DISARM_COMMANDS } from '../../../electron/host/drivers/adopted/disarm.ts';
@@ -23,6 +24,8 @@ interface SimulatedNode {
   /** Nodes with different numbers cannot reach each other. */
   network: number;
   disk: string | null;
+  /** The file that a repair has uploaded. */
+  staged: string | null;
   shared: string | null;
   key: string | null;
   /** The state of the running Corosync. */
@@ -64,6 +67,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       isOn: true,
       network: 0,
       disk: this.conf,
+      staged: null,
       shared: hasShared ? this.conf : null,
       key: 'first key',
       loaded: { text: this.conf, key: 'first key', expected: null },
@@ -75,6 +79,10 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
 
   node(index: number): SimulatedNode {
     return this.nodes[index % this.nodes.length] ?? assert.fail();
+  }
+
+  isStray({ disk, isOn, key, loaded, shared }: SimulatedNode): boolean {
+    return isOn && disk === null && shared === null && key === null && loaded === null;
   }
 
   #reaches(from: SimulatedNode, to: SimulatedNode): boolean {
@@ -199,6 +207,13 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       sharedConf: node.shared,
       backupConf: null,
       draftedConf: null,
+      stagedConf: node.staged,
+      network: null,
+      isCorosyncSilent: false,
+      pausedUnits: [],
+      pacemaker: null,
+      haManager: null,
+      guests: [],
       startCheck: { isAccepted: isParsable(disk) && key !== null, message: 'parse error in config' },
       corosyncPackage: null,
       ring: loaded && {
@@ -208,7 +223,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
         totalVotes: members.length,
         expectedVotes: this.#expectedVotes(node),
         hasQDeviceVote: false,
-        connectedPeers: members,
+        connectedLinks: members.map((peer) => ({ peer, link: 0 })),
         boundAddresses: [],
         version: configVersionOf(loaded.text),
         cmap: cmapOf(loaded.text),
@@ -256,6 +271,9 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       agentProgram: '/opt/agent',
       nodes: nodes.map((node) => ({ ...node, ...change(node) })),
       respondingNodes: [],
+      strays: this.nodes.flatMap((node) =>
+        this.isStray(node) ? { nodeId: node.nodeId, hostId: `host-${node.name}`, role: 'wiped' as const } : [],
+      ),
       qnetd: null,
       disarming:
         this.kind === 'proxmox'
@@ -277,7 +295,17 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
     const { kind } = action;
     if (kind === 'create-key') node.key = 'new key';
     if (kind === 'copy-key') node.key = find(input?.where).key;
-    if (kind === 'install-file') node.disk = text;
+    if (kind === 'check-file') node.staged = text;
+    if (kind === 'install-file' || kind === 'replace-database') Object.assign(node, { disk: text, staged: null });
+    if (kind === 'unlist-nodes') node.disk = withoutNodes(text, action.names.map(find));
+    if (kind === 'clear-cib' || kind === 'replace-database')
+      node.store = { generation: 0, counter: 1, files: new Map() };
+    if (kind === 'replace-database') {
+      node.shared = text;
+      node.running.delete('pmxcfs');
+      for (const service of this.#services) this.start(node, service);
+    }
+    if (kind === 'wait-for-nodelist') return nodelistOf(node.loaded?.text ?? '').length === action.count;
     if (kind === 'reload') this.reload(node);
     if (kind === 'unmask') node.masked.delete(action.service);
     if (kind === 'start') this.start(node, action.service);
@@ -327,6 +355,19 @@ export const FAULTS = {
     cluster.reboot([node]);
   },
   'missing key': (_cluster, node) => void (node.key = null),
+  'edited on one node': (cluster, node) => {
+    if (node.disk === null) return;
+    node.disk = cluster.conf.replace('secauth: on', 'secauth: on\n  transport: udpu');
+    cluster.stop(node);
+    cluster.start(node, 'corosync');
+  },
+  // Its own database has more writes than the cluster's.
+  reinstalled: (cluster, node) => {
+    if (cluster.kind === 'agent' || node.nodeId === 1) return;
+    cluster.stop(node);
+    const store = { generation: 0, counter: 5000, files: new Map([['stale', 'a']]) };
+    Object.assign(node, { disk: null, shared: null, key: null, store });
+  },
   masked: (cluster, node) => {
     node.masked.add('corosync');
     cluster.stop(node);

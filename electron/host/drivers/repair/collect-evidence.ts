@@ -1,6 +1,6 @@
 /** Collects the evidence for a repair from every host of a cluster that the app can log in to. */
 import { randomBytes } from 'node:crypto';
-import { familyOf } from '../../../../agent/conf/address.ts';
+import { familyOf, specialOf } from '../../../../agent/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
 import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
 import { fixSyntax, shortName } from '../../../../agent/health/observation/configured-cluster.ts';
@@ -19,6 +19,7 @@ import { findKeyFile } from '../../../../agent/repair/authkey.ts';
 import { recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
 import type { ClusterEvidence, HostLogin, NodeEvidence } from '../../../../agent/repair/evidence.ts';
 import { isMembershipChanging, matchNodes } from '../../../../agent/repair/members.ts';
+import { SERVER_CERTIFICATES } from '../../../../agent/repair/qdevice-certificates.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
@@ -27,9 +28,11 @@ import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { dialectOf } from '../../../../agent/health/observation/versions.ts';
 import { readObservation, readSecrets } from '../../../../agent/inspect/observation/read-observation.ts';
 import { DISARM_COMMANDS } from '../adopted/disarm.ts';
+import { listStrays } from '../adopted/membership/strays.ts';
 import { disarmMethodOf, WHILE_DISARMED } from '../proxmox/fencing.ts';
-import { listLookupQuestions, listStateQuestions, type Lookups } from './questions.ts';
-import { findService, readEvidence, readQnetdClients, type HostAnswers } from './read-evidence.ts';
+import { listNetworkQuestions, readNetwork } from './network-questions.ts';
+import { formatCaDigest, listLookupQuestions, listStateQuestions, type Lookups } from './questions.ts';
+import { findService, readCaDigest, readEvidence, readQnetdClients, type HostAnswers } from './read-evidence.ts';
 
 const QUESTION_S = 20;
 const ALL_MS = 120_000;
@@ -93,13 +96,39 @@ function listStoppedLabNodes(fleet: Fleet, { members }: ClusterView): number[] {
   return members.flatMap(({ hostId, nodeId }) => (stopped.some((node) => node.hostId === hostId) ? nodeId : []));
 }
 
-function listLookups(evidence: ClusterEvidence, draft: string | undefined, stopped: readonly number[]): Lookups {
-  const files = evidence.nodes.flatMap(({ backupConf, diskConf, draftedConf, sharedConf }) =>
-    [diskConf, sharedConf, draftedConf, diskConf?.trim() ? null : backupConf].filter((text) => text !== null),
+/** Every version of corosync.conf that a plan may use. */
+function listTexts(evidence: ClusterEvidence, draft: string | undefined): string[] {
+  const files = evidence.nodes.flatMap(({ backupConf, diskConf, draftedConf, sharedConf, stagedConf }) =>
+    [diskConf, sharedConf, draftedConf, stagedConf, diskConf?.trim() ? null : backupConf].filter(
+      (text) => text !== null,
+    ),
   );
-  const texts = [...new Set([draft ?? [], [...recoverRunningConfs(evidence).values()], files].flat())]
+  return [...new Set([draft ?? [], [...recoverRunningConfs(evidence).values()], files].flat())]
     .filter((text) => text.trim() !== '')
     .map((text) => fixSyntax(text, evidence.dialect));
+}
+
+/** Returns the IP addresses on each link, or nothing while every node reaches all others on all links. */
+function listSuspectLinks(nodes: readonly NodeEvidence[], texts: readonly string[]): string[][] {
+  const listed = texts.flatMap((text) => model(parse(text)).nodelist.flatMap(({ addresses }) => addresses));
+  const byLink = [...Map.groupBy(listed, ({ link }) => link)];
+  const peers = nodes.flatMap(({ ring }) => ring?.nodeId ?? []);
+  const reachesAll = ({ ring }: NodeEvidence): boolean =>
+    ring !== null &&
+    peers.every(
+      (peer) =>
+        peer === ring.nodeId ||
+        byLink.every(([link]) => ring.connectedLinks.some((found) => found.peer === peer && found.link === link)),
+    );
+  if (nodes.every(reachesAll)) return [];
+  const resolve = ({ address }: { readonly address: string }): string[] =>
+    familyOf(address) === null ? nodes.flatMap(({ resolved }) => resolved.get(address) ?? []) : [address];
+  return byLink
+    .map(([, some]) => [...new Set(some.flatMap(resolve))].filter((address) => specialOf(address) === null))
+    .filter(({ length }) => length > 0);
+}
+
+function listLookups(evidence: ClusterEvidence, texts: readonly string[], stopped: readonly number[]): Lookups {
   const confs = texts.map((text) => model(parse(text)));
   const isAddress = (word: string): boolean => familyOf(word) !== null || isHostName(word);
   const words = confs.flatMap(({ nodelist }) =>
@@ -129,12 +158,16 @@ async function inspectQnetd(fleet: Fleet, address: string, clusterName: string):
   if (host === null || !(await responds(host))) return null;
   const [facts, answers] = await Promise.all([
     host.observe().catch(() => null),
-    ask(host, [{ name: 'clients', command: `corosync-qnetd-tool -l -c ${quote(clusterName)}` }]),
+    ask(host, [
+      { name: 'clients', command: `corosync-qnetd-tool -l -c ${quote(clusterName)}` },
+      { name: 'ca', command: formatCaDigest(SERVER_CERTIFICATES) },
+    ]),
   ]);
   const service = facts === null ? undefined : findService(facts, 'corosync-qnetd');
   if (facts === null || service === undefined) return null;
   const clients = readQnetdClients(textOf(answers, 'clients') ?? '');
-  return { ...describeLogin(host), hasSystemd: facts.systemd, hostname: host.entry.name, service, clients };
+  const ca = readCaDigest(textOf(answers, 'ca') ?? '');
+  return { ...describeLogin(host), hasSystemd: facts.systemd, hostname: host.entry.name, service, clients, ca };
 }
 
 /** A host that stops responding has only unreadable facts, and those block the plan. */
@@ -191,14 +224,15 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     respondingNodes: view.members.flatMap(({ hostId, nodeId }) =>
       hostId !== null && !stopped.includes(nodeId) && isUp(fleet.host(hostId)) ? nodeId : [],
     ),
-    strays: view.members.flatMap(({ down, nodeId }) =>
-      down?.role === undefined || down.role === 'unknown' ? [] : { nodeId, role: down.role },
+    strays: listStrays(fleet, clusterId).flatMap(({ down, hostId, nodeId }) =>
+      hostId === null || down?.role === undefined || down.role === 'unknown' ? [] : { nodeId, hostId, role: down.role },
     ),
     qnetd: null,
     disarming: kind === 'proxmox' ? describeDisarming(hosts) : null,
     hasOpenTrial: view.apply !== null && view.trial?.phase !== 'stalled',
   };
-  const lookups = listLookups(partial, draft, stopped);
+  const texts = listTexts(partial, draft);
+  const lookups = listLookups(partial, texts, stopped);
   const more = listLookupQuestions(lookups);
   const [qnetd, nodes] = await Promise.all([
     kind === 'agent' || lookups.qnetd === null ? null : inspectQnetd(fleet, lookups.qnetd.host, view.name),
@@ -210,5 +244,11 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
       }),
     ),
   ]);
-  return { ...partial, nodes, qnetd };
+  const links = listSuspectLinks(nodes, texts);
+  if (links.length === 0) return { ...partial, nodes, qnetd };
+  const addNetwork = async (node: NodeEvidence): Promise<NodeEvidence> => ({
+    ...node,
+    network: readNetwork(await ask(fleet.host(node.hostId), listNetworkQuestions(links)), links.flat()),
+  });
+  return { ...partial, nodes: await Promise.all(nodes.map(addNetwork)), qnetd };
 }

@@ -1,11 +1,13 @@
 /** The commands that collect the evidence for a repair. They change nothing, and need neither Corosync nor /etc/pve. Pure. */
 import { WATCHDOG_SHELL } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/health/readers/sections.ts';
-import { CRM_MON, pickQuestions } from '../../../../agent/inspect/observation/questions.ts';
-import { CIB_FILE } from '../../../../agent/repair/commands.ts';
+import { pickQuestions } from '../../../../agent/inspect/observation/questions.ts';
+import { CONFIGURATION_FILE as CIB_FILE } from '../../../../agent/os/pacemaker-note.ts';
+import { READ_CIB } from '../../../../agent/pacemaker/read-cib.ts';
 import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
 import { DISK_FILE } from '../../../../agent/repair/file-causes.ts';
 import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../../../agent/repair/pve-database.ts';
+import { NODE_CERTIFICATES } from '../../../../agent/repair/qdevice-certificates.ts';
 import { quote, quoteAll } from '../../../../agent/shell-word.ts';
 import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 
@@ -13,7 +15,7 @@ import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 const PVE_STORE_SCRIPT = `[ -e ${PVE_DATABASE} ] || exit ${NO_FILE}
 ${OPEN_DATABASE_COPY}
 sqlite3 db "SELECT 'counter ' || (${COUNTER_QUERY})" || exit 1
-if [ -e /etc/pve/.members ] && pidof pmxcfs >/dev/null; then
+if ps -o state= -C pmxcfs | grep -qv T && [ -e /etc/pve/.members ]; then
   ! pgrep -f '^[^ ]*pmxcfs .*(-[a-z]*l|--local)' >/dev/null || echo local-mode
   [ -e /etc/pve/corosync.conf ] || grep -q '"cluster"' /etc/pve/.members || echo local-mode
 else
@@ -22,14 +24,21 @@ else
     SELECT writefile(path, coalesce(data, ''), 33152, mtime) FROM tree JOIN paths USING (inode) WHERE type = 8 AND inode != 0" >/dev/null 2>&1
 fi
 ${WATCHDOG_SHELL}
+! ps -o state= -C pmxcfs | grep -q T || mkdir -p files
 cd files 2>/dev/null || cd /etc/pve || exit 1
 find . -type f ! -path './.*' -printf 'time %T@ %p\\n' -exec sha256sum {} + 2>/dev/null
 for file in corosync.conf ha/resources.cfg ha/manager_status; do
   [ ! -e "$file" ] || echo "text $file $(base64 -w 0 < "$file")"
 done`;
 
-const CIB_SCRIPT = `pidof pacemakerd >/dev/null && timeout 10 cibadmin --query 2>/dev/null && exit 0
-${readFile(CIB_FILE)}`;
+/** Prints the digest of the CA in a certificate database. */
+export const formatCaDigest = (database: string): string =>
+  `ca=$(certutil -L -d ${database} -n 'QNet CA' -a 2>/dev/null) && echo "ca $(echo "$ca" | sha256sum)"`;
+
+const CERTIFICATES_SCRIPT = `ls ${NODE_CERTIFICATES}/cert[89].db 2>/dev/null | grep -q . || exit ${NO_FILE}
+command -v certutil >/dev/null || exit 127
+${formatCaDigest(NODE_CERTIFICATES)}
+! certutil -V -u C -d ${NODE_CERTIFICATES} -n 'Cluster Cert' >/dev/null 2>&1 || echo valid`;
 
 const LOG_SCRIPT = `if [ -d /run/systemd/system ]; then
   journalctl -n 20 --no-pager -q -u corosync -u corosync-qdevice -u ringmaster-pmxcfs
@@ -47,6 +56,7 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
     root: 'printf %s "$RINGMASTER_ROOT"',
     digest: ifExists(DISK_FILE, 'sha256sum < "$file"'),
     backup: readFile(`${DISK_FILE}.bak`),
+    staged: readFile(`${DISK_FILE}.repair`),
     hosts: 'cat /etc/hosts',
     log: dialect === 'bundled' ? 'tail -n 20 "$RINGMASTER_ROOT/var/log/ringmaster/supervisor.log"' : LOG_SCRIPT,
     // An address on a NIC that is down is no reason to change corosync.conf.
@@ -57,8 +67,9 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
       dialect !== 'bundled' &&
       `[ -d /run/systemd/system ] && systemctl is-enabled pacemaker && grep -q '<primitive ' ${CIB_FILE}`,
     store: kind === 'proxmox' && PVE_STORE_SCRIPT,
-    'whole-cib': kind === 'pacemaker' && CIB_SCRIPT,
-    placement: kind === 'pacemaker' && `pidof pacemakerd >/dev/null && { ${CRM_MON}; }`,
+    'whole-cib': kind === 'pacemaker' && READ_CIB,
+    certificates: kind !== 'agent' && CERTIFICATES_SCRIPT,
+    paused: kind !== 'agent' && "ps -eo state=,unit= 2>/dev/null | sed -n 's/^T *//p'",
   };
   const own = Object.entries(asked).flatMap(([name, command]) => (command === false ? [] : { name, command }));
   return [...(kind === 'agent' ? listAgentQuestions(dialect) : []), ...own];

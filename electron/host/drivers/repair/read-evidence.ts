@@ -36,11 +36,16 @@ const outputOf = (answers: Answers, name: string): string => {
 const linesOf = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
 
 export function findService(facts: Inspection, unit: string): ServiceEvidence | undefined {
-  const state = valueOf(facts.observation.units)?.[unit]?.boot;
-  const isRunning = runsDaemonOf(facts, unit) === true;
+  const { boot: state, state: activity } = valueOf(facts.observation.units)?.[unit] ?? {};
+  // The HA daemons are Perl programs, which the list of processes does not have.
+  const isHa = unit.startsWith('pve-ha-');
+  if (isHa && !facts.systemd) return undefined;
+  const isRunning = isHa
+    ? activity !== 'inactive' && activity !== 'failed' && activity !== undefined
+    : runsDaemonOf(facts, unit) === true;
   if (!isRunning && state === undefined) return undefined;
   const boot = state?.startsWith('masked') ? 'masked' : state === 'enabled' || state === 'disabled' ? state : null;
-  return { isRunning, boot: facts.systemd ? boot : null };
+  return { isRunning, boot: facts.systemd ? boot : null, hasFailed: activity === 'failed' };
 }
 
 /** Reads the output of `corosync-qnetd-tool -l`. */
@@ -60,10 +65,10 @@ function toRing(engine: EngineStatus | null, cmap: ReadonlyMap<string, string>):
     expectedVotes: quorum.expectedVotes,
     hasQDeviceVote: quorum.witness?.members.some(({ nodeId, votes }) => nodeId === localNode && votes) === true,
     // Without knet, Corosync calls every link connected.
-    connectedPeers:
+    connectedLinks:
       engine.engine === 'corosync' && engine.transport !== 'knet'
         ? []
-        : links.flatMap(({ connected, peer }) => (connected ? peer : [])),
+        : links.flatMap(({ connected, link, peer }) => (connected ? { peer, link } : [])),
     boundAddresses: own?.addresses.map(({ address }) => address) ?? [],
     version: hasKeys && !cmap.has('totem.config_version') ? null : engine.configVersion,
     cmap: hasKeys ? cmap : null,
@@ -139,6 +144,15 @@ function digestInlineKey(conf: string): string | null {
   return key === undefined ? null : hash('sha256', `${key}\n`).slice(0, 12);
 }
 
+export const readCaDigest = (output: string): string | null => /^ca ([0-9a-f]{12})/m.exec(output)?.[1] ?? null;
+
+function readCertificates(answers: Answers): Pick<NodeEvidence, 'certificates'> {
+  const answer = answers.get('certificates');
+  if (answer?.kind !== 'said') return {};
+  if (answer.code === NO_FILE) return { certificates: null };
+  return { certificates: { ca: readCaDigest(answer.text), isValid: /^valid$/m.test(answer.text) } };
+}
+
 function listMissingAnswers(answers: Answers, asked: readonly string[]): string[] {
   return asked.flatMap((name) => {
     const answer = answers.get(name);
@@ -157,15 +171,7 @@ function listMissingAnswers(answers: Answers, asked: readonly string[]): string[
 /** A repair is unsafe without these facts. */
 function listUnreadFacts({ observation }: Inspection, hasAgent: boolean): string[] {
   const gaps = listGaps(observation, hasAgent ? ['diskConf', 'sharedConf'] : ['diskConf', 'processes', 'units']);
-  const isSilent = !hasAgent && observation.engine.state === 'unreadable';
-  return [
-    ...gaps.map((gap) => `Could not read ${visibleText(gap)} Regenerate the plan when the node responds.`),
-    ...(isSilent
-      ? [
-          'Corosync is running, but not responding. Regenerate the plan in a moment, or stop Corosync on that node first.',
-        ]
-      : []),
-  ];
+  return gaps.map((gap) => `Could not read ${visibleText(gap)} Regenerate the plan when the node responds.`);
 }
 
 export interface HostAnswers {
@@ -181,12 +187,12 @@ export function readEvidence(
   login: Omit<HostLogin, 'hasSystemd'>,
   { answers, asked, facts, report }: HostAnswers,
 ): NodeEvidence {
-  const { cib, diskConf, runningConf, sharedConf } = facts.observation;
+  const { cib, diskConf, engine, guests, pacemaker, proxmoxHa, runningConf, sharedConf } = facts.observation;
   const hostname = report?.hostname ?? facts.hostname;
   const cmap = new Map(Object.entries(valueOf(runningConf) ?? {}));
   const state = report === null ? readState(facts, answers, cmap) : readAgentState(report, facts, answers, cmap);
   const pve = readPveStore(textOf(answers, 'store') ?? '');
-  const data = pve ?? readCib(textOf(answers, 'whole-cib') ?? '', textOf(answers, 'placement') ?? '');
+  const data = pve ?? readCib(textOf(answers, 'whole-cib') ?? '', valueOf(pacemaker));
   const hide = (text: string | null): string | null => (text === null ? null : hideInlineKey(text));
   const check = answers.get('check');
   const qnetd = answers.get('qnetd');
@@ -200,6 +206,8 @@ export function readEvidence(
     sharedConf: report === null ? hide(pve?.sharedConf ?? null) : valueOf(sharedConf),
     backupConf: hide(textOf(answers, 'backup')),
     draftedConf: (facts.conf ?? '').trim() === '' ? (valueOf(cib)?.draftedConf ?? null) : null,
+    stagedConf: hide(textOf(answers, 'staged')),
+    network: null,
     startCheck:
       check?.kind === 'said'
         ? {
@@ -218,6 +226,11 @@ export function readEvidence(
     key: readKey(answers, facts),
     inlineKeyDigest: digestInlineKey(facts.conf ?? ''),
     isLocalMode: pve?.isLocalMode === true,
+    isCorosyncSilent: report === null && engine.state === 'unreadable',
+    pausedUnits: Object.values(UNITS).filter((unit) =>
+      linesOf(outputOf(answers, 'paused')).includes(`${unit}.service`),
+    ),
+    ...readCertificates(answers),
     reachesQnetd:
       qnetd === undefined || qnetd.kind === 'missing' || qnetd.kind === 'cut'
         ? null
@@ -225,6 +238,9 @@ export function readEvidence(
     respondingAddresses: linesOf(outputOf(answers, 'responding')),
     store: data?.store ?? null,
     ha: data?.ha ?? null,
+    pacemaker: valueOf(pacemaker),
+    haManager: valueOf(proxmoxHa)?.manager ?? null,
+    guests: valueOf(guests)?.running ?? [],
     log: linesOf(textOf(answers, 'log') ?? '').map((line) => visibleText(line.slice(0, 400))),
     gaps: [...listUnreadFacts(facts, report !== null), ...listMissingAnswers(answers, asked)],
   };

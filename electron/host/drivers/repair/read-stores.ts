@@ -1,25 +1,15 @@
 /** Reads config.db and the CIB for a repair. Both may hold passwords, so only names and digests leave this file. Pure. */
-import { readWatchdog } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { hash } from 'node:crypto';
-import * as z from 'zod';
+import type { Element } from '@xmldom/xmldom';
+import type { PacemakerStatus } from '../../../../agent/health/observation/observation.ts';
+import { readManager, readWatchdog } from '../../../../agent/health/readers/proxmox-ha.ts';
+import { configurationIn, fencingOption, isTrue } from '../../../../agent/pacemaker/configuration.ts';
+import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/pacemaker/xml.ts';
 import type { HaEvidence, StoreEntry, StoreEvidence } from '../../../../agent/repair/evidence.ts';
 
 interface ReadStore {
   readonly store: StoreEvidence;
   readonly ha: HaEvidence;
-}
-
-const managerStatus = z.looseObject({
-  service_status: z.record(z.string(), z.looseObject({ node: z.string().nullish() })),
-});
-
-function readAssignments(text: string): z.infer<typeof managerStatus>['service_status'] {
-  try {
-    return managerStatus.parse(JSON.parse(text)).service_status;
-  } catch {
-    // The file does not exist until HA has had a resource.
-    return {};
-  }
 }
 
 export function readPveStore(
@@ -37,13 +27,12 @@ export function readPveStore(
     path,
     { stamp, changedAt: Number(times.get(path) ?? 0) },
   ]);
-  const status = texts.get('ha/manager_status') ?? '';
-  const assigned = readAssignments(status);
+  const assigned = readManager(texts.get('ha/manager_status') ?? '')?.services ?? [];
   const resources = (texts.get('ha/resources.cfg') ?? '').split(/^(?=\S)/m).flatMap((section) => {
     const [, type, number] = /^(vm|ct):\s*(\d+)/.exec(section) ?? [];
     if (type === undefined || /^\s+state\s+(stopped|disabled|ignored)/m.test(section)) return [];
     const id = `${type}:${number}`;
-    return { id, nodes: [assigned[id]?.node ?? []].flat() };
+    return { id, nodes: assigned.flatMap(({ node, sid }) => (sid === id && node !== '' ? node : [])) };
   });
   return {
     store: { generation: 0, counter: Number(counter), entries: new Map(entries) },
@@ -53,71 +42,69 @@ export function readPveStore(
   };
 }
 
-const TAG = /<(\/?)([\w-]+)((?:\s+[\w:-]+="[^"]*")*)\s*(\/?)>/g;
-const readAttribute = (attributes: string, name: string): string | undefined =>
-  new RegExp(`\\s${name}="([^"]*)"`).exec(attributes)?.[1];
-
 /** Pacemaker writes these by itself. */
-const AUTOMATIC = /^(dc-version|have-watchdog|cluster-infrastructure|cluster-name|last-lrm-refresh)$/;
+const AUTOMATIC = /^property (dc-version|have-watchdog|cluster-infrastructure|cluster-name|last-lrm-refresh)$/;
 
 /** The name under which an element and its children are compared; null for an element that belongs to its parent. */
-function nameElement(tag: string, attributes: string, parent: string): string | null {
-  const id = readAttribute(attributes, 'id');
-  if (/^(primitive|group|clone|master|bundle)$/.test(tag)) return `resource ${id}`;
+function nameElement(element: Element, parent: string): string | null {
+  const id = valueOf(element, 'id');
+  if (/^(primitive|group|clone|master|bundle)$/.test(element.tagName)) return `resource ${id}`;
   if (parent === 'constraints') return `constraint ${id}`;
-  if (parent === 'cluster_property_set' && tag === 'nvpair') return `property ${readAttribute(attributes, 'name')}`;
+  if (parent === 'cluster_property_set' && element.tagName === 'nvpair') return `property ${valueOf(element, 'name')}`;
   if (parent === 'node') return `node attributes ${id}`;
   return /^(fencing-topology|alerts|acls|tags|rsc_defaults|op_defaults)$/.test(parent) ? `${parent} ${id}` : null;
 }
 
-const listPlacements = (monitorXml: string): { id: string; node: string }[] =>
-  [...monitorXml.matchAll(/<resource id="([^":]*)[^>]* active="true"[^>]*>\s*<node name="([^"]*)"/g)].map(
-    ([, id = '', node = '']) => ({ id, node }),
-  );
+/** Lists every element below `parent` with the name that it is compared under. */
+const listElements = (parent: Element, inherited: string | null): { name: string | null; element: Element }[] =>
+  childrenOf(parent).flatMap((element) => {
+    const name = nameElement(element, parent.tagName) ?? inherited;
+    return [{ name, element }, ...listElements(element, name)];
+  });
 
-export function readCib(xml: string, monitorXml: string): ReadStore | null {
-  const root = /<cib(\s[^>]*)>/.exec(xml)?.[1];
-  if (root === undefined) return null;
-  const configuration = /<configuration>(.*)<\/configuration>/s.exec(xml)?.[1] ?? '';
-  const contents = new Map<string, string>();
-  const resourceIds: string[] = [];
-  const open: { tag: string; name: string | null }[] = [];
-  for (const [, closes, tag = '', attributes = '', isEmpty] of configuration.matchAll(TAG)) {
-    if (closes === '/') {
-      open.pop();
-      continue;
-    }
-    const parent = open.at(-1);
-    const name = nameElement(tag, attributes, parent?.tag ?? '') ?? parent?.name ?? null;
-    const sorted = (attributes.match(/[\w:-]+="[^"]*"/g) ?? []).sort().join(' ');
-    if (name !== null && !AUTOMATIC.test(name.replace('property ', '')))
-      contents.set(name, `${contents.get(name) ?? ''}<${tag} ${sorted}>`);
-    if (tag === 'bundle' || (tag === 'primitive' && readAttribute(attributes, 'class') !== 'stonith'))
-      resourceIds.push(readAttribute(attributes, 'id') ?? '');
-    if (isEmpty !== '/') open.push({ tag, name });
+const describeElement = ({ attributes, tagName }: Element): string =>
+  JSON.stringify([tagName, [...attributes].map(({ name, value }) => `${name}=${value}`).sort()]);
+
+function parseCib(xml: string): Element | null {
+  try {
+    return readXml(xml, 'the CIB');
+  } catch {
+    // Pacemaker does not load a damaged file either, so it has no data that could win a merge.
+    return null;
   }
+}
+
+export function readCib(xml: string, status: PacemakerStatus | null): ReadStore | null {
+  const root = parseCib(xml);
+  const section = childOf(root, 'configuration');
+  if (root === null || section === null) return null;
+  const elements = listElements(section, null);
+  const entries = [...Map.groupBy(elements, ({ name }) => name)].flatMap(([name, some]): [string, StoreEntry][] => {
+    const stamp = hash('sha256', some.map(({ element }) => describeElement(element)).join());
+    return name === null || AUTOMATIC.test(name) ? [] : [[name, { stamp, changedAt: null }]];
+  });
+  const ids = elements.flatMap(({ element }) =>
+    element.tagName === 'bundle' || (element.tagName === 'primitive' && valueOf(element, 'class') !== 'stonith')
+      ? valueOf(element, 'id')
+      : [],
+  );
   // A bundle runs where its containers do, which have no primitive in the CIB.
-  const placed = [
-    ...listPlacements(monitorXml),
-    ...[...monitorXml.matchAll(/<bundle id="([^"]*)".*?<\/bundle>/gs)].flatMap(([replicas, id = '']) =>
-      listPlacements(replicas).map(({ node }) => ({ id, node })),
-    ),
-  ];
+  const findNodes = (id: string): string[] =>
+    (status?.resources ?? []).flatMap((resource) =>
+      resource.id === id || (!ids.includes(resource.id) && resource.id.startsWith(`${id}-`)) ? resource.nodes : [],
+    );
+  const configuration = configurationIn(root);
   return {
     store: {
-      generation: Number(readAttribute(root, 'admin_epoch') ?? 0),
-      counter: Number(readAttribute(root, 'epoch') ?? 0),
-      entries: new Map([...contents].map(([name, text]) => [name, { stamp: hash('sha256', text), changedAt: null }])),
+      generation: Number(valueOf(root, 'admin_epoch')),
+      counter: Number(valueOf(root, 'epoch')),
+      entries: new Map(entries),
     },
     ha: {
-      resources: resourceIds.map((id) => ({
-        id,
-        nodes: [...new Set(placed.flatMap((place) => (place.id === id ? place.node : [])))],
-      })),
-      hasFencing: !['stonith-enabled', 'fencing-enabled'].some((name) =>
-        /value="(false|no|off|n|0)"/i.test(contents.get(`property ${name}`) ?? ''),
-      ),
+      resources: ids.map((id) => ({ id, nodes: [...new Set(findNodes(id))] })),
+      hasFencing: isTrue(fencingOption(configuration, 'enabled'), true),
       isWatchdogArmed: false,
+      stopsAll: isTrue(configuration.properties.get('stop-all-resources'), false),
     },
   };
 }

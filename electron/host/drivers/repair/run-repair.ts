@@ -1,7 +1,8 @@
 /** Plans a repair from fresh evidence, runs the approved plan as an operation, and checks the result. */
 import { hash, randomUUID } from 'node:crypto';
+import { listed } from '../../../../agent/conf/named-node.ts';
 import { within } from '../../../../agent/os/wait.ts';
-import type { Say } from '../../../../agent/procedure.ts';
+import { Procedure, type Say } from '../../../../agent/procedure.ts';
 import { withAssessedCauses } from '../../../../agent/repair/assessed-causes.ts';
 import { findRemainingFaults } from '../../../../agent/repair/outcome.ts';
 import { planRepair } from '../../../../agent/repair/plan.ts';
@@ -38,13 +39,31 @@ export async function reviewRepair(
   request: RepairRequest,
 ): Promise<ReviewedRepair> {
   const stamp = new Date().toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, STAMP_LENGTH);
-  const plan = review(await collectEvidence(fleet, clusterId, request.text), request, stamp);
+  const evidence = await collectEvidence(fleet, clusterId, request.text);
+  const plan = review(evidence, request, stamp);
   // The assessment is made of the observations that the evidence has just refreshed.
   const { adopted, findings } = fleet.cluster(clusterId);
   return {
     ...plan,
-    ...withAssessedCauses(plan, adopted === null ? findings.filter(({ id }) => id === 'split-brain') : findings),
+    ...withAssessedCauses(
+      plan,
+      adopted === null ? findings.filter(({ id }) => id === 'split-brain') : findings,
+      evidence,
+    ),
   };
+}
+
+const VERIFY = { id: 'verify', title: 'Check that the cluster has not changed since the plan', command: null };
+
+async function verifyPlan(fleet: Fleet, clusterId: string, request: RepairRequest, planId: string) {
+  const before = await collectEvidence(fleet, clusterId, request.text);
+  const plan = review(before, request, planId.slice(0, STAMP_LENGTH));
+  if (plan.blockers.length > 0) throw new Error(`${plan.blockers.join(' ')} Nothing was changed.`);
+  if (plan.id !== planId)
+    throw new Error('The cluster has changed since this repair was planned. Nothing was changed. Review the new plan.');
+  const [first] = plan.steps;
+  if (first === undefined) throw new Error('This plan has no steps. Nothing was changed.');
+  return { before, first, plan };
 }
 
 export function startRepair(
@@ -65,15 +84,10 @@ export function startRepair(
       clusterId,
     },
     async ({ signal, step }) => {
-      const before = await collectEvidence(fleet, clusterId, request.text);
-      const plan = review(before, request, stamp);
-      if (plan.blockers.length > 0) throw new Error(`${plan.blockers.join(' ')} Nothing was changed.`);
-      if (plan.id !== planId)
-        throw new Error(
-          'The cluster has changed since this repair was planned. Nothing was changed. Review the new plan.',
-        );
-      const [first] = plan.steps;
-      if (first === undefined) throw new Error('This plan has no steps. Nothing was changed.');
+      const verifying = new Procedure([VERIFY], { signal, onStep: (state) => step({ ...state, where: name }) });
+      const { before, first, plan } = await verifying.step(VERIFY.id, () =>
+        verifyPlan(fleet, clusterId, request, planId),
+      );
       const check: HostStep = {
         id: 'health',
         title: 'Check the health of the cluster',
@@ -98,14 +112,43 @@ export function startRepair(
   );
 }
 
+/** The order of the nodes does not matter for these. Corosync starts on one node at a time, with a wait in between. */
+const CONCURRENT =
+  /^(back-up|check-file|copy-key|install-file|unmask|enable|stop|start|wait-for-(pacemaker|qdevice|nodelist))$/;
+
+/** Groups the consecutive steps that do the same on different nodes. */
+function groupSteps(steps: readonly RepairStep[]): [RepairStep, ...RepairStep[]][] {
+  const groups: [RepairStep, ...RepairStep[]][] = [];
+  for (const step of steps) {
+    const last = groups.at(-1);
+    if (last?.[0].title === step.title && CONCURRENT.test(step.action.kind)) last.push(step);
+    else groups.push([step]);
+  }
+  return groups;
+}
+
+/** Waits for all nodes even if one fails, so that nothing is still running when the operation ends. */
+async function runGroup(fleet: Fleet, group: readonly RepairStep[], log: Say): Promise<void> {
+  const results = await Promise.allSettled(
+    group.map((step) => runStep(fleet, step, (line) => log(group.length > 1 ? `${step.where}: ${line}` : line))),
+  );
+  const failure = results.find((result) => result.status === 'rejected');
+  if (failure !== undefined) throw failure.reason;
+}
+
 /** "Arm HA again" becomes the release of "Disarm HA", so that it also runs after a failure. */
 function toHostSteps(fleet: Fleet, steps: readonly RepairStep[], { disarming }: ClusterEvidence): HostStep[] {
   const arm = steps.find(({ action }) => action.kind === 'arm-ha');
-  return steps.flatMap((planned): HostStep | [] => {
+  return groupSteps(steps).flatMap((group): HostStep | [] => {
+    const [planned] = group;
     const { action } = planned;
     if (planned === arm) return [];
     if (action.kind !== 'disarm-ha' || arm === undefined)
-      return { ...planned, run: ({ log }) => runStep(fleet, planned, log) };
+      return {
+        ...planned,
+        where: listed(group.map(({ where }) => where)),
+        run: ({ log }) => runGroup(fleet, group, log),
+      };
     const nodes = action.hostIds.map((id) => fleet.host(id)).map((link) => ({ name: link.entry.name, link }));
     const hold = new HaHold(nodes, disarming?.isPerNode === true ? 'proxmox-services' : 'proxmox');
     return { ...planned, run: ({ log }) => hold.disarm(log), release: { ...arm, run: ({ log }) => hold.arm(log) } };

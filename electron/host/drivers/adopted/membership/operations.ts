@@ -8,6 +8,7 @@ import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import type { DriverContext, Method } from '../../driver.ts';
 import { NO_ANSWERS, type PreparedProcedure } from './procedure.ts';
+import { checkCopiedHa, checkListedHosts } from './strays.ts';
 
 // A planner changes nothing. It rejects when it cannot make a plan at all, and otherwise reports obstacles as failed checks.
 
@@ -93,7 +94,8 @@ export function joinWith(planJoin: PlanJoin): JoinMethods {
   return {
     async preflightJoin({ fleet }, clusterId, hostIds, addresses) {
       const { apart, places, plan } = await prepare(fleet, clusterId, hostIds, addresses);
-      return { checks: plan.checks, places, apart, procedure: plan };
+      const checks = [...checkListedHosts(fleet, clusterId, hostIds), ...plan.checks];
+      return { checks, places, apart, procedure: { ...plan, checks } };
     },
     join(context, clusterId, hostIds, answers, addresses) {
       const { fleet } = context;
@@ -101,6 +103,8 @@ export function joinWith(planJoin: PlanJoin): JoinMethods {
       const names = hostIds.map((id) => fleet.host(id).entry.name);
       const title = `Join ${listed(names)} to ${name}`;
       const result = `${listed(names)} ${hasOrHave(names)} joined ${name}.`;
+      const [refusal] = checkListedHosts(fleet, clusterId, hostIds);
+      if (refusal !== undefined) throw new Error(refusal.detail);
       const operation = { kind: 'join', title, result, clusterId, hostIds } as const;
       return startProcedure(context, operation, () => prepare(fleet, clusterId, hostIds, addresses), answers);
     },
@@ -115,7 +119,10 @@ interface RemovalMethods {
 export const removeWith = (planRemoval: PlanRemoval): RemovalMethods => ({
   async planRemoval({ fleet }, clusterId, nodeIds) {
     const { plan, removal } = await planRemoval(fleet, clusterId, nodeIds);
-    return { ...removal, procedure: plan };
+    return {
+      ...removal,
+      procedure: { ...plan, checks: [...plan.checks, ...checkCopiedHa(fleet, clusterId, nodeIds)] },
+    };
   },
   removeNodes(context, clusterId, nodeIds, isOff, answers) {
     const { fleet } = context;

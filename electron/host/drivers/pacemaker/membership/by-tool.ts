@@ -1,6 +1,7 @@
 /** Hands a join or a removal to the planner for the tool that manages the cluster. */
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { PlanJoin, PlanRemoval } from '../../adopted/membership/operations.ts';
+import { listStrays } from '../../adopted/membership/strays.ts';
 import { planPcsJoin } from '../pcs/join.ts';
 import { planPcsRemoval } from '../pcs/remove.ts';
 import { planCrmJoin } from '../crm/join.ts';
@@ -35,5 +36,8 @@ async function choosePlanners(fleet: Fleet, clusterId: string): Promise<Planners
 export const planJoinByTool: PlanJoin = async (fleet, clusterId, hosts, chosen) =>
   (await choosePlanners(fleet, clusterId)).join(fleet, clusterId, hosts, chosen);
 
-export const planRemovalByTool: PlanRemoval = async (fleet, clusterId, nodeIds) =>
-  (await choosePlanners(fleet, clusterId)).remove(fleet, clusterId, nodeIds);
+/** pcs and crmsh log in to the node that leaves. A reinstalled host refuses that, and has nothing left to clean up. */
+export const planRemovalByTool: PlanRemoval = async (fleet, clusterId, nodeIds) => {
+  const hasStray = listStrays(fleet, clusterId).some(({ nodeId }) => nodeIds.includes(nodeId));
+  return (hasStray ? OWN_PLANNERS : await choosePlanners(fleet, clusterId)).remove(fleet, clusterId, nodeIds);
+};

@@ -1,0 +1,45 @@
+/**
+ * The way out of each finding of the assessment. `repair`: the repair has steps for it, or names the network fault. `commands`: the
+ * repair prints the commands for this cluster. `remedy`: the finding has a button or a command of its own. A test checks that every error is here.
+ */
+import type { Finding } from './finding.ts';
+
+const WAYS_OUT = {
+  address: 'repair',
+  drift: 'repair',
+  'forked-nodelist': 'repair',
+  'invalid-conf': 'repair',
+  'keys-differ': 'repair',
+  'link-down': 'repair',
+  'no-quorum': 'repair',
+  'no-quorum-provider': 'repair',
+  'not-a-member': 'repair',
+  'pacemaker-stopped': 'repair',
+  'qdevice-leftover': 'repair',
+  'restart-risk': 'repair',
+  'split-brain': 'repair',
+  stale: 'repair',
+  stopped: 'repair',
+  stranded: 'repair',
+  'tree-drift': 'repair',
+  'witness-no-vote': 'repair',
+  'ha-failed': 'commands',
+  'ha-not-running': 'commands',
+  'ha-paused': 'commands',
+  'ha-stopped': 'commands',
+  'no-fencing': 'commands',
+  'no-tree': 'commands',
+  'ring-faulty': 'commands',
+  'running-twice': 'commands',
+  'ha-frozen': 'remedy',
+  'mixed-majors': 'remedy',
+} as const;
+
+type Id = keyof typeof WAYS_OUT;
+export type IdWithCommands = { [Key in Id]: (typeof WAYS_OUT)[Key] extends 'commands' ? Key : never }[Id];
+
+export const findWayOut = (id: string): (typeof WAYS_OUT)[Id] | undefined => new Map(Object.entries(WAYS_OUT)).get(id);
+
+/** Maintenance mode and a disarmed HA may be on purpose, so only errors lead to the commands. Fencing is set up elsewhere. */
+export const isRepairable = ({ id, severity }: Finding): boolean =>
+  findWayOut(id) === 'repair' || (findWayOut(id) === 'commands' && severity === 'error' && id !== 'no-fencing');

@@ -1,0 +1,115 @@
+/** Finds the nodes on which a host name of the nodelist resolves wrongly. They get a line in /etc/hosts, and corosync.conf stays. */
+import { familyOf, plainAddress } from '../conf/address.ts';
+import { isHostName } from '../conf/index.ts';
+import { listed } from '../conf/named-node.ts';
+import { runtimeMembers } from '../health/readers/read-cmap.ts';
+import { quote } from '../shell-word.ts';
+import type { NodeEvidence } from './evidence.ts';
+import { listNodes, matchNodes, nodeNames, ownsAddress, type ListedNode, type Member } from './members.ts';
+import type { Findings } from './plan-types.ts';
+import { stepOn, type Step } from './step.ts';
+
+export interface NameFix {
+  readonly member: Member;
+  readonly hostname: string;
+  readonly address: string;
+  /** What the name resolves to now. */
+  readonly found: string | undefined;
+  /** The node's Corosync has resolved the name wrongly at its start. */
+  readonly needsRestart: boolean;
+}
+
+const wordsOf = (line: string): string[] => line.replace(/#.*/, '').trim().split(/\s+/);
+const hasName = (line: string, hostname: string): boolean => wordsOf(line).slice(1).includes(hostname);
+
+/** The address to which most nodes resolve the name. For a reachable node it must be one of its own. */
+function findRightAddress(hostname: string, owner: Member | undefined, members: readonly Member[]): string | undefined {
+  const found = members
+    .flatMap(({ node }) => node.resolved.get(hostname) ?? [])
+    .filter((address) => owner === undefined || ownsAddress(owner.node, address));
+  const groups = [...Map.groupBy(found, plainAddress).values()].sort((a, b) => b.length - a.length);
+  return owner === undefined && groups.length > 1 ? undefined : groups[0]?.[0];
+}
+
+function checkName(listedNode: ListedNode, hostname: string, members: readonly Member[]): NameFix[] {
+  const owner = members.find(({ nodeId }) => nodeId === listedNode.nodeId);
+  const address = findRightAddress(hostname, owner, members);
+  if (address === undefined) return [];
+  return members.flatMap((member) => {
+    const { hostsFile, resolved, ring } = member.node;
+    const found = resolved.get(hostname);
+    if (found !== undefined && (owner === undefined || ownsAddress(owner.node, found))) return [];
+    const cmap = ring?.cmap ?? new Map<string, string>();
+    const inUse = runtimeMembers(cmap).find(({ nodeId }) => nodeId === listedNode.nodeId)?.addresses ?? [];
+    const works = inUse.some((used) => plainAddress(used.address) === plainAddress(address));
+    const isListed = [...cmap].some(([key, value]) => key.endsWith('_addr') && value === hostname);
+    // Of several records, Corosync may choose another one than getent.
+    const lines = hostsFile.split('\n').filter((line) => hasName(line, hostname));
+    const hasOnlyWrongLines = lines.length > 0 && !lines.some((line) => wordsOf(line)[0] === address);
+    if (works && isListed && found !== undefined && !hasOnlyWrongLines) return [];
+    return { member, hostname, address, found, needsRestart: isListed && !works };
+  });
+}
+
+export function findNameFixes(text: string, hosts: readonly NodeEvidence[]): NameFix[] {
+  const { members } = matchNodes(text, hosts);
+  return listNodes(text).flatMap((node) =>
+    node.entry.addresses.flatMap(({ address }) =>
+      familyOf(address) === null && isHostName(address) ? checkName(node, address, members) : [],
+    ),
+  );
+}
+
+/** The host as it will be once its /etc/hosts is corrected. */
+export function withNameFixes(node: NodeEvidence, fixes: readonly NameFix[]): NodeEvidence {
+  const own = fixes.filter(({ member }) => member.node === node);
+  if (own.length === 0) return node;
+  const lines = node.hostsFile.split('\n').filter((line) => !own.some(({ hostname }) => hasName(line, hostname)));
+  return {
+    ...node,
+    resolved: new Map([...node.resolved, ...own.map(({ address, hostname }) => [hostname, address] as const)]),
+    hostsFile: lines.join('\n'),
+  };
+}
+
+/** Takes the name out of its present lines, and keeps their other names. The file may be a bind mount, so it is not replaced. */
+const formatHostsCommand = ({ address, hostname }: NameFix, backupDirectory: string): string =>
+  `name=${quote(hostname)} address=${quote(address)}
+cd ${quote(backupDirectory)} && { [ -e hosts ] || cp /etc/hosts hosts; } || exit
+awk -v name="$name" '{
+  found = 0; names = ""
+  for (i = 2; i <= NF && $1 !~ /^#/ && $i !~ /^#/; i++) if ($i == name) found = 1; else names = names " " $i
+  if (!found) { print; next }
+  if (names == "") next
+  for (; i <= NF; i++) names = names " " $i
+  print $1 names
+}' /etc/hosts > hosts.new && echo "$address $name" >> hosts.new && cat hosts.new > /etc/hosts && sync /etc/hosts || exit
+getent ahosts "$name" | cut -d ' ' -f 1 | grep -qxF "$address" || { echo "$name still does not resolve to $address. Check /etc/nsswitch.conf."; exit 1; }`;
+
+export function planNames(fixes: readonly NameFix[], backupDirectory: string): Findings & { readonly steps: Step[] } {
+  const lineOf = ({ address, hostname }: NameFix): string => `"${address} ${hostname}"`;
+  const byName = [...Map.groupBy(fixes, ({ hostname }) => hostname)];
+  return {
+    causes: byName.map(([hostname, some]) => {
+      const nodes = nodeNames(some.map(({ member }) => member));
+      const details = some.map(
+        (fix) =>
+          `On ${fix.member.name}, ${hostname} ${fix.found === undefined ? 'does not resolve' : `resolves to ${fix.found}`}. /etc/hosts on ${fix.member.name} needs the line ${lineOf(fix)}.`,
+      );
+      const title = `${hostname} does not resolve correctly on ${listed(nodes)}`;
+      return { kind: 'name-resolution', nodes, title, details, advice: null };
+    }),
+    confirmations: fixes.map((fix) => ({
+      id: `hosts:${fix.member.name}:${fix.hostname}`,
+      text: `Add ${lineOf(fix)} to /etc/hosts on ${fix.member.name}, and remove ${fix.hostname} from its other lines.`,
+    })),
+    steps: fixes.map((fix) =>
+      stepOn(
+        fix.member,
+        { kind: 'fix-hosts', hostname: fix.hostname },
+        `Add ${lineOf(fix)} to /etc/hosts`,
+        formatHostsCommand(fix, fix.member.node.root + backupDirectory),
+      ),
+    ),
+  };
+}

@@ -1,0 +1,288 @@
+/** The checks of one end of a Corosync link, in the order in which a packet meets them. Each names its evidence and a command. */
+import { familyOf, isInSubnet, networkOf, plainAddress } from '../../conf/address.ts';
+import { listed } from '../../conf/named-node.ts';
+import { quote } from '../../shell-word.ts';
+import type { NodeEvidence } from '../evidence.ts';
+import type { NetworkEvidence, Nic } from './evidence.ts';
+import { findIptablesDrop } from './iptables.ts';
+import { findNftDrops } from './nftables.ts';
+import type { Packet } from './packet-filter.ts';
+
+export interface LinkEnd {
+  readonly name: string;
+  readonly node: NodeEvidence;
+  readonly network: NetworkEvidence;
+  readonly address: string;
+  readonly prefix: number;
+  readonly device: string;
+  /** The network configuration has the address, but the NIC does not. */
+  readonly lacksAddress: boolean;
+  readonly port: number;
+  /** Corosync runs with this address and port, so it should be sending. */
+  readonly isSending: boolean;
+  readonly isKnet: boolean;
+}
+
+export interface LinkFault {
+  /** A clause that "on NODE" can follow. */
+  readonly title: string;
+  readonly evidence: string;
+  readonly advice: string;
+  /** Null when no command can fix it. */
+  readonly command: string | null;
+}
+
+/** `all`: the ends of this link on all nodes. */
+type Check = (own: LinkEnd, peer: LinkEnd, all: readonly LinkEnd[]) => LinkFault | null;
+
+const MAKE_PERMANENT = 'The command lasts until the next reboot, so also correct the permanent configuration.';
+const GUEST_PORT = /^(tap|veth|fwpr|fwln|vnet)/;
+
+const nicOf = ({ device, network }: LinkEnd): Nic | undefined => network.nics.find(({ name }) => name === device);
+const ipOf = ({ address }: LinkEnd): string => (familyOf(address) === 6 ? 'ip -6' : 'ip');
+const isOnLink = (own: LinkEnd, peer: LinkEnd): boolean => isInSubnet(peer.address, own.address, own.prefix);
+const destinationOf = (own: LinkEnd, peer: LinkEnd): string =>
+  isOnLink(own, peer) ? networkOf(own.address, own.prefix) : peer.address;
+
+/** A bridge keeps its carrier for as long as a guest is attached, so its other ports decide. */
+function listDeadNics(nic: Nic, all: readonly Nic[]): Nic[] {
+  const ports = all.filter(({ master, name }) => master === nic.name && !GUEST_PORT.test(name));
+  if (!nic.isUp || ports.length === 0) return nic.isUp && nic.hasCarrier ? [] : [nic];
+  const dead = ports.map((port) => listDeadNics(port, all));
+  return dead.every(({ length }) => length > 0) ? dead.flat() : [];
+}
+
+const checkCarrier: Check = (own) => {
+  const nic = nicOf(own);
+  const dead = nic === undefined ? [] : listDeadNics(nic, own.network.nics);
+  if (dead.length === 0) return null;
+  const down = dead.find(({ isUp }) => !isUp);
+  const names = listed(dead.map(({ name }) => name));
+  return down === undefined
+    ? {
+        title: `There is no carrier on ${names}`,
+        evidence: `"ip link" shows NO-CARRIER for ${names}.`,
+        advice: 'Check the cable, the transceiver and the switch port.',
+        command: null,
+      }
+    : {
+        title: `The interface ${down.name} is down`,
+        evidence: `"ip link" does not show the flag UP for ${down.name}.`,
+        advice: 'Bring the interface up.',
+        command: `ip link set ${quote(down.name)} up`,
+      };
+};
+
+const checkAddress: Check = (own) => {
+  const { address, device, lacksAddress, network, prefix } = own;
+  if (!lacksAddress) return null;
+  const file = network.configured.find((configured) => configured.address === address)?.file;
+  const exists = nicOf(own) !== undefined;
+  return {
+    title: `The address ${address} is missing`,
+    evidence: `${file} assigns ${address}, but "ip address" does not list it.`,
+    advice: exists ? 'Assign the address again.' : `No interface ${device} exists. Check whether the NIC was renamed.`,
+    command: exists ? `ip address add ${address}/${prefix} dev ${quote(device)}` : null,
+  };
+};
+
+/** The rule that sends the packet to this table, or else that discards it. */
+function findPolicyRule({ network: { rules } }: LinkEnd, peer: LinkEnd, table: string | null): string | undefined {
+  const applies = (rule: string): boolean => {
+    const [, network, prefix = familyOf(peer.address) === 6 ? 128 : 32] = /\bto ([^\s/]+)(?:\/(\d+))?/.exec(rule) ?? [];
+    return network === undefined || isInSubnet(peer.address, network, Number(prefix));
+  };
+  const isAction = (rule: string): boolean =>
+    table === null
+      ? /\b(blackhole|unreachable|prohibit)\b/.test(rule) && !/fwmark/.test(rule)
+      : rule.split(/\s+/).join(' ').concat(' ').includes(` lookup ${table} `);
+  return rules.find((rule) => isAction(rule) && applies(rule));
+}
+
+const checkRoute: Check = (own, peer) => {
+  const route = own.network.routes.get(peer.address);
+  if (route === undefined) return null;
+  const { device, hasGateway, table, text } = route;
+  // A full mesh has the same address on several NICs.
+  const isOwnNic = own.node.addresses.some(
+    ({ address, interface: name }) => plainAddress(address) === own.address && name === device,
+  );
+  if (device !== null && (!isOnLink(own, peer) || (isOwnNic && !hasGateway))) return null;
+  const destination = destinationOf(own, peer);
+  const evidence = `The route to ${peer.address}: ${text}`;
+  const rule =
+    device !== null && table === 'main' ? undefined : findPolicyRule(own, peer, device === null ? null : table);
+  if (rule !== undefined)
+    return {
+      title: `A policy rule ${device === null ? 'discards the cluster traffic' : `sends the cluster traffic through ${device}`}`,
+      evidence: `"ip rule" has "${rule.replace(/\s+/g, ' ')}". ${evidence}`,
+      advice: `Exempt the cluster network from that rule. ${MAKE_PERMANENT}`,
+      command: `${ipOf(own)} rule add priority ${Math.max(1, Number.parseInt(rule, 10) - 1)} to ${destination} lookup main`,
+    };
+  if (!isOnLink(own, peer))
+    return {
+      title: `There is no route to ${peer.address}`,
+      evidence,
+      advice: 'Add a route through the gateway of that network.',
+      command: null,
+    };
+  // Only a route that is at least as specific can beat that of the subnet.
+  const [, other, length = '128'] =
+    /^(?:blackhole |unreachable |prohibit )?([\da-f.:]*\d(?:\/(\d+))?) /.exec(`${text} `) ?? [];
+  const replaced = other !== undefined && Number(length) > own.prefix ? other : destination;
+  return {
+    title: device === null ? `There is no route to ${destination}` : `The route to ${replaced} is wrong`,
+    evidence,
+    advice: `Route the cluster network directly through ${own.device}. ${MAKE_PERMANENT}`,
+    command: `${ipOf(own)} route replace ${replaced} dev ${quote(own.device)} src ${own.address}`,
+  };
+};
+
+const neighborOf = (own: LinkEnd, peer: LinkEnd) =>
+  own.network.neighbors.find(({ address, device }) => plainAddress(address) === peer.address && device === own.device);
+
+const isForeignMac = (mac: string | null | undefined, { network }: LinkEnd): boolean =>
+  typeof mac === 'string' && !network.nics.some((nic) => nic.mac === mac);
+
+const checkNeighbor: Check = (own, peer) => {
+  const entry = neighborOf(own, peer);
+  if (entry?.state !== 'PERMANENT' || !isForeignMac(entry.mac, peer)) return null;
+  return {
+    title: `The static neighbor entry for ${peer.address} is wrong`,
+    evidence: `"ip neighbor" has ${entry.mac}, but ${peer.name} has ${nicOf(peer)?.mac}.`,
+    advice: `Delete the entry. ${MAKE_PERMANENT}`,
+    command: `ip neighbor delete ${peer.address} dev ${quote(own.device)}`,
+  };
+};
+
+const checkDuplicate: Check = (own, peer, all) => {
+  const { address, network } = own;
+  const holder = all.find(
+    (end) => end !== own && end.node.addresses.some((other) => plainAddress(other.address) === address),
+  );
+  const seen = peer.isSending ? neighborOf(peer, own)?.mac : null;
+  const claim = network.duplicates.find((duplicate) => duplicate.address === address);
+  if (holder === undefined && claim === undefined && !isForeignMac(seen, own)) return null;
+  const other = holder?.name ?? `another device${(claim?.mac ?? seen) ? ` (${claim?.mac ?? seen})` : ''}`;
+  return {
+    title: `The address ${address} is in use twice`,
+    evidence: `${own.name} has ${address}, and so does ${other}.`,
+    advice: `Remove the address from ${other}.`,
+    command: null,
+  };
+};
+
+/** Comes after the duplicate address, because a node that has lost its address to another device gets no replies either. */
+const checkReplies: Check = (own, peer, all) => {
+  const isUnanswered = (from: LinkEnd, to: LinkEnd): boolean =>
+    from.isSending && ['FAILED', 'INCOMPLETE'].includes(neighborOf(from, to)?.state ?? '');
+  const countUnanswered = (end: LinkEnd): number => all.filter((other) => isUnanswered(other, end)).length;
+  // The end that more nodes miss is the one to look at.
+  if (!isUnanswered(peer, own) || countUnanswered(own) < countUnanswered(peer)) return null;
+  return {
+    title: `No ARP or neighbor reply comes from ${own.device}`,
+    evidence: `${own.device} has a carrier and the address ${own.address}, but "ip neighbor" on other nodes shows no MAC address for it.`,
+    advice: 'Check the switch port and its VLAN, and that the cable goes to the right switch.',
+    command: null,
+  };
+};
+
+function findFirewallFault(own: LinkEnd, peer: LinkEnd, hook: Packet['hook']): LinkFault | null {
+  const { device, network, port } = own;
+  const isInput = hook === 'input';
+  const isIpv6 = familyOf(own.address) === 6;
+  const [source = '', destination = ''] = isInput ? [peer.address, own.address] : [own.address, peer.address];
+  const packet = {
+    hook,
+    device,
+    source,
+    destination,
+    port,
+    state: isInput && own.isKnet ? 'established' : 'new',
+  } as const;
+  const subnet = destinationOf(own, peer);
+  const describe = (tool: string, reason: string, command: string, advice = MAKE_PERMANENT): LinkFault => ({
+    title: `The firewall drops ${isInput ? 'incoming' : 'outgoing'} packets to UDP port ${port}`,
+    evidence: `${tool}: ${reason} drops them.`,
+    advice: `Allow the cluster traffic. ${advice}`.trim(),
+    command,
+  });
+  const iptables = isIpv6 ? 'ip6tables' : 'iptables';
+  const reason = findIptablesDrop(network.firewall[iptables] ?? '', packet);
+  if (reason?.includes('PVEFW') === true)
+    return { ...describe(iptables, reason, ''), advice: 'Delete that rule under Firewall.', command: null };
+  if (reason !== null)
+    return describe(
+      iptables,
+      reason,
+      `${iptables} -I ${hook.toUpperCase()} -p udp ${isInput ? '-s' : '-d'} ${subnet} --dport ${port} -j ACCEPT`,
+    );
+  const [drop] = findNftDrops(network.firewall.nftables ?? '', packet);
+  if (drop === undefined) return null;
+  if (drop.table === 'inet firewalld' && isInput) {
+    const zone = `--zone="$(firewall-cmd --get-zone-of-interface=${quote(device)} || firewall-cmd --get-default-zone)"`;
+    return describe(
+      'firewalld',
+      drop.reason,
+      `firewall-cmd --permanent ${zone} --add-port=${port}/udp && firewall-cmd --reload`,
+      '',
+    );
+  }
+  const rule = `${drop.table} ${drop.chain} ${isIpv6 ? 'ip6' : 'ip'} ${isInput ? 'saddr' : 'daddr'} ${subnet} udp dport ${port} accept`;
+  return describe(
+    `nftables, table ${drop.table}`,
+    drop.reason,
+    `nft insert rule ${rule.split(' ').map(quote).join(' ')}`,
+  );
+}
+
+const checkPort: Check = ({ address, isSending, network: { sockets }, port }) => {
+  if (sockets === null) return null;
+  const socket = sockets.find(
+    (bound) => bound.port === port && [address, '*', '0.0.0.0', '::'].includes(plainAddress(bound.address)),
+  );
+  // Our own engine is a Node.js program.
+  if (socket !== undefined && !/^(|corosync|node|ringmaster.*|MainThread)$/.test(socket.process))
+    return {
+      title: `${socket.process} is using UDP port ${port}`,
+      evidence: `"ss -uap" shows ${socket.process} on ${socket.address}:${port}.`,
+      advice: 'Stop that program, or move it to another port.',
+      command: null,
+    };
+  if (socket !== undefined || !isSending) return null;
+  return {
+    title: `Corosync is not listening on ${address}, UDP port ${port}`,
+    evidence: '"ss -uap" shows no such socket.',
+    advice: 'Restart Corosync. With Pacemaker, that moves the resources off this node.',
+    command: 'systemctl restart corosync',
+  };
+};
+
+const checkMtu: Check = (own, peer, all) => {
+  const [mtu, other] = [own, peer].map((end) => nicOf(end)?.mtu);
+  if (mtu === undefined || other === undefined || mtu === other || !own.isSending || !peer.isSending) return null;
+  const count = (value: number): number => all.filter((end) => nicOf(end)?.mtu === value).length;
+  // Of two nodes, the larger MTU is lowered, because the switch may not pass it.
+  if ((count(mtu) - count(other) || other - mtu) > 0) return null;
+  return {
+    title: `The MTU of ${own.device} differs`,
+    evidence: `It is ${mtu} on ${own.name}, and ${other} on ${peer.name}.`,
+    advice: `Use the same MTU on all nodes. ${MAKE_PERMANENT}`,
+    command: `ip link set ${quote(own.device)} mtu ${other}`,
+  };
+};
+
+export const CHECKS: readonly Check[] = [
+  checkCarrier,
+  checkAddress,
+  checkRoute,
+  checkNeighbor,
+  checkDuplicate,
+  checkReplies,
+  (own, peer) => findFirewallFault(own, peer, 'output') ?? findFirewallFault(own, peer, 'input'),
+  checkPort,
+  checkMtu,
+];
+
+export const CHECKED =
+  'carrier, addresses, routes and policy rules, neighbor entries, duplicate addresses, firewall rules, listening ports and MTU';

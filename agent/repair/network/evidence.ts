@@ -1,0 +1,62 @@
+/** What a host reports about the network paths of its Corosync links. */
+
+export interface Nic {
+  readonly name: string;
+  readonly mac: string | null;
+  readonly mtu: number;
+  /** The administrative state. */
+  readonly isUp: boolean;
+  readonly hasCarrier: boolean;
+  /** The bridge or bond that it is a port of. */
+  readonly master: string | null;
+}
+
+/** The answer of `ip route get` for the address of a peer. */
+export interface Route {
+  /** Null when the kernel has no usable route. */
+  readonly device: string | null;
+  readonly hasGateway: boolean;
+  readonly table: string;
+  /** The route that matches, or the kernel's error. */
+  readonly text: string;
+}
+
+export interface Neighbor {
+  readonly address: string;
+  readonly device: string;
+  readonly mac: string | null;
+  /** Such as `REACHABLE`, `FAILED` or `PERMANENT`. */
+  readonly state: string;
+}
+
+/** An address that the host's network configuration assigns at boot. */
+export interface ConfiguredAddress {
+  readonly address: string;
+  readonly prefix: number | null;
+  readonly device: string | null;
+  readonly file: string;
+}
+
+/** Each text is null when its tool is not installed. */
+export interface Rulesets {
+  /** The output of `nft --json list ruleset`. */
+  readonly nftables: string | null;
+  /** The filter tables, as iptables-save and ip6tables-save print them. */
+  readonly iptables: string | null;
+  readonly ip6tables: string | null;
+}
+
+export interface NetworkEvidence {
+  readonly nics: readonly Nic[];
+  readonly configured: readonly ConfiguredAddress[];
+  /** By the address of the peer. */
+  readonly routes: ReadonlyMap<string, Route>;
+  /** The lines of `ip rule`. */
+  readonly rules: readonly string[];
+  readonly neighbors: readonly Neighbor[];
+  /** Other devices that claim an address of this host. `mac` is null when only the kernel's own test has failed. */
+  readonly duplicates: readonly { readonly address: string; readonly mac: string | null }[];
+  readonly firewall: Rulesets;
+  /** The bound UDP sockets. Null without ss(8). */
+  readonly sockets: readonly { readonly address: string; readonly port: number; readonly process: string }[] | null;
+}

@@ -1,0 +1,113 @@
+/** Finds what keeps a repair from running, or from reaching every node. */
+import { configVersionOf, diagnose } from '../conf/index.ts';
+import { listed } from '../conf/named-node.ts';
+import { warnOfOfflineNodes } from '../health/cluster/missed-change.ts';
+import { shortName } from '../health/observation/configured-cluster.ts';
+import { haveSameSettings } from './conf-files.ts';
+import type { ClusterEvidence } from './evidence.ts';
+import { nodeNames, type ListedNode, type Member } from './members.ts';
+import type { Findings, RepairCause } from './plan-types.ts';
+import type { Survey } from './survey.ts';
+
+/** A service that does not answer hides the facts that a plan needs. */
+export function findHungServices({ nodes }: ClusterEvidence): RepairCause[] {
+  return nodes.flatMap(({ hostname, isCorosyncSilent, pausedUnits }): RepairCause[] => {
+    const where = shortName(hostname);
+    const paused = pausedUnits.map((unit) => ({
+      kind: 'service-hung' as const,
+      nodes: [where],
+      title: `${unit} is suspended on ${where}`,
+      details: ['"ps" shows its process in the state T, as after the signal STOP or in a debugger.'],
+      advice: 'Let it continue, and read the nodes again.',
+      commands: [{ where, command: `systemctl kill --signal=CONT ${unit}` }],
+    }));
+    if (!isCorosyncSilent || pausedUnits.includes('corosync')) return paused;
+    const advice =
+      'Read the nodes again in a moment. If it still hangs, end the process. With HA, the node may then be fenced.';
+    const commands = [{ where, command: 'systemctl kill --signal=KILL corosync' }];
+    const title = `Corosync is running on ${where}, but not responding`;
+    return [...paused, { kind: 'service-hung', nodes: [where], title, details: [], advice, commands }];
+  });
+}
+
+/** `installed`: the file that the steps install, or null. */
+export function checkPreconditions(
+  { all, evidence, strays }: Survey,
+  members: readonly Member[],
+  installed: string | null,
+): Findings {
+  const others = all.nodes.filter(({ hostId }) => ![...members, ...strays].some(({ node }) => node.hostId === hostId));
+  const proxmoxErrors =
+    installed === null || evidence.kind !== 'proxmox'
+      ? []
+      : diagnose(installed, { proxmox: true }).filter(
+          ({ rule, severity }) => severity === 'error' && rule.startsWith('proxmox-'),
+        );
+  return {
+    blockers: [
+      ...(evidence.hasOpenTrial
+        ? [
+            'A corosync.conf change is still waiting for confirmation. Confirm it or wait for it to be rolled back first.',
+          ]
+        : []),
+      ...all.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${shortName(hostname)}: ${gap}`)),
+    ],
+    warnings: [
+      ...proxmoxErrors.map(({ line, message }) => `Line ${line}: ${message}`),
+      ...others.map(
+        ({ hostname }) =>
+          `${shortName(hostname)} is not listed in corosync.conf and will not be changed. A host that was removed must join again.`,
+      ),
+    ],
+  };
+}
+
+/** Our agent asks the members for their version before it starts Corosync. */
+export function describeOfflineNodes(
+  absent: readonly ListedNode[],
+  original: string,
+  conf: string,
+  members: readonly Member[],
+  { kind }: ClusterEvidence,
+): Findings {
+  const version = configVersionOf(original) ?? 0;
+  if (kind === 'agent' || version >= (configVersionOf(conf) ?? 0)) return {};
+  const online = members.map(({ node, nodeId }) => ({ nodeId, corosyncPackage: node.corosyncPackage }));
+  return { warnings: warnOfOfflineNodes(nodeNames(absent), version, { isProxmox: kind === 'proxmox', conf, online }) };
+}
+
+/** The proposed version is not below that of any reachable node. Only the log tells of a higher one on the others. */
+export function checkNewerNodes(text: string, starting: readonly Member[]): Findings {
+  const version = configVersionOf(text) ?? 0;
+  const blockers = starting.flatMap(({ name, node }) => {
+    const seen = node.log.map((line) => Number(/Received config version \((\d+)\)/.exec(line)?.[1] ?? 0));
+    const newest = Math.max(0, ...seen);
+    return version === 0 || newest <= version
+      ? []
+      : `Corosync on ${name} exited because another node had config_version ${newest}. Starting it with version ${version} can hang the running nodes. Add one of those nodes as a host first.`;
+  });
+  return { blockers };
+}
+
+export const isRefusedByCorosync = ({ node }: Member, text: string): boolean =>
+  node.startCheck?.isAccepted === false && node.diskConf !== null && haveSameSettings(node.diskConf, text);
+
+export function describeRefusals(members: readonly Member[]): RepairCause[] {
+  const nodes = nodeNames(members);
+  const details = members.map(({ name, node }) => `${name}: ${node.startCheck?.message}`);
+  const advice = 'Fix the reported error so that "corosync -t" succeeds on the node.';
+  const commands = nodes.map((where) => ({ where, command: 'corosync -t' }));
+  const title = `No known cause found: Corosync refuses to start on ${listed(nodes)}`;
+  return nodes.length === 0 ? [] : [{ kind: 'unknown', nodes, title, details, advice, commands }];
+}
+
+export const describeNoQuorum = (members: readonly Member[]): RepairCause => ({
+  kind: 'unknown',
+  nodes: nodeNames(members),
+  title: 'No known cause found for the lack of quorum',
+  details: members.map(
+    ({ name, node: { ring } }) => `${name} has ${ring?.totalVotes} of ${ring?.expectedVotes} expected votes.`,
+  ),
+  advice:
+    'According to corosync.conf, the online nodes have enough votes. Check whether the expected votes were raised manually.',
+});

@@ -1,0 +1,157 @@
+/** The steps that only a stray needs. Its key, corosync.conf and services are handled as on any stopped node. */
+import { listed } from '../conf/named-node.ts';
+import { CONFIGURATION_FILE as CIB_FILE } from '../os/pacemaker-note.ts';
+import { quote } from '../shell-word.ts';
+import { controlUnit, STOP_PMXCFS_PROCESS, UNITS } from './commands.ts';
+import { isRunning, type ClusterEvidence, type NodeEvidence, type ServiceName } from './evidence.ts';
+import { DISK_FILE } from './file-causes.ts';
+import { formatGuestStop } from './guests.ts';
+import type { Member } from './members.ts';
+import { PVE_DATABASE } from './pve-database.ts';
+import { describeService } from './services.ts';
+import { commandOn, stepOn, type Step } from './step.ts';
+import { listConflictingGuests, type Stray } from './strays.ts';
+
+/** In the order in which they stop. The step that replaces config.db stops pve-cluster itself. */
+export const listStoppedServices = (usesHa: boolean): ServiceName[] => [
+  ...(usesHa ? (['ha-lrm', 'ha-crm'] as const) : []),
+  'pacemaker',
+  'qdevice',
+  'corosync',
+  'pmxcfs',
+];
+
+/** Without resources, the HA services stop at once and close the watchdog. Without quorum they start nothing anyway. */
+const CLEAR_HA = `[ ! -e /etc/pve/.members ] || grep -q '"quorate": 0' /etc/pve/.members ||
+  rm -f /etc/pve/ha/resources.cfg /etc/pve/ha/manager_status`;
+
+export const clearHaStep = (stray: Stray): Step =>
+  stepOn(
+    stray,
+    { kind: 'clear-ha' },
+    `Delete the HA configuration on ${stray.name}, so that it starts no guests`,
+    CLEAR_HA,
+  );
+
+const SHARED_FILES = [
+  'etc/pacemaker/authkey etc/corosync/uidgid.d etc/sysconfig/sbd etc/default/sbd',
+  'var/lib/pcsd/known-hosts var/lib/pcsd/pcs_settings.conf etc/csync2/csync2.cfg etc/csync2/key_hagroup etc/crm/crm.conf',
+].join(' ');
+
+const listExisting = `set --
+for path in ${SHARED_FILES}; do [ ! -e "/$path" ] || set -- "$@" "$path"; done`;
+
+/** Prints a line with the enabled units, and a line with the archive. */
+const PACK_FILES = `for unit in sbd pcsd csync2.socket; do ! systemctl is-enabled --quiet $unit 2>/dev/null || printf '%s ' $unit; done
+echo
+${listExisting}
+[ $# = 0 ] || tar -C / -cf - "$@" | base64 -w 0
+echo`;
+
+/** The other nodes still have a pcsd token for this one, so it accepts that token again. */
+const formatUnpack = (name: string, backupDirectory: string): string => `umask 077
+read -r units && read -r archive || exit
+${listExisting}
+[ $# = 0 ] || [ -e ${quote(`${backupDirectory}/files.tar`)} ] || tar -C / -cf ${quote(`${backupDirectory}/files.tar`)} "$@" || exit
+[ -z "$archive" ] || printf %s "$archive" | base64 -d | (umask 022 && tar -C / -xpf -) || exit
+name=${quote(name)}
+for file in /etc/sysconfig/sbd /etc/default/sbd; do
+  [ ! -e $file ] || sed -i "/^SBD_OPTS=/s/-n [^ \\"']*/-n $name/" $file || exit
+done
+token=$(cat /var/lib/pcsd/known-hosts 2>/dev/null | tr -d ' \\n' | sed -n "s/.*\\"$name\\":{[^]]*],\\"token\\":\\"\\([^\\"]*\\).*/\\1/p")
+if [ -n "$token" ] && command -v pcs >/dev/null; then
+  printf %s "$token" | pcs pcsd accept_token /dev/stdin || echo "Run 'pcs host auth $name' on another node."
+fi
+for unit in $units; do
+  systemctl is-enabled --quiet "$unit" || SYSTEMCTL_SKIP_SYSV=1 systemctl enable "$unit" || [ "$unit" != sbd ] || exit
+  [ "$unit" = sbd ] || systemctl start --no-block "$unit" || :
+done`;
+
+/**
+ * A new database imports the local file, and has too few writes to win. It is one command, because root's authorized_keys is in
+ * /etc/pve: nobody can log in by key until the node has the cluster's copy.
+ */
+const formatReplaceDatabase = ({ hasSystemd }: NodeEvidence): string => `trap '' HUP PIPE
+${controlUnit('stop', UNITS.pmxcfs, hasSystemd)}
+${STOP_PMXCFS_PROCESS}
+rm -f ${PVE_DATABASE} ${PVE_DATABASE}-wal ${PVE_DATABASE}-shm && mv -f ${DISK_FILE}.repair ${DISK_FILE} && sync || exit
+${controlUnit('start', UNITS.corosync, hasSystemd)}
+${controlUnit('start', UNITS.pmxcfs, hasSystemd)}
+for _ in $(seq 60); do [ ! -e /etc/pve/priv/authorized_keys ] || break; sleep 0.5; done`;
+
+export const replaceDatabaseStep = (member: Member): Step =>
+  stepOn(
+    member,
+    { kind: 'replace-database' },
+    'Delete its config.db, install corosync.conf, and start Corosync and pve-cluster',
+    formatReplaceDatabase(member.node),
+  );
+
+const UPDATE_CERTIFICATES = `for _ in $(seq 120); do ! grep -q '"quorate": 1' /etc/pve/.members || [ ! -d /etc/pve/priv ] || break; sleep 0.5; done
+pvecm updatecerts || exit
+[ ! -d /run/systemd/system ] || systemctl --no-block try-reload-or-restart pvedaemon pveproxy || :`;
+
+export interface StraySteps {
+  /** These follow the backups at once. */
+  readonly first: readonly Step[];
+  readonly preparations: readonly Step[];
+  /** These run before any node starts. */
+  readonly stops: readonly Step[];
+  /** These need quorum. */
+  readonly last: readonly Step[];
+}
+
+interface Situation {
+  readonly evidence: ClusterEvidence;
+  readonly reference: Member | undefined;
+  readonly stopped: readonly ServiceName[];
+  readonly backupDirectory: string;
+}
+
+export function planRejoinSteps(strays: readonly Stray[], situation: Situation): StraySteps {
+  const { backupDirectory, evidence, reference, stopped } = situation;
+  const isProxmox = evidence.kind === 'proxmox';
+  const stopServices = (stray: Stray): Step[] =>
+    stopped
+      .filter((service) => service !== 'pmxcfs' && isRunning(stray.node, service))
+      .map((service) =>
+        stepOn(
+          stray,
+          { kind: 'stop', service },
+          `Stop ${describeService(service, evidence)}`,
+          controlUnit('stop', UNITS[service], stray.node.hasSystemd),
+        ),
+      );
+  const stopGuests = (stray: Stray): Step[] => {
+    const ids = listConflictingGuests(stray, reference);
+    return ids.length === 0
+      ? []
+      : [stepOn(stray, { kind: 'stop-guests' }, `Stop ${listed(ids)}`, ids.map(formatGuestStop).join(' && '))];
+  };
+  const clearCib = (stray: Stray): Step =>
+    stepOn(stray, { kind: 'clear-cib' }, 'Delete its CIB', `rm -f ${CIB_FILE.replace(/\.xml$/, '*')}`);
+  const copyFiles = (stray: Stray): Step[] =>
+    reference === undefined || evidence.kind !== 'pacemaker'
+      ? []
+      : [
+          stepOn(
+            stray,
+            { kind: 'copy-files' },
+            `Copy the Pacemaker key and the settings of sbd, pcs and crmsh from ${reference.name}`,
+            formatUnpack(stray.name, backupDirectory),
+            commandOn(reference, PACK_FILES),
+          ),
+        ];
+  const updateCertificates = (stray: Stray): Step =>
+    stepOn(stray, { kind: 'update-certificates' }, 'Update its certificates and SSH keys', UPDATE_CERTIFICATES);
+  return {
+    first: strays.filter(({ node }) => isProxmox && (node.ha?.resources.length ?? 0) > 0).map(clearHaStep),
+    preparations: strays.flatMap(copyFiles),
+    stops: strays.flatMap((stray) => [
+      ...stopServices(stray),
+      ...stopGuests(stray),
+      ...(evidence.kind === 'pacemaker' ? [clearCib(stray)] : []),
+    ]),
+    last: isProxmox ? strays.map(updateCertificates) : [],
+  };
+}

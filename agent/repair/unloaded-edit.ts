@@ -1,0 +1,74 @@
+/** Finds an edit of corosync.conf that the running cluster has not loaded. The administrator completes it or undoes it. */
+import { configVersionOf } from '../conf/index.ts';
+import { listed } from '../conf/named-node.ts';
+import { shortName } from '../health/observation/configured-cluster.ts';
+import type { BaseConf } from './choose-conf.ts';
+import { describeChanges, fixErrors, haveSameSettings, isValid } from './conf-files.ts';
+import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
+import type { Partition } from './members.ts';
+import type { FileEditChoice, Findings } from './plan-types.ts';
+
+export interface UnloadedEdit {
+  readonly text: string;
+  readonly names: readonly string[];
+  /** The copies that hold it. */
+  readonly copies: readonly string[];
+}
+
+/** Returns the different edits, the one that most nodes have first. */
+export function findUnloadedEdits(
+  base: BaseConf,
+  main: Partition | undefined,
+  evidence: ClusterEvidence,
+): UnloadedEdit[] {
+  if (base.isRunning !== true || base.isAgreed) return [];
+  const running = configVersionOf(base.text) ?? 0;
+  // With the same version, the file of a node outside the partition may be an older one.
+  const isNewer = (copy: string, node: NodeEvidence): boolean =>
+    (configVersionOf(copy) ?? 0) + Number(main?.nodes.includes(node) === true) > running;
+  const found = evidence.nodes.flatMap((node) =>
+    [node.diskConf ?? [], node.sharedConf ?? []].flat().flatMap((copy) => {
+      const text = isValid(copy, evidence) ? copy : fixErrors(copy, evidence).text;
+      const isEdit = isValid(text, evidence) && isNewer(text, node) && !haveSameSettings(text, base.text);
+      return isEdit ? { copy, text, name: shortName(node.hostname) } : [];
+    }),
+  );
+  const groups = Map.groupBy(
+    found,
+    ({ text }) => found.find((other) => haveSameSettings(other.text, text))?.text ?? text,
+  );
+  return [...groups]
+    .map(([text, some]) => ({
+      text,
+      names: [...new Set(some.map(({ name }) => name))],
+      copies: some.map(({ copy }) => copy),
+    }))
+    .sort((a, b) => b.names.length - a.names.length);
+}
+
+/** `installed`: the file that the repair installs. */
+export function describeEdits(
+  edits: readonly UnloadedEdit[],
+  base: BaseConf,
+  installed: string,
+  choice: FileEditChoice,
+  { dialect }: ClusterEvidence,
+): Findings {
+  const changesOf = ({ text }: UnloadedEdit): string[] => describeChanges(base.text, text, dialect);
+  const discarded = edits.filter(
+    (edit, index) => !(index === 0 && choice === 'complete') && !haveSameSettings(edit.text, installed),
+  );
+  return {
+    causes: edits.map((edit) => ({
+      kind: 'unloaded-edit',
+      nodes: edit.names,
+      title: `corosync.conf on ${listed(edit.names)} has an edit that the cluster has not loaded`,
+      details: changesOf(edit),
+      advice: null,
+    })),
+    confirmations: discarded.map(({ names }) => ({
+      id: `undo-edit:${names.join()}`,
+      text: `Discard the edit of corosync.conf on ${listed(names)}. It remains in the backup.`,
+    })),
+  };
+}

@@ -1,0 +1,120 @@
+/** The commands that show why a Corosync link is down, and their reader. They change nothing. Pure. */
+import { plainAddress } from '../../../../agent/conf/address.ts';
+import { textOf, type Answers, type Question } from '../../../../agent/health/readers/sections.ts';
+import type { ConfiguredAddress, NetworkEvidence, Route } from '../../../../agent/repair/network/evidence.ts';
+import { quoteAll } from '../../../../agent/shell-word.ts';
+import { visibleText } from '../../../../agent/visible-text.ts';
+
+/** A host with many guests can have a very large ruleset. A cut one does not parse, and then proves nothing. */
+const LIMIT = 'head -c 4000000';
+
+/** Prints "FILE NIC ADDRESS[/PREFIX]" for ifupdown, systemd-networkd, NetworkManager, ifcfg and netplan. */
+const CONFIGURED = String.raw`for file in /etc/network/interfaces /etc/network/interfaces.d/* /etc/systemd/network/*.network \
+  /etc/NetworkManager/system-connections/* /etc/sysconfig/network-scripts/ifcfg-* /etc/sysconfig/network/ifcfg-* /etc/netplan/*.yaml; do
+  [ -f "$file" ] || continue
+  awk -v file="$file" '
+    BEGIN { nic = file ~ /ifcfg-/ ? substr(file, index(file, "ifcfg-") + 6) : "-" }
+    { sub(/#.*/, ""); gsub(/["\047]/, ""); split($0, word, /[][ \t=,]+/); first = word[1] == "" ? 2 : 1 }
+    word[first] ~ /^(iface|Name|interface-name|DEVICE)$/ { nic = word[first + 1] }
+    word[first] ~ /^([Aa]ddress(es:)?[0-9]*|IPADDR[0-9_]*|IPV6ADDR|-)$/ { print file, nic, word[first + 1] }' "$file"
+done`;
+
+/** `links`: the IP addresses of all nodes on each link. Policy rules may depend on the source, so each lookup names it. */
+const formatRoutes = (
+  links: readonly (readonly string[])[],
+): string => `for link in ${quoteAll(links.map((addresses) => addresses.join(' ')))}; do
+  own=
+  for address in $link; do [ -z "$(ip -o address show to "$address")" ] || own=$address; done
+  for address in $link; do
+    [ "$address" != "$own" ] || continue
+    echo "$address|$(ip -o route get "$address" \${own:+from "$own"} 2>&1)|$(ip -o route get fibmatch "$address" \${own:+from "$own"} 2>/dev/null)"
+  done
+done`;
+
+/** arping -D asks who else has an address of this host. */
+const formatDuplicates = (addresses: readonly string[]): string => `for address in ${quoteAll(addresses)}; do
+  line=$(ip -o address show to "$address")
+  case $line in *dadfailed*) echo "$address" ;; *' inet '*)
+    arping -V 2>&1 | grep -q iputils || continue
+    nic=$(echo "$line" | awk '{ print $2; exit }')
+    arping -D -c 1 -w 1 -I "$nic" "$address" | sed -n "s/.*reply from .*\\[\\(.*\\)\\].*/$address \\1/p" & ;;
+  esac
+done; wait`;
+
+export const listNetworkQuestions = (links: readonly (readonly string[])[]): Question[] =>
+  Object.entries({
+    nics: 'ip -o link show',
+    configured: CONFIGURED,
+    routes: formatRoutes(links),
+    rules: 'ip rule show; ip -6 rule show 2>/dev/null; exit 0',
+    neighbors: 'ip neighbor show',
+    duplicates: formatDuplicates(links.flat()),
+    nftables: `nft --json list ruleset 2>/dev/null | ${LIMIT}`,
+    iptables: `iptables-save 2>/dev/null | sed -n '/^[*]filter/,/^COMMIT/p' | ${LIMIT}`,
+    ip6tables: `ip6tables-save 2>/dev/null | sed -n '/^[*]filter/,/^COMMIT/p' | ${LIMIT}`,
+    sockets: 'ss -uanp',
+  }).map(([name, command]) => ({ name: `network-${name}`, command }));
+
+const field = (line: string, name: string): string | null => new RegExp(`\\b${name} (\\S+)`).exec(line)?.[1] ?? null;
+
+function readRoute(line: string): [string, Route] {
+  const [address = '', route = '', match = ''] = line.split('|');
+  const text = visibleText((match || route).replace(/\s*\\.*/, '').trim());
+  const table = field(route, 'table') ?? 'main';
+  return [plainAddress(address), { device: field(route, 'dev'), hasGateway: route.includes(' via '), table, text }];
+}
+
+function readConfigured(line: string): ConfiguredAddress {
+  const [file = '', device = '-', cidr = ''] = line.split(' ');
+  const [address = '', prefix] = cidr.split('/');
+  return {
+    address: plainAddress(address),
+    prefix: prefix === undefined ? null : Number.parseInt(prefix, 10),
+    device: /^[\w.-]{2,}$/.test(device) ? device : null,
+    file: visibleText(file),
+  };
+}
+
+/** `addresses`: those of the nodelist. Returns null when the host has not listed its NICs. */
+export function readNetwork(answers: Answers, addresses: readonly string[]): NetworkEvidence | null {
+  const read = (name: string): string | null => textOf(answers, `network-${name}`);
+  const linesOf = (name: string): string[] => (read(name) ?? '').split('\n').filter((line) => line.trim() !== '');
+  const nics = linesOf('nics').flatMap((line) => {
+    const [, name, flags = ''] = /^\d+: ([^:@]+)\S* <([^>]*)>/.exec(line) ?? [];
+    const has = (flag: string): boolean => flags.split(',').includes(flag);
+    const state = { isUp: has('UP'), hasCarrier: has('LOWER_UP'), master: field(line, 'master') };
+    return name === undefined
+      ? []
+      : { name, mac: field(line, 'link/ether'), mtu: Number(field(line, 'mtu')), ...state };
+  });
+  if (nics.length === 0) return null;
+  const complete = (name: string): string | null => (read(name)?.includes('\nCOMMIT') === true ? read(name) : null);
+  return {
+    nics,
+    configured: linesOf('configured')
+      .map(readConfigured)
+      .filter(({ address }) => addresses.map(plainAddress).includes(address)),
+    routes: new Map(linesOf('routes').map(readRoute)),
+    rules: linesOf('rules').map(visibleText),
+    neighbors: linesOf('neighbors').map((line) => ({
+      address: line.split(' ')[0] ?? '',
+      device: field(line, 'dev') ?? '',
+      mac: field(line, 'lladdr'),
+      state: /\b[A-Z]{4,}\b/.exec(line)?.[0] ?? '',
+    })),
+    duplicates: linesOf('duplicates').map((line) => {
+      const [address = '', mac] = line.split(' ');
+      return { address: plainAddress(address), mac: mac?.toLowerCase() ?? null };
+    }),
+    firewall: { nftables: read('nftables'), iptables: complete('iptables'), ip6tables: complete('ip6tables') },
+    sockets:
+      read('sockets') === null
+        ? null
+        : linesOf('sockets').flatMap((line) => {
+            const [, address, port] = /^\S+\s+\d+\s+\d+\s+\[?([^\s\]%]+)\S*:(\d+)\s/.exec(line) ?? [];
+            return address === undefined
+              ? []
+              : { address, port: Number(port), process: /\(\("([^"]*)"/.exec(line)?.[1] ?? '' };
+          }),
+  };
+}

@@ -1,0 +1,53 @@
+/** The repair of the causes from public reports, on a cluster that the real pcs created. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { until } from '../../../agent/os/wait.ts';
+import { whyNoHosts } from '../lab/host-lab.ts';
+import type { Host } from '../lab/host.ts';
+import { PASSWORD, PcsCluster } from '../pcs-cluster.ts';
+import { replaceQnetdCa, testRepairCauses } from './repair-causes.ts';
+
+const wipe = (host: Host): Promise<string> =>
+  host.runOnConsole(`systemctl stop pacemaker corosync-qdevice corosync
+rm -rf /etc/corosync/{corosync.conf,authkey,qdevice/net/nssdb} /etc/pacemaker/authkey /var/lib/pacemaker/cib/* /var/lib/pcsd/{known-hosts,pcs_users.conf}`);
+
+describe('causes from public reports on pcs', { skip: whyNoHosts() }, () => {
+  let pcs: PcsCluster;
+  const session = testRepairCauses(async () => {
+    pcs = await PcsCluster.up();
+    const conf = await pcs.nodes[0].run('cat /etc/corosync/corosync.conf');
+    await pcs.restart(conf.replace(/^( *)ring0_addr: .*\.(\d+)$/gm, '$&\n$1ring1_addr: 10.10.10.$2'));
+    await pcs.waitForResources();
+    const works = `crm_mon -1 | grep 'Online: . hp1 hp2 hp3 ' && crm_resource --locate -r app | grep -c running | grep -x 1`;
+    return { name: 'web', lab: pcs.lab, nodes: pcs.nodes, isProxmox: false, works, wipe, down: () => pcs.down() };
+  });
+
+  test('pcs reaches the rebuilt node in both directions, and no node was fenced', async () => {
+    const { first, last } = session();
+    for (const host of [first, last]) await host.run('pcs status pcsd');
+    assert.deepEqual(pcs.power.fenced, []);
+  });
+
+  test('the QDevice server has a new CA, and then one node loses its certificates', async () => {
+    const { address, name } = pcs.qnetd;
+    await pcs.qnetd.run(`echo hacluster:${PASSWORD} | chpasswd && systemctl start pcsd corosync-qnetd`);
+    await session().first
+      .run(`until pcs host auth ${name} -u hacluster -p ${PASSWORD}; do sleep 2; [ $SECONDS -lt 90 ] || exit; done
+pcs host auth ${address} -u hacluster -p ${PASSWORD} && pcs quorum device add model net host=${address} algorithm=lms`);
+    await replaceQnetdCa(session(), pcs.qnetd);
+  });
+
+  test('Remove works for a rebuilt node, whose pcsd refuses the cluster', async () => {
+    const { app, backend, first, last } = session();
+    await wipe(last);
+    await app.plan(['not-a-member']);
+    const id = backend.snapshot().clusters.find(({ name }) => name === 'web')?.id ?? '';
+    const { procedure } = (await backend.api.planRemoval(id, [3])) ?? {};
+    const answers = { confirmed: procedure?.confirmations.map((confirmation) => confirmation.id) ?? [], passwords: {} };
+    const { operation } = await backend.api.removeNodes(id, [3], false, answers);
+    const find = () => backend.snapshot().operations.find((candidate) => candidate.id === operation);
+    await until(() => (find()?.state ?? 'running') !== 'running', 300_000, 250);
+    assert.equal(find()?.state, 'done', find()?.error ?? '');
+    assert.doesNotMatch(await first.run('pcs status nodes both'), /hp3/);
+  });
+});

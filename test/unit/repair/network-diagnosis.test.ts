@@ -1,0 +1,172 @@
+/** The outputs are written after those of iproute2 6.1, nftables 1.0.6 and iptables 1.8.9. repair-network.long.test.ts has the real ones. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
+import { findIptablesDrop } from '../../../agent/repair/network/iptables.ts';
+import { findNftDrops } from '../../../agent/repair/network/nftables.ts';
+import type { Packet } from '../../../agent/repair/network/packet-filter.ts';
+import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
+import { readNetwork } from '../../../electron/host/drivers/repair/network-questions.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+const ADDRESSES = ['192.0.2.1', '192.0.2.2', '192.0.2.3'];
+const nic = (id: number, flags = 'UP,LOWER_UP', mtu = 1500): string =>
+  `2: eth0: <BROADCAST,${flags}> mtu ${mtu} qdisc fq_codel state UP\\    link/ether 02:00:00:00:00:0${id} brd ff:ff:ff:ff:ff:ff`;
+const routes = (route: string, match: string): string =>
+  ADDRESSES.map((address) => `${address}|${route.replace('%', address)}|${match}`).join('\n');
+const DROP_ALL = '*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp -m udp --dport 5405 -j DROP\nCOMMIT';
+
+type Outputs = Readonly<Record<string, string>>;
+
+/** n3 is cut off. */
+function planWith(own: Outputs, others: Outputs = {}, change: Partial<NodeEvidence> = {}): RepairPlan {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  cluster.node(2).network = 1;
+  const evidence = cluster.evidence(({ hostname, ring }) => {
+    const id = Number(hostname.slice(1));
+    const outputs = {
+      nics: nic(id),
+      routes: routes('% dev eth0 uid 0', '192.0.2.0/24 dev eth0 proto kernel'),
+      sockets: `UNCONN 0 0 192.0.2.${id}:5405 0.0.0.0:* users:(("corosync",pid=9,fd=27))`,
+      ...(id === 3 ? own : others),
+    };
+    const answers = Object.entries(outputs).map(
+      ([name, text]) => [`network-${name}`, { kind: 'said', code: 0, text }] as const,
+    );
+    return {
+      network: readNetwork(new Map(answers), ADDRESSES),
+      ring: ring && { ...ring, boundAddresses: [`192.0.2.${id}`] },
+      ...(id === 3 && change),
+    };
+  });
+  return cluster.plan({}, evidence);
+}
+
+const summarize = ({ causes }: RepairPlan): string[] =>
+  causes.flatMap(({ commands = [], title }) => [
+    title,
+    ...commands.map(({ command, where }) => `${where}: ${command}`),
+  ]);
+
+test('the first check that fails is named with its node and its command, and the app changes nothing', () => {
+  const cases: [Outputs, Outputs, string[]][] = [
+    [{ nics: nic(3, 'MULTICAST'), iptables: DROP_ALL }, {}, ['The interface eth0 is down', 'ip link set eth0 up']],
+    [
+      {
+        nics: `${nic(3)}\n3: eno1: <NO-CARRIER,UP> mtu 1500 master eth0\n4: tap100i0: <UP,LOWER_UP> mtu 1500 master eth0`,
+      },
+      {},
+      ['There is no carrier on eno1'],
+    ],
+    [
+      { routes: routes('RTNETLINK answers: Network is unreachable', '') },
+      {},
+      ['There is no route to 192.0.2.0/24', 'ip route replace 192.0.2.0/24 dev eth0 src 192.0.2.3'],
+    ],
+    [
+      {
+        routes: routes('% dev vpn0 table 52 uid 0', '192.0.2.0/24 dev vpn0 table 52'),
+        rules: '0:\tfrom all lookup local\n5270:\tfrom all lookup 52',
+      },
+      {},
+      ['A policy rule sends the cluster traffic through vpn0', 'ip rule add priority 5269 to 192.0.2.0/24 lookup main'],
+    ],
+    [
+      {},
+      { neighbors: '192.0.2.3 dev eth0 lladdr 02:00:00:00:00:99 REACHABLE' },
+      ['The address 192.0.2.3 is in use twice'],
+    ],
+    [{}, { neighbors: '192.0.2.3 dev eth0 FAILED' }, ['No ARP or neighbor reply comes from eth0']],
+    [
+      { iptables: DROP_ALL },
+      {},
+      [
+        'The firewall drops incoming packets to UDP port 5405',
+        'iptables -I INPUT -p udp -s 192.0.2.0/24 --dport 5405 -j ACCEPT',
+      ],
+    ],
+    [{ sockets: '' }, {}, ['Corosync is not listening on 192.0.2.3, UDP port 5405', 'systemctl restart corosync']],
+    [{ nics: nic(3, 'UP,LOWER_UP', 9000) }, {}, ['The MTU of eth0 differs', 'ip link set eth0 mtu 1500']],
+  ];
+  for (const [own, others, [title, command]] of cases) {
+    const plan = planWith(own, others);
+    assert.deepEqual(summarize(plan), [`Link 0: ${title} on n3`, ...(command === undefined ? [] : [`n3: ${command}`])]);
+    assert.deepEqual(plan.steps, []);
+  }
+});
+
+test('an address that the network configuration still has is assigned again, and corosync.conf keeps it', () => {
+  const addresses = [{ interface: 'eth1', address: '198.51.100.3', prefix: 24, isFloating: false }];
+  const plan = planWith({ configured: '/etc/network/interfaces eth0 192.0.2.3/24' }, {}, { addresses });
+  assert.deepEqual(summarize(plan), [
+    'Link 0: The address 192.0.2.3 is missing on n3',
+    'n3: ip address add 192.0.2.3/24 dev eth0',
+  ]);
+  assert.match(plan.conf.text, /192\.0\.2\.3/);
+});
+
+test('a split without a failed check stays unknown, and says what was checked', () => {
+  const [cause] = planWith({}).causes;
+  assert.deepEqual([cause?.kind, cause?.commands], ['unknown', undefined]);
+  assert.match(cause?.details.join() ?? '', /These checks found nothing: carrier/);
+});
+
+test('a node with changes of its own is stopped before the network is fixed', () => {
+  const store = { generation: 0, counter: 99, entries: new Map([['resource own', { stamp: '', changedAt: null }]]) };
+  assert.equal(summarize(planWith({ iptables: DROP_ALL }, {}, { store }))[1], 'n3: systemctl stop pacemaker corosync');
+});
+
+const PACKET: Packet = {
+  hook: 'input',
+  device: 'eth0',
+  source: '192.0.2.1',
+  destination: '192.0.2.3',
+  port: 5405,
+  state: 'new',
+};
+
+test('iptables drops a packet only when no rule before may accept it', () => {
+  const drops = (...rules: string[]): boolean =>
+    findIptablesDrop(
+      ['*filter', ':INPUT DROP [0:0]', ':ring - [0:0]', ...rules.map((rule) => `-A ${rule}`)].join('\n'),
+      PACKET,
+    ) !== null;
+  assert.ok(
+    drops('INPUT -i lo -j ACCEPT', 'INPUT -p tcp -m tcp --dport 5405 -j ACCEPT', 'INPUT ! -s 192.0.2.0/24 -j ACCEPT'),
+  );
+  assert.ok(
+    drops(
+      'INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT',
+      'INPUT -j ring',
+      'ring -m comment --comment "a -j ACCEPT" -j LOG',
+    ),
+  );
+  assert.ok(!drops('INPUT -j ring', 'ring -i eth+ -p udp -m multiport --dports 22,5404:5412 -j ACCEPT'));
+  assert.ok(!drops('INPUT -m set --match-set nodes src -j ACCEPT'));
+});
+
+test('nftables follows jumps, sets and verdict maps', () => {
+  const place = { family: 'inet', table: 'filter' };
+  const match = (left: object, right: unknown) => ({ match: { op: '==', left, right } });
+  const port = { payload: { protocol: 'udp', field: 'dport' } };
+  const drops = (...rules: [chain: string, ...statements: object[]][]): boolean => {
+    const nftables = [
+      { chain: { ...place, name: 'input', hook: 'input', policy: 'accept' } },
+      { set: { ...place, name: 'nodes', elem: [{ prefix: { addr: '192.0.2.0', len: 24 } }] } },
+      ...rules.map(([chain, ...expr], handle) => ({ rule: { ...place, chain, handle, expr } })),
+      { rule: { ...place, chain: 'input', handle: 99, expr: [{ reject: null }] } },
+    ];
+    return findNftDrops(JSON.stringify({ nftables }), PACKET).length > 0;
+  };
+  const accept = { accept: null };
+  assert.ok(drops(['input', match(port, { set: [53, { range: [5406, 5412] }] }), accept]));
+  assert.ok(drops(['input', { vmap: { key: { ct: { key: 'state' } }, data: { set: [['established', accept]] } } }]));
+  assert.ok(
+    !drops(
+      ['input', { jump: { target: 'ring' } }],
+      ['ring', match({ payload: { protocol: 'ip', field: 'saddr' } }, '@nodes'), accept],
+    ),
+  );
+  assert.ok(!drops(['input', match({ meta: { key: 'mark' } }, 1), accept]));
+  assert.deepEqual(findNftDrops('nft: unrecognized option', PACKET), []);
+});

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { FROZEN_GUESTS } from '../../../agent/health/cluster/ha-rules.ts';
+import { finding } from '../../../agent/health/finding.ts';
+import { findWayOut } from '../../../agent/health/ways-out.ts';
+import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
+import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+const RULES = join(import.meta.dirname, '../../../agent/health/cluster');
+
+test('every error that the assessment can report has a way out', () => {
+  const ids = readdirSync(RULES).flatMap((name) =>
+    [...readFileSync(join(RULES, name), 'utf8').matchAll(/\bfinding\(\s*('[\w-]+'|[A-Z_]+),\s*([^,]+),/g)].flatMap(
+      ([, id = '', severity = '']) =>
+        /'(warning|info)'/.test(severity) && !severity.includes("'error'")
+          ? []
+          : id.replace('FROZEN_GUESTS', FROZEN_GUESTS).replaceAll("'", ''),
+    ),
+  );
+  assert.ok(ids.includes('split-brain') && ids.includes('no-quorum-provider'), 'the search finds the rules');
+  assert.deepEqual(
+    ids.filter((id) => findWayOut(id) === undefined),
+    [],
+  );
+});
+
+function commandsFor(
+  kind: 'proxmox' | 'pacemaker',
+  id: string,
+  change: (node: NodeEvidence) => Partial<NodeEvidence>,
+): string[] {
+  const cluster = new SimulatedCluster(kind, 3);
+  const evidence = cluster.evidence(change);
+  const found = finding(id, 'error', 'vm:100 has a fault.', { nodes: ['n2'] });
+  const { causes } = withAssessedCauses(cluster.plan({}, evidence), [found], evidence);
+  return causes.flatMap(({ commands = [] }) => commands.map(({ command, where }) => `${where}: ${command}`));
+}
+
+test('a finding without steps gets the commands of its type of cluster', () => {
+  const haManager = { disarm: null, services: [{ sid: 'vm:100', node: 'n1', state: 'error', isRunning: false }] };
+  assert.match(
+    commandsFor('proxmox', 'ha-failed', () => ({ haManager })).join(),
+    /^n1: ha-manager set vm:100 --state disabled.*--state started$/,
+  );
+  assert.match(commandsFor('pacemaker', 'ha-failed', () => ({})).join(), /n1: crm_resource --cleanup$/);
+  assert.deepEqual(
+    commandsFor('proxmox', 'ha-stopped', () => ({})),
+    ['n2: systemctl restart pve-ha-lrm'],
+  );
+  assert.deepEqual(
+    commandsFor('proxmox', 'no-fencing', () => ({})),
+    ['n1: ha-manager crm-command arm-ha'],
+  );
+});
+
+test('of a guest that runs twice, the copy without the configuration file is stopped', () => {
+  const entries = new Map([['nodes/n3/qemu-server/100.conf', { stamp: '', changedAt: 1 }]]);
+  const change = ({ hostname }: NodeEvidence) => ({
+    store: { generation: 0, counter: 1, entries },
+    guests: hostname === 'n1' ? [] : ['vm:100'],
+  });
+  assert.deepEqual(commandsFor('proxmox', 'running-twice', change), ['n2: systemctl stop 100.scope']);
+});
