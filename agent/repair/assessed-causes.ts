@@ -108,6 +108,8 @@ export function withAssessedCauses(
   // Other faults come first, because they make resources stop and fail.
   const mustWait = hasSteps || plan.causes.some(({ kind }) => kind === 'service-hung' || kind === 'network');
   const joinsNodes = plan.steps.some(({ action }) => action.kind === 'wait-for-members');
+  const shown = new Set<string>();
+  const isShown = ({ command, where }: ManualCommand): boolean => shown.size === shown.add(`${where} ${command}`).size;
   const causes = findings.flatMap((finding): RepairCause | [] => {
     const { evidence: lines, id, message, nodes, remedy, severity } = finding;
     const isRoot = ROOT_CAUSES.has(id);
@@ -128,7 +130,7 @@ export function withAssessedCauses(
     if (endsWithSteps) return { ...cause, advice: null };
     const advice =
       remedy?.text.replace(USE_REPAIR, '').replace(/ +/g, ' ').trim() || 'The repair has no steps for this.';
-    return { ...cause, advice, commands };
+    return { ...cause, advice, commands: commands.filter((command) => !isShown(command)) };
   });
   const hasRootCause = findings.some(({ id }) => id === 'no-quorum-provider' || id === 'forked-nodelist');
   return { ...plan, causes: [...causes, ...plan.causes.filter(({ kind }) => kind !== 'unknown' || !hasRootCause)] };

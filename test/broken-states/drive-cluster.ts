@@ -4,7 +4,7 @@ import { until, withinOr } from '../../agent/os/wait.ts';
 import { NODES } from './cluster.ts';
 import type { Step } from './fault.ts';
 import { findDeviations, hasHeldStill } from './oracle.ts';
-import { restoreNode } from './restore.ts';
+import { HAS_INTACT_FILES, restoreNode } from './restore.ts';
 import type { BrokenState } from './states.ts';
 import type { Target } from './target.ts';
 import { parseReadings, READ_TOOLS, type NodeReading } from './tool-output.ts';
@@ -15,6 +15,7 @@ const STEP_MS = 90_000;
 const TIMED_OUT = { code: 124, stderr: 'timed out' };
 const SETTLE_MS = 20_000;
 const RESUME_MS = 30_000;
+const REUSE_MS = 15_000;
 const RESET_MS = 75_000;
 
 export type Log = (line: string) => void;
@@ -87,6 +88,15 @@ export async function resetCluster(target: Target, log: Log): Promise<Reading> {
     if (reading !== null) return reading;
   }
   throw new Error('The test cluster did not start.');
+}
+
+/** A repair that has brought back the first files leaves nothing to reset. `cleanUp` runs on the first node. */
+export async function reuseCluster(target: Target, cleanUp: string, log: Log): Promise<Reading> {
+  const checks = await Promise.all(target.nodes.map((host) => host.attemptOnConsole(HAS_INTACT_FILES)));
+  if (checks.some(({ code }) => code !== 0)) return resetCluster(target, log);
+  await restoreNodes(target);
+  await target.nodes[0]?.attemptOnConsole(cleanUp);
+  return (await waitUntilIntact(target, REUSE_MS, log)) ?? resetCluster(target, log);
 }
 
 /** Undoes the faults in place where that works. Resolves when the tools find the cluster intact. */

@@ -41,6 +41,11 @@ const DATA: Readonly<Record<ClusterType, Record<'write' | 'hasMarker' | 'hasReso
   },
 };
 
+export const CLEAN_UP: Readonly<Record<ClusterType, string>> = {
+  pcs: 'for name in batch-limit stonith-enabled; do crm_attribute --name $name --delete; done',
+  proxmox: 'rm -f /etc/pve/marker',
+};
+
 const describePlan = ({ blockers, causes, steps }: ReviewedRepair): string =>
   [...causes.map(({ title }) => title), ...blockers.map((text) => `blocker: ${text}`), `${steps.length} steps`].join(
     ' | ',
@@ -49,6 +54,9 @@ const describePlan = ({ blockers, causes, steps }: ReviewedRepair): string =>
 const isHealthy = (type: ClusterType, nodes: readonly NodeReading[]): boolean =>
   nodes.every(({ corosync, timedOut }) => timedOut.length === 0 && corosync?.members.length === NODES.length) &&
   findProblems(type, nodes).length === 0;
+
+const runsHaGuests = (nodes: readonly NodeReading[]): boolean =>
+  GUESTS.every(({ isHa, vmid }) => !isHa || nodes.some(({ running }) => running.includes(`vm:${vmid}`)));
 
 async function planRepair({ app }: FreshApp): Promise<{ clusterId: string; plan: ReviewedRepair }> {
   const [cluster] = app.snapshot().clusters.toSorted((a, b) => b.members.length - a.members.length);
@@ -105,7 +113,7 @@ async function repairUntilHealthy(target: Target, state: BrokenState, session: F
     const hasRecovered = async (): Promise<boolean> => isHealthy(target.type, (await readTools(target)).nodes);
     const hasPlanned =
       typeof found !== 'string' && !hasSteps && found.plan.causes.every(({ kind }) => kind === 'finding');
-    if ((await until(hasRecovered, hasPlanned ? 15_000 : 6000, 2500)) && (hasSteps || hasPlanned))
+    if ((await until(hasRecovered, hasPlanned ? 20_000 : 8000, 4000)) && (hasSteps || hasPlanned))
       return { isDone: true, isManual: followed.size > 0, last };
     await sleep(500);
   }
@@ -130,8 +138,11 @@ export async function repairState(
   if (isDone) {
     await target.reboot();
     log('rebooted');
-    await until(async () => isHealthy(type, (nodes = (await readTools(target)).nodes)), BOOT_MS, 2500);
-    if (!isHealthy(type, nodes)) harm.push('it does not survive a reboot');
+    const isBack = async (): Promise<boolean> => {
+      ({ nodes } = await readTools(target));
+      return isHealthy(type, nodes) && (type === 'pcs' || runsHaGuests(nodes));
+    };
+    if (!(await until(isBack, BOOT_MS, 4000))) harm.push('it does not survive a reboot');
     harm.push(...findDoubleStarts(nodes).map((id) => `${id} runs twice`));
   }
   const holds = async (script: string): Promise<boolean> => {

@@ -14,6 +14,10 @@ ip route flush exact 0.0.0.0/0
 
 export const saveFiles = (more = ''): string => `tar -cPf ${ARCHIVE} ${CONF} ${AUTHKEY} /etc/hosts ${more}`;
 
+export const HAS_INTACT_FILES = [CONF, AUTHKEY]
+  .map((file) => `tar -xOPf ${ARCHIVE} ${file} | cmp - ${file}`)
+  .join(' && ');
+
 export const RESTORE_FILES = `tar -xmPf ${ARCHIVE}`;
 
 export const restoreNode = (node: NodeName): string => `

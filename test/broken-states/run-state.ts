@@ -3,12 +3,19 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../../agent/os/wait.ts';
 import { findFalseAlarms, findMistakes, type AppView } from './claims.ts';
-import { breakCluster, readTools, resetCluster, restoreCluster, waitUntilStill } from './drive-cluster.ts';
+import {
+  breakCluster,
+  readTools,
+  resetCluster,
+  restoreCluster,
+  reuseCluster,
+  waitUntilStill,
+} from './drive-cluster.ts';
 import type { Log, Reading } from './drive-cluster.ts';
 import { FreshApp } from './fresh-app.ts';
 import { findProblems, hasHeldStill } from './oracle.ts';
 import type { Frame, Phase, Recording } from './recording.ts';
-import { repairState, type RepairReport } from './repair-state.ts';
+import { CLEAN_UP, repairState, type RepairReport } from './repair-state.ts';
 import { describeState, type BrokenState } from './states.ts';
 import type { Target } from './target.ts';
 
@@ -108,7 +115,11 @@ export async function runState(target: Target, state: BrokenState, repairs: bool
       reading = await waitUntilStill(target);
     }
     const repair = repairs ? await repairState(target, state, session, log) : null;
-    const intact = await (repairs ? resetCluster(target, log) : restoreCluster(target, state, log));
+    const makeIntact = (): Promise<Reading> => {
+      if (repair === null) return restoreCluster(target, state, log);
+      return repair.details.length === 0 ? reuseCluster(target, CLEAN_UP[target.type], log) : resetCluster(target, log);
+    };
+    const intact = await makeIntact();
     log('intact');
     const restored = await checkRestored(target, session, intact, log);
     const { origin, type } = target;

@@ -38,8 +38,11 @@ function findEnd(member: Member, link: number, keys: ReadonlyMap<string, string>
   const readPort = (from: ReadonlyMap<string, string>): number => Number(from.get(portKey) ?? DEFAULT_PORT + link);
   const { boundAddresses = [], cmap = null } = node.ring ?? {};
   const port = readPort(keys);
+  // Without a second node, knet opens no socket.
   const isSending =
-    cmap !== null && readPort(cmap) === port && boundAddresses.some((bound) => plainAddress(bound) === address);
+    cmap?.has('nodelist.node.1.nodeid') === true &&
+    readPort(cmap) === port &&
+    boundAddresses.some((bound) => plainAddress(bound) === address);
   const isKnet = (keys.get('totem.transport') ?? 'knet') === 'knet';
   const { interface: device, isMissing = false, prefix } = own;
   return {
