@@ -176,6 +176,7 @@ for _ in $(seq 30); do pidof pmxcfs >/dev/null || break; sleep 1; done
 result=$?
 ${controlUnit('start', 'pve-cluster', node.hasSystemd)}
 exit "$result"`;
+    case 'restore-votes':
     case 'expect-votes':
       return isAgent ? `${agent} pvecm expected ${action.count}` : `corosync-quorumtool -e ${action.count}`;
     case 'remove-nodes':

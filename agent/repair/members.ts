@@ -116,6 +116,16 @@ export const isMembershipChanging = (members: readonly Pick<Member, 'node' | 'no
     ),
   );
 
+/** Returns all votes of the file if the node has quorum only because its expected votes were lowered, or else null. */
+export function findUnforcedVotes({ ring }: NodeEvidence, text: string): number | null {
+  const { nodelist, quorum } = model(parse(text));
+  const all = nodelist.reduce((sum, { votes }) => sum + votes, quorum.device?.votes ?? 0);
+  const isListed = ring?.cmap?.has(`nodelist.node.${nodelist.length - 1}.nodeid`) === true;
+  return ring?.isQuorate === true && isListed && ring.expectedVotes < all && !isMajority(ring.totalVotes, all)
+    ? all
+    : null;
+}
+
 /** Those with a majority come first, then those with quorum, then the larger ones. */
 export function findPartitions(
   hosts: readonly NodeEvidence[],

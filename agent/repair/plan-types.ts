@@ -102,7 +102,10 @@ export type RepairAction =
   /** `digest`: of the key that arrives on standard input. Null for a new authkey, and for a file without totem.key. */
   | { readonly kind: 'copy-key' | 'check-file'; readonly digest: string | null }
   | { readonly kind: 'unmask' | 'enable' | 'stop' | 'start'; readonly service: ServiceName }
-  | { readonly kind: 'wait-for-members' | 'wait-for-nodelist' | 'expect-votes' | 'prefer-data'; readonly count: number }
+  | {
+      readonly kind: 'wait-for-members' | 'wait-for-nodelist' | 'expect-votes' | 'restore-votes' | 'prefer-data';
+      readonly count: number;
+    }
   | { readonly kind: 'unlist-nodes'; readonly names: readonly string[]; readonly digest: string | null }
   | { readonly kind: 'remove-nodes'; readonly names: readonly string[] };
 

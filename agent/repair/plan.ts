@@ -121,7 +121,7 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
   const disarming = planDisarming(members, restarts, evidence);
   const decisions = { evidence, text, backupDirectory, members, services, key, restarts, qdevice, majority, merge };
   const steps = listSteps({ ...decisions, survey, disarming, nameSteps: names.steps, removed: nodeNames(removed) });
-  const split = describeSplit(diagnoseNetwork(text, members), restarts, merge, evidence);
+  const split = describeSplit(diagnoseNetwork(text, members), restarts, merge, text, evidence);
   const hung = findHungServices(all);
 
   const wakesHa =
@@ -149,7 +149,8 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
         }
       : {},
     { blockers: key.blockers ?? [], warnings: dropsQDevice ? [DROPS_QDEVICE] : [] },
-    restarts,
+    // An authkey that is newer than Corosync is only a guess at the cause of a split.
+    split.isBlocking ? { ...restarts, causes: [] } : restarts,
     isSilent ? {} : split,
     choice === 'wait' && roster.missing.length > 0 ? checkNewerNodes(text, restarts.starting) : {},
     checkServices(services, members, evidence, (member) => isExplained(member) || refused.includes(member)),

@@ -11,7 +11,7 @@ import type { Disarming } from './disarm.ts';
 import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
 import type { Majority } from './majority.ts';
-import { listNodes, nodeNames, type Member } from './members.ts';
+import { findUnforcedVotes, listNodes, nodeNames, type Member } from './members.ts';
 import type { Merge } from './merge.ts';
 import type { RepairAction, RepairStep } from './plan-types.ts';
 import type { QDeviceRepair } from './qdevice.ts';
@@ -163,6 +163,11 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
   const stopsFirst = evidence.kind === 'agent' || restarts.relisted.length > 0;
   return [
     ...strays.stops,
+    // With forced quorum, Pacemaker does not stop before it has fenced the other nodes.
+    ...(isPacemaker ? stops('pacemaker') : []).flatMap((member) => {
+      const count = findUnforcedVotes(member.node, text);
+      return count === null ? [] : on([member], { kind: 'restore-votes', count });
+    }),
     ...on(stops('pacemaker'), { kind: 'stop', service: 'pacemaker' }),
     // Once the file is installed, a new plan after an interruption would no longer know of the removed nodes.
     ...removeOn(isPacemaker ? stoppedCibs : []),
@@ -291,6 +296,8 @@ function describeAction(action: RepairAction, { backupDirectory, evidence, key }
       return evidence.kind === 'proxmox'
         ? 'Increase the version counter of config.db, so that this copy takes precedence'
         : 'Raise the admin_epoch of the CIB, so that it takes precedence';
+    case 'restore-votes':
+      return `End the forced quorum: set the expected votes to ${action.count}`;
     case 'expect-votes':
       return `Lower the expected votes to ${action.count}`;
     case 'remove-nodes':

@@ -30,7 +30,7 @@ ask members pmxcfs dd status=none bs=128K count=1 if=/etc/pve/.members
 ask manager pmxcfs dd status=none bs=128K count=1 if=/etc/pve/ha/manager_status
 ask lrm pmxcfs dd status=none bs=128K count=1 if=/etc/pve/local/lrm_status
 ask units - systemctl is-active pve-ha-crm pve-ha-lrm
-ask guests - pgrep -af '^/bin/sh /usr/bin/kvm -id'
+ask guests - pgrep -af '^/bin/sh (/usr)?/bin/kvm -id'
 ask paused - echo "$paused"
 ask clock - date +%s`,
 };

@@ -1,14 +1,14 @@
 /** Words the nodes that cannot reach the others, and decides whether the steps of the repair must wait for the network. */
 import { listed } from '../../conf/named-node.ts';
 import { isRunning, type ClusterEvidence } from '../evidence.ts';
-import { nodeNames, type Member } from '../members.ts';
+import { findUnforcedVotes, nodeNames, type Member } from '../members.ts';
 import type { Merge } from '../merge.ts';
 import type { Findings, RepairCause } from '../plan-types.ts';
 import type { Restarts } from '../restarts.ts';
 import { describeChecked, type NetworkDiagnosis } from './diagnose.ts';
 
 /** Nodes that meet again merge their data at once, and the copy with more writes wins. So the others stop before the network is fixed. */
-function guardMerge(members: readonly Member[], merge: Merge, { kind }: ClusterEvidence): RepairCause[] {
+function guardMerge(members: readonly Member[], merge: Merge, text: string, { kind }: ClusterEvidence): RepairCause[] {
   const { keeper } = merge;
   const isWithKeeper = ({ nodeId }: Member): boolean => keeper?.node.ring?.members.includes(nodeId) === true;
   const apart = members.filter(
@@ -22,7 +22,12 @@ function guardMerge(members: readonly Member[], merge: Merge, { kind }: ClusterE
   const nodes = nodeNames(atRisk);
   const subject = kind === 'proxmox' ? 'config.db' : 'CIB';
   const watchdog = atRisk.some(({ node }) => node.ha?.isWatchdogArmed) ? ' The HA watchdog then resets the node.' : '';
-  const command = kind === 'proxmox' ? 'systemctl stop corosync' : 'systemctl stop pacemaker corosync';
+  const formatStop = ({ node }: Member): string => {
+    if (kind === 'proxmox') return 'systemctl stop corosync';
+    // With forced quorum, Pacemaker does not stop before it has fenced the other nodes.
+    const votes = findUnforcedVotes(node, text);
+    return `${votes === null ? '' : `corosync-quorumtool -e ${votes}; `}systemctl stop pacemaker corosync`;
+  };
   return [
     {
       kind: 'network',
@@ -30,7 +35,7 @@ function guardMerge(members: readonly Member[], merge: Merge, { kind }: ClusterE
       title: `The ${subject} of ${listed(nodes)} can replace that of ${keeper.name} when the network works again`,
       details: [],
       advice: `Stop the cluster services on ${listed(nodes)} before you fix the network.${watchdog} The repair can then merge the data safely.`,
-      commands: nodes.map((where) => ({ where, command })),
+      commands: atRisk.map((member) => ({ where: member.name, command: formatStop(member) })),
     },
   ];
 }
@@ -39,6 +44,7 @@ export function describeSplit(
   { causes, isCut }: NetworkDiagnosis,
   { isolated, starting, staying }: Restarts,
   merge: Merge,
+  text: string,
   evidence: ClusterEvidence,
 ): Findings & { readonly isBlocking: boolean } {
   const members = [...staying, ...starting];
@@ -57,7 +63,7 @@ export function describeSplit(
       'Check the switches, routers and firewalls between the nodes, for the UDP ports of Corosync in both directions.',
   };
   const isBlocking = members.some(isCutOff);
-  const guard = isBlocking || nodes.length > 0 ? guardMerge(members, merge, evidence) : [];
+  const guard = isBlocking || nodes.length > 0 ? guardMerge(members, merge, text, evidence) : [];
   return {
     causes: [...guard, ...causes, ...(nodes.length === 0 ? [] : [unknown])],
     isBlocking,

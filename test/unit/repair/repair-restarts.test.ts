@@ -53,6 +53,13 @@ test('a repair that raises the version while a node is off says how to bring it 
   assert.equal(advice('pacemaker', null), '');
 });
 
+test('forced quorum ends before Pacemaker stops, because Pacemaker would first fence the other nodes', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  FAULTS['other key'](cluster, cluster.node(2));
+  Object.assign(cluster.node(2).loaded ?? {}, { expected: 1 });
+  assert.deepEqual(changesOf(cluster.plan()).slice(1, 3), ['n3 restore-votes', 'n3 stop pacemaker']);
+});
+
 test('HA is disarmed around the restart of a quorate partition, and the plan names the nodes where it cannot be', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
   const armedOn = (...names: string[]) =>
