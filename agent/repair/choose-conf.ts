@@ -1,10 +1,11 @@
 /** Chooses the corosync.conf that a repair starts from, and gives the final file its config_version. */
-import { configVersionOf, model, parse, setConfigVersion, setValue } from '../conf/index.ts';
+import { networkOf } from '../conf/address.ts';
+import { configVersionOf, linksOf, model, parse, setConfigVersion, setValue } from '../conf/index.ts';
 import { neutralizeVersionComments, pmxcfsVersionOf } from '../conf/pmxcfs-version.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
 import { findErrors, fixErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
 import { hasSharedConf, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
-import { type Partition } from './members.ts';
+import { matchNodes, ownsAddress, type Partition } from './members.ts';
 
 export interface BaseConf {
   readonly text: string;
@@ -38,7 +39,10 @@ export function chooseConf(
   const loaded = (nodes: readonly NodeEvidence[]): Candidate[] =>
     collect(nodes, 'The running configuration', (node) => running.get(node) ?? null);
   const best = (candidates: readonly Candidate[]): Candidate | undefined =>
-    rank(candidates.filter(({ text }) => isValid(text, evidence)));
+    rank(
+      candidates.filter(({ text }) => isValid(text, evidence)),
+      evidence.nodes,
+    );
 
   // A node that was cut down to a cluster of its own has lost the other nodes, whatever its version is.
   const nodes = evidence.nodes.filter(
@@ -73,7 +77,7 @@ export function chooseConf(
 
   const newest = best([...loaded(nodes), ...files, ...fixed]);
   // A newer file with an error that has no quick fix may hold changes that no older file has, unless Corosync never loaded them.
-  const broken = rank(fixed);
+  const broken = rank(fixed, evidence.nodes);
   const isOutdated = running.size === 0 && versionOf(broken) > versionOf(newest);
   const current = proven ?? (isOutdated ? undefined : newest) ?? broken;
   const chosen =
@@ -100,13 +104,30 @@ function onlyAddsNodes(before: string, after: string): boolean {
 
 const versionOf = (candidate: Candidate | undefined): number => configVersionOf(candidate?.text ?? '') ?? 0;
 
+/** A file with a slip in its nodelist has addresses that no host has, or that are in another subnet than the rest of their link. */
+function countOddities(text: string, hosts: readonly NodeEvidence[]): number {
+  const { members } = matchNodes(text, hosts);
+  const subnets = members.flatMap(({ entry, node }) =>
+    entry.addresses.map(({ address, link }) => {
+      const own = node.addresses.find((candidate) => ownsAddress({ ...node, addresses: [candidate] }, address));
+      return `${link} ${own === undefined ? address : networkOf(own.address, own.prefix)}`;
+    }),
+  );
+  return new Set(subnets).size - linksOf(text).length + hosts.length - members.length;
+}
+
 /** The highest version wins. Files of pcs have none, and then the settings that most nodes have win. */
-function rank(candidates: readonly Candidate[]): Candidate | undefined {
+function rank(candidates: readonly Candidate[], hosts: readonly NodeEvidence[]): Candidate | undefined {
   const countNodes = ({ text }: Candidate): number =>
     new Set(candidates.filter((other) => haveSameSettings(other.text, text)).map(({ node }) => node)).size;
   return candidates
     .map((candidate) => ({ candidate, version: versionOf(candidate), count: countNodes(candidate) }))
-    .sort((a, b) => b.version - a.version || b.count - a.count)[0]?.candidate;
+    .sort(
+      (a, b) =>
+        b.version - a.version ||
+        b.count - a.count ||
+        countOddities(a.candidate.text, hosts) - countOddities(b.candidate.text, hosts),
+    )[0]?.candidate;
 }
 
 /** A node that restarts with another value of these cannot rejoin the others. */

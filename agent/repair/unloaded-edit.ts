@@ -40,7 +40,7 @@ export function findUnloadedEdits(
   return [...groups]
     .map(([text, some]) => ({
       text,
-      names: [...new Set(some.map(({ name }) => name))],
+      names: [...new Set(some.map(({ name }) => name))].sort(),
       copies: some.map(({ copy }) => copy),
     }))
     .sort((a, b) => b.names.length - a.names.length);

@@ -2,6 +2,7 @@
 import { familyOf, plainAddress, specialOf } from '../../conf/address.ts';
 import { cmapOf, linksOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import { runtimeMembers } from '../../health/readers/read-cmap.ts';
 import type { NodeEvidence } from '../evidence.ts';
 import type { Member } from '../members.ts';
 import type { RepairCause } from '../plan-types.ts';
@@ -36,13 +37,14 @@ function findEnd(member: Member, link: number, keys: ReadonlyMap<string, string>
   if (keys.get(`totem.interface.${link}.knet_transport`) === 'sctp') return [];
   const portKey = `totem.interface.${link}.mcastport`;
   const readPort = (from: ReadonlyMap<string, string>): number => Number(from.get(portKey) ?? DEFAULT_PORT + link);
-  const { boundAddresses = [], cmap = null } = node.ring ?? {};
+  const cmap = node.ring?.cmap ?? new Map<string, string>();
+  const bound = runtimeMembers(cmap).find(({ nodeId }) => nodeId === node.ring?.nodeId)?.addresses ?? [];
   const port = readPort(keys);
   // Without a second node, knet opens no socket.
   const isSending =
-    cmap?.has('nodelist.node.1.nodeid') === true &&
+    cmap.has('nodelist.node.1.nodeid') &&
     readPort(cmap) === port &&
-    boundAddresses.some((bound) => plainAddress(bound) === address);
+    bound.some((used) => used.link === link && plainAddress(used.address) === address);
   const isKnet = (keys.get('totem.transport') ?? 'knet') === 'knet';
   const { interface: device, isMissing = false, prefix } = own;
   return {

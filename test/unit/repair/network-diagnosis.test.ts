@@ -33,9 +33,11 @@ function planWith(own: Outputs, others: Outputs = {}, change: Partial<NodeEviden
     const answers = Object.entries(outputs).map(
       ([name, text]) => [`network-${name}`, { kind: 'said', code: 0, text }] as const,
     );
+    const keys = [`runtime.members.${id}.status`, `runtime.members.${id}.ip`] as const;
+    const cmap = new Map(ring?.cmap).set(keys[0], 'joined').set(keys[1], `r(0) ip(192.0.2.${id})`);
     return {
       network: readNetwork(new Map(answers), ADDRESSES),
-      ring: ring && { ...ring, boundAddresses: [`192.0.2.${id}`] },
+      ring: ring && { ...ring, cmap },
       ...(id === 3 && change),
     };
   });

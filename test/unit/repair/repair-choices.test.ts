@@ -117,6 +117,13 @@ test('an edit that the cluster has not loaded is undone only with a confirmation
   );
 });
 
+test('of two files that equally many nodes have, the one whose addresses fit the hosts wins', () => {
+  const cluster = new SimulatedCluster('pacemaker', 2);
+  for (const node of cluster.nodes) cluster.stop(node);
+  cluster.node(0).disk = cluster.conf.replace('192.0.2.2', '192.0.2.77');
+  assert.deepEqual(kindsOf(cluster.plan()), ['files-differ', 'service-stopped']);
+});
+
 test('an error gets its quick fix as the proposal, also while nothing is quorate', () => {
   for (const [damage, fix] of [
     [(text: string) => text.replace(/quorum \{[^}]*\}/, ''), /corosync_votequorum/],
