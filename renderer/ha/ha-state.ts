@@ -7,8 +7,8 @@ import { asError } from '../connection/call.ts';
 import { useFleet } from '../stores/fleet.ts';
 
 const EVERY_MS = 4_000;
-/** The observation of HA on Proxmox VE is no newer than this. */
-const PROXMOX_EVERY_MS = 6_000;
+/** On Proxmox VE the snapshot tells of most changes. */
+const PROXMOX_EVERY_MS = 15_000;
 
 export function useHaState(clusterId: string): {
   /** Null before the first answer. */
@@ -45,6 +45,11 @@ export function useHaState(clusterId: string): {
       return seen.toSorted().join() === known.toSorted().join() ? null : seen.join();
     },
     (differing) => void (differing !== null && backend.checkUp(clusterId).catch(() => undefined)),
+  );
+  const shown = () => fleet.clusters.find(({ id }) => id === clusterId);
+  watch(
+    [() => shown()?.health.headline, () => shown()?.adopted?.guestsDigest],
+    () => void (state.value?.by === 'proxmox' && ask()),
   );
   onMounted(() => void ask());
   onBeforeUnmount(() => {

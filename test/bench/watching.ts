@@ -90,7 +90,7 @@ function openPages(app: HostApp): () => void {
   const id = app.snapshot().clusters[0]?.id ?? '';
   const timers = [
     setInterval(() => void app.api.guests(id).catch(console.error), 10_000),
-    setInterval(() => void app.api.haState(id).catch(console.error), 6000),
+    setInterval(() => void app.api.haState(id).catch(console.error), 15_000),
   ];
   return () => timers.forEach(clearInterval);
 }

@@ -79,8 +79,6 @@ export interface KnetLink {
   /** How often it has come up, the first time too. */
   readonly ups: number;
   readonly sendErrors: number;
-  /** Packets that knet had to hand to the kernel again. The ring's own retransmits are in `RingStatistics`. */
-  readonly sendRetries: number;
   /** knet's heartbeats. Those without an answer were lost on the way there or back. */
   readonly pingsSent: number;
   readonly pongsReceived: number;
@@ -108,7 +106,6 @@ export function knetLinks(stats: ReadonlyMap<string, string>, local: number): Kn
       downs: Math.max(0, value('down_count') - 1),
       ups: value('up_count'),
       sendErrors: value('tx_total_errors'),
-      sendRetries: value('tx_data_retries') + value('tx_ping_retries') + value('tx_pong_retries'),
       pingsSent: value('tx_ping_packets'),
       pongsReceived: value('rx_pong_packets'),
     });
