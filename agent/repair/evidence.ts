@@ -119,6 +119,8 @@ export interface NodeEvidence extends HostLogin {
   /** pmxcfs runs without a cluster, as after `pmxcfs -l`. */
   readonly isLocalMode: boolean;
   readonly hasDlm: boolean;
+  /** `in-use`: it has tokens for other nodes. Missing without a pcs that accepts a token from root. */
+  readonly pcs?: 'installed' | 'in-use';
   /** Its process runs, but does not answer. */
   readonly isCorosyncSilent: boolean;
   /** The units whose processes are stopped by a signal. */

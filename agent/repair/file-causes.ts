@@ -2,7 +2,7 @@
 import { configVersionOf } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import type { BaseConf } from './choose-conf.ts';
-import { describeChanges, findErrors, isCopyOf, isValid } from './conf-files.ts';
+import { describeChanges, findErrors, haveSameSettings, isCopyOf, isValid } from './conf-files.ts';
 import { hasSharedConf, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import type { RepairCause } from './plan-types.ts';
 import type { UnloadedEdit } from './unloaded-edit.ts';
@@ -52,7 +52,14 @@ export function findFileCauses(
       else invalid.push({ name, subject, text: describeInvalid(copy, evidence) });
     }
     const loaded = running.get(node);
-    if (loaded !== undefined && !(base.isAgreed && configVersionOf(loaded) === configVersionOf(base.text)))
+    // Corosync runs with some errors, and the file on disk shows them already.
+    const isReported =
+      loaded !== undefined && !isValid(node.diskConf, evidence) && haveSameSettings(loaded, node.diskConf ?? '');
+    if (
+      loaded !== undefined &&
+      !isReported &&
+      !(base.isAgreed && configVersionOf(loaded) === configVersionOf(base.text))
+    )
       compare(name, RUNNING, loaded);
   }
   return [

@@ -118,6 +118,7 @@ type SubjectAction =
         | 'stop-guests'
         | 'clear-cib'
         | 'copy-files'
+        | 'authenticate-pcs'
         | 'replace-database'
         | 'update-certificates';
     }

@@ -187,18 +187,24 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
     ...(majority.expectedVotes === null ? [] : on(leader, { kind: 'expect-votes', count: majority.expectedVotes })),
     ...when(regainsQuorum, on(leader, { kind: 'wait-for-quorum' })),
     ...when(needsPublishing, on(publisher, { kind: 'publish-file' })),
-    ...when(majority.willBeQuorate, strays.last),
     ...(['ha-crm', 'ha-lrm'] as const).flatMap((service) => on(starts(service), { kind: 'start', service })),
     ...removeOn(evidence.kind === 'agent' ? leader : isPacemaker ? runningCibs : []),
     ...on(starts('pacemaker'), { kind: 'start', service: 'pacemaker' }),
     ...on(starts('pacemaker'), { kind: 'wait-for-pacemaker' }),
+    ...when(majority.willBeQuorate, strays.last),
   ];
 }
 
 export function listSteps(decisions: Decisions): RepairStep[] {
   const { backupDirectory, disarming, evidence, key, members, nameSteps, qdevice, removed, survey, text } = decisions;
   const reference = findReference(members);
-  const strays = planRejoinSteps(survey.rejoining, { evidence, reference, stopped: survey.stopped, backupDirectory });
+  const strays = planRejoinSteps(survey.rejoining, {
+    evidence,
+    members,
+    reference,
+    stopped: survey.stopped,
+    backupDirectory,
+  });
   const leaving = survey.strays.filter(
     (stray) =>
       evidence.kind === 'proxmox' &&

@@ -48,7 +48,6 @@ ${listExisting}
 [ $# = 0 ] || tar -C / -cf - "$@" | base64 -w 0
 echo`;
 
-/** The other nodes still have a pcsd token for this one, so it accepts that token again. */
 const formatUnpack = (name: string, backupDirectory: string): string => `umask 077
 read -r units && read -r archive || exit
 ${listExisting}
@@ -58,14 +57,38 @@ name=${quote(name)}
 for file in /etc/sysconfig/sbd /etc/default/sbd; do
   [ ! -e $file ] || sed -i "/^SBD_OPTS=/s/-n [^ \\"']*/-n $name/" $file || exit
 done
-token=$(cat /var/lib/pcsd/known-hosts 2>/dev/null | tr -d ' \\n' | sed -n "s/.*\\"$name\\":{[^]]*],\\"token\\":\\"\\([^\\"]*\\).*/\\1/p")
-if [ -n "$token" ] && command -v pcs >/dev/null; then
-  printf %s "$token" | pcs pcsd accept_token /dev/stdin || echo "Run 'pcs host auth $name' on another node."
-fi
 for unit in $units; do
   systemctl is-enabled --quiet "$unit" || SYSTEMCTL_SKIP_SYSV=1 systemctl enable "$unit" || [ "$unit" != sbd ] || exit
   [ "$unit" = sbd ] || systemctl start --no-block "$unit" || :
 done`;
+
+/** Leaves the entry for this node in `$entry`, as one line of JSON. */
+const readKnownHost = (name: string): string =>
+  `name=${quote(name)}
+entry=$(tr -d ' \\n' < /var/lib/pcsd/known-hosts | sed -n "s/.*\\"$name\\":{\\([^]]*][^}]*\\).*/\\1/p")
+field() { echo "$entry" | sed -n "s/.*\\"$1\\":\\"\\{0,1\\}\\([^\\",}]*\\).*/\\1/p"; }`;
+
+/** Reads the token from standard input, and keeps the address and the port. */
+const AUTHENTICATE = `address=$(field addr) port=$(field port)
+case $address in *:*) address="[$address]" ;; esac
+pcs host auth "$name" "addr=\${address:-$name}:\${port:-2224}" --token /dev/stdin`;
+
+/** The pcsd of a reinstalled host no longer accepts the token that the other nodes have. pcs stores a token in base64. */
+function listTokenSteps(stray: Stray, members: readonly Member[]): Step[] {
+  const known = readKnownHost(stray.name);
+  const action = { kind: 'authenticate-pcs' } as const;
+  const register = `${known}
+token=$(head -c 24 /dev/urandom | base64)
+printf %s "$token" | pcs pcsd accept_token /dev/stdin || exit
+printf %s "$token" | { ${AUTHENTICATE}; }`;
+  const token = commandOn(stray, `${known}\nfield token | base64 -d`);
+  return [
+    stepOn(stray, action, 'Register a new random token with pcsd', register),
+    ...members
+      .filter(({ name }) => name !== stray.name)
+      .map((member) => stepOn(member, action, `Authenticate pcs to ${stray.name}`, `${known}\n${AUTHENTICATE}`, token)),
+  ];
+}
 
 /**
  * A new database imports the local file, and has too few writes to win. It is one command, because root's authorized_keys is in
@@ -97,19 +120,20 @@ export interface StraySteps {
   readonly preparations: readonly Step[];
   /** These run before any node starts. */
   readonly stops: readonly Step[];
-  /** These need quorum. */
+  /** These need quorum, and the resources do not wait for them. */
   readonly last: readonly Step[];
 }
 
 interface Situation {
   readonly evidence: ClusterEvidence;
+  readonly members: readonly Member[];
   readonly reference: Member | undefined;
   readonly stopped: readonly ServiceName[];
   readonly backupDirectory: string;
 }
 
 export function planRejoinSteps(strays: readonly Stray[], situation: Situation): StraySteps {
-  const { backupDirectory, evidence, reference, stopped } = situation;
+  const { backupDirectory, evidence, members, reference, stopped } = situation;
   const isProxmox = evidence.kind === 'proxmox';
   const stopServices = (stray: Stray): Step[] =>
     stopped
@@ -152,6 +176,10 @@ export function planRejoinSteps(strays: readonly Stray[], situation: Situation):
       ...stopGuests(stray),
       ...(evidence.kind === 'pacemaker' ? [clearCib(stray)] : []),
     ]),
-    last: isProxmox ? strays.map(updateCertificates) : [],
+    last: isProxmox
+      ? strays.map(updateCertificates)
+      : strays.flatMap((stray) =>
+          reference?.node.pcs === 'in-use' && stray.node.pcs ? listTokenSteps(stray, members) : [],
+        ),
   };
 }

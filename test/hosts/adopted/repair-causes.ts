@@ -142,7 +142,7 @@ async function moveNode(session: Session): Promise<void> {
 sed -i 's|^Address=.*|Address=10.10.10.33/24|' /etc/systemd/network/20-net10.network
 networkctl reload && ${waitFor('ip address show net10 | grep -q 10.10.10.33', 20)}`);
   await keepsRunning(session, () => app.repair(['address-changed']));
-  await first.runOnConsole(`corosync-cmapctl runtime.members | grep 10.10.10.33`);
+  await first.runOnConsole(`corosync-cfgtool -n | grep -F -e '->10.10.10.33'`);
 }
 
 async function breakFileAndName(session: Session): Promise<void> {

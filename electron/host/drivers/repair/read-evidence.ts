@@ -12,6 +12,7 @@ import { valueOf } from '../../../../agent/health/observation/observation.ts';
 import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../../../../agent/repair/evidence.ts';
 import type { NodeReport } from '../../../../agent/rpc/api.ts';
 import { visibleText } from '../../../../agent/visible-text.ts';
+import { isAtLeast } from '../pacemaker/pcs/facts.ts';
 import { readCib, readPveStore } from './read-stores.ts';
 
 type State = Pick<NodeEvidence, 'addresses' | 'hasDlm' | 'hasSystemd' | 'ring' | 'services'>;
@@ -146,6 +147,11 @@ function digestInlineKey(conf: string): string | null {
 
 export const readCaDigest = (output: string): string | null => /^ca ([0-9a-f]{12})/m.exec(output)?.[1] ?? null;
 
+function readPcs({ toolSigns, versions }: Inspection): Pick<NodeEvidence, 'pcs'> {
+  if (!toolSigns.includes('pcs') || !isAtLeast(versions.packages.get('pcs') ?? null, '0.10.8')) return {};
+  return { pcs: toolSigns.includes('pcs-known-hosts') ? 'in-use' : 'installed' };
+}
+
 function readCertificates(answers: Answers): Pick<NodeEvidence, 'certificates'> {
   const answer = answers.get('certificates');
   if (answer?.kind !== 'said') return {};
@@ -231,6 +237,7 @@ export function readEvidence(
       linesOf(outputOf(answers, 'paused')).includes(`${unit}.service`),
     ),
     ...readCertificates(answers),
+    ...readPcs(facts),
     reachesQnetd:
       qnetd === undefined || qnetd.kind === 'missing' || qnetd.kind === 'cut'
         ? null

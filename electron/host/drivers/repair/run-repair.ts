@@ -114,7 +114,7 @@ export function startRepair(
 
 /** The order of the nodes does not matter for these. Corosync starts on one node at a time, with a wait in between. */
 const CONCURRENT =
-  /^(back-up|check-file|copy-key|install-file|unmask|enable|stop|start|wait-for-(pacemaker|qdevice|nodelist))$/;
+  /^(back-up|check-file|copy-key|install-file|unmask|enable|authenticate-pcs|stop|start|wait-for-(pacemaker|qdevice|nodelist))$/;
 
 /** Groups the consecutive steps that do the same on different nodes. */
 function groupSteps(steps: readonly RepairStep[]): [RepairStep, ...RepairStep[]][] {
