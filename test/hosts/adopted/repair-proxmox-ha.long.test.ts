@@ -1,4 +1,4 @@
-/** Repairs a changed address on Proxmox VE while HA is armed and guests run: through the app, and with the copied script. */
+/** Repairs changed addresses on Proxmox VE while HA is armed and guests run: through the app, and with the copied script. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,6 +13,7 @@ import { whyNoHosts } from '../lab/host-lab.ts';
 import { PveCluster } from '../proxmox/pve-cluster.ts';
 
 const NETWORK = '10.10.10';
+const COMPLETE = { fileEdit: 'complete' } as const;
 
 for (const release of [9, 8] as const)
   describe(`the repair of Proxmox VE ${release} with HA armed`, { skip: whyNoHosts() }, () => {
@@ -40,21 +41,27 @@ cat /root/new.conf > /etc/pve/corosync.conf.new && mv /etc/pve/corosync.conf.new
       await hp3.runOnConsole(`set -e
 sed -i 's|^Address=.*|Address=${NETWORK}.${last}/24|' /etc/systemd/network/20-net10.network
 networkctl reload && ip -4 addr flush dev net10 && networkctl reconfigure net10`);
-      const plan = await repair.plan(
+      return repair.plan(
         ['address-changed'],
         {},
         ({ blockers, nodes }) =>
           blockers.length === 0 && nodes.map(({ state }) => state).join() === 'quorate,quorate,no-quorum',
       );
+    }
+
+    /** Only a restart of all nodes can move the ring to another network. */
+    async function editAddresses(edit: string): Promise<ReviewedRepair> {
+      await pve.nodes[0].runOnConsole(`sed -i '${edit}' /etc/corosync/corosync.conf`);
+      const plan = await repair.plan(['unloaded-edit'], COMPLETE);
       const titles = plan.steps.map(({ title }) => title).join('\n');
       assert.match(titles, /^Disarm HA$.*^Stop Corosync$.*^Arm HA again$/ms);
       return plan;
     }
 
-    async function checkUnharmed(last: number): Promise<void> {
+    async function checkUnharmed(address: string): Promise<void> {
       await pve.waitUntilWritable();
       await pve.waitForHa();
-      assert.match(await pve.nodes[0].runOnConsole('cat /etc/pve/corosync.conf'), new RegExp(`${NETWORK}\\.${last}\n`));
+      assert.ok((await pve.nodes[0].runOnConsole('cat /etc/pve/corosync.conf')).includes(`${address}\n`));
       assert.deepEqual(pve.resets, []);
       // One run each, which has not ended: no outage, and no second start.
       const runs = (await pve.lab.readRuns()).map(({ endMs, id, node }) => `${id} ${node} ${endMs}`);
@@ -81,16 +88,22 @@ networkctl reload && ip -4 addr flush dev net10 && networkctl reconfigure net10`
       rmSync(settings, { recursive: true, force: true });
     });
 
-    test('the app disarms HA, restarts Corosync and arms HA again', async () => {
+    test('one node with a new address rejoins while HA stays armed on the others', async () => {
       const { steps } = await repair.run(await moveAddress(33));
-      assert.match(steps.flatMap(({ output }) => output).join('\n'), /The watchdog is closed on hp1 and hp2/);
-      await checkUnharmed(33);
+      assert.doesNotMatch(steps.map(({ title }) => title).join(), /Disarm/);
+      await checkUnharmed('10.10.10.33');
+    });
+
+    test('the app disarms HA, restarts Corosync and arms HA again', async () => {
+      const { steps } = await repair.run(await editAddresses('s/10.10.10./10.10.20./; s/20.33$/20.3/'), COMPLETE);
+      assert.match(steps.flatMap(({ output }) => output).join('\n'), /The watchdog is closed on hp1(,| and) hp2/);
+      await checkUnharmed('10.10.20.3');
     });
 
     test('the copied script does the same', async () => {
-      const { script } = await moveAddress(43);
+      const { script } = await editAddresses('s/10.10.20./10.10.10./; s/10.10.10.3$/&3/');
       const ssh = `ssh -F /dev/null -o BatchMode=yes -o UserKnownHostsFile=${pve.lab.knownHostsFile}`;
       await must('env', [`SSH=${ssh}`, 'sh', '-c', script]);
-      await checkUnharmed(43);
+      await checkUnharmed('10.10.10.33');
     });
   });

@@ -139,6 +139,10 @@ async function runGroup(fleet: Fleet, group: readonly RepairStep[], log: Say): P
 /** "Arm HA again" becomes the release of "Disarm HA", so that it also runs after a failure. */
 function toHostSteps(fleet: Fleet, steps: readonly RepairStep[], { disarming }: ClusterEvidence): HostStep[] {
   const arm = steps.find(({ action }) => action.kind === 'arm-ha');
+  // A cancel between the two reloads would leave a node out of the nodelist.
+  const unlisting = steps.findIndex(({ action }) => action.kind === 'unlist-nodes');
+  const relisting =
+    unlisting < 0 ? [] : steps.slice(unlisting + 1, steps.findLastIndex(({ action }) => action.kind === 'reload') + 1);
   return groupSteps(steps).flatMap((group): HostStep | [] => {
     const [planned] = group;
     const { action } = planned;
@@ -146,6 +150,7 @@ function toHostSteps(fleet: Fleet, steps: readonly RepairStep[], { disarming }: 
     if (action.kind !== 'disarm-ha' || arm === undefined)
       return {
         ...planned,
+        ignoresCancel: relisting.includes(planned),
         where: listed(group.map(({ where }) => where)),
         run: ({ log }) => runGroup(fleet, group, log),
       };

@@ -1,0 +1,104 @@
+/** Repairs a Proxmox VE cluster whose corosync.conf or key is broken. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { setValue } from '../../../../agent/conf/index.ts';
+import { must } from '../../../../electron/lab/run.ts';
+import { whyNoHosts } from '../../lab/host-lab.ts';
+import { LOCAL_CONF, NODES, SHARED_CONF } from '../../proxmox/pve-hosts.ts';
+import { raise, RepairRig } from './repair-rig.ts';
+
+describe('the repair of the files of a Proxmox VE cluster', { skip: whyNoHosts() }, () => {
+  let rig: RepairRig;
+
+  before(async () => {
+    rig = await RepairRig.up();
+    await rig.prepare();
+  });
+  afterEach((context) => rig.resetIfFailed(context));
+  after(() => rig?.close());
+
+  test('the ordinary case, on first contact: a typo that has stopped Corosync everywhere', async () => {
+    const typo = raise(await rig.readConf()).replace('}\n\nquorum', '\nquorum');
+    await rig.hosts.writeSharedConf('hp1', typo);
+    for (const name of NODES) await rig.waitFor(name, `cmp ${LOCAL_CONF} ${SHARED_CONF} && ! corosync -t`);
+    await rig.reboot();
+    await rig.connect();
+    const { backupDirectory, conf } = await rig.app.repairInPage(['invalid-file']);
+    await rig.checkAfterReboot(conf.text);
+    assert.equal(await rig.run('hp2', `cat ${backupDirectory}/corosync.conf`), typo);
+    assert.match(
+      await rig.run('hp2', `sqlite3 ${backupDirectory}/config.db 'SELECT version FROM tree WHERE inode = 0'`),
+      /^\d+$/m,
+    );
+    assert.deepEqual((await rig.app.plan([])).steps, []);
+  });
+
+  test('an empty /etc/pve/corosync.conf and a missing authkey, with the copied script and no restart of the majority', async () => {
+    await rig.connect();
+    await rig.run('hp1', `: > ${SHARED_CONF}`);
+    await rig.run('hp3', `systemctl stop corosync; rm /etc/corosync/authkey ${LOCAL_CONF}.bak -f`);
+    const pid = await rig.run('hp1', 'pidof corosync');
+    const plan = await rig.app.plan(['invalid-file', 'authkey']);
+    const ssh = `ssh -F none -o BatchMode=yes -o IdentitiesOnly=yes -o UserKnownHostsFile=${rig.hosts.paths.knownHosts}`;
+    const output = await must('env', [`SSH=${ssh}`, 'sh', '-c', plan.script]);
+    const key = (await rig.run('hp3', 'base64 < /etc/corosync/authkey')).slice(0, 40);
+    assert.ok(key.length === 40 && !`${JSON.stringify(plan)}${output}`.includes(key));
+    assert.equal(await rig.run('hp1', 'pidof corosync'), pid);
+    await rig.checkAfterReboot(plan.conf.text);
+  });
+
+  test('a node that was off during a change, and a stopped pve-cluster', async () => {
+    await rig.connect();
+    await rig.hosts.cutPower(['hp3']);
+    await rig.waitFor('hp1', 'corosync-quorumtool -s -i | grep -q "^Nodes: *2"');
+    await rig.hosts.waitUntilWritable(['hp1', 'hp2']);
+    const text = raise(setValue(await rig.readConf(), 'totem', 'token', '3500'));
+    await rig.hosts.writeSharedConf('hp1', text);
+    await rig.waitFor('hp2', 'corosync-cmapctl -g totem.token | grep -q 3500');
+    await rig.hosts.boot(['hp3']);
+    await rig.reconnect();
+    await rig.waitFor('hp3', '! pidof corosync');
+    // pmxcfs may have fetched the file before Corosync exited.
+    await rig.run('hp3', `sed -i '/token: 3500/d; s/config_version: .*/config_version: 1/' ${LOCAL_CONF}`);
+    await rig.app.plan(['files-differ']);
+    await rig.run('hp3', 'systemctl stop pve-cluster');
+    await rig.app.repairInPage(['files-differ', 'service-stopped']);
+    await rig.checkAfterReboot(text);
+  });
+
+  test('a node with another authkey, which has made more writes alone than the majority, and a typo while Corosync runs', async () => {
+    await rig.connect();
+    await rig.run('hp3', 'systemctl stop corosync; corosync-keygen; systemctl start corosync');
+    await rig.waitFor('hp3', 'corosync-quorumtool -e 1; echo > /etc/pve/only-on-hp3');
+    await rig.run('hp3', 'for n in $(seq 100); do echo $n > /etc/pve/only-on-hp3; done');
+    await rig.waitFor('hp1', 'echo kept > /etc/pve/of-the-majority');
+    await rig.hosts.writeSharedConf('hp1', `${raise(await rig.readConf())}}\n`);
+    const plan = await rig.app.plan(['finding', 'authkey', 'invalid-file']);
+    assert.match(plan.causes[0]?.title ?? '', /^Split brain/);
+    assert.match(plan.confirmations.map(({ text }) => text).join(), /only in the config\.db of hp3: only-on-hp3\./);
+    assert.match((await rig.app.attempt(plan, {}, [])).error ?? '', /^Confirm this first/);
+    const { conf } = await rig.app.repairInPage(['finding', 'authkey', 'invalid-file']);
+    await rig.checkAfterReboot(conf.text);
+    assert.equal(await rig.run('hp3', 'cat /etc/pve/of-the-majority; [ ! -e /etc/pve/only-on-hp3 ]'), 'kept\n');
+  });
+
+  test('a node with another key in totem.key, whose config.db is chosen although the majority has more writes', async () => {
+    await rig.connect();
+    const key = randomBytes(96).toString('base64');
+    const text = raise(setValue(await rig.readConf(), 'totem', 'key', key));
+    await rig.restartWith(text);
+    await rig.run('hp3', `systemctl stop corosync; sed -i 's/ key: / key: x/' ${LOCAL_CONF}; systemctl start corosync`);
+    await rig.waitFor('hp3', 'corosync-quorumtool -e 1; echo kept > /etc/pve/of-the-minority');
+    await rig.waitFor('hp1', 'echo > /etc/pve/discarded');
+    await rig.run('hp1', 'for n in $(seq 50); do echo $n > /etc/pve/discarded; done');
+    const plan = await rig.app.repairInPage(['finding', 'authkey'], { keepDataOf: 'hp3' });
+    assert.match(
+      plan.confirmations.map((found) => found.text).join(),
+      /only in the config\.db of hp1 and hp2: discarded\./,
+    );
+    assert.ok(!JSON.stringify([plan, rig.on.app.snapshot().operations]).includes(key.slice(0, 40)));
+    await rig.checkAfterReboot(text);
+    assert.equal(await rig.run('hp1', 'cat /etc/pve/of-the-minority; [ ! -e /etc/pve/discarded ]'), 'kept\n');
+  });
+});
