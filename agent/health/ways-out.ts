@@ -23,6 +23,8 @@ const WAYS_OUT = {
   stranded: 'repair',
   'tree-drift': 'repair',
   'witness-no-vote': 'repair',
+  'ha-frozen': 'commands',
+  'no-ha-manager': 'commands',
   'ha-failed': 'commands',
   'ha-not-running': 'commands',
   'ha-paused': 'commands',
@@ -31,7 +33,6 @@ const WAYS_OUT = {
   'no-tree': 'commands',
   'ring-faulty': 'commands',
   'running-twice': 'commands',
-  'ha-frozen': 'remedy',
   'mixed-majors': 'remedy',
 } as const;
 
@@ -40,6 +41,7 @@ export type IdWithCommands = { [Key in Id]: (typeof WAYS_OUT)[Key] extends 'comm
 
 export const findWayOut = (id: string): (typeof WAYS_OUT)[Id] | undefined => new Map(Object.entries(WAYS_OUT)).get(id);
 
-/** Maintenance mode and a disarmed HA may be on purpose, so only errors lead to the commands. Fencing is set up elsewhere. */
+/** Maintenance mode and a disarmed HA may be on purpose, so only errors lead to the commands. Two have their own buttons. */
 export const isRepairable = ({ id, severity }: Finding): boolean =>
-  findWayOut(id) === 'repair' || (findWayOut(id) === 'commands' && severity === 'error' && id !== 'no-fencing');
+  findWayOut(id) === 'repair' ||
+  (findWayOut(id) === 'commands' && severity === 'error' && id !== 'no-fencing' && id !== 'ha-frozen');

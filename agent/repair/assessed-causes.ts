@@ -4,6 +4,7 @@ import type { Finding } from '../health/finding.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
 import type { IdWithCommands } from '../health/ways-out.ts';
 import { quote } from '../shell-word.ts';
+import { UNITS } from './commands.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import { findGuestOwners, formatGuestStop } from './guests.ts';
 import type { ManualCommand, RepairCause, RepairPlan } from './plan-types.ts';
@@ -61,8 +62,29 @@ const stopSecondCopies: Commands = ({ message }, source, { nodes }) => {
     : others.flatMap((node) => on(node, ['systemctl stop pacemaker']));
 };
 
-const armHa: Commands = (_finding, source, { disarming, nodes }) =>
-  disarming === null ? [] : (disarming.isPerNode ? nodes : [source]).flatMap((node) => on(node, [disarming.arm]));
+/** An administrator may have stopped them on purpose, to keep the watchdogs closed. So they are no step of a repair. */
+const startHaServices: Commands = (_finding, _source, { nodes }) =>
+  nodes.flatMap((node) =>
+    on(
+      node,
+      (['ha-crm', 'ha-lrm'] as const).flatMap((name) => {
+        const { boot, isRunning: isUp = true } = node.services[name] ?? {};
+        const unmask = `systemctl unmask ${UNITS[name]} && systemctl unmask --runtime ${UNITS[name]} && `;
+        return isUp ? [] : `${boot === 'masked' ? unmask : ''}systemctl start ${UNITS[name]}`;
+      }),
+    ),
+  );
+
+const restartHa: Commands = (finding, source, evidence) => {
+  const starts = startHaServices(finding, source, evidence);
+  const command = `systemctl restart ${evidence.kind === 'proxmox' ? 'pve-ha-lrm' : 'pacemaker'}`;
+  return starts.length > 0 ? starts : finding.nodes.map((where) => ({ where, command }));
+};
+
+const armHa: Commands = (finding, source, evidence) => [
+  ...startHaServices(finding, source, evidence),
+  ...on(source, source.haManager?.disarm ? ['ha-manager crm-command arm-ha'] : []),
+];
 
 const startPveCluster: Commands = ({ nodes: names }, _source, { nodes }) =>
   names
@@ -74,11 +96,9 @@ const COMMANDS: ReadonlyMap<string, Commands> = new Map(
     'ha-failed': retryResources,
     'ha-not-running': retryResources,
     'ha-paused': resumePacemaker,
-    'ha-stopped': ({ nodes }, _source, { kind }) =>
-      nodes.map((where) => ({
-        where,
-        command: `systemctl restart ${kind === 'proxmox' ? 'pve-ha-lrm' : 'pacemaker'}`,
-      })),
+    'ha-frozen': startHaServices,
+    'ha-stopped': restartHa,
+    'no-ha-manager': startHaServices,
     'no-fencing': armHa,
     'no-tree': startPveCluster,
     'ring-faulty': ({ nodes }) => nodes.map((where) => ({ where, command: 'corosync-cfgtool -r' })),

@@ -24,13 +24,11 @@ export function listNeededServices(text: string, evidence: ClusterEvidence): Ser
       : evidence.kind === 'pacemaker' &&
         evidence.nodes.some((node) => isRunning(node, 'pacemaker') || (node.ha?.resources.length ?? 0) > 0);
   const usesQDevice = model(parse(text)).quorum.device !== null && evidence.dialect !== 'bundled';
-  const usesHa = evidence.kind === 'proxmox' && evidence.nodes.some(({ ha }) => (ha?.resources.length ?? 0) > 0);
   return [
     ...(hasSharedConf(evidence) ? (['pmxcfs'] as const) : []),
     'corosync',
     ...(usesQDevice ? (['qdevice'] as const) : []),
     ...(usesPacemaker ? (['pacemaker'] as const) : []),
-    ...(usesHa ? (['ha-crm', 'ha-lrm'] as const) : []),
   ];
 }
 
@@ -57,10 +55,9 @@ export function checkServices(
   evidence: ClusterEvidence,
   isExplained: (member: Member) => boolean,
 ): Findings {
-  // On our agent, the evidence has Pacemaker only for the nodes that use it. The HA services are known only through systemd.
+  // On our agent, the evidence has Pacemaker only for the nodes that use it.
   const isUnused = ({ services }: Member['node'], service: ServiceName): boolean =>
-    services[service] === undefined &&
-    (service.startsWith('ha-') || (evidence.kind === 'agent' && service === 'pacemaker'));
+    evidence.kind === 'agent' && service === 'pacemaker' && services.pacemaker === undefined;
   const known = members.filter((member) => !areServicesUnknown(member));
   const local = members.filter(({ node }) => node.isLocalMode);
   const causes = needed.flatMap((service): RepairCause[] => {

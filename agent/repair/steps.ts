@@ -187,7 +187,6 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
     ...(majority.expectedVotes === null ? [] : on(leader, { kind: 'expect-votes', count: majority.expectedVotes })),
     ...when(regainsQuorum, on(leader, { kind: 'wait-for-quorum' })),
     ...when(needsPublishing, on(publisher, { kind: 'publish-file' })),
-    ...(['ha-crm', 'ha-lrm'] as const).flatMap((service) => on(starts(service), { kind: 'start', service })),
     ...removeOn(evidence.kind === 'agent' ? leader : isPacemaker ? runningCibs : []),
     ...on(starts('pacemaker'), { kind: 'start', service: 'pacemaker' }),
     ...on(starts('pacemaker'), { kind: 'wait-for-pacemaker' }),

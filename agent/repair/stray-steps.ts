@@ -78,7 +78,7 @@ function listTokenSteps(stray: Stray, members: readonly Member[]): Step[] {
   const known = readKnownHost(stray.name);
   const action = { kind: 'authenticate-pcs' } as const;
   const register = `${known}
-token=$(head -c 24 /dev/urandom | base64)
+token=$(od -An -N24 -tx1 /dev/urandom | tr -d ' \\n')
 printf %s "$token" | pcs pcsd accept_token /dev/stdin || exit
 printf %s "$token" | { ${AUTHENTICATE}; }`;
   const token = commandOn(stray, `${known}\nfield token | base64 -d`);
@@ -166,6 +166,17 @@ export function planRejoinSteps(strays: readonly Stray[], situation: Situation):
             commandOn(reference, PACK_FILES),
           ),
         ];
+  const startHa = (stray: Stray): Step[] =>
+    (['ha-crm', 'ha-lrm'] as const)
+      .filter((service) => stopped.includes(service) && isRunning(stray.node, service))
+      .map((service) =>
+        stepOn(
+          stray,
+          { kind: 'start', service },
+          `Start ${UNITS[service]}`,
+          controlUnit('start', UNITS[service], true),
+        ),
+      );
   const updateCertificates = (stray: Stray): Step =>
     stepOn(stray, { kind: 'update-certificates' }, 'Update its certificates and SSH keys', UPDATE_CERTIFICATES);
   return {
@@ -177,7 +188,7 @@ export function planRejoinSteps(strays: readonly Stray[], situation: Situation):
       ...(evidence.kind === 'pacemaker' ? [clearCib(stray)] : []),
     ]),
     last: isProxmox
-      ? strays.map(updateCertificates)
+      ? strays.flatMap((stray) => [updateCertificates(stray), ...startHa(stray)])
       : strays.flatMap((stray) =>
           reference?.node.pcs === 'in-use' && stray.node.pcs ? listTokenSteps(stray, members) : [],
         ),

@@ -241,8 +241,8 @@ const checkPort: Check = ({ address, isSending, network: { sockets }, port }) =>
   const socket = sockets.find(
     (bound) => bound.port === port && [address, '*', '0.0.0.0', '::'].includes(plainAddress(bound.address)),
   );
-  // Our own engine is a Node.js program.
-  if (socket !== undefined && !/^(|corosync|node|ringmaster.*|MainThread)$/.test(socket.process))
+  // The bundled engine runs inside our pmxcfs, which is a Node.js program.
+  if (socket !== undefined && !/^(|corosync|pmxcfs|node|ringmaster.*|MainThread)$/.test(socket.process))
     return {
       title: `${socket.process} is using UDP port ${port}`,
       evidence: `"ss -uap" shows ${socket.process} on ${socket.address}:${port}.`,

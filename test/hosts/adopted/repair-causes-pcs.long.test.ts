@@ -24,7 +24,9 @@ describe('causes from public reports on pcs', { skip: whyNoHosts() }, () => {
 
   test('pcs reaches the rebuilt node in both directions, and no node was fenced', async () => {
     const { first, last } = session();
-    for (const host of [first, last]) await host.run('pcs status pcsd');
+    // The second command also sends the tokens to the other nodes, through pcsd.
+    for (const host of [first, last])
+      await host.run(`pcs status pcsd && pcs host auth hp2 -u hacluster -p ${PASSWORD}`);
     assert.deepEqual(pcs.power.fenced, []);
   });
 

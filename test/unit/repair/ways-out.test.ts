@@ -51,9 +51,16 @@ test('a finding without steps gets the commands of its type of cluster', () => {
     ['n2: systemctl restart pve-ha-lrm'],
   );
   assert.deepEqual(
-    commandsFor('proxmox', 'no-fencing', () => ({})),
+    commandsFor('proxmox', 'no-fencing', () => ({ haManager: { ...haManager, disarm: 'disarmed' } })),
     ['n1: ha-manager crm-command arm-ha'],
   );
+});
+
+test('HA services that an administrator may have stopped on purpose get commands, and no steps', () => {
+  const change = ({ hostname, services }: NodeEvidence): Partial<NodeEvidence> => ({
+    services: { ...services, 'ha-lrm': { isRunning: hostname !== 'n2', boot: 'enabled' } },
+  });
+  assert.deepEqual(commandsFor('proxmox', 'ha-stopped', change), ['n2: systemctl start pve-ha-lrm']);
 });
 
 test('of a guest that runs twice, the copy without the configuration file is stopped', () => {
