@@ -18,7 +18,7 @@ const emit = defineEmits<{ choose: [choices: RepairRequest] }>();
 
 const STRAY_CHOICES = [
   { value: 'rejoin', text: 'Bring back', hint: 'The name, node ID, constraints and fencing stay.' },
-  { value: 'remove', text: 'Remove from the cluster', hint: 'The host stays as it is.' },
+  { value: 'remove', text: 'Remove from the cluster', hint: 'Use this if the cluster no longer needs the host.' },
 ] as const;
 
 const EDIT_CHOICES = [

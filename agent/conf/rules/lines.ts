@@ -1,5 +1,6 @@
 /** Rules for lines and names, from Corosync's parser (coroparse.c); each confirmed with corosync -t. */
 import { storedEntries } from '../cmap.ts';
+import { SECTIONS } from '../keys.ts';
 import {
   type ConfDocument,
   type Line,
@@ -43,7 +44,7 @@ export function checkLines({ document }: Subject, report: Report): void {
         ),
       });
     }
-    checkLine(line, at, report);
+    checkLine(line, document.lines[line.line], at, report);
   }
 }
 
@@ -72,7 +73,7 @@ function splitAtBraces(rest: string, indent: string): string {
   return parts.map((part) => (part === '' ? '' : `\n${indent}${part === '}' ? '' : '  '}${part}`)).join('');
 }
 
-function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report): void {
+function checkLine(line: Line, next: Line | undefined, at: ReturnType<typeof lineRange>, report: Report): void {
   if (line.kind === 'open') {
     if (/\{[{%]|[$#%]\{\S/.test(line.text) && !line.after.startsWith('#')) {
       report.error({
@@ -106,6 +107,8 @@ function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report)
     const equals = /^([A-Za-z0-9_]+)[ \t]*=[ \t]*(.*)$/.exec(word);
     const blanks = /^([A-Za-z0-9_]+)[ \t]+([^ \t].*)$/.exec(word);
     const pair = equals ?? blanks;
+    const lacksBrace =
+      Object.keys(SECTIONS).some((path) => path.split('.').at(-1) === word) && next?.text.trim() !== '{';
     report.error({
       rule: word.startsWith('}') ? 'text-after-closing-brace' : 'not-a-line',
       at,
@@ -122,7 +125,9 @@ function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report)
               `}${splitAtBraces(word.slice(1).trim(), '')}`,
             )
         : pair === null
-          ? null
+          ? lacksBrace
+            ? replacing('Add the opening brace', at, `${word} {`)
+            : null
           : replacing(`Change to "${pair[1]}: ${pair[2]}"`, at, `${pair[1]}: ${pair[2]}`),
     });
   }

@@ -31,11 +31,11 @@ describe('causes from public reports on pcs', { skip: whyNoHosts() }, () => {
   });
 
   test('the QDevice server has a new CA, and then one node loses its certificates', async () => {
-    const { address, name } = pcs.qnetd;
+    const { name } = pcs.qnetd;
     await pcs.qnetd.run(`echo hacluster:${PASSWORD} | chpasswd && systemctl start pcsd corosync-qnetd`);
     await session().first
       .run(`until pcs host auth ${name} -u hacluster -p ${PASSWORD}; do sleep 2; [ $SECONDS -lt 90 ] || exit; done
-pcs host auth ${address} -u hacluster -p ${PASSWORD} && pcs quorum device add model net host=${address} algorithm=lms`);
+pcs quorum device add model net host=${name} algorithm=lms`);
     await replaceQnetdCa(session(), pcs.qnetd);
   });
 

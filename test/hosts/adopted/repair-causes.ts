@@ -102,7 +102,9 @@ async function completeEdit(session: Session): Promise<void> {
   const { app, cluster, last } = session;
   await last.runOnConsole(`sed -i '/^\\s*max_messages:/d; s/^totem {/&\\n  max_messages: 19/' ${CONF}`);
   assert.match((await app.plan(['unloaded-edit'])).confirmations[0]?.text ?? '', /^Discard the edit/);
-  await keepsRunning(session, () => app.repairInPage(['unloaded-edit'], { fileEdit: 'complete' }));
+  // On Proxmox VE a local edit is only a warning, without an alarm to click on.
+  const repair = cluster.isProxmox ? 'repair' : 'repairInPage';
+  await keepsRunning(session, () => app[repair](['unloaded-edit'], { fileEdit: 'complete' }));
   await runOn(
     cluster.nodes,
     `corosync-cmapctl -g runtime.config.totem.max_messages | grep -w 19 && grep 'max_messages: 19' ${CONF}`,

@@ -127,6 +127,7 @@ test('of two files that equally many nodes have, the one whose addresses fit the
 test('an error gets its quick fix as the proposal, also while nothing is quorate', () => {
   for (const [damage, fix] of [
     [(text: string) => text.replace(/quorum \{[^}]*\}/, ''), /corosync_votequorum/],
+    [(text: string) => text.replace('nodelist {', 'nodelist'), /syntax corrected/],
     [(text: string) => text.replace('  version: 2\n', ''), /quick fixes/],
   ] as const) {
     const cluster = new SimulatedCluster('pacemaker', 3);

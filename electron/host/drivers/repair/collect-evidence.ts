@@ -131,9 +131,10 @@ function listSuspectLinks(nodes: readonly NodeEvidence[], texts: readonly string
 function listLookups(evidence: ClusterEvidence, texts: readonly string[], stopped: readonly number[]): Lookups {
   const confs = texts.map((text) => model(parse(text)));
   const isAddress = (word: string): boolean => familyOf(word) !== null || isHostName(word);
-  const words = confs.flatMap(({ nodelist }) =>
-    nodelist.flatMap(({ addresses, name }) => [name ?? '', ...addresses.map(({ address }) => address)]),
-  );
+  const words = confs.flatMap(({ nodelist, quorum }) => [
+    quorum.device?.host ?? '',
+    ...nodelist.flatMap(({ addresses, name }) => [name ?? '', ...addresses.map(({ address }) => address)]),
+  ]);
   const silent = texts.flatMap((text) =>
     matchNodes(text, evidence.nodes).missing.flatMap(({ entry, nodeId }) =>
       stopped.includes(nodeId) ? [] : entry.addresses.map(({ address }) => address),
@@ -147,12 +148,18 @@ function listLookups(evidence: ClusterEvidence, texts: readonly string[], stoppe
   };
 }
 
-async function inspectQnetd(fleet: Fleet, address: string, clusterName: string): Promise<ClusterEvidence['qnetd']> {
+/** corosync.conf may have the server's name. The nodes resolve it, because this machine may not. */
+async function inspectQnetd(
+  fleet: Fleet,
+  listed: string,
+  nodes: readonly NodeEvidence[],
+  clusterName: string,
+): Promise<ClusterEvidence['qnetd']> {
+  const addresses = [listed, ...nodes.flatMap(({ resolved }) => resolved.get(listed) ?? [])];
   const view = fleet
     .hosts()
-    .find(
-      ({ host, report }) =>
-        host.address === address || report?.addresses.some((own) => own.address === address) === true,
+    .find(({ host, report }) =>
+      [host, ...(report?.addresses ?? [])].some(({ address }) => addresses.includes(address)),
     );
   const host = view === undefined ? null : fleet.host(view.id);
   if (host === null || !(await responds(host))) return null;
@@ -234,16 +241,15 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
   const texts = listTexts(partial, draft);
   const lookups = listLookups(partial, texts, stopped);
   const more = listLookupQuestions(lookups);
-  const [qnetd, nodes] = await Promise.all([
-    kind === 'agent' || lookups.qnetd === null ? null : inspectQnetd(fleet, lookups.qnetd.host, view.name),
-    Promise.all(
-      states.map(async ({ host, told }) => {
-        const answers = new Map([...told.answers, ...(await ask(host, more))]);
-        const asked = [...told.asked, ...more.map(({ name }) => name)];
-        return addSharedConf(readEvidence(describeLogin(host), { ...told, answers, asked }), host);
-      }),
-    ),
-  ]);
+  const nodes = await Promise.all(
+    states.map(async ({ host, told }) => {
+      const answers = new Map([...told.answers, ...(await ask(host, more))]);
+      const asked = [...told.asked, ...more.map(({ name }) => name)];
+      return addSharedConf(readEvidence(describeLogin(host), { ...told, answers, asked }), host);
+    }),
+  );
+  const server = kind === 'agent' ? undefined : lookups.qnetd?.host;
+  const qnetd = server === undefined ? null : await inspectQnetd(fleet, server, nodes, view.name);
   const links = listSuspectLinks(nodes, texts);
   if (links.length === 0) return { ...partial, nodes, qnetd };
   const addNetwork = async (node: NodeEvidence): Promise<NodeEvidence> => ({
