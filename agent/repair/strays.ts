@@ -20,7 +20,7 @@ export interface Stray extends Member {
 
 /** Its config.db has no corosync.conf, so its pmxcfs runs standalone whatever the local file says. */
 const isStandalone = (node: NodeEvidence): boolean =>
-  node.store !== null && node.sharedConf === null && (node.isLocalMode || !isRunning(node, 'pmxcfs'));
+  (node.store?.entries.size ?? 0) > 0 && node.sharedConf === null && (node.isLocalMode || !isRunning(node, 'pmxcfs'));
 
 /** Leaves out the hosts that have files of the cluster, and are no nodes of it any more. */
 export function withoutStrays(hosts: readonly NodeEvidence[], { kind, strays }: ClusterEvidence): NodeEvidence[] {

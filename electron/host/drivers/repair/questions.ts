@@ -21,7 +21,7 @@ if ps -o state= -C pmxcfs | grep -qv T && [ -e /etc/pve/.members ]; then
 else
   sqlite3 db "WITH RECURSIVE paths(inode, path) AS (SELECT 0, 'files' UNION ALL
     SELECT tree.inode, path || '/' || name FROM tree JOIN paths ON parent = paths.inode WHERE tree.inode != 0)
-    SELECT writefile(path, coalesce(data, ''), 33152, mtime) FROM tree JOIN paths USING (inode) WHERE type = 8 AND inode != 0" >/dev/null 2>&1
+    SELECT writefile(path, coalesce(data, ''), 33152, mtime) FROM tree JOIN paths USING (inode) WHERE type = 8 AND inode != 0" >/dev/null || exit 1
 fi
 ${WATCHDOG_SHELL}
 ! ps -o state= -C pmxcfs | grep -q T || mkdir -p files

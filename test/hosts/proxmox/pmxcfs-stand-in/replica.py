@@ -90,10 +90,11 @@ class Replica:
         self.database = sqlite3.connect(f'{FOLDER}/config.db', isolation_level=None, check_same_thread=False)
         self.database.executescript(
             'PRAGMA journal_mode=WAL; PRAGMA synchronous=OFF;'
-            'CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INTEGER NOT NULL);'
+            'CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INTEGER NOT NULL,'
+            ' parent INTEGER, mtime INTEGER, type INTEGER, name TEXT, data BLOB);'
             'CREATE TABLE IF NOT EXISTS stand_in (id TEXT NOT NULL, files BLOB);'
             f"INSERT INTO stand_in SELECT '{uuid.uuid4()}', NULL WHERE NOT EXISTS (SELECT * FROM stand_in);"
-            'INSERT OR IGNORE INTO tree VALUES (0, 0); PRAGMA wal_checkpoint'
+            'INSERT OR IGNORE INTO tree (inode, version) VALUES (0, 0); PRAGMA wal_checkpoint'
         )
         owner, files = self.database.execute('SELECT id, files FROM stand_in').fetchone()
         if files is not None and local_conf.read(OWNER).decode() != owner:
@@ -197,6 +198,19 @@ class Replica:
         """A standalone or stopped host also keeps its files in the database, so that restoring config.db brings them back."""
         files = pickle.dumps(export_files()) if is_stopping or not self.is_clustered else None
         self.database.execute('UPDATE stand_in SET files = ?', (files,))
+        if is_stopping:
+            self.store_rows()
+
+    def store_rows(self):
+        """The rows of src/pmxcfs/database.c, from which the repair reads the files of a stopped node."""
+        files = export_files()
+        inodes = {'': 0, **{path: inode for inode, path in enumerate(files, 1)}}
+        rows = [
+            (inodes[path], inodes[os.path.dirname(path)], mtime // 10**9, 4 if data is None else 8, os.path.basename(path), data)
+            for path, (data, mtime) in files.items()
+        ]
+        self.database.execute('DELETE FROM tree WHERE inode != 0')
+        self.database.executemany('INSERT INTO tree VALUES (?, 0, ?, ?, ?, ?, ?)', rows)
 
     def set_version(self, version):
         self.version = version

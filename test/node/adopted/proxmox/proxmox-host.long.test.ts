@@ -96,7 +96,7 @@ touch /var/lib/corosync/ringmaster-ring-1 /var/lib/ringmaster/tree/config.db`);
     await on('service pve-cluster stop');
     // Version 1 is only in the write-ahead log.
     const read = `import sqlite3; d = sqlite3.connect("/var/lib/pve-cluster/config.db")
-print(d.execute("PRAGMA integrity_check").fetchall(), d.execute("SELECT version FROM tree").fetchall())`;
+print(d.execute("PRAGMA integrity_check").fetchall(), d.execute("SELECT version FROM tree WHERE inode = 0").fetchall())`;
     assert.equal(await on(`python3 -c '${read}'`), "[('ok',)] [(1,)]\n");
   });
 });

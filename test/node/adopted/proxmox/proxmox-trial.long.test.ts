@@ -317,7 +317,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
       hosts.run(
         name,
         `mkdir -p /var/lib/pve-cluster && sqlite3 /var/lib/pve-cluster/config.db 'PRAGMA journal_mode=WAL;
-CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INTEGER NOT NULL); REPLACE INTO tree VALUES (0, ${count})'`,
+CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INTEGER NOT NULL); REPLACE INTO tree (inode, version) VALUES (0, ${count})'`,
       );
     const bringBack = async (nodeId: number): Promise<OperationView> =>
       on.ended((await on.app.api.bringBack(on.cluster.id, nodeId)).operation);
