@@ -3,7 +3,6 @@
  * has, which rules out `set -e`, here-documents and `cp -p`.
  */
 import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
-import { CONFIGURATION_FILE as CIB_FILE } from '../os/pacemaker-note.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { findKeyFile, hasHiddenKey } from './authkey.ts';
 import { splitAtHiddenKey } from './conf-files.ts';
@@ -19,6 +18,7 @@ export interface CommandContext {
   readonly backupDirectory: string;
 }
 
+export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
 const AGENT_DATABASE = '/var/lib/ringmaster/tree/config.db';
 
 export const UNITS: Readonly<Record<ServiceName, string>> = {

@@ -23,6 +23,14 @@ export interface QDeviceRepair extends Findings {
 const NONE = { willVote: false, startsServer: false, restarting: [], steps: [] };
 
 /** A new setup fails while the old certificates exist. */
+function listRemovalSteps(members: readonly Member[], backupDirectory: string): Step[] {
+  const command = `SYSTEMCTL_SKIP_SYSV=1 systemctl disable --now corosync-qdevice || exit
+systemctl reset-failed corosync-qdevice 2>/dev/null
+${formatCertificateRemoval(backupDirectory)}`;
+  const title = 'Disable the QDevice client and delete its certificates';
+  return members.map((member) => stepOn(member, { kind: 'remove-qdevice-client' }, title, command));
+}
+
 function planLeftovers(members: readonly Member[], { kind }: ClusterEvidence, backupDirectory: string): QDeviceRepair {
   // Debian's package enables the client, which then fails at every boot. Only certificates show that there was a QDevice.
   const hasLeftovers = members.some(({ node }) => (node.certificates ?? null) !== null);
@@ -37,23 +45,13 @@ function planLeftovers(members: readonly Member[], { kind }: ClusterEvidence, ba
     ({ name, node }) =>
       `corosync-qdevice.service on ${name} ${node.services.qdevice?.hasFailed === true ? 'has failed' : 'starts at boot'}, but corosync.conf has no QDevice.`,
   );
-  const command = `SYSTEMCTL_SKIP_SYSV=1 systemctl disable --now corosync-qdevice || exit
-systemctl reset-failed corosync-qdevice 2>/dev/null
-${formatCertificateRemoval(backupDirectory)}`;
   const affected = members.filter((member) => left.includes(member) || (member.node.certificates ?? null) !== null);
   return {
     ...NONE,
     causes: [
       { kind: 'qdevice', nodes, title: `The QDevice is only half removed on ${listed(nodes)}`, details, advice: null },
     ],
-    steps: affected.map((member) =>
-      stepOn(
-        member,
-        { kind: 'remove-qdevice-client' },
-        'Disable the QDevice client and delete its certificates',
-        command,
-      ),
-    ),
+    steps: listRemovalSteps(affected, backupDirectory),
   };
 }
 
@@ -68,8 +66,12 @@ export function planQDevice(
   const { nodelist, quorum } = model(parse(text));
   const { device } = quorum;
   const members = [...staying, ...starting];
-  if (device === null)
-    return model(parse(base)).quorum.device === null ? planLeftovers(members, evidence, backupDirectory) : NONE;
+  if (device === null && model(parse(base)).quorum.device === null)
+    return planLeftovers(members, evidence, backupDirectory);
+  if (device === null) {
+    const clients = members.filter(({ node }) => evidence.kind !== 'agent' && node.hasSystemd && node.services.qdevice);
+    return { ...NONE, steps: listRemovalSteps(clients, backupDirectory) };
+  }
   const silent = staying.filter(({ node }) => node.ring?.hasQDeviceVote !== true);
   const isVoting = silent.length < staying.length;
   const report = (

@@ -1,8 +1,7 @@
 /** The steps that only a stray needs. Its key, corosync.conf and services are handled as on any stopped node. */
 import { listed } from '../conf/named-node.ts';
-import { CONFIGURATION_FILE as CIB_FILE } from '../os/pacemaker-note.ts';
 import { quote } from '../shell-word.ts';
-import { controlUnit, STOP_PMXCFS_PROCESS, UNITS } from './commands.ts';
+import { CIB_FILE, controlUnit, STOP_PMXCFS_PROCESS, UNITS } from './commands.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence, type ServiceName } from './evidence.ts';
 import { DISK_FILE } from './file-causes.ts';
 import { formatGuestStop } from './guests.ts';

@@ -21,7 +21,7 @@ export interface Route {
   readonly text: string;
 }
 
-export interface Neighbor {
+interface Neighbor {
   readonly address: string;
   readonly device: string;
   readonly mac: string | null;
@@ -38,7 +38,7 @@ export interface ConfiguredAddress {
 }
 
 /** Each text is null when its tool is not installed. */
-export interface Rulesets {
+interface Rulesets {
   /** The output of `nft --json list ruleset`. */
   readonly nftables: string | null;
   /** The filter tables, as iptables-save and ip6tables-save print them. */

@@ -66,7 +66,8 @@ export function testRepairCauses(open: () => Promise<RepairedCluster>): () => Se
   before(async () => {
     cluster = await open();
     const backend = await appOn(cluster.lab, settings);
-    const [first, last] = [cluster.nodes[0], cluster.nodes.at(-1)];
+    const [first] = cluster.nodes;
+    const last = cluster.nodes.at(-1);
     assert.ok(first && last);
     current = { cluster, backend, app: new RepairThroughApp(backend, cluster.name), first, last };
   });

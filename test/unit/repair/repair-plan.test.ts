@@ -296,7 +296,13 @@ test('a QDevice that cannot vote is removed to lower the votes, unless the missi
     /^n2 is running: it is connected to the QDevice server/,
   );
   const plan = cluster.plan({ missingNodes: 'permanent' }, evidence);
-  assert.deepEqual(changesOf(plan), ['n1 install-file', 'n1 stop qdevice', 'n1 stop corosync', 'n1 start corosync']);
+  assert.deepEqual(changesOf(plan), [
+    'n1 install-file',
+    'n1 stop qdevice',
+    'n1 stop corosync',
+    'n1 remove-qdevice-client',
+    'n1 start corosync',
+  ]);
   assert.doesNotMatch(plan.conf.text, /device/);
 });
 

@@ -2,8 +2,8 @@
 import { WATCHDOG_SHELL } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/health/readers/sections.ts';
 import { pickQuestions } from '../../../../agent/inspect/observation/questions.ts';
-import { CONFIGURATION_FILE as CIB_FILE } from '../../../../agent/os/pacemaker-note.ts';
 import { READ_CIB } from '../../../../agent/pacemaker/read-cib.ts';
+import { CIB_FILE } from '../../../../agent/repair/commands.ts';
 import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
 import { DISK_FILE } from '../../../../agent/repair/file-causes.ts';
 import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../../../agent/repair/pve-database.ts';
@@ -15,7 +15,8 @@ import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 const PVE_STORE_SCRIPT = `[ -e ${PVE_DATABASE} ] || exit ${NO_FILE}
 ${OPEN_DATABASE_COPY}
 sqlite3 db "SELECT 'counter ' || (${COUNTER_QUERY})" || exit 1
-if ps -o state= -C pmxcfs | grep -qv T && [ -e /etc/pve/.members ]; then
+state=$(ps -o state= -C pmxcfs)
+if [ -n "$state" ] && [ "$state" != T ] && [ -e /etc/pve/.members ]; then
   ! pgrep -f '^[^ ]*pmxcfs .*(-[a-z]*l|--local)' >/dev/null || echo local-mode
   [ -e /etc/pve/corosync.conf ] || grep -q '"cluster"' /etc/pve/.members || echo local-mode
 else
@@ -24,7 +25,7 @@ else
     SELECT writefile(path, coalesce(data, ''), 33152, mtime) FROM tree JOIN paths USING (inode) WHERE type = 8 AND inode != 0" >/dev/null || exit 1
 fi
 ${WATCHDOG_SHELL}
-! ps -o state= -C pmxcfs | grep -q T || mkdir -p files
+[ "$state" != T ] || mkdir -p files
 cd files 2>/dev/null || cd /etc/pve || exit 1
 find . -type f ! -path './.*' -printf 'time %T@ %p\\n' -exec sha256sum {} + 2>/dev/null
 for file in corosync.conf ha/resources.cfg ha/manager_status; do
@@ -35,7 +36,7 @@ done`;
 export const formatCaDigest = (database: string): string =>
   `ca=$(certutil -L -d ${database} -n 'QNet CA' -a 2>/dev/null) && echo "ca $(echo "$ca" | sha256sum)"`;
 
-const CERTIFICATES_SCRIPT = `ls ${NODE_CERTIFICATES}/cert[89].db 2>/dev/null | grep -q . || exit ${NO_FILE}
+const CERTIFICATES_SCRIPT = `[ -e ${NODE_CERTIFICATES}/cert9.db ] || [ -e ${NODE_CERTIFICATES}/cert8.db ] || exit ${NO_FILE}
 command -v certutil >/dev/null || exit 127
 ${formatCaDigest(NODE_CERTIFICATES)}
 ! certutil -V -u C -d ${NODE_CERTIFICATES} -n 'Cluster Cert' >/dev/null 2>&1 || echo valid`;

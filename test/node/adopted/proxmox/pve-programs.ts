@@ -1,6 +1,6 @@
-/** Installs Proxmox VE's cluster programs on a test host: the real ones if the environment names them, otherwise the stand-in. */
+/** Installs pmxcfs on a test host without systemd: the real one, or the stand-in. */
 import { copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 const PYTHON = '/usr/bin/python3';
 const STAND_INS = join(import.meta.dirname, '../../../hosts/proxmox');
@@ -8,21 +8,6 @@ const STAND_INS = join(import.meta.dirname, '../../../hosts/proxmox');
 const FOLDER = '/usr/local/share/pve';
 
 export const whyNoStandIn = existsSync(PYTHON) ? false : `there is no ${PYTHON}`;
-
-export interface PvePrograms {
-  /** The path of the real pmxcfs; null for the stand-in. */
-  readonly pmxcfs: string | null;
-  /** The path of the real pvecm; null for the stand-in. Its directory also holds its Perl modules: `PVE/` and `auto/`. */
-  readonly pvecm: string | null;
-}
-
-export function readPvePrograms(): PvePrograms {
-  const pmxcfs = process.env['RINGMASTER_TEST_PMXCFS'] || null;
-  const pvecm = process.env['RINGMASTER_TEST_PVECM'] || null;
-  if (pvecm !== null && pmxcfs === null)
-    throw new Error('The real pvecm needs the real pmxcfs: set RINGMASTER_TEST_PMXCFS too.');
-  return { pmxcfs, pvecm };
-}
 
 const PVE_CLUSTER_INIT = `#!/bin/sh
 PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
@@ -36,7 +21,7 @@ esac
 `;
 
 /** `home` holds the host's own directories. `path` is the path on the host. */
-export function installScript(home: string, path: string, text: string): void {
+function installScript(home: string, path: string, text: string): void {
   mkdirSync(dirname(join(home, path)), { recursive: true });
   writeFileSync(join(home, path), text, { mode: 0o755 });
 }
@@ -53,15 +38,4 @@ export function installPmxcfs(home: string, program: string | null): void {
     '/usr/local/bin/pmxcfs',
     `#!/bin/sh\nPYTHONHOME=/usr exec ${FOLDER}/pmxcfs -B ${FOLDER}/stand-in "$@"\n`,
   );
-}
-
-/** A null `program` installs the stand-in. */
-export function installPvecm(home: string, program: string | null): void {
-  if (program === null) {
-    cpSync(join(STAND_INS, 'pvecm-stand-in'), join(home, FOLDER, 'pvecm-stand-in'), { recursive: true });
-    return installScript(home, '/usr/local/bin/pvecm', `#!/bin/sh\nexec ${PYTHON} ${FOLDER}/pvecm-stand-in "$@"\n`);
-  }
-  for (const entry of [basename(program), 'PVE', 'auto'])
-    cpSync(join(dirname(program), entry), join(home, FOLDER, entry), { recursive: true, dereference: true });
-  installScript(home, '/usr/local/bin/pvecm', `#!/bin/sh\nexec perl -I${FOLDER} ${FOLDER}/${basename(program)} "$@"\n`);
 }
