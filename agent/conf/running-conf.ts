@@ -68,6 +68,8 @@ export function findDrift(text: string, cmap: Keys): string[] {
   });
 }
 
+const EMPTY_NODE = /^[ \t]*node[ \t]*\{\s*\}[ \t]*\r?\n/gm;
+
 export const isRunningConf = (text: string, cmap: Keys): boolean =>
   syntaxErrorOf(findEngineErrors(text)) === null && findDrift(text, cmap).length === 0;
 
@@ -79,7 +81,10 @@ export function recoverRunningConf(cmap: Keys, texts: readonly string[]): string
   const unchanged = texts.find((text) => isRunningConf(text, cmap));
   if (unchanged !== undefined) return unchanged;
   for (const text of texts) {
-    const edited = editToMatch(text, cmap);
+    const matched = editToMatch(text, cmap);
+    // A node that only the file has leaves its section empty. Removing that shifts later nodes, which the check below notices.
+    const shorter = matched.replace(EMPTY_NODE, '');
+    const edited = findDrift(shorter, cmap).length === 0 ? shorter : matched;
     const isSound = findEngineErrors(edited).length === 0;
     if (isSound && findDrift(edited, cmap).length === 0) return edited;
   }

@@ -3,7 +3,15 @@ import { networkOf } from '../conf/address.ts';
 import { configVersionOf, linksOf, model, parse, setConfigVersion, setValue } from '../conf/index.ts';
 import { neutralizeVersionComments, pmxcfsVersionOf } from '../conf/pmxcfs-version.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
-import { findErrors, fixErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
+import {
+  findErrors,
+  fixErrors,
+  haveSameSettings,
+  isCopyOf,
+  isValid,
+  listChanges,
+  UNLISTED_NOTE,
+} from './conf-files.ts';
 import { hasSharedConf, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import { matchNodes, ownsAddress, type Partition } from './members.ts';
 
@@ -71,8 +79,14 @@ export function chooseConf(
   )
     return { text: disk.text, source: `${disk.source}.`, isAgreed: true };
 
-  const staged = collect(first?.nodes ?? [], 'The file of an interrupted repair', ({ stagedConf }) => stagedConf);
-  const resumed = proven && best(staged.filter(({ text }) => onlyAddsNodes(proven.text, text)));
+  const resumed = best(
+    collect(nodes, 'The file of an interrupted repair', ({ diskConf, stagedConf }) =>
+      diskConf?.startsWith(UNLISTED_NOTE) === true ? stagedConf : null,
+    ),
+  );
+  const installed = files.find(({ node }) => first?.nodes.includes(node));
+  if (proven && installed && first && listsMoreHosts(installed.text, proven.text, first, evidence))
+    return { text: installed.text, source: `${installed.source}.`, isAgreed: false };
   if (resumed !== undefined) return { text: resumed.text, source: `${resumed.source}.`, isAgreed: false };
 
   const newest = best([...loaded(nodes), ...files, ...fixed]);
@@ -95,11 +109,15 @@ export function chooseConf(
   return { text: chosen.text, source: `${chosen.source}.`, ...state };
 }
 
-/** A repair takes a node with a new address out of the running nodelist for a moment (restarts.ts). */
-function onlyAddsNodes(before: string, after: string): boolean {
-  const changes = listChanges(before, after);
-  const isSameVersion = configVersionOf(before) === configVersionOf(after);
-  return isSameVersion && changes.length > 0 && changes.every(({ kind }) => kind === 'node-added');
+/** All running nodes have this file, and it only adds reachable hosts to their nodelist. The reload is all that is missing. */
+function listsMoreHosts(disk: string, loaded: string, { nodes }: Partition, evidence: ClusterEvidence): boolean {
+  if (!isValid(disk, evidence) || !nodes.every(({ diskConf }) => isCopyOf(diskConf, disk, evidence))) return false;
+  const present = matchNodes(disk, evidence.nodes).members.map(({ nodeId }) => nodeId);
+  const changes = listChanges(loaded, disk);
+  return (
+    changes.length > 0 &&
+    changes.every((change) => change.kind === 'node-added' && present.includes(change.node.nodeId ?? 0))
+  );
 }
 
 const versionOf = (candidate: Candidate | undefined): number => configVersionOf(candidate?.text ?? '') ?? 0;

@@ -5,7 +5,7 @@
 import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { findKeyFile, hasHiddenKey } from './authkey.ts';
-import { splitAtHiddenKey } from './conf-files.ts';
+import { splitAtHiddenKey, UNLISTED_NOTE } from './conf-files.ts';
 import type { ClusterEvidence, NodeEvidence, ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
 import { listNodes, withoutNodes } from './members.ts';
@@ -138,7 +138,7 @@ ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
         text,
         listNodes(text).filter(({ name }) => action.names.includes(name)),
       );
-      return `${formatUpload(shorter, temporary, action.digest)}\nsync ${temporary} && mv -f ${temporary} ${file}`;
+      return `${formatUpload(UNLISTED_NOTE + shorter, temporary, action.digest)}\nsync ${temporary} && mv -f ${temporary} ${file}`;
     }
     case 'stop-local-pmxcfs':
       return STOP_PMXCFS_PROCESS;

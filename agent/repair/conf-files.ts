@@ -15,6 +15,9 @@ import { recoverRunningConf } from '../conf/running-conf.ts';
 import { fixSyntax } from '../health/observation/configured-cluster.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
 
+/** The first line of a file from which a repair has taken nodes for a moment (restarts.ts). */
+export const UNLISTED_NOTE = '# A repair is in progress. The full nodelist is in corosync.conf.repair.\n';
+
 export const splitAtHiddenKey = (text: string): string[] => text.split(/(?<=^[ \t]*key[ \t]*:[ \t]*)\(hidden\)/m);
 
 /** Corosync starts without a quorum provider, but Pacemaker and pmxcfs then never get quorum. */

@@ -53,6 +53,21 @@ test('a repair that raises the version while a node is off says how to bring it 
   assert.equal(advice('pacemaker', null), '');
 });
 
+test('a node with a new address comes back whichever step is interrupted, and an old upload revives no removed node', () => {
+  for (let count = 0; count < 20; count++) {
+    const cluster = new SimulatedCluster('pacemaker', 3);
+    FAULTS['one address'](cluster, cluster.node(2));
+    const first = cluster.plan();
+    for (const step of first.steps.slice(0, count)) cluster.apply(step, first);
+    const second = cluster.plan();
+    for (const step of second.steps) assert.ok(cluster.apply(step, second), `${step.id} after ${count} steps`);
+    assert.equal(cluster.membersOf(cluster.node(0)).length, 3, `after ${count} steps`);
+  }
+  const pair = new SimulatedCluster('pacemaker', 2);
+  pair.node(0).staged = new SimulatedCluster('pacemaker', 3).conf;
+  assert.deepEqual(pair.plan().causes, []);
+});
+
 test('forced quorum ends before Pacemaker stops, because Pacemaker would first fence the other nodes', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
   FAULTS['other key'](cluster, cluster.node(2));

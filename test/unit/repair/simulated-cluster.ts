@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { cmapOf, configVersionOf, diagnose, model, parse, syntaxErrorOf } from '../../../agent/conf/index.ts';
 import { methodOf, plannedChanges } from '../../../agent/conf/effects.ts';
 import { pmxcfsVersionOf } from '../../../agent/conf/pmxcfs-version.ts';
+import { UNLISTED_NOTE } from '../../../agent/repair/conf-files.ts';
 import type { ClusterEvidence, ClusterKind, NodeEvidence, ServiceName } from '../../../agent/repair/evidence.ts';
 import { withoutNodes } from '../../../agent/repair/members.ts';
 import type { RepairPlan, RepairRequest, RepairStep } from '../../../agent/repair/plan-types.ts';
@@ -297,7 +298,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
     if (kind === 'copy-key') node.key = find(input?.where).key;
     if (kind === 'check-file') node.staged = text;
     if (kind === 'install-file' || kind === 'replace-database') Object.assign(node, { disk: text, staged: null });
-    if (kind === 'unlist-nodes') node.disk = withoutNodes(text, action.names.map(find));
+    if (kind === 'unlist-nodes') node.disk = UNLISTED_NOTE + withoutNodes(text, action.names.map(find));
     if (kind === 'clear-cib' || kind === 'replace-database')
       node.store = { generation: 0, counter: 1, files: new Map() };
     if (kind === 'replace-database') {
