@@ -135,6 +135,8 @@ export function withAssessedCauses(
     const isRoot = ROOT_CAUSES.has(id);
     const commands = source === undefined ? [] : (COMMANDS.get(id)?.(finding, source, evidence) ?? []);
     const isUrgent = isRoot || (id === 'no-tree' && commands.length > 0);
+    // Resources wait for the fencing of a missing node, and no cleanup changes that.
+    if (id === 'ha-not-running' && plan.causes.some(({ kind }) => kind === 'unreachable')) return [];
     if (severity === 'info' || !(isUrgent || (commands.length > 0 ? !mustWait : !isExplained))) return [];
     const cause = {
       kind: 'finding',

@@ -1,5 +1,6 @@
 /** Starts the bundled engine with a corosync.conf that works on this node. */
 import { BUNDLED } from '../../conf/engines.ts';
+import { configVersionOf } from '../../conf/index.ts';
 import { BundledEngine } from '../../engine/bundled/bundled-engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import type { NodeLayout } from '../../os/layout.ts';
@@ -10,6 +11,7 @@ import { readConfRecord, writeConfRecord } from '../../node/conf-record.ts';
 import { prepareEngine } from './prepare-engine.ts';
 import { startFault } from './start-check.ts';
 import { instantOn } from '../../os/boot-id.ts';
+import { localConf } from '../../os/local-conf.ts';
 
 /** Null when this node has left its cluster. Rejects with ConfRefused, AddressNotLocal or a sentence. */
 export async function startRing(
@@ -39,6 +41,9 @@ export async function startRing(
 function announcedOnTrial(layout: NodeLayout): string | null {
   const trial = openTrial(layout);
   if (trial === null) return null;
+  // The node was off while the trial ended, and has fetched a later file. The older version would keep it out of the ring.
+  if ((configVersionOf(localConf(layout).read() ?? '') ?? 0) > (configVersionOf(trial.change.after) ?? Infinity))
+    return null;
   // A person starts the added node with the file as they have written it. Earlier the ring would break for it.
   return trial.awaitsNode === true && trial.loaded ? trial.change.after : trial.change.before;
 }
