@@ -15,6 +15,9 @@ type Commands = (finding: Finding, source: NodeEvidence, evidence: ClusterEviden
 const on = ({ hostname }: NodeEvidence, commands: readonly string[]): ManualCommand[] =>
   commands.map((command) => ({ where: shortName(hostname), command }));
 
+/** Compares whole words, because vm:10 is a prefix of vm:101. */
+const mentions = (text: string, id: string): boolean => text.split(/[\s,]+/).includes(id);
+
 const resumePacemaker: Commands = ({ summary = '' }, source) => {
   const { isPaused = false, nodes = [], resources = [] } = source.pacemaker ?? {};
   if (isPaused) return on(source, ['crm_attribute --name maintenance-mode --delete']);
@@ -22,7 +25,7 @@ const resumePacemaker: Commands = ({ summary = '' }, source) => {
     state === 'maintenance' ? `crm_attribute --node ${quote(name)} --name maintenance --delete` : [],
   );
   const unmanaged = resources.flatMap(({ id, isManaged }) =>
-    !isManaged && summary.includes(id)
+    !isManaged && mentions(summary, id)
       ? `crm_resource --resource ${quote(id)} --meta --set-parameter is-managed --parameter-value true`
       : [],
   );
@@ -49,7 +52,7 @@ const stopSecondCopies: Commands = ({ message }, source, { nodes }) => {
     on(
       node,
       node.guests
-        .filter((id) => message.includes(id) && owners.has(id) && owners.get(id) !== shortName(node.hostname))
+        .filter((id) => mentions(message, id) && owners.has(id) && owners.get(id) !== shortName(node.hostname))
         .map(formatGuestStop),
     ),
   );

@@ -138,6 +138,8 @@ export interface NodeEvidence extends HostLogin {
   readonly haManager: HaManager | null;
   /** The guests of Proxmox VE that run there: `vm:100`. */
   readonly guests: readonly string[];
+  /** The host has not answered, so an empty `guests` proves nothing. */
+  readonly areGuestsUnknown?: boolean;
   readonly log: readonly string[];
   /** The facts that could not be read. Nothing is planned while there are any. */
   readonly gaps: readonly string[];

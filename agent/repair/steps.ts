@@ -213,7 +213,7 @@ export function listSteps(decisions: Decisions): RepairStep[] {
   );
   const preparations = [
     ...strays.first,
-    ...leaving.map(clearHaStep),
+    ...leaving.map((stray) => clearHaStep(stray, true)),
     ...nameSteps,
     ...strays.preparations,
     ...listPreparations(decisions),

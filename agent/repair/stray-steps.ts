@@ -24,12 +24,16 @@ export const listStoppedServices = (usesHa: boolean): ServiceName[] => [
 const CLEAR_HA = `[ ! -e /etc/pve/.members ] || grep -q '"quorate": 0' /etc/pve/.members ||
   rm -f /etc/pve/ha/resources.cfg /etc/pve/ha/manager_status`;
 
-export const clearHaStep = (stray: Stray): Step =>
+/** A removed host keeps its config.db, so the step fails unless the files are really deleted. */
+const CLEAR_HA_FOR_GOOD = `[ -e /etc/pve/.members ] || { echo 'Start pve-cluster first: /etc/pve is not mounted.'; exit 1; }
+rm -f /etc/pve/ha/resources.cfg /etc/pve/ha/manager_status`;
+
+export const clearHaStep = (stray: Stray, isRemoved: boolean): Step =>
   stepOn(
     stray,
     { kind: 'clear-ha' },
     `Delete the HA configuration on ${stray.name}, so that it starts no guests`,
-    CLEAR_HA,
+    isRemoved ? CLEAR_HA_FOR_GOOD : CLEAR_HA,
   );
 
 const SHARED_FILES = [
@@ -179,7 +183,9 @@ export function planRejoinSteps(strays: readonly Stray[], situation: Situation):
   const updateCertificates = (stray: Stray): Step =>
     stepOn(stray, { kind: 'update-certificates' }, 'Update its certificates and SSH keys', UPDATE_CERTIFICATES);
   return {
-    first: strays.filter(({ node }) => isProxmox && (node.ha?.resources.length ?? 0) > 0).map(clearHaStep),
+    first: strays
+      .filter(({ node }) => isProxmox && (node.ha?.resources.length ?? 0) > 0)
+      .map((stray) => clearHaStep(stray, false)),
     preparations: strays.flatMap(copyFiles),
     stops: strays.flatMap((stray) => [
       ...stopServices(stray),

@@ -153,7 +153,14 @@ function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: Clus
             `${listed(unknown)} ${isOrAre(unknown)} running on ${name} and unknown to the cluster. Shut down and back up such guests first, because their configuration is discarded.`,
           ]),
       ...(lacksSbd ? [`The cluster uses sbd for fencing, and it is not installed on ${name}. Install it first.`] : []),
-      ...(kind === 'proxmox' && kept === null ? ['No reachable node has the config.db of the cluster.'] : []),
+      ...(kept === null && (kind === 'proxmox' || haIdsOf(node).length > 0)
+        ? [
+            `No other reachable node has the ${subject} of the cluster, so the copy on ${name} is not deleted. Add such a node as a host.`,
+          ]
+        : []),
+      ...(kind === 'proxmox' && node.areGuestsUnknown === true
+        ? [`The guests that run on ${name} could not be read. Read the nodes again.`]
+        : []),
     ],
     notes:
       kind === 'pacemaker'

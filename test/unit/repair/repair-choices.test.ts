@@ -70,6 +70,22 @@ test('a separated Proxmox VE node first loses its HA configuration and the guest
   );
 });
 
+test('a rebuilt node is not cleared while its guests are unknown, or while it has the only CIB', () => {
+  const blockersOn = (kind: 'proxmox' | 'pacemaker', change: (node: NodeEvidence) => Partial<NodeEvidence>): string => {
+    const cluster = new SimulatedCluster(kind, 3);
+    FAULTS.reinstalled(cluster, cluster.node(2));
+    return cluster.plan({}, cluster.evidence(change)).blockers.join();
+  };
+  assert.match(
+    blockersOn('proxmox', () => ({ areGuestsUnknown: true })),
+    /guests that run on n3 could not be read/,
+  );
+  assert.match(
+    blockersOn('pacemaker', ({ hostname }) => (hostname === 'n3' ? {} : { store: null })),
+    /the copy on n3 is not deleted/,
+  );
+});
+
 test('a host that forms a cluster with other hosts is never changed', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
   FAULTS.reinstalled(cluster, cluster.node(2));
