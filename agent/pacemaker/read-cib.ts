@@ -23,14 +23,14 @@ const PUBLIC_NAMES =
 /** Gets one tag on each line, without its "<". The history of the resources is left out, because it is most of a large CIB. */
 const FILTER = `1d; /^\\/?lrm/d; /^nvpair .*name="(${PUBLIC_NAMES})"/!s/[[:space:]]value=("[^"]*"|'[^']*')//; s/^/</`;
 
-/** The same, with only the values that are known to be no passwords. */
+/** Prints the CIB like READ_CIB, but removes every value that could be a password. */
 export const READ_PUBLIC_CIB = `${READ_CIB} | tr '<\\n' '\\n ' | sed -E ${quote(FILTER)}`;
 
 interface CibSummary {
   /** The addresses that Pacemaker moves between the nodes. */
   readonly serviceAddresses: readonly string[];
   readonly options: CibOptions;
-  /** Null for the file on the disk. It has no status section, which holds a standby until the next reboot. */
+  /** The nodes in standby. Null when the CIB was read from the disk, because that file lacks temporary standbys. */
   readonly standby: readonly NodeStandby[] | null;
 }
 

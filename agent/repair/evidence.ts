@@ -105,7 +105,7 @@ export interface NodeEvidence extends HostLogin {
   readonly ring: RingEvidence | null;
   /** `isFloating`: a secondary address or a host route, such as that of a service. `isMissing`: only the network configuration has it. */
   readonly addresses: readonly (InterfaceAddress & { readonly isFloating: boolean; readonly isMissing?: boolean })[];
-  /** Null while all links work, and when it could not be read. */
+  /** The network settings. Null when all links work, so that they were not read, or when reading them failed. */
   readonly network: NetworkEvidence | null;
   /** The host names of the nodelist that resolve on this node. */
   readonly resolved: ReadonlyMap<string, string>;
@@ -119,13 +119,13 @@ export interface NodeEvidence extends HostLogin {
   /** pmxcfs runs without a cluster, as after `pmxcfs -l`. */
   readonly isLocalMode: boolean;
   readonly hasDlm: boolean;
-  /** `in-use`: it has tokens for other nodes. Missing without a pcs that accepts a token from root. */
+  /** Set when the host has pcs 0.10.8 or later. `in-use` means that pcs is also authenticated to other nodes. */
   readonly pcs?: 'installed' | 'in-use';
-  /** Its process runs, but does not answer. */
+  /** The Corosync process is running, but does not answer queries. */
   readonly isCorosyncSilent: boolean;
   /** The units whose processes are stopped by a signal. */
   readonly pausedUnits: readonly string[];
-  /** Of the QDevice client. `ca`: the digest of the CA. Null without a database, and missing when that is not known. */
+  /** The QDevice client's certificates, with the digest of their CA. Null if it has none, and missing if they could not be read. */
   readonly certificates?: { readonly ca: string | null; readonly isValid: boolean } | null;
   /** The TCP port of the QDevice server accepts connections from this node; null when that is not known. */
   readonly reachesQnetd: boolean | null;

@@ -30,7 +30,7 @@ export function findFileCauses(
   const isBaseValid = isValid(base.text, evidence);
   const compare = (name: string, subject: string, copy: string): void => {
     if (!isBaseValid || isCopyOf(copy, base.text, evidence)) return;
-    // That has a cause of its own.
+    // unloaded-edit.ts already reports this copy as an edit.
     if (subject !== RUNNING && edits.some(({ copies }) => copies.includes(copy))) return;
     const version = configVersionOf(copy);
     const wanted = configVersionOf(base.text);

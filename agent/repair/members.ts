@@ -29,7 +29,7 @@ export interface Partition {
   readonly isQuorate: boolean;
   /** It has quorum by the votes of its configuration, and not only because the expected votes were lowered. */
   readonly hasMajority: boolean;
-  /** It has quorum only because the other nodes were deleted from its file. */
+  /** The partition has quorum only because the other nodes were deleted from its corosync.conf. */
   readonly isFork: boolean;
 }
 

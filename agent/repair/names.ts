@@ -43,7 +43,7 @@ function checkName(listedNode: ListedNode, hostname: string, members: readonly M
     const inUse = runtimeMembers(cmap).find(({ nodeId }) => nodeId === listedNode.nodeId)?.addresses ?? [];
     const works = inUse.some((used) => plainAddress(used.address) === plainAddress(address));
     const isListed = [...cmap].some(([key, value]) => key.endsWith('_addr') && value === hostname);
-    // Of several records, Corosync may choose another one than getent.
+    // If a name has several records, Corosync may use a different one than getent prints first.
     const lines = hostsFile.split('\n').filter((line) => hasName(line, hostname));
     const hasOnlyWrongLines = lines.length > 0 && !lines.some((line) => wordsOf(line)[0] === address);
     if (works && isListed && found !== undefined && !hasOnlyWrongLines) return [];

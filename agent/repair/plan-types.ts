@@ -21,9 +21,9 @@ export interface RepairRequest {
   readonly missingNodes?: MissingNodesChoice | undefined;
   /** The name of the node whose config.db or CIB is kept. */
   readonly keepDataOf?: string | undefined;
-  /** The default is `rejoin`. */
+  /** Whether to bring back or remove a reinstalled node. The default is `rejoin`. */
   readonly strayNodes?: StrayChoice | undefined;
-  /** The default is `undo`, which needs a confirmation. */
+  /** Whether to undo or complete an edit that Corosync has not loaded. The default is `undo`. */
   readonly fileEdit?: FileEditChoice | undefined;
 }
 

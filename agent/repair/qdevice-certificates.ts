@@ -12,7 +12,7 @@ export const NODE_CERTIFICATES = '/etc/corosync/qdevice/net/nssdb';
 export const SERVER_CERTIFICATES = '/etc/corosync/qnetd/nssdb';
 
 export interface CertificateRepair {
-  /** Says what is wrong on each of these nodes. */
+  /** The certificate fault of each affected node, as a sentence. */
   readonly faults: ReadonlyMap<Member, string>;
   /** Empty when no node has a good certificate and the app cannot log in to the server. */
   readonly steps: readonly Step[];

@@ -16,7 +16,7 @@ export interface QDeviceRepair extends Findings {
   readonly restarting: readonly Member[];
   /** The clients cannot connect whatever the repair does, so it does not start them. */
   readonly isBlocked?: boolean;
-  /** These run while the clients are stopped. */
+  /** Steps that replace or delete certificates. They run after the QDevice clients have stopped. */
   readonly steps: readonly Step[];
 }
 

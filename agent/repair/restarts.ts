@@ -22,13 +22,13 @@ export interface Restarts extends Findings {
   readonly needsReload: boolean;
   /** A reload cannot change an address. So the running nodes load a nodelist without these nodes first, and then the full one. */
   readonly relisted: readonly Member[];
-  /** They run apart from the staying nodes, and neither files nor keys explain that. */
+  /** Nodes that run Corosync but cannot reach the others, although their files and keys match. */
   readonly isolated: readonly Member[];
 }
 
 interface Situation {
   readonly evidence: ClusterEvidence;
-  /** The cluster's file before the repair, and the one that is installed. */
+  /** `original` is corosync.conf before the repair, and `text` is the file that the repair installs. */
   readonly original: string;
   readonly text: string;
   /** The file on every disk, if its settings may wait for the next restart. */
@@ -161,7 +161,7 @@ function spareMajority(
   return staying.length > 0 && keepsQuorum ? { relisted, staying } : null;
 }
 
-/** `relisted`: the nodes whose addresses do not count. */
+/** Address changes of the `relisted` nodes are ignored, because two reloads apply them without a restart. */
 function needsRestart(
   { name, node }: Member,
   { isQuorate }: Partition,

@@ -54,7 +54,7 @@ const listOutdated = ({ evidence, key, members, restarts, text }: Decisions): Me
 const inlineKeyOf = ({ key, text }: Decisions): string | null =>
   hasHiddenKey(text) ? (key.source?.node.inlineKeyDigest ?? null) : null;
 
-/** One step then installs its file and starts its services. */
+/** For a rebuilt Proxmox VE node, a single step replaces config.db, installs corosync.conf and starts the services. */
 const needsNewDatabase = ({ node }: Member, { kind }: ClusterEvidence): boolean =>
   kind === 'proxmox' && node.isCleared === true;
 

@@ -118,12 +118,12 @@ pvecm updatecerts || exit
 [ ! -d /run/systemd/system ] || systemctl --no-block try-reload-or-restart pvedaemon pveproxy || :`;
 
 export interface StraySteps {
-  /** These follow the backups at once. */
+  /** Steps that run directly after the backups. */
   readonly first: readonly Step[];
   readonly preparations: readonly Step[];
-  /** These run before any node starts. */
+  /** Steps that stop and clear the host. They run before Corosync starts on any node. */
   readonly stops: readonly Step[];
-  /** These need quorum, and the resources do not wait for them. */
+  /** Steps that need quorum. They run last, so that they do not delay the resources. */
   readonly last: readonly Step[];
 }
 

@@ -14,15 +14,15 @@ import type { Findings, RepairCause, StrayChoice } from './plan-types.ts';
 
 export interface Stray extends Member {
   readonly role: StrayRole;
-  /** It forms a cluster with other hosts, so the repair must not touch it. */
+  /** The host is now a member of another cluster, so the repair must not change it. */
   readonly isForeign: boolean;
 }
 
-/** Its config.db has no corosync.conf, so its pmxcfs runs standalone whatever the local file says. */
+/** pmxcfs runs standalone when config.db has no corosync.conf, even if /etc/corosync has one. */
 const isStandalone = (node: NodeEvidence): boolean =>
   (node.store?.entries.size ?? 0) > 0 && node.sharedConf === null && (node.isLocalMode || !isRunning(node, 'pmxcfs'));
 
-/** Leaves out the hosts that have files of the cluster, and are no nodes of it any more. */
+/** Filters out hosts that still have some of the cluster's files, but are no longer members. */
 export function withoutStrays(hosts: readonly NodeEvidence[], { kind, strays }: ClusterEvidence): NodeEvidence[] {
   const rest = hosts.filter(
     (node) => !strays.some(({ hostId }) => hostId === node.hostId) && !(kind === 'proxmox' && isStandalone(node)),

@@ -46,7 +46,7 @@ export async function composeReport(
   }: Pick<NodeReport, 'load' | 'guests' | 'guestsWaiting'> & { firewallTrial(): FirewallTrial | null },
 ): Promise<NodeReport> {
   const isClustered = latest?.mode === 'cluster';
-  // It is read together with the others, so that a pmxcfs that hangs delays the report only once.
+  // The observation is read in parallel with the other facts, so a hung pmxcfs delays the report only once.
   const sharedConf = latest === null ? null : withDeadline(node.clock, readTreeConf(node).then(ok, err));
   const [apply, firewallChange, underWay, services, standby] = await Promise.all([
     isClustered ? withDeadline(node.clock, openApply(node)) : null,

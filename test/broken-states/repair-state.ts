@@ -22,7 +22,7 @@ export interface RepairReport {
 const MAX_ACTIONS = 8;
 /** A plan is refused when the cluster has changed since, so a failed repair is planned again. */
 const MAX_FAILURES = 2;
-/** A new HA manager waits 120 s for the lock of the old one. */
+/** How long the test waits for the cluster to recover. On Proxmox VE, a stale HA manager lock takes 120 s to expire. */
 const IDLE_MS = { pcs: 45_000, proxmox: 170_000 } as const;
 const OPERATION_MS = 300_000;
 const BOOT_MS = 120_000;

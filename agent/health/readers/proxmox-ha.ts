@@ -42,7 +42,7 @@ export interface HaManager {
   /** Null unless "ha-manager crm-command disarm-ha" is in effect. */
   readonly disarm: 'disarming' | 'disarmed' | null;
   readonly services: readonly HaService[];
-  /** The nodes whose maintenance it has accepted. */
+  /** The nodes that the HA manager has put into maintenance mode. */
   readonly maintained?: readonly string[];
   /** The time of its last round, in seconds since 1970. */
   readonly timestamp?: number;

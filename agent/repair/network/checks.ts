@@ -1,4 +1,4 @@
-/** The checks of one end of a Corosync link, in the order in which a packet meets them. Each names its evidence and a command. */
+/** Checks why one node cannot use a Corosync link, from the carrier up to the MTU. A failed check returns its evidence and a fix. */
 import { familyOf, isInSubnet, networkOf, plainAddress } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
@@ -262,7 +262,7 @@ const checkMtu: Check = (own, peer, all) => {
   const [mtu, other] = [own, peer].map((end) => nicOf(end)?.mtu);
   if (mtu === undefined || other === undefined || mtu === other || !own.isSending || !peer.isSending) return null;
   const count = (value: number): number => all.filter((end) => nicOf(end)?.mtu === value).length;
-  // Of two nodes, the larger MTU is lowered, because the switch may not pass it.
+  // In a tie, the advice lowers the larger MTU, because the switch may not support it.
   if ((count(mtu) - count(other) || other - mtu) > 0) return null;
   return {
     title: `The MTU of ${own.device} differs`,

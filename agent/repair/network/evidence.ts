@@ -29,7 +29,7 @@ interface Neighbor {
   readonly state: string;
 }
 
-/** An address that the host's network configuration assigns at boot. */
+/** An IP address from a configuration file such as /etc/network/interfaces. The NIC may not have it now. */
 export interface ConfiguredAddress {
   readonly address: string;
   readonly prefix: number | null;

@@ -2,7 +2,7 @@
 import { familyOf, isInSubnet } from '../../conf/address.ts';
 import { findDrop, matchAll, negate, type Match, type Packet, type Rule } from './packet-filter.ts';
 
-/** These load a module or describe the target, and are no conditions. */
+/** Options that are not conditions: they name the chain, a module or the target. */
 const NEUTRAL = /^(-[Amjg]|--comment|--reject-with|--(nf)?log-.*)$/;
 
 function matchOption(option: string, value: string, packet: Packet): Match {

@@ -7,7 +7,7 @@ interface HostFacts {
   readonly addresses: readonly OwnAddress[];
 }
 
-/** Its name and addresses, from the report of its agent, or from its observation. Rejects when it is not connected. */
+/** Returns the host's name and addresses, from its agent or its observation. Rejects when the host is not connected. */
 export async function newcomerFacts(host: RemoteHost): Promise<HostFacts> {
   if (host.reachable && host.report !== null) {
     return { name: host.report.hostname, addresses: host.report.addresses };

@@ -148,7 +148,7 @@ export function clusterOnRealHosts(engine: EngineKind): void {
     async function bootLast(): Promise<void> {
       await hosts[2].start();
       await becomesWhole('the return of a host that missed a change');
-      // That exit can leave a ghost member on the other nodes.
+      // Corosync logs this when it exits because of an old config_version, which can leave a ghost member on the other nodes.
       assert.doesNotMatch(await hosts[2].run('journalctl --boot --unit=corosync'), /my config version/);
     }
     async function assertLastRunsSharedConf(): Promise<void> {
@@ -170,7 +170,7 @@ export function clusterOnRealHosts(engine: EngineKind): void {
       await cutLast();
       await applyOnFirst('merge: 210', '--confirm-within 600');
       await bootLast();
-      // It has no rollback timer, so it does not get the file on trial.
+      // hp3 has no rollback timer, so it gets the new file only after the confirmation.
       await hosts[0].run('pvecm conf confirm --accept-loss settings');
       await assertLastRunsSharedConf();
     });
@@ -178,7 +178,7 @@ export function clusterOnRealHosts(engine: EngineKind): void {
     test('a host that lost power in a trial joins at its first start after a later change', async () => {
       await applyOnFirst('token_warning: 70', '--confirm-within 600');
       await cutLast();
-      // It fails, because the cluster had three nodes before.
+      // The command reports a failure, because the cluster had three nodes before the trial.
       await hosts[0].attempt('timeout 10 pvecm conf revert');
       await applyOnFirst('downcheck: 1100', '');
       await bootLast();

@@ -131,7 +131,7 @@ export const STOPPED: Record<string, Answer> = {
 };
 
 interface ProxmoxScene {
-  /** The guests that have a process on this node. */
+  /** The guests that are running on this node. */
   readonly guests?: string;
   /** The state of vm:100, which HA keeps on db1. */
   readonly state?: string;

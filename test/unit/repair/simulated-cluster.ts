@@ -362,7 +362,7 @@ export const FAULTS = {
     cluster.stop(node);
     cluster.start(node, 'corosync');
   },
-  // Its own database has more writes than the cluster's.
+  // The reinstalled node's database has more writes than the cluster's, so it would win a merge.
   reinstalled: (cluster, node) => {
     if (cluster.kind === 'agent' || node.nodeId === 1) return;
     cluster.stop(node);

@@ -18,7 +18,7 @@ export const nodesWithHa = ({ manager, nodes }: Asked): SurveyedNode[] =>
 export const onNodeWithHa = <T>(asked: Asked, work: (node: SurveyedNode) => Promise<T>): Promise<T | null> =>
   onAnyNode(nodesWithHa(asked), work);
 
-/** As of the survey. Null where nothing is active. */
+/** Returns the fencing state at the time of the survey, or null if the cluster has no active fencing or HA. */
 export const askFencing = async (survey: Pick<Survey, 'manager' | 'nodes' | 'status'>): Promise<Fencing | null> =>
   survey.manager === 'proxmox'
     ? fencingOfProxmox(survey.nodes, unconnectedOf(survey).length > 0)

@@ -116,7 +116,7 @@ export function startRepair(
 const CONCURRENT =
   /^(back-up|check-file|copy-key|install-file|unmask|enable|authenticate-pcs|stop|start|wait-for-(pacemaker|qdevice|nodelist))$/;
 
-/** Groups the consecutive steps that do the same on different nodes. */
+/** Groups consecutive steps with the same title, so that the nodes can run them in parallel. */
 function groupSteps(steps: readonly RepairStep[]): [RepairStep, ...RepairStep[]][] {
   const groups: [RepairStep, ...RepairStep[]][] = [];
   for (const step of steps) {
