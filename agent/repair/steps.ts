@@ -1,6 +1,6 @@
 /**
  * Puts the actions of a repair in order. Nothing is stopped before every node has its backup and has accepted the file. Nodes outside
- * the partition that keeps running all stop first and then join it one by one, so they never form a second quorate partition.
+ * a partition that keeps running all stop first and then join it one by one, so they never form a second quorate partition.
  */
 import { listed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
@@ -154,6 +154,14 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
     needsNewDatabase(member, evidence)
       ? [replaceDatabaseStep(member)]
       : [...startPmxcfs([member]), ...on([member], { kind: 'start', service: 'corosync' })];
+  // Pacemaker starts later, so without a running partition the order of the nodes protects nothing.
+  const startTasks =
+    anchor === null && !hasSharedConf(evidence)
+      ? [...starting.flatMap(startNode), ...on(starting, { kind: 'wait-for-members', count: starting.length })]
+      : starting.flatMap((member, index) => [
+          ...startNode(member),
+          ...on([member], { kind: 'wait-for-members', count: online + index + 1 }),
+        ]);
   const installations = listInstallations(decisions);
   const stopTasks = (['qdevice', 'corosync'] as const).flatMap((service) =>
     on(stops(service), { kind: 'stop', service }),
@@ -178,10 +186,7 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
       ? []
       : on([merge.keeper], { kind: 'prefer-data', count: merge.raiseTo })),
     ...startPmxcfs(staying),
-    ...starting.flatMap((member, index) => [
-      ...startNode(member),
-      ...on([member], { kind: 'wait-for-members', count: online + index + 1 }),
-    ]),
+    ...startTasks,
     ...on(starts('qdevice'), { kind: 'start', service: 'qdevice' }),
     ...when(qdevice.willVote && services.includes('qdevice'), on(voters, { kind: 'wait-for-qdevice' })),
     ...(majority.expectedVotes === null ? [] : on(leader, { kind: 'expect-votes', count: majority.expectedVotes })),

@@ -112,9 +112,9 @@ export function startRepair(
   );
 }
 
-/** The order of the nodes does not matter for these. Corosync starts on one node at a time, with a wait in between. */
+/** The order of the nodes does not matter for these. Where Corosync must start on one node at a time, the plan has a wait in between. */
 const CONCURRENT =
-  /^(back-up|check-file|copy-key|install-file|unmask|enable|authenticate-pcs|stop|start|wait-for-(pacemaker|qdevice|nodelist))$/;
+  /^(back-up|check-file|copy-key|install-file|unmask|enable|authenticate-pcs|stop|start|wait-for-(members|pacemaker|qdevice|nodelist))$/;
 
 /** Groups consecutive steps with the same title, so that the nodes can run them in parallel. */
 function groupSteps(steps: readonly RepairStep[]): [RepairStep, ...RepairStep[]][] {
