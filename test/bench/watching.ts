@@ -85,13 +85,14 @@ async function measureCost(node: TargetNode, seconds: number): Promise<Cost> {
   return { percent: ticks / seconds, processes: processes / seconds, lines };
 }
 
-/** Asks as often as the open pages Guests and High availability of Proxmox VE do. Returns a function that stops it. */
-function openPages(app: HostApp): () => void {
+/** Asks as often as the open pages Guests and High availability do. Returns a function that stops it. */
+function openPages(app: HostApp, name: keyof typeof CLUSTERS): () => void {
   const id = app.snapshot().clusters[0]?.id ?? '';
-  const timers = [
-    setInterval(() => void app.api.guests(id).catch(console.error), 10_000),
-    setInterval(() => void app.api.haState(id).catch(console.error), 15_000),
-  ];
+  const askHa = (): void => void app.api.haState(id).catch(console.error);
+  const timers =
+    name === 'pcs'
+      ? [setInterval(askHa, 4000)]
+      : [setInterval(() => void app.api.guests(id).catch(console.error), 10_000), setInterval(askHa, 15_000)];
   return () => timers.forEach(clearInterval);
 }
 
@@ -130,7 +131,7 @@ async function benchCluster(
     const unwatched: Cost[] = [];
     for (let round = 0; round < rounds; round += 1) {
       const measure = async (app: HostApp): Promise<Cost> => {
-        const closePages = hasPages && name === 'proxmox' ? openPages(app) : undefined;
+        const closePages = hasPages ? openPages(app, name) : undefined;
         await sleep(SETTLE_MS);
         return measureCost(node, seconds).finally(closePages);
       };

@@ -8,7 +8,7 @@ import { expectVotesThrough } from '../adopted/operations.ts';
 import { setMaintenanceMode } from '../adopted/maintenance-mode.ts';
 import { AdoptedEdge } from '../adopted/rolling/edge.ts';
 import { standbyThrough } from '../adopted/standby.ts';
-import { askPacemakerHa, clearHaError, NO_HA, pacemakerHa } from './ha.ts';
+import { askPacemakerHa, clearHaError, NO_HA, readHaPage } from './ha.ts';
 import { planJoinByTool, planRemovalByTool } from './membership/by-tool.ts';
 import { pcsQDevicePlanners } from './pcs/qdevice.ts';
 import { pacemakerWorkloads } from './rolling.ts';
@@ -34,7 +34,7 @@ export const pacemakerDriver: ClusterDriver = {
   type: 'pacemaker',
   traits: { ...adoptedDriver.traits, standbyBy: 'Pacemaker' },
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, true),
-  haState: ({ fleet }, clusterId) => pacemakerHa(fleet, clusterId),
+  haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   haControl: {
     clearHaError,
     pauseHa: ({ fleet }, clusterId, isPaused) => setMaintenanceMode(() => askPacemakerHa(fleet, clusterId), isPaused),

@@ -4,10 +4,9 @@ import { clearedWords, hasError, isCleared, readMonitor } from '../../../../agen
 import { quote } from '../../../../agent/shell-word.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { HaView } from '../../api.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers, runOn, type Member } from '../../inspect/ask-members.ts';
 import type { Answers } from '../driver.ts';
-import { membersOf } from '../adopted/members.ts';
+import { membersOf, type ObservedFleet } from '../adopted/members.ts';
 import { NO_HA_RUNS, type HaAnswer } from '../adopted/maintenance-mode.ts';
 import { IDLE_MS, SEEN, untilSeen, working } from '../adopted/until-seen.ts';
 
@@ -31,20 +30,45 @@ limited 20 cibadmin --query || exit 1
 printf '\\f'
 limited 20 crm_mon --one-shot --output-as=xml 2>/dev/null || limited 20 crm_mon --as-xml`;
 
-/** Null where Pacemaker does not run. */
-export const askPacemakerHa = (fleet: Fleet, clusterId: string): Promise<HaAnswer | null> =>
-  askPacemakerHaOn(membersOf(fleet, clusterId, true));
+/** The newest answer of each cluster, with the observation of the member that gave it. */
+const lastAnswers = new WeakMap<ObservedFleet, Map<string, { readonly signs: string; readonly answer: HaAnswer }>>();
 
-const askPacemakerHaOn = (members: readonly Member[]): Promise<HaAnswer | null> =>
-  askMembers(members, ASK_PACEMAKER, (printed, member): HaAnswer | null => {
+/** The watcher reads the CIB and crm_mon again at every sign of a change, and at least every two minutes. */
+function signsOf(fleet: ObservedFleet, clusterId: string, { name }: Member): string {
+  const observation = fleet.adoptedMembers(clusterId).find(({ entry }) => entry.name === name)?.adopted?.observation;
+  return observation?.pacemaker.state === 'known'
+    ? `${name} ${observation.pacemaker.atMs} ${observation.cib.atMs}`
+    : '';
+}
+
+/** Null where Pacemaker does not run. */
+export async function askPacemakerHa(fleet: ObservedFleet, clusterId: string): Promise<HaAnswer | null> {
+  const members = membersOf(fleet, clusterId, true);
+  const signs = new Map(members.map((member) => [member, signsOf(fleet, clusterId, member)]));
+  const answers = lastAnswers.get(fleet) ?? new Map<string, { signs: string; answer: HaAnswer }>();
+  lastAnswers.set(fleet, answers);
+  answers.delete(clusterId);
+  return askMembers(members, ASK_PACEMAKER, (printed, member): HaAnswer | null => {
     const [configuration = '', monitor = ''] = printed.split('\f');
     if (configuration.trim() === '') return null;
     const seen = sanitized(readMonitor(monitor, readConfiguration(configuration)));
-    return { member, view: { ...NO_HA, pacemaker: 'running', ...seen } };
+    const answer = { member, view: { ...NO_HA, pacemaker: 'running', ...seen } } as const;
+    answers.set(clusterId, { signs: signs.get(member) ?? '', answer });
+    return answer;
   });
+}
 
-export const pacemakerHa = async (fleet: Fleet, clusterId: string): Promise<HaView> =>
+export const pacemakerHa = async (fleet: ObservedFleet, clusterId: string): Promise<HaView> =>
   (await askPacemakerHa(fleet, clusterId))?.view ?? NO_HA;
+
+/** An open page asks every few seconds, so it gets the last answer until the observation shows a change. */
+export async function readHaPage(fleet: ObservedFleet, clusterId: string): Promise<HaView> {
+  const [first] = membersOf(fleet, clusterId, true);
+  const last = lastAnswers.get(fleet)?.get(clusterId);
+  const isCurrent =
+    first !== undefined && last !== undefined && last.signs !== '' && last.signs === signsOf(fleet, clusterId, first);
+  return isCurrent ? last.answer.view : pacemakerHa(fleet, clusterId);
+}
 
 export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId, name) => {
   const look = async () => {
