@@ -6,7 +6,7 @@ import type { IdWithCommands } from '../health/ways-out.ts';
 import { quote } from '../shell-word.ts';
 import { UNITS } from './commands.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
-import { findGuestOwners, formatGuestStop } from './guests.ts';
+import { findGuestOwners, formatGuestStop, listOwnGuests } from './guests.ts';
 import type { ManualCommand, RepairCause, RepairPlan } from './plan-types.ts';
 
 /** `source`: a node with quorum, or else any. */
@@ -52,7 +52,8 @@ const stopSecondCopies: Commands = ({ message }, source, { nodes }) => {
     on(
       node,
       node.guests
-        .filter((id) => mentions(message, id) && owners.has(id) && owners.get(id) !== shortName(node.hostname))
+        .filter((id) => mentions(message, id) && !listOwnGuests(node, source).includes(id))
+        .filter((id) => owners.get(id) !== shortName(node.hostname))
         .map(formatGuestStop),
     ),
   );

@@ -7,7 +7,7 @@ import { isOrAre } from '../counted.ts';
 import { STRAY_STATES, type StrayRole } from '../health/cluster/identify.ts';
 import { quote } from '../shell-word.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence, type ServiceName } from './evidence.ts';
-import { findGuestOwners, formatGuestStop } from './guests.ts';
+import { findGuestOwners, formatGuestStop, listOwnGuests } from './guests.ts';
 import { listNodes, matchNodes, nodeNames, type Member } from './members.ts';
 import { abbreviate, listLosses } from './merge.ts';
 import type { Findings, RepairCause, StrayChoice } from './plan-types.ts';
@@ -82,7 +82,10 @@ export const listCopiedResources = ({ node }: Stray, reference: Member | undefin
 /** HA takes the node for fenced and starts its guests elsewhere, so those must stop too. */
 export function listConflictingGuests({ name, node }: Stray, reference: Member | undefined): string[] {
   const owners = findGuestOwners(reference?.node);
-  return node.guests.filter((id) => (owners.get(id) ?? name) !== name || haIdsOf(reference?.node).includes(id));
+  const own = listOwnGuests(node, reference?.node);
+  return node.guests.filter(
+    (id) => !own.includes(id) && (owners.get(id) !== name || haIdsOf(reference?.node).includes(id)),
+  );
 }
 
 function describeCause(
@@ -132,8 +135,7 @@ function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: Clus
   const running =
     kind === 'proxmox' ? [] : (node.ha?.resources ?? []).flatMap(({ id, nodes }) => (nodes.length > 0 ? id : []));
   const stopping = [...running, ...listConflictingGuests(stray, reference)];
-  const owners = findGuestOwners(reference?.node);
-  const unknown = node.guests.filter((id) => !owners.has(id));
+  const unknown = listOwnGuests(node, reference?.node);
   const lacksSbd = reference?.node.services.sbd?.boot === 'enabled' && node.services.sbd === undefined;
   const sentences = [
     `Bring ${name} back with its name and node ID, and replace its ${node.store === null ? 'cluster configuration' : subject} with the cluster's.`,
@@ -150,7 +152,7 @@ function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: Clus
       ...(unknown.length === 0
         ? []
         : [
-            `${listed(unknown)} ${isOrAre(unknown)} running on ${name} and unknown to the cluster. Shut down and back up such guests first, because their configuration is discarded.`,
+            `${listed(unknown)} ${isOrAre(unknown)} running on ${name}, and the cluster has no such guest, or another one with that ID. Shut down and back up such guests first, because their configuration is discarded.`,
           ]),
       ...(lacksSbd ? [`The cluster uses sbd for fencing, and it is not installed on ${name}. Install it first.`] : []),
       ...(kept === null && (kind === 'proxmox' || haIdsOf(node).length > 0)

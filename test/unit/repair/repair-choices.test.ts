@@ -66,8 +66,26 @@ test('a separated Proxmox VE node first loses its HA configuration and the guest
   );
   assert.match(
     cluster.plan({}, running('vm:200')).blockers.join(),
-    /vm:200 is running on n3 and unknown to the cluster/,
+    /vm:200 is running on n3, and the cluster has no such guest/,
   );
+});
+
+test('a guest of a reinstalled host is never stopped as a copy because it has the ID of a guest of the cluster', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  FAULTS.reinstalled(cluster, cluster.node(2));
+  const evidenceWith = (ownCa: string) =>
+    cluster.evidence(({ hostname }) => {
+      const [owner, ca, guests] = hostname === 'n3' ? ['n3', ownCa, ['vm:100']] : ['n1', 'cluster', []];
+      const entries = new Map([
+        [`nodes/${owner}/qemu-server/100.conf`, { stamp: owner, changedAt: 1 }],
+        ['pve-root-ca.pem', { stamp: ca, changedAt: 1 }],
+      ]);
+      return { store: { generation: 0, counter: 1, entries }, guests };
+    });
+  const reinstalled = evidenceWith('new');
+  assert.match(cluster.plan({}, reinstalled).blockers.join(), /vm:100 is running on n3, .* another one with that ID/);
+  assert.ok(cluster.plan({ strayNodes: 'remove' }, reinstalled).causes.every(({ commands }) => commands === undefined));
+  assert.ok(changesOf(cluster.plan({}, evidenceWith('cluster'))).includes('n3 stop-guests'));
 });
 
 test('a rebuilt node is not cleared while its guests are unknown, or while it has the only CIB', () => {
