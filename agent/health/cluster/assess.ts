@@ -172,14 +172,18 @@ function stateOf(member: AssessedNode, primary: Reporter): NodeFacts['state'] {
 
 const pairOf = (a: number, b: number): [number, number] => (a < b ? [a, b] : [b, a]);
 
-/** A link is down when one of its ends says so, because traffic needs both directions. */
+/**
+ * A link is down when one of its ends says so, because traffic needs both directions. The hosts are read at different times, so an end
+ * counts only if it has the peer as a member too.
+ */
 function brokenLinks(live: readonly LiveNode[], nodes: readonly NodeFacts[]): BrokenLink[] {
   const ring = new Set(nodes.flatMap(({ nodeId, state }) => (state === 'away' ? [] : nodeId)));
   const found = new Map<string, BrokenLink>();
   for (const { nodeId, status } of live) {
     if (!ring.has(nodeId)) continue;
     for (const { link, peer, state } of status.links) {
-      if (state !== 'down' || !ring.has(peer)) continue;
+      const isMember = status.members.some((node) => node.nodeId === peer && node.state === 'member');
+      if (state !== 'down' || !ring.has(peer) || !isMember) continue;
       const pair = pairOf(nodeId, peer);
       found.set(`${pair.join()} ${link}`, { nodes: pair, link });
     }

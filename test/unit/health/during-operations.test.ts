@@ -15,6 +15,7 @@ import {
   pacemaker,
   partition,
   proxmox,
+  recorded,
   reportOf,
   said,
   STOPPED,
@@ -50,6 +51,7 @@ function assess(moment: Moment, changing: string | null): ClusterState {
 const isAlarm = ({ findings, health }: ClusterState): boolean =>
   isWorse(health.level, 'notice') || findings.some(({ severity }) => severity === 'error');
 
+const textOf = (answer: Answer): string => (answer.kind === 'said' ? answer.text : '');
 const pcs = pacemaker();
 const pve = (name: string, scene = {}) => proxmox({ guests: name === 'db1' ? 'vm:100' : '', ...scene });
 const edited = said(setConfigVersion(setValue(conf, 'totem', 'secauth', 'off'), 9));
@@ -88,6 +90,14 @@ describe('no alarm during an operation, but one if the state outlasts it:', () =
         after.health.headline,
       );
     });
+});
+
+test('no link is called down because one host was read before a node joined or left, and another host afterwards', () => {
+  const stats = said(recorded('knet.stats').replace(/(node3\.link0\.connected \(u8\) =) 1/, '$1 0'));
+  const readAtOtherTime = said(textOf(partition([1, 2])).replace(/(Ring ID: +1\.)\w+/, '$11'));
+  const skewed = assess([{ ...pcs, stats, quorum: readAtOtherTime }, pcs, pcs], 'db3');
+  assert.deepEqual([skewed.facts.linksDown, isAlarm(skewed)], [[], false]);
+  assert.match(assess([{ ...pcs, stats }, pcs, pcs], 'db3').health.headline, /No link works between db1 and db3/);
 });
 
 test('no alarm after a join, although the host had no corosync.conf a moment ago', () => {
