@@ -26,11 +26,15 @@ const PAGE_LABELS = {
   network: 'Network',
   files: 'Files',
   timeline: 'Timeline',
-  'timeline/log': 'Task log',
+  'timeline/activity': 'Activity',
   hosts: 'Hosts',
 };
 
 const line = { type: 'separator' } as const;
+const troubleshootingItem: MenuItemConstructorOptions = {
+  label: 'Troubleshooting',
+  submenu: [{ role: 'reload' }, { role: 'toggleDevTools' }],
+};
 const closeWindowItem = { role: 'close', label: 'Close Window', accelerator: 'CommandOrControl+Shift+W' } as const;
 
 /** A single & in a label marks the next letter as its shortcut. */
@@ -111,14 +115,12 @@ export function menuOf(
         { role: 'zoomOut' },
         { type: 'separator' },
         { role: 'togglefullscreen' },
-        { role: 'reload' },
-        { role: 'toggleDevTools' },
       ],
     },
     { role: 'windowMenu', ...(!isMac && { submenu: [{ role: 'minimize' }, closeWindowItem] }) },
     {
       role: 'help',
-      submenu: isMac ? manual : [...manual, line, about],
+      submenu: [...manual, line, troubleshootingItem, ...(isMac ? [] : [about])],
     },
   ];
 }

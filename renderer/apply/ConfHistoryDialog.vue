@@ -39,7 +39,7 @@ load();
 
 function showLog(): void {
   emit('close');
-  goTo({ screen: 'timeline', rest: 'log' });
+  goTo({ screen: 'timeline', rest: 'activity', query: { show: 'tasks' } });
 }
 
 const OUTCOME = {
@@ -116,7 +116,7 @@ const outcomeOf = ({ incomplete, outcome }: EndedApply) => (incomplete === undef
       </li>
     </ul>
     <template #actions>
-      <Button variant="ghost" data-testid="history-log" @click="showLog()">Open task log</Button>
+      <Button variant="ghost" data-testid="history-log" @click="showLog()">Show activity</Button>
       <Button @click="emit('close')">Close</Button>
     </template>
   </Dialog>

@@ -158,7 +158,7 @@ const WHAT_A_GUEST_IS =
     :guests="store.guests === null ? null : all"
     :error="store.error"
   />
-  <ScreenFrame v-else :title="hasGuests ? 'Guests' : 'High availability'" :subtitle="subtitle">
+  <ScreenFrame v-else :title="hasGuests ? 'Guests' : 'Resources'" :subtitle="subtitle">
     <!-- Without guests the page itself offers the first one. -->
     <template v-if="cluster !== null" #actions>
       <Views v-if="hasGuests" v-model="view" :views="views" label="View" />

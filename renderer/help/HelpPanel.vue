@@ -1,62 +1,133 @@
 <script setup lang="ts">
-import { BookOpen, X } from '@lucide/vue';
-import { computed } from 'vue';
+import { ArrowLeft, BookOpen, X } from '@lucide/vue';
+import { computed, ref, useTemplateRef, watch } from 'vue';
 import { helpOpen, manualAt, showAbout, showManual, showShortcuts } from '../routing/overlays.ts';
 import { route } from '../routing/route.ts';
-import { SCREEN_LABELS } from '../routing/screens.ts';
+import { labelScreen } from '../routing/screens.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
+import TextInput from '../ui/TextInput.vue';
 import { CONTENTS, PAGES, SCREENS_PAGE } from './manual-pages.ts';
-import ManualDialog from './ManualDialog.vue';
+import { listPassages, searchManual } from './manual-search.ts';
+import ManualPage from './ManualPage.vue';
 import ManualText from './ManualText.vue';
 
-/** Explains the page beside it, with its section of the manual. */
+/** Docks beside the page, so that a guide can be followed while it is open. It explains that page, or shows the manual. */
 const help = computed(() => PAGES.get(SCREENS_PAGE)?.sections.find(({ anchor }) => anchor === route.value.screen));
 const fleet = useFleet();
+const root = useTemplateRef('root');
+
+const query = ref('');
+const passages = computed(() => listPassages(PAGES));
+const results = computed(() => (query.value.trim() === '' ? null : searchManual(passages.value, query.value)));
+const place = computed(() => manualAt.value && { ...manualAt.value, page: manualAt.value.page ?? CONTENTS });
+watch(manualAt, () => (query.value = ''));
+
+function goBack(): void {
+  if (query.value === '') manualAt.value = null;
+  query.value = '';
+  root.value?.querySelector('input')?.focus();
+}
 </script>
 
 <template>
-  <aside class="help" aria-label="Help" data-testid="help">
-    <header class="head">
-      <h2>Help: {{ SCREEN_LABELS[route.screen].text }}</h2>
+  <aside
+    ref="root"
+    class="help stack-3"
+    :class="{ wide: place !== null }"
+    aria-label="Help"
+    data-testid="help"
+    @keydown.esc.prevent="goBack()"
+  >
+    <header class="row-1">
+      <IconButton
+        v-if="place !== null"
+        label="Back to the help for this page"
+        :icon="ArrowLeft"
+        @click="manualAt = null"
+      />
+      <h2 class="fills">{{ place === null ? `Help: ${labelScreen(route.screen, fleet).text}` : 'Manual' }}</h2>
+      <Button v-if="place !== null" size="s" variant="ghost" :icon="BookOpen" @click="showManual()">Contents</Button>
       <IconButton label="Close help" :icon="X" @click="helpOpen = false" />
     </header>
-    <ManualText class="text" :html="help?.body ?? ''" :page="SCREENS_PAGE" @follow="manualAt = $event" />
-    <p v-if="fleet.lab === null && route.screen === 'topology'" class="about faint small-text">
-      When you run Ringmaster from source, you can start a test lab with: <code>npm start -- --lab</code>
-    </p>
-    <div class="more">
-      <Button size="s" :icon="BookOpen" @click="showManual()">Open the manual</Button>
-      <Button size="s" @click="showShortcuts()">Keyboard shortcuts <kbd>?</kbd></Button>
-      <Button size="s" data-testid="open-about" @click="showAbout()">About Ringmaster</Button>
+    <div role="search">
+      <TextInput
+        v-model="query"
+        class="search"
+        type="search"
+        placeholder="Search the manual"
+        aria-label="Search the manual"
+      />
     </div>
-    <ManualDialog
-      v-if="manualAt !== null"
-      :place="{ ...manualAt, page: manualAt.page ?? CONTENTS }"
-      @follow="manualAt = $event"
-      @close="manualAt = null"
-    />
+    <div v-if="results !== null" class="body" data-testid="manual-results">
+      <p v-if="results.length === 0" class="muted" role="status">The manual has no section with all of these words.</p>
+      <button
+        v-for="{ page, anchor, title, text } in results"
+        :key="`${page}#${anchor}`"
+        type="button"
+        class="result stack-0 breaks"
+        @click="manualAt = { page, anchor }"
+      >
+        <strong>{{ title }}</strong>
+        <span class="muted small-text">{{ text }}</span>
+      </button>
+    </div>
+    <ManualPage v-else-if="place !== null" class="body" :place="place" @follow="manualAt = $event" />
+    <div v-else class="body stack-3">
+      <ManualText class="text" :html="help?.body ?? ''" :page="SCREENS_PAGE" @follow="manualAt = $event" />
+      <p v-if="fleet.lab === null && route.screen === 'topology'" class="about faint small-text">
+        When you run Ringmaster from source, you can start a test lab with: <code>npm start -- --lab</code>
+      </p>
+      <div class="more">
+        <Button size="s" :icon="BookOpen" @click="showManual()">Open the manual</Button>
+        <Button size="s" @click="showShortcuts()">Keyboard shortcuts <kbd>?</kbd></Button>
+        <Button size="s" data-testid="open-about" @click="showAbout()">About Ringmaster</Button>
+      </div>
+    </div>
   </aside>
 </template>
 
 <style scoped>
 .help {
-  display: flex;
   flex: none;
-  flex-direction: column;
-  gap: var(--gap-3);
   width: 280px;
-  padding: var(--gap-4) var(--gap-4) var(--gap-6);
+  padding-top: var(--gap-4);
   border-left: 1px solid var(--line);
   background: var(--surface);
+}
+
+.help > * {
+  padding-inline: var(--gap-4);
+}
+
+.wide {
+  width: clamp(320px, 30vw, 560px);
+}
+
+.search {
+  width: 100%;
+}
+
+.body {
+  flex: 1;
+  min-height: 0;
+  padding-bottom: var(--gap-6);
   overflow-y: auto;
 }
 
-.head {
-  display: flex;
-  align-items: center;
-  justify-content: space-between;
+.result {
+  width: 100%;
+  padding: var(--gap-2) 0;
+  border: 0;
+  border-bottom: 1px solid var(--line);
+  background: none;
+  text-align: left;
+  cursor: pointer;
+}
+
+.result:hover strong {
+  color: var(--accent);
 }
 
 /* The links to further reading end each section. */
@@ -78,7 +149,7 @@ const fleet = useFleet();
   margin-top: var(--gap-2);
 }
 
-@media (max-width: 1150px) {
+@media (max-width: 900px) {
   .help {
     position: fixed;
     inset: 0 0 0 auto;

@@ -15,8 +15,3 @@ export function wholePage(path: string): string {
   const { lead = '', sections = [] } = PAGES.get(path) ?? {};
   return [lead, ...sections.flatMap(({ body, heading }) => [heading, body])].join('');
 }
-
-/** The sections of the contents, each with the pages that it links to. */
-export const CHAPTERS: readonly { readonly title: string; readonly pages: readonly string[] }[] = (
-  PAGES.get(CONTENTS)?.sections ?? []
-).map(({ body, title }) => ({ title, pages: [...body.matchAll(/href="([^"]+)"/g)].map(([, path = '']) => path) }));

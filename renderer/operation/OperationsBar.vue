@@ -1,6 +1,7 @@
 <script setup lang="ts">
-import { ChevronDown, ChevronUp, X } from '@lucide/vue';
+import { Activity, ChevronDown, X } from '@lucide/vue';
 import { computed } from 'vue';
+import { goTo } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import WitnessOffer from './WitnessOffer.vue';
@@ -11,7 +12,7 @@ import OperationsDrawer from './OperationsDrawer.vue';
 import PlanRepairAgain from './PlanRepairAgain.vue';
 import { stepLine } from './steps.ts';
 
-/** The one place for operations. It is always there and never grows, so that no operation moves or covers the page. */
+/** The bar shows the latest operation on every page. It is always there and never grows, so that no operation moves or covers the page. */
 const drawer = useDrawer();
 const first = computed(() => (drawer.isOpen ? null : (drawer.current[0] ?? null)));
 const isRunning = computed(() => first.value?.state === 'running');
@@ -29,15 +30,11 @@ const progress = computed(() => {
 
 <template>
   <section class="bar" aria-label="Operations" data-testid="operations" @keydown.esc="drawer.fold()">
-    <Button
-      size="s"
-      variant="ghost"
-      :icon="drawer.isOpen ? ChevronDown : ChevronUp"
-      :aria-expanded="drawer.isOpen"
-      :data-testid="drawer.isOpen ? 'operations-fold' : 'operations-open'"
-      @click="drawer.isOpen ? drawer.fold() : drawer.show(first?.id ?? null)"
-    >
-      Operations
+    <Button size="s" variant="ghost" :icon="Activity" @click="goTo({ screen: 'timeline', rest: 'activity' })">
+      Activity
+    </Button>
+    <Button v-if="drawer.isOpen" size="s" :icon="ChevronDown" data-testid="operations-fold" @click="drawer.fold()">
+      Hide details
     </Button>
     <OperationsDrawer v-if="drawer.isOpen" class="drawer" />
     <div class="fills" role="status">
@@ -56,7 +53,7 @@ const progress = computed(() => {
           brief
         />
         <PlanRepairAgain :operation="first" class="fixed" />
-        <Button v-if="first.state !== 'done'" size="s" class="fixed" @click="drawer.show(first.id)">Details</Button>
+        <Button size="s" class="fixed" data-testid="operations-open" @click="drawer.show(first.id)">Details</Button>
         <span class="fills"></span>
         <span v-if="drawer.current.length > 1" class="muted fixed"
           >and {{ count(drawer.current.length - 1, 'other operation') }}</span

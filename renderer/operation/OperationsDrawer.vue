@@ -1,13 +1,10 @@
 <script setup lang="ts">
-import { ClipboardList } from '@lucide/vue';
 import { computed } from 'vue';
-import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
-import Button from '../ui/Button.vue';
 import { useDrawer } from '../stores/drawer.ts';
 import OperationCard from './OperationCard.vue';
 
-/** Shows the steps of the operations in the bar, and of one that the user has asked for. The log has all others. */
+/** Shows the steps of the operations in the bar, and of one that the user has asked for. The activity view has all others. */
 const fleet = useFleet();
 const drawer = useDrawer();
 const current = computed(() => {
@@ -20,17 +17,6 @@ const current = computed(() => {
   <div class="drawer" data-testid="operations-drawer">
     <OperationCard v-for="operation in current" :key="operation.id" :operation="operation" />
     <p v-if="current.length === 0" class="muted none">No operation is running.</p>
-    <footer class="foot">
-      <Button
-        variant="ghost"
-        size="s"
-        :icon="ClipboardList"
-        data-testid="operations-log"
-        @click="goTo({ screen: 'timeline', rest: 'log' })"
-      >
-        Open task log
-      </Button>
-    </footer>
   </div>
 </template>
 
@@ -41,10 +27,5 @@ const current = computed(() => {
 
 .none {
   padding: var(--gap-2) 0 var(--gap-3);
-}
-
-.foot {
-  padding-top: var(--gap-2);
-  border-top: 1px solid var(--line);
 }
 </style>

@@ -79,7 +79,7 @@ export function remediesOf(
       ? [
           {
             text: `Show events of ${host.name}`,
-            to: { screen: 'timeline', rest: 'events', cluster, query: { node: host.name } },
+            to: { screen: 'timeline', rest: 'activity', cluster, query: { node: host.name } },
           },
         ]
       : [{ text: `Check connection to ${host.name}`, to: { screen: 'hosts', rest: id, cluster, query: {} } }];

@@ -16,9 +16,9 @@ import { useGuests } from '../stores/guests.ts';
 import { hostEntries } from '../hosts/host-menu.ts';
 import { markEntries } from '../marks/mark-menu.ts';
 import { useDrawer } from '../stores/drawer.ts';
-import { isAddress, parseAddress, SCREENS } from '../routing/address.ts';
+import { isAddress, parseAddress } from '../routing/address.ts';
 import { goTo } from '../routing/route.ts';
-import { SCREEN_LABELS } from '../routing/screens.ts';
+import { labelScreen, listScreens, SCREEN_LABELS } from '../routing/screens.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { VIEWS } from '../routing/timeline-views.ts';
 import { clusterEntries } from '../topology/cluster-menu.ts';
@@ -131,11 +131,12 @@ export function namesOfThings(): string[] {
 }
 
 function pages(): Entry[] {
-  return SCREENS.map((screen) => ({
+  const fleet = useFleet();
+  return listScreens(fleet).map((screen) => ({
     id: `page:${screen}`,
     group: 'Pages',
-    text: SCREEN_LABELS[screen].text,
-    icon: SCREEN_LABELS[screen].icon,
+    text: labelScreen(screen, fleet).text,
+    icon: labelScreen(screen, fleet).icon,
     keys: `g ${SCREEN_LABELS[screen].key}`,
     terms: termsOfScreen(screen),
     bonus: BONUS.Pages,

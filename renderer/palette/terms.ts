@@ -31,7 +31,7 @@ const BY_TEXT: readonly (readonly [RegExp, string])[] = [
   [/^Health check$/, 'check-up checkup doctor diagnose diagnosis audit findings problems warnings'],
   [/^Link history$/, 'links over time graphs charts monitoring metrics round trip rtt loss retransmits'],
   [/^Incidents$/, 'outages explain why crash split-brain partition'],
-  [/^Task log$/, 'tasks audit what people did'],
+  [/^Activity$/, 'task log tasks events operations audit what people did'],
   [/^System log$/, 'lines journal syslog journalctl'],
   [/^History of corosync/, 'versions config_version rollback revert undo'],
   [/^Manual$/, 'documentation docs handbook guide help'],

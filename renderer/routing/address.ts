@@ -34,8 +34,11 @@ export interface Address {
   readonly query: Readonly<Record<string, string>>;
 }
 
-/** Former screens. Their addresses lead to the views of the timeline that have their names. */
-const FORMER_SCREENS = ['events', 'log'];
+/** Former screens, and later views of the timeline. Their addresses lead to the activity view, which then shows their kind of entry. */
+const FORMER_SCREENS = new Map([
+  ['events', 'events'],
+  ['log', 'tasks'],
+]);
 
 const LINK = 'ringmaster://';
 
@@ -43,22 +46,25 @@ const LINK = 'ringmaster://';
 export function parseAddress(text: string): Address {
   const [path = '', search = ''] = splitOnce(bare(text), '?');
   const parts = path.replace(/^\/+/, '').split('/');
-  const former = FORMER_SCREENS.find((one) => one === parts[0]?.toLowerCase());
-  const [name = '', ...rest] = former === undefined ? parts : ['timeline', former];
+  const isTimeline = parts[0]?.toLowerCase() === 'timeline';
+  const former = FORMER_SCREENS.get(parts[isTimeline ? 1 : 0]?.toLowerCase() ?? '');
+  const [name = '', ...rest] = former === undefined ? parts : ['timeline', 'activity'];
   const screen = ALL_SCREENS.find((one) => one === name.toLowerCase());
   const { cluster = '', ...query } = Object.fromEntries([...new URLSearchParams(search)].filter(([, value]) => value));
+  const { source = former ?? '', ...filters } = query;
   return {
     screen: screen ?? 'topology',
     rest: screen === undefined ? '' : rest.map(decodePart).join('/').replace(/\/$/, ''),
     cluster: cluster === '' ? null : cluster,
-    query,
+    query: former === undefined ? query : { ...filters, show: source },
   };
 }
 
 /** Is it an address of this app, as somebody may have copied it? */
 export const isAddress = (text: string): boolean =>
   text.startsWith(LINK) ||
-  (/^https?:\/\//.test(text) && [...ALL_SCREENS, ...FORMER_SCREENS].some((screen) => text.includes(`/#/${screen}`)));
+  (/^https?:\/\//.test(text) &&
+    [...ALL_SCREENS, ...FORMER_SCREENS.keys()].some((screen) => text.includes(`/#/${screen}`)));
 
 export const fragmentOf = (address: Address): string => `#/${pathOf(address)}`;
 export const linkOf = (address: Address): string => `${LINK}${pathOf(address)}`;

@@ -1,5 +1,6 @@
 /** The screens as the sidebar, the palette and the shortcuts name them. */
 import {
+  Boxes,
   BrickWallShield,
   Cable,
   FileCode2,
@@ -13,7 +14,8 @@ import {
   Waypoints,
 } from '@lucide/vue';
 import type { Component } from 'vue';
-import type { Screen } from './address.ts';
+import type { Capabilities } from '../../electron/host/api.ts';
+import { SCREENS, type Screen } from './address.ts';
 
 interface ScreenLabel {
   readonly text: string;
@@ -36,3 +38,33 @@ export const SCREEN_LABELS: Readonly<Record<Screen, ScreenLabel>> = {
   hosts: { text: 'Hosts', icon: Server, key: 'h' },
   node: { text: 'Node', icon: Gauge, key: '' },
 };
+
+interface Situation {
+  /** Null without a cluster. */
+  readonly cluster: { readonly capabilities: Capabilities } | null;
+  readonly hosts: readonly { readonly clusterId: string | null; readonly agent: { readonly kind: string } }[];
+}
+
+/** A cluster of Pacemaker has resources in the place of guests. */
+const hasResources = ({ cluster }: Situation): boolean =>
+  cluster?.capabilities.listGuests === false && cluster.capabilities.procedures.haControl.unavailable === undefined;
+
+export const labelScreen = (screen: Screen, situation: Situation): ScreenLabel =>
+  screen === 'guests' && hasResources(situation)
+    ? { ...SCREEN_LABELS.guests, text: 'Resources', icon: Boxes }
+    : SCREEN_LABELS[screen];
+
+/** The screens that have something to show. The address of another one still works, and its page says why it is empty. */
+export function listScreens(situation: Situation): (typeof SCREENS)[number][] {
+  const { cluster, hosts } = situation;
+  const can = cluster?.capabilities;
+  const hasStandaloneAgent = hosts.some(({ agent, clusterId }) => clusterId === null && agent.kind === 'running');
+  const isUseful: Partial<Record<Screen, boolean>> = {
+    guests: can?.listGuests === true || hasResources(situation) || hasStandaloneAgent,
+    storage: can?.listStorages === true,
+    firewall: Boolean(can?.firewall),
+    network: hosts.length > 0,
+    files: can?.shareFiles === true || hasStandaloneAgent,
+  };
+  return SCREENS.filter((screen) => isUseful[screen] ?? true);
+}

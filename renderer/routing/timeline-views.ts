@@ -1,13 +1,12 @@
 /** The views of the timeline, and their filters, which are part of the address: `#/timeline/lines?node=pve3`. */
-import { ClipboardList, Logs, ScrollText, Siren } from '@lucide/vue';
+import { Activity, Logs, Siren } from '@lucide/vue';
 import { computed, type WritableComputedRef } from 'vue';
 import { goTo, route } from './route.ts';
 
 /** `key` follows `g` in a shortcut. */
 export const VIEWS = [
   { value: 'incidents', text: 'Incidents', icon: Siren, key: null },
-  { value: 'log', text: 'Task log', icon: ClipboardList, key: 'l' },
-  { value: 'events', text: 'Events', icon: ScrollText, key: 'e' },
+  { value: 'activity', text: 'Activity', icon: Activity, key: 'a' },
   { value: 'lines', text: 'System log', icon: Logs, key: null },
 ] as const;
 export type View = (typeof VIEWS)[number]['value'] | 'files';
@@ -16,8 +15,6 @@ export const view = computed<View>(() => {
   const { rest } = route.value;
   return rest === 'files' ? rest : (VIEWS.find(({ value }) => value === rest)?.value ?? 'incidents');
 });
-
-export const isView = (one: View): boolean => route.value.screen === 'timeline' && view.value === one;
 
 /** Changes the filters of the shown view. An empty value removes one. */
 export function setFilters(changes: Readonly<Record<string, string>>, replace = true): void {

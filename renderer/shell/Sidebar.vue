@@ -6,9 +6,8 @@ import { narrow } from '../design/environment.ts';
 import MarkFrame from '../marks/MarkFrame.vue';
 import { helpOpen, openPalette, toggleHelp } from '../routing/overlays.ts';
 import { keyCaps } from '../ui/shortcuts.ts';
-import { SCREENS } from '../routing/address.ts';
 import { route, screenLinks, type Screen } from '../routing/route.ts';
-import { SCREEN_LABELS } from '../routing/screens.ts';
+import { labelScreen, listScreens } from '../routing/screens.ts';
 import { useEventLog } from '../stores/event-log.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -52,10 +51,12 @@ const notes = computed((): Partial<Record<Screen, { count: number; words: string
 }));
 const screens = computed(() =>
   // One cluster needs no overview.
-  SCREENS.filter((screen) => screen !== 'overview' || fleet.clusters.length > 1).map((screen) => {
-    const note = notes.value[screen] ?? null;
-    return { screen, ...SCREEN_LABELS[screen], note: note?.count === 0 ? null : note };
-  }),
+  listScreens(fleet)
+    .filter((screen) => screen !== 'overview' || fleet.clusters.length > 1)
+    .map((screen) => {
+      const note = notes.value[screen] ?? null;
+      return { screen, ...labelScreen(screen, fleet), note: note?.count === 0 ? null : note };
+    }),
 );
 </script>
 
@@ -140,7 +141,7 @@ const screens = computed(() =>
   padding: var(--gap-3);
   border-right: 1px solid var(--line);
   background: var(--ground-sunken);
-  overflow-y: auto;
+  overflow: hidden auto;
 }
 
 .sidebar > * {
@@ -273,7 +274,8 @@ const screens = computed(() =>
   .sidebar {
     align-items: center;
     width: 56px;
-    padding: var(--gap-3) var(--gap-2);
+    padding: var(--gap-3) 0;
+    scrollbar-width: none;
   }
 
   .wide {

@@ -30,7 +30,8 @@ interface Strip {
   readonly why: string;
   /** The reasons, which are shown on request. */
   readonly more?: string;
-  readonly actions: readonly { readonly text: string; run(): void }[];
+  /** The first one has a button. The others are offered with the reasons. */
+  readonly actions: readonly { readonly text: string; readonly isPrimary?: boolean; run(): void }[];
 }
 
 const MAX_NAME_ON_BUTTON = 16;
@@ -120,7 +121,7 @@ const trouble = computed<Strip | null>(() => {
     why: asOfMs === null ? `${culpritWords(cluster)} ${age}`.trim() : `Showing the state as of ${clockTime(asOfMs)}.`,
     more: healthProblemWords(cluster, hosts),
     actions: [
-      ...(needsRepair(cluster) ? [{ text: 'Repair…', run: () => openRepair(cluster.id) }] : []),
+      ...(needsRepair(cluster) ? [{ text: 'Repair…', isPrimary: true, run: () => openRepair(cluster.id) }] : []),
       ...(node === null || (screen === 'topology' && rest === node.name)
         ? []
         : [
@@ -162,10 +163,15 @@ const rejected = computed<Strip | null>(() => {
   >
     <p class="words fills breaks">
       <strong>{{ headline }}</strong> <span class="why" aria-live="off">{{ why }}</span>
-      <span v-if="isExplained" class="more" data-testid="trouble-reasons">{{ more }}</span>
+      <template v-if="isExplained">
+        <span v-if="more !== ''" class="more" data-testid="trouble-reasons">{{ more }}</span>
+        <span v-if="actions.length > 1" class="further row-3">
+          <button v-for="{ text, run } in actions.slice(1)" :key="text" type="button" @click="run()">{{ text }}</button>
+        </span>
+      </template>
     </p>
     <Button
-      v-if="more !== ''"
+      v-if="more !== '' || actions.length > 1"
       size="s"
       variant="ghost"
       :aria-expanded="isExplained"
@@ -173,7 +179,14 @@ const rejected = computed<Strip | null>(() => {
     >
       Why?
     </Button>
-    <Button v-for="{ text, run } in actions" :key="text" size="s" @click="run()">{{ text }}</Button>
+    <Button
+      v-if="actions[0]"
+      size="s"
+      :variant="actions[0].isPrimary ? 'primary' : 'secondary'"
+      @click="actions[0].run()"
+    >
+      {{ actions[0].text }}
+    </Button>
   </div>
   <CheckupDialog v-if="showsCheckup && fleet.cluster !== null" :cluster="fleet.cluster" @close="showsCheckup = false" />
 </template>
@@ -207,5 +220,15 @@ const rejected = computed<Strip | null>(() => {
 
 .bad .why {
   color: var(--bad);
+}
+
+.further button {
+  min-height: 24px;
+  padding: 0;
+  border: 0;
+  background: none;
+  color: var(--text);
+  text-decoration: underline;
+  cursor: pointer;
 }
 </style>

@@ -9,6 +9,7 @@ import { silentSince } from '../connection/freshness.ts';
 import icon from '../design/icon.svg?raw';
 import { isAsPlanned } from '../rolling/run-state.ts';
 import { route } from '../routing/route.ts';
+import { labelScreen } from '../routing/screens.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { healthProblemWords, verdictTone } from '../words/health-words.ts';
@@ -53,7 +54,7 @@ export function useAlarm(): void {
       worst.value === null
         ? null
         : `${worst.value.name}: ${worst.value.health.label.replace(/^[A-Z](?=[a-z]| )/, (letter) => letter.toLowerCase())}`;
-    const page = `${screen.charAt(0).toUpperCase()}${screen.slice(1)}`;
+    const page = labelScreen(screen, fleet).text;
     const tried = fleet.clusters.find(isOnTrial);
     const trial = tried?.trial === undefined ? null : `${tried.name}: version ${tried.trial.version} unconfirmed`;
     const alert = silentSince.value !== null ? 'No response' : (trouble ?? trial);

@@ -1,12 +1,11 @@
 <script setup lang="ts">
 import { ClipboardPaste, Download, FileText, FileUp, Folder, History } from '@lucide/vue';
 import { computed, ref, watch } from 'vue';
-import EventList from '../events/EventList.vue';
+import ActivityList from '../activity/ActivityList.vue';
 import { goTo, route } from '../routing/route.ts';
 import { useEventLog } from '../stores/event-log.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { saveReport } from '../support-report/report-entry.ts';
-import TaskList from '../task-log/TaskList.vue';
 import NextStep from '../ui/NextStep.vue';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
@@ -27,7 +26,7 @@ const unread = ref(0);
 watch(
   [() => log.entries, view],
   () => {
-    unread.value = view.value === 'events' ? 0 : unread.value + log.unseenProblems;
+    unread.value = view.value === 'activity' ? 0 : unread.value + log.unseenProblems;
     log.markSeen();
   },
   { immediate: true },
@@ -37,7 +36,7 @@ const views = computed(() => [
   ...VIEWS.map(({ icon, text, value }) => ({
     icon,
     value,
-    text: value === 'events' && unread.value > 0 ? `${text} (${unread.value} new)` : text,
+    text: value === 'activity' && unread.value > 0 ? `${text} (${unread.value} new)` : text,
   })),
   ...(dropped.value !== null || view.value === 'files'
     ? [{ icon: FileText, value: 'files' as const, text: 'Saved logs' }]
@@ -46,7 +45,7 @@ const views = computed(() => [
 
 /** The node and the time stay chosen. Saved logs may be of another cluster. */
 function show(next: View): void {
-  const names = [next, view.value].includes('files') || next === 'log' ? [] : ['node', 'since'];
+  const names = [next, view.value].includes('files') ? [] : ['node', 'since'];
   const query = Object.fromEntries(Object.entries(route.value.query).filter(([name]) => names.includes(name)));
   if (next !== view.value) goTo({ screen: 'timeline', rest: next === 'incidents' ? '' : next, query });
 }
@@ -64,8 +63,7 @@ function save(): void {
 
 const SUBTITLES = {
   incidents: 'What went wrong and why, based on the node logs',
-  log: 'All tasks, who ran them, and their results',
-  events: 'Live events from all hosts',
+  activity: 'Who changed what, and what the nodes reported',
   lines: 'Logs of all nodes on a common time base, newest first',
   files: 'What went wrong and why, based on saved logs',
 };
@@ -91,8 +89,7 @@ const SUBTITLES = {
         <Views :model-value="view" :views="views" label="View" @update:model-value="show" />
       </div>
       <div class="shown fills-down">
-        <EventList v-if="view === 'events'" />
-        <TaskList v-else-if="view === 'log'" />
+        <ActivityList v-if="view === 'activity'" />
         <FileIncidents v-else-if="view === 'files'" />
         <EmptyState v-else-if="fleet.cluster === null" :icon="History" title="No cluster is connected">
           Drop log files, a folder or a support bundle here to analyze them, or connect to a cluster.

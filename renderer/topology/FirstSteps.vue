@@ -1,10 +1,9 @@
 <script setup lang="ts">
-import { Check, FileCode2, FlaskConical, LoaderCircle, Rotate3d, Server } from '@lucide/vue';
+import { Check, FlaskConical, LoaderCircle, Rotate3d } from '@lucide/vue';
 import { computed } from 'vue';
 import type { HostView } from '../../electron/host/api.ts';
 import { startDemo } from '../demo/demo-menu.ts';
 import TryDemo from '../demo/TryDemo.vue';
-import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
@@ -12,6 +11,7 @@ import Loading from '../ui/Loading.vue';
 import { whyNotCreate } from '../words/procedure-words.ts';
 import NextStep from '../ui/NextStep.vue';
 import FirstRing from './FirstRing.vue';
+import Welcome from './Welcome.vue';
 
 const fleet = useFleet();
 /** A host that has not reported yet may belong to a cluster. */
@@ -27,19 +27,6 @@ const ready = computed(
 );
 /** A connected host that cannot take a cluster of ours. */
 const foreign = computed(() => fleet.freeHosts.find((host) => host.connection.kind === 'connected') ?? null);
-
-const STEPS = [
-  {
-    title: 'Add a host',
-    words:
-      'A host is a Linux server that Ringmaster connects to over SSH. Nothing is installed without your approval. If the host is in a cluster, that cluster appears here.',
-  },
-  { title: 'Create a cluster on it', words: 'One host is enough to get started.' },
-  {
-    title: 'Drag other hosts onto the ring',
-    words: 'With three or more nodes, the cluster keeps running when one of them fails.',
-  },
-] as const;
 
 const labHosts = computed(() => fleet.hosts.filter(({ lab }) => lab));
 
@@ -73,20 +60,7 @@ function startingWords(host: HostView): string {
       </li>
     </ul>
   </EmptyState>
-  <EmptyState v-else-if="fleet.hosts.length === 0" :icon="Server" title="Welcome to Ringmaster">
-    <ol class="steps">
-      <li v-for="{ title, words } in STEPS" :key="title">
-        <strong class="step">{{ title }}</strong>
-        {{ words }}
-      </li>
-    </ol>
-    <template #action>
-      <NextStep /><TryDemo />
-      <Button :icon="FileCode2" data-testid="try-file" @click="goTo({ screen: 'configuration', rest: '' })"
-        >Open a corosync.conf</Button
-      >
-    </template>
-  </EmptyState>
+  <Welcome v-else-if="fleet.hosts.length === 0" />
   <Loading v-else-if="looking" text="Checking your hosts" />
   <EmptyState v-else :icon="Rotate3d" title="No cluster yet">
     <template v-if="ready !== null">
@@ -101,46 +75,11 @@ function startingWords(host: HostView): string {
 </template>
 
 <style scoped>
-.steps,
 .nodes {
   margin: var(--gap-3) 0 0;
   padding: 0;
   list-style: none;
   text-align: left;
-}
-
-.steps {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-4);
-  counter-reset: step;
-}
-
-.steps li {
-  position: relative;
-  padding-left: 36px;
-  counter-increment: step;
-}
-
-.steps li::before {
-  position: absolute;
-  top: 0;
-  left: 0;
-  width: 24px;
-  height: 24px;
-  border-radius: 50%;
-  background: var(--accent-soft);
-  color: var(--accent);
-  font: var(--type-s);
-  font-weight: 600;
-  line-height: 24px;
-  text-align: center;
-  content: counter(step);
-}
-
-.step {
-  display: block;
-  color: var(--text);
 }
 
 .nodes li {

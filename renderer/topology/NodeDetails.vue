@@ -74,9 +74,9 @@ const state = computed(() => ringStateOf(member));
         v-if="host !== null"
         size="s"
         :icon="ScrollText"
-        @click="goTo({ screen: 'timeline', rest: 'events', query: { node: host.host.name } })"
+        @click="goTo({ screen: 'timeline', rest: 'activity', query: { node: host.host.name } })"
       >
-        Events
+        Activity
       </Button>
       <Button
         v-if="canRemove(cluster)"

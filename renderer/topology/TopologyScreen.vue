@@ -22,6 +22,7 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { useJoining } from '../stores/joining.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { needsRepair } from '../stores/repair-offer.ts';
 import Button from '../ui/Button.vue';
 import { useHostDrag } from '../ui/drag-host.ts';
 import DragLabel from '../ui/DragLabel.vue';
@@ -206,7 +207,9 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           Update…
         </Button>
         <Menu :entries="() => (cluster === null ? [] : addNodeEntries(cluster))">
-          <Button variant="primary" :icon="Plus" data-testid="add-node">Add a node</Button>
+          <Button :variant="needsRepair(cluster) ? 'secondary' : 'primary'" :icon="Plus" data-testid="add-node"
+            >Add a node</Button
+          >
         </Menu>
         <Menu :entries="() => (cluster === null ? [] : clusterEntries(cluster))">
           <IconButton :label="`More actions for ${cluster.name}`" :icon="EllipsisVertical" data-testid="cluster-menu" />

@@ -32,7 +32,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             text: 'Show events',
             icon: ScrollText,
             run: () =>
-              goTo({ screen: 'timeline', rest: 'events', cluster: cluster.id, query: { node: host.host.name } }),
+              goTo({ screen: 'timeline', rest: 'activity', cluster: cluster.id, query: { node: host.host.name } }),
           },
         ];
   const ofRing: MenuEntry[] =

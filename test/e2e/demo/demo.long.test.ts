@@ -240,12 +240,12 @@ test('the timeline shows a new incident by itself, with its evidence and its rin
   await view.screenshot('timeline-4-lines');
 
   await page.evaluate("location.hash = '#/events?node=demo1&atLeast=notice'");
-  await page.getByTestId('events').getByRole('cell', { name: 'demo1', exact: true }).first().waitFor();
+  await page.getByTestId('event').getByText('demo1', { exact: true }).first().waitFor();
   assert.equal(await page.getByLabel('Severity').inputValue(), 'notice');
   await view.screenshot('timeline-5-events');
   await page.evaluate("location.hash = '#/log?text=spare1'");
-  await page.getByTestId('log').getByText('Join the cluster demo with spare1').first().waitFor();
-  assert.equal(await page.getByTestId('log-search').inputValue(), 'spare1');
+  await page.getByTestId('activity').getByText('Join the cluster demo with spare1').first().waitFor();
+  assert.equal(await page.getByTestId('activity-search').inputValue(), 'spare1');
 });
 
 test('one click saves a report and shows what it has', async () => {

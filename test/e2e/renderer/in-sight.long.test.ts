@@ -122,6 +122,16 @@ test('the help explains every screen from the manual, and its links lead to thei
   await screenshot('manual-command');
   const top = (await heading.boundingBox())?.y ?? -1;
   assert.ok(top > 0 && top < 200, `the heading is at ${top}`);
+  await page.getByRole('navigation').getByRole('link', { name: 'Hosts' }).click();
+  await page.getByRole('heading', { level: 1, name: 'Hosts' }).waitFor();
+  assert.ok(await heading.isVisible(), 'the manual stays open while the app is used');
+  await help.getByLabel('Search the manual').fill('token timeout');
+  await screenshot('manual-search');
+  await help
+    .getByRole('button', { name: /^Change the token timeout/ })
+    .first()
+    .click();
+  await manual.getByRole('heading', { name: 'Change the token timeout' }).waitFor();
   await page.keyboard.press('Escape');
   await help.getByRole('button', { name: 'Close help' }).click();
   await page.evaluate("location.hash = '#/topology'");
@@ -131,10 +141,10 @@ test('the help explains every screen from the manual, and its links lead to thei
 test('a node that was renamed has its new name in old events and in the Lab menu', async () => {
   const { page } = view;
   await page.evaluate("location.hash = '#/events'");
-  await page.getByRole('cell', { name: 'pve2', exact: true }).first().waitFor();
+  await page.getByTestId('event').getByText('pve2', { exact: true }).first().waitFor();
   served.show(renamed);
-  await page.getByRole('cell', { name: 'berlin2', exact: true }).first().waitFor();
-  assert.equal(await page.getByRole('cell', { name: 'pve2', exact: true }).count(), 0);
+  await page.getByTestId('event').getByText('berlin2', { exact: true }).first().waitFor();
+  assert.equal(await page.getByTestId('event').getByText('pve2', { exact: true }).count(), 0);
   await page.evaluate("location.hash = '#/topology'");
   await page.getByTestId('lab-menu').click();
   await page.getByRole('menuitem', { name: 'Kill berlin2 running, pve2 in the lab' }).waitFor();

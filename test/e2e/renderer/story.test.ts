@@ -308,14 +308,14 @@ describe('the main job', () => {
 
   test('the log has all that was done in the app and on a console, on every node', async () => {
     await goTo('Timeline');
-    await page.getByTestId('view-log').click();
-    const log = page.getByTestId('log');
+    await page.getByTestId('view-activity').click();
+    const log = page.getByTestId('activity');
     const entry = (title: RegExp) => log.getByRole('article').filter({ hasText: title }).first();
     await entry(runsAsRoot ? /Move the cluster from the bundled engine to Corosync/ : /Expect/).waitFor(seconds(20));
     await view.screenshot('11c-log');
     for (const title of [/Add spare1 to corosync\.conf/, /Join the cluster lab with spare1/, /Expect|without quorum/])
       await entry(title).waitFor(seconds(10));
-    await page.getByTestId('log-search').fill('undone');
+    await page.getByTestId('activity-search').fill('undone');
     await entry(/Expect/).waitFor({ state: 'detached', ...seconds(10) });
     await entry(/Apply corosync\.conf version/).click(seconds(10));
     await log
@@ -328,7 +328,8 @@ describe('the main job', () => {
   });
 
   test('events and hosts are there to read, and light suits it too', async () => {
-    await page.getByTestId('view-events').click();
+    await page.getByRole('button', { name: 'Clear', exact: true }).click();
+    await page.getByTestId('event').first().waitFor();
     await view.screenshot('11-events');
     await goTo('Hosts');
     await view.screenshot('12-hosts');

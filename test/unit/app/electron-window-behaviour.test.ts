@@ -214,3 +214,13 @@ test('the menu has copy, paste and About on every system', () => {
     );
   }
 });
+
+test('the tools for developers are under Help, and not under View', () => {
+  const ignore = (): void => undefined;
+  const menu = menuOf('linux', { files: fileMenu(null, []), goTo: ignore, openManual: ignore, showAbout: ignore });
+  const withTools = menu.filter((item) => /"(reload|toggleDevTools)"/.test(JSON.stringify(item)));
+  assert.deepEqual(
+    withTools.map(({ role }) => role),
+    ['help'],
+  );
+});

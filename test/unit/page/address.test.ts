@@ -24,14 +24,16 @@ test('an address without a cluster, or of an unknown screen, still opens', () =>
   assert.deepEqual(parseAddress(''), { ...none, screen: 'topology', rest: '' });
 });
 
-test('the addresses of the former pages Events and Log lead to their views of the timeline', () => {
+test('the addresses of the former pages Events and Log lead to the activity view', () => {
   assert.deepEqual(parseAddress('#/events?cluster=prod&node=pve3&atLeast=warning'), {
     screen: 'timeline',
-    rest: 'events',
+    rest: 'activity',
     cluster: 'prod',
-    query: { node: 'pve3', atLeast: 'warning' },
+    query: { node: 'pve3', atLeast: 'warning', show: 'events' },
   });
   assert.deepEqual(parseAddress('ringmaster://Log/?text=ann'), parseAddress('#/timeline/log?text=ann'));
+  assert.deepEqual(parseAddress('#/timeline/log?text=ann'), parseAddress('#/timeline/activity?text=ann&show=tasks'));
+  assert.deepEqual(parseAddress('#/timeline/events?source=pmxcfs'), parseAddress('#/timeline/activity?show=pmxcfs'));
 });
 
 test('a copied address is told from other text', () => {

@@ -5,13 +5,9 @@ import { useNow } from '../design/environment.ts';
 import Badge from '../ui/Badge.vue';
 import Name from '../ui/Name.vue';
 import type { Tone } from '../words/host-words.ts';
-import { clockTime, dayOf, isSameDay, wholeTime } from '../words/time.ts';
+import { clockTime, wholeTime } from '../words/time.ts';
 
-const { event, previousMs } = defineProps<{
-  event: HostEvent;
-  /** Time of the event above; null for the first. */
-  previousMs: number | null;
-}>();
+const { event } = defineProps<{ event: HostEvent }>();
 
 const tones: Readonly<Record<HostEvent['severity'], Tone>> = {
   info: 'quiet',
@@ -25,33 +21,24 @@ const now = useNow();
 const tone = computed<Tone>(() =>
   event.severity === 'error' && now.value - event.timeMs > RED_FOR_MS ? tones.warning : tones[event.severity],
 );
-const newDay = computed(() => !isSameDay(event.timeMs, previousMs ?? Date.now()));
 </script>
 
 <template>
-  <div v-if="newDay" class="day-heading" role="row">
-    <span role="cell">{{ dayOf(event.timeMs) }}</span>
-  </div>
-  <div class="event" role="row">
-    <time
-      class="time mono"
-      role="cell"
-      :datetime="new Date(event.timeMs).toISOString()"
-      :title="wholeTime(event.timeMs)"
-    >
+  <div class="event" data-testid="event">
+    <time class="time mono" :datetime="new Date(event.timeMs).toISOString()" :title="wholeTime(event.timeMs)">
       {{ clockTime(event.timeMs) }}
     </time>
-    <span class="severity" role="cell"><Badge :tone="tone">{{ event.severity }}</Badge></span>
-    <span class="node" role="cell"><Name :text="event.hostName" /></span>
-    <span class="source truncate" role="cell">{{ event.source }}</span>
-    <span class="message" role="cell">{{ event.message }}</span>
+    <span><Badge :tone="tone">{{ event.severity }}</Badge></span>
+    <span class="node"><Name :text="event.hostName" /></span>
+    <span class="message">{{ event.message }}</span>
+    <span class="source small-text">{{ event.source }}</span>
   </div>
 </template>
 
 <style scoped>
 .event {
   display: grid;
-  grid-template-columns: 64px 72px 104px 84px minmax(0, 1fr);
+  grid-template-columns: 64px 84px 104px minmax(0, 1fr) auto;
   gap: var(--gap-3);
   align-items: baseline;
   padding: 5px var(--gap-2);

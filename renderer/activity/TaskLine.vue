@@ -3,15 +3,12 @@ import { computed, ref } from 'vue';
 import type { Task, TaskOutcome } from '../../electron/host/api.ts';
 import Badge from '../ui/Badge.vue';
 import type { Tone } from '../words/host-words.ts';
-import { clockTime, dayOf, duration, wholeTime } from '../words/time.ts';
+import { clockTime, duration, wholeTime } from '../words/time.ts';
 import FoldMark from '../ui/FoldMark.vue';
+import Name from '../ui/Name.vue';
 
 /** One task of the log; its steps open on click. */
-const { task } = defineProps<{
-  task: Task;
-  /** The task above is of the same day. */
-  sameDay: boolean;
-}>();
+const { task } = defineProps<{ task: Task }>();
 
 /** These are past, and red is for what is wrong now. */
 const RESULT: Readonly<Record<TaskOutcome, { tone: Tone; text: string }>> = {
@@ -26,22 +23,19 @@ const open = ref(false);
 const result = computed(() => RESULT[task.outcome]);
 const steps = computed(() => task.steps ?? []);
 const took = computed(() => (task.endedMs === null ? null : duration(Math.max(0, task.endedMs - task.startedMs))));
-
-const originWords = (person: string, from: string | null, node: string): string =>
-  `${person}${from === null ? '' : ` from ${from}`}${node === '' ? '' : `, on ${node}`}`;
 </script>
 
 <template>
-  <h2 v-if="!sameDay" class="day-heading">{{ dayOf(task.startedMs) }}</h2>
   <article class="task" :data-outcome="task.outcome">
     <button type="button" class="head" :aria-expanded="open" @click="open = !open">
       <time class="time mono" :datetime="new Date(task.startedMs).toISOString()" :title="wholeTime(task.startedMs)">{{
         clockTime(task.startedMs)
       }}</time>
       <span class="result"><Badge :tone="result.tone">{{ result.text }}</Badge></span>
+      <span class="title"><Name :text="task.node" /></span>
       <span class="what">
         <span class="title">{{ task.title }}</span>
-        <span class="faint">{{ originWords(task.by, task.from, task.node) }}</span>
+        <span class="faint">{{ task.by }}{{ task.from === null ? '' : ` from ${task.from}` }}</span>
         <span v-if="task.detail !== '' && task.outcome !== 'done'" class="detail">{{ task.detail }}</span>
       </span>
       <FoldMark class="chevron" :open="open" />
@@ -66,7 +60,7 @@ const originWords = (person: string, from: string | null, node: string): string 
 
 .head {
   display: grid;
-  grid-template-columns: 64px 84px minmax(0, 1fr) 16px;
+  grid-template-columns: 64px 84px 104px minmax(0, 1fr) 16px;
   gap: var(--gap-3);
   align-items: baseline;
   width: 100%;
@@ -112,7 +106,7 @@ const originWords = (person: string, from: string | null, node: string): string 
   display: flex;
   flex-direction: column;
   gap: var(--gap-2);
-  padding: 0 var(--gap-2) var(--gap-3) calc(64px + 84px + 2 * var(--gap-3) + var(--gap-2));
+  padding: 0 var(--gap-2) var(--gap-3) calc(64px + 84px + 104px + 3 * var(--gap-3) + var(--gap-2));
   overflow-wrap: anywhere;
 }
 

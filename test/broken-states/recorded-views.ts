@@ -1,0 +1,45 @@
+/** The app's state for the recorded real clusters, for tests of the page. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { inspectionOf } from '../../agent/health/observation/inspection.ts';
+import type { ClusterView } from '../../electron/host/api.ts';
+import { emptyClusters } from '../../electron/host/fleet/clusters.ts';
+import { hostReportOf } from '../../electron/host/fleet/host-report.ts';
+import { adoptedCluster } from '../../electron/host/inspect/adopted-cluster.ts';
+import { withCapabilities } from '../e2e/invented-clusters.ts';
+import type { ClusterType } from './cluster.ts';
+import { loadRecordings, type Phase, type Recording } from './recording.ts';
+
+const loaded = new Map<ClusterType, Recording[]>();
+
+export function listRecordings(type: ClusterType): Recording[] {
+  const recordings = loaded.get(type) ?? loadRecordings(join(import.meta.dirname, '../fixtures/broken-states'), type);
+  loaded.set(type, recordings);
+  return recordings;
+}
+
+/** The cluster after the last frame. */
+export function viewOfPhase({ frames }: Phase): ClusterView | undefined {
+  const fleet = emptyClusters();
+  const states = frames.map(({ atMs, hosts, observations }) => {
+    const reports = observations.map(({ hostId, isLive, observation }) => hostReportOf(hostId, observation, isLive));
+    return fleet.update(reports, hosts, atMs);
+  });
+  const [state] = states.at(-1) ?? [];
+  const asked = (frames.at(-1)?.observations ?? [])
+    .filter(({ hostId }) => fleet.clusterOf(hostId) === state?.id)
+    .map(({ hostId, isLive, observation }) => ({
+      hostId,
+      name: hostId,
+      live: isLive,
+      facts: inspectionOf(observation),
+    }));
+  return state && withCapabilities({ ...state, adopted: adoptedCluster(asked, state.members) });
+}
+
+/** A healthy cluster in which the app was connected to all nodes. */
+export const findHealthyPhase = (type: ClusterType): Phase =>
+  listRecordings(type).find(({ restored }) => restored.frames.at(-1)?.observations.length === 3)?.restored ??
+  assert.fail(`no recording of ${type} has three hosts`);
+
+export const findHealthyView = (type: ClusterType): ClusterView => viewOfPhase(findHealthyPhase(type)) ?? assert.fail();

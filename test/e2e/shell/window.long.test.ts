@@ -1,0 +1,54 @@
+/** The window around the pages: its first screen, its alarm and its sidebar. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { openPage, type OpenPage } from '../app.ts';
+import { inventedSnapshot } from '../invented-clusters.ts';
+import { serveInvented } from '../serve-invented.ts';
+
+let served: Awaited<ReturnType<typeof serveInvented>>;
+let view: OpenPage;
+before(async () => {
+  served = await serveInvented(inventedSnapshot([], 0));
+  view = await openPage(served.address());
+});
+after(async () => {
+  await view?.close();
+  await served?.close();
+});
+
+test('an outage has one primary button, its alarm has two buttons, and the icon rail does not scroll sideways', async () => {
+  const { page } = view;
+  served.show(inventedSnapshot([{ name: 'prod', nodes: 3, off: [2, 3] }]));
+  await page.setViewportSize({ width: 1100, height: 700 });
+  await page.evaluate("location.hash = '#/topology'");
+  const alarm = page.getByTestId('cluster-trouble');
+  await alarm.getByRole('button', { name: 'Repair…' }).waitFor();
+  const why = alarm.getByRole('button', { name: 'Why?' });
+  assert.deepEqual(await alarm.getByRole('button').allInnerTexts(), ['Why?', 'Repair…']);
+  assert.deepEqual(await page.locator('main button.primary').allInnerTexts(), ['Repair…']);
+  const overflow = "(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)(document.querySelector('.sidebar'))";
+  assert.equal(await page.evaluate(overflow), 0);
+  await why.click();
+  await alarm.getByRole('button', { name: 'What happened?' }).click();
+  await page.waitForURL(/#\/timeline/);
+});
+
+test('the first screen offers an existing cluster first, and no page that would be empty', async () => {
+  const { page } = view;
+  served.show({ ...inventedSnapshot([], 0), offersDemo: true });
+  await page.setViewportSize({ width: 1440, height: 900 });
+  await page.evaluate("location.hash = '#/topology'");
+  await page.getByTestId('connect-cluster').waitFor();
+  await view.screenshot('look/welcome');
+  assert.deepEqual(await page.locator('.welcome strong').allInnerTexts(), [
+    'Connect to Proxmox VE or Pacemaker',
+    'Open a corosync.conf',
+    'Try the demo',
+    'Build a new cluster.',
+  ]);
+  const pages = await page.getByRole('navigation').locator('.text').allInnerTexts();
+  assert.deepEqual(pages, ['Topology', 'Configuration', 'Timeline', 'Hosts']);
+  await page.getByTestId('connect-cluster').click();
+  await page.getByLabel('Address', { exact: true }).waitFor();
+  await page.keyboard.press('Escape');
+});
