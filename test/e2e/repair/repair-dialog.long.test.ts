@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Locator } from 'playwright-core';
+import { finding } from '../../../agent/health/finding.ts';
+import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
 import type {
   ClusterView,
   OperationView,
@@ -132,6 +134,29 @@ test('fewer votes need a confirmation for each node, and are refused while one o
     started.map(([request, { confirmed }]) => [request, confirmed]),
     [[{ missingNodes: 'permanent' }, ['powered-off:n2', 'powered-off:n3']]],
   );
+});
+
+test('a cause without steps shows its commands, and a node that was not read is never called in order', async () => {
+  const { planRepair } = served.api;
+  const healthy = new SimulatedCluster('proxmox', 3);
+  const evidence = healthy.evidence();
+  const partial = { ...evidence, nodes: evidence.nodes.slice(0, 2) };
+  let findings = [finding('no-tree', 'error', '/etc/pve is not working on n3.', { nodes: ['n3'] })];
+  served.api.planRepair = async () => ({
+    ...withAssessedCauses(healthy.plan({}, partial), findings, partial),
+    id: '1',
+  });
+  await load(noQuorum);
+  await onAlarm().click();
+  await at('cause-finding').getByText('systemctl restart pve-cluster').waitFor();
+  await inAllLooks(view, 'repair-commands');
+  assert.deepEqual(await accessibilityProblems(view.page), []);
+  findings = [];
+  await at('repair-refresh').click();
+  await at('repair-dialog')
+    .getByText(/of the connected nodes are in order\. Not checked: n3\./)
+    .waitFor();
+  served.api.planRepair = planRepair;
 });
 
 test('the card on the overview opens the repair of its cluster', async () => {

@@ -179,6 +179,17 @@ describe('what is said of an adopted cluster', () => {
       assert.equal(whyNotChanged(survey as unknown as Survey), cluster.readOnly);
     }
   });
+  test('a change is refused after a reload without the quorum provider, and the refusal leads to the repair', () => {
+    const refusalWith = (cmap: string): string | null => {
+      const nodes = NAMES.map((name) => ({ name, facts: facts(name, name === 'db2' ? { cmap: said(cmap) } : {}) }));
+      const { manager, status } = facts('db1');
+      const survey = { manager, status, nodes: nodes.map((node, index) => ({ ...node, nodeId: index + 1 })) };
+      return whyNotChanged(survey as unknown as Survey);
+    };
+    assert.equal(refusalWith(recorded('knet.cmap')), null);
+    const refusal = refusalWith(recorded('knet.cmap').replace(/^quorum\.provider .*\n/m, ''));
+    assert.match(refusal ?? '', /db2 has reloaded a file without a quorum provider.*Repair/);
+  });
   test('a host that is off and last ran Corosync 2 does not make a cluster read-only', () => {
     const old = facts('db2', { 'corosync-version': said("Corosync Cluster Engine, version '2.4.6'") });
     const { cluster } = adopted([
