@@ -47,6 +47,9 @@ export const STOP_PMXCFS_PROCESS = `pkill -x pmxcfs
 for _ in $(seq 60); do pidof pmxcfs >/dev/null || break; sleep 0.5; done
 ! pidof pmxcfs >/dev/null || { echo 'pmxcfs did not stop.'; exit 1; }`;
 
+/** Fails while /etc/pve is mounted. A mount that comes later does not change the working directory, so no file of the cluster is touched. */
+export const ENTER_MOUNT_POINT = `! grep -q ' /etc/pve ' /proc/mounts && cd /etc/pve && [ "$(stat -c %d .)" = "$(stat -c %d /etc)" ]`;
+
 export const formatQnetdCommand = (hasSystemd: boolean): string =>
   `${hasSystemd ? 'systemctl unmask corosync-qnetd && systemctl enable corosync-qnetd || exit\n' : ''}${controlUnit('start', 'corosync-qnetd', hasSystemd)}`;
 
@@ -142,6 +145,10 @@ ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
     }
     case 'stop-local-pmxcfs':
       return STOP_PMXCFS_PROCESS;
+    case 'clear-mount-point':
+      return `${ENTER_MOUNT_POINT} || exit 0
+mkdir -p ${quote(`${context.backupDirectory}/mount-point`)} &&
+  find . -mindepth 1 -maxdepth 1 -exec mv --backup=numbered -t ${quote(`${context.backupDirectory}/mount-point`)} {} +`;
     case 'reload':
       return isAgent ? `${agent} service reload engine` : 'corosync-cfgtool -R';
     case 'publish-file': {

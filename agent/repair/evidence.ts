@@ -118,6 +118,8 @@ export interface NodeEvidence extends HostLogin {
   readonly services: Readonly<Partial<Record<ServiceName, ServiceEvidence>>>;
   /** pmxcfs runs without a cluster, as after `pmxcfs -l`. */
   readonly isLocalMode: boolean;
+  /** On Proxmox VE: what was written into /etc/pve while it was not mounted. pmxcfs does not start over it. */
+  readonly mountPointFiles?: readonly string[];
   readonly hasDlm: boolean;
   /** Set when the host has pcs 0.10.8 or later. `in-use` means that pcs is also authenticated to other nodes. */
   readonly pcs?: 'installed' | 'in-use';

@@ -1,10 +1,10 @@
 /** Finds the nodes on which a host name of the nodelist resolves wrongly. They get a line in /etc/hosts, and corosync.conf stays. */
-import { familyOf, plainAddress } from '../conf/address.ts';
+import { familyOf, plainAddress, specialOf } from '../conf/address.ts';
 import { isHostName } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { runtimeMembers } from '../health/readers/read-cmap.ts';
 import { quote } from '../shell-word.ts';
-import type { NodeEvidence } from './evidence.ts';
+import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import { listNodes, matchNodes, nodeNames, ownsAddress, type ListedNode, type Member } from './members.ts';
 import type { Findings } from './plan-types.ts';
 import { stepOn, type Step } from './step.ts';
@@ -51,13 +51,32 @@ function checkName(listedNode: ListedNode, hostname: string, members: readonly M
   });
 }
 
-export function findNameFixes(text: string, hosts: readonly NodeEvidence[]): NameFix[] {
-  const { members } = matchNodes(text, hosts);
-  return listNodes(text).flatMap((node) =>
+/** pmxcfs does not start unless the node's own name resolves to an address other than loopback. */
+function checkOwnName(member: Member, members: readonly Member[]): NameFix[] {
+  const { entry, name: hostname, node } = member;
+  const found = node.resolved.get(hostname);
+  const isUsable = (address = ''): boolean => familyOf(address) !== null && specialOf(address) !== 'loopback';
+  const isListed = node.hostsFile.split('\n').some((line) => hasName(line, hostname) && isUsable(wordsOf(line)[0]));
+  // Without any line, /etc/hosts was not read.
+  if (isRunning(node, 'pmxcfs') || isUsable(found) || isListed || node.hostsFile === '') return [];
+  const login = node.sshArguments.at(-1)?.replace(/^.*@/, '') ?? '';
+  const address = [findRightAddress(hostname, member, members), login, entry.addresses[0]?.address].find(
+    (candidate = '') => isUsable(candidate) && ownsAddress(node, candidate),
+  );
+  return address === undefined ? [] : [{ member, hostname, address, found, needsRestart: false }];
+}
+
+export function findNameFixes(text: string, { kind, nodes }: ClusterEvidence): NameFix[] {
+  const { members } = matchNodes(text, nodes);
+  const fixes = listNodes(text).flatMap((node) =>
     node.entry.addresses.flatMap(({ address }) =>
       familyOf(address) === null && isHostName(address) ? checkName(node, address, members) : [],
     ),
   );
+  const isFixed = (own: Member): boolean =>
+    fixes.some(({ hostname, member }) => member === own && hostname === own.name);
+  const rest = kind === 'proxmox' ? members.filter((member) => !isFixed(member)) : [];
+  return [...fixes, ...rest.flatMap((member) => checkOwnName(member, members))];
 }
 
 /** The host as it will be once its /etc/hosts is corrected. */

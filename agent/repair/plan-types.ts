@@ -94,6 +94,7 @@ export type RepairAction =
   | {
       readonly kind:
         | 'stop-local-pmxcfs'
+        | 'clear-mount-point'
         | 'wait-for-quorum'
         | 'wait-for-qdevice'
         | 'wait-for-pacemaker'

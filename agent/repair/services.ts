@@ -44,6 +44,16 @@ export function shouldEnable(
   return kind === 'proxmox' || members.some((other) => other.node.services[service]?.boot === 'enabled');
 }
 
+export const hasFilesInMountPoint = ({ node }: Member): boolean => (node.mountPointFiles?.length ?? 0) > 0;
+
+const describeMountPoint = ({ name, node }: Member): RepairCause => ({
+  kind: 'service-stopped',
+  nodes: [name],
+  title: `pve-cluster cannot mount /etc/pve on ${name}, because the directory is not empty`,
+  details: [`It contains ${listed(node.mountPointFiles ?? [])}, written while /etc/pve was not mounted.`],
+  advice: null,
+});
+
 /** True if the service states could not be read. The repair is then refused, and does not report the services as stopped or missing. */
 const areServicesUnknown = ({ node }: Member): boolean =>
   node.gaps.length > 0 && Object.keys(node.services).length === 0;
@@ -67,7 +77,7 @@ export function checkServices(
       const { node } = member;
       if (isRunning(node, service) || masked.includes(member) || isUnused(node, service) || node.isCleared)
         return false;
-      if (service === 'pmxcfs' && node.isLocalMode) return false;
+      if (service === 'pmxcfs' && (node.isLocalMode || hasFilesInMountPoint(member))) return false;
       if (service === 'corosync') return !isExplained(member);
       return service === 'pmxcfs' || isRunning(node, 'corosync');
     });
@@ -106,5 +116,5 @@ export function checkServices(
     disabled.length === 0
       ? []
       : [`The cluster does not start at boot on ${listed(nodeNames(disabled))}. The repair does not change that.`];
-  return { causes, blockers, notes };
+  return { causes: [...members.filter(hasFilesInMountPoint).map(describeMountPoint), ...causes], blockers, notes };
 }

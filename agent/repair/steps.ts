@@ -16,7 +16,7 @@ import type { Merge } from './merge.ts';
 import type { RepairAction, RepairStep } from './plan-types.ts';
 import type { QDeviceRepair } from './qdevice.ts';
 import type { Restarts } from './restarts.ts';
-import { describeService, shouldEnable } from './services.ts';
+import { describeService, hasFilesInMountPoint, shouldEnable } from './services.ts';
 import { commandOn, stepOn, type Step } from './step.ts';
 import { clearHaStep, planRejoinSteps, replaceDatabaseStep, type StraySteps } from './stray-steps.ts';
 import { findReference, listCopiedResources } from './strays.ts';
@@ -77,6 +77,7 @@ function listInstallations(decisions: Decisions): Task[] {
       listOutdated(decisions).filter((member) => !needsNewDatabase(member, evidence)),
       { kind: 'install-file' },
     ),
+    ...on(members.filter(hasFilesInMountPoint), { kind: 'clear-mount-point' }),
     ...services.flatMap((service) => [
       ...on(
         members.filter(({ node }) => node.services[service]?.boot === 'masked'),
@@ -290,6 +291,8 @@ function describeAction(action: RepairAction, { backupDirectory, evidence, key }
       return 'Wait until Corosync has loaded the nodelist';
     case 'stop-local-pmxcfs':
       return 'Stop pmxcfs in local mode';
+    case 'clear-mount-point':
+      return `Move the files of the unmounted /etc/pve to ${backupDirectory}/mount-point`;
     case 'reload':
       return 'Reload the configuration';
     case 'unmask':

@@ -48,7 +48,7 @@ export function surveyCluster(all: ClusterEvidence, choice: StrayChoice): Survey
 
 /** The names that must resolve depend on the file that is installed. */
 export function withNamesOf(text: string, survey: Survey): Survey {
-  const nameFixes = findNameFixes(text, survey.evidence.nodes);
+  const nameFixes = findNameFixes(text, survey.evidence);
   if (nameFixes.length === 0) return survey;
   const evidence = { ...survey.evidence, nodes: survey.evidence.nodes.map((node) => withNameFixes(node, nameFixes)) };
   return { ...survey, evidence, running: recoverRunningConfs(evidence), nameFixes };

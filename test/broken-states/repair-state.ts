@@ -35,7 +35,7 @@ const DATA: Readonly<Record<ClusterType, Record<'write' | 'hasMarker' | 'hasReso
     hasResources: `[ "$(grep -cE '<primitive.* id="(address|app|db|power)"' /var/lib/pacemaker/cib/cib.xml)" = 4 ]`,
   },
   proxmox: {
-    write: 'timeout 10 sh -c "echo 77 > /etc/pve/marker"',
+    write: 'timeout 10 sh -c "[ -e /etc/pve/.members ] && echo 77 > /etc/pve/marker"',
     hasMarker: 'timeout 10 grep -q 77 /etc/pve/marker',
     hasResources: `timeout 10 ls ${GUESTS.map(({ vmid }) => `/etc/pve/nodes/*/qemu-server/${vmid}.conf`).join(' ')} && grep -c ^vm /etc/pve/ha/resources.cfg | grep -qx 2`,
   },

@@ -56,6 +56,22 @@ describe('causes from public reports on Proxmox VE', { skip: whyNoHosts() }, () 
     for (const host of cluster.nodes) await host.runOnConsole('! systemctl is-enabled corosync-qdevice');
   });
 
+  test('pve-cluster cannot start over a file in /etc/pve, and without an address for its own name', async () => {
+    const { app, last } = session();
+    await last.runOnConsole(`set -e
+cat /root/.ssh/authorized_keys > /root/keys
+systemctl stop pve-cluster
+cp --remove-destination /root/keys /root/.ssh/authorized_keys
+echo kept > /etc/pve/notes
+sed '/hp3/s/^[^ ]*/127.0.1.1/' /etc/hosts > /root/hosts && cat /root/hosts > /etc/hosts`);
+    const { backupDirectory, causes } = await app.repair(['name-resolution', 'service-stopped']);
+    assert.match(causes.map(({ title }) => title).join(), /on hp3, because the directory is not empty/);
+    assert.equal(await last.runOnConsole(`cat ${backupDirectory}/mount-point/notes`), 'kept\n');
+    await last.runOnConsole(
+      `getent ahosts hp3 | grep -w ${last.address} && ${waitFor('touch /etc/pve/local/writable', 30)}`,
+    );
+  });
+
   test('a separated node is removed, and its copy of the HA configuration cannot start the guests', async () => {
     const { app, backend, first, last } = session();
     await pve.addGuests([{ vmid: 101, node: first, isHa: true }]);

@@ -3,7 +3,7 @@ import { WATCHDOG_SHELL } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/health/readers/sections.ts';
 import { pickQuestions } from '../../../../agent/inspect/observation/questions.ts';
 import { READ_CIB } from '../../../../agent/pacemaker/read-cib.ts';
-import { CIB_FILE } from '../../../../agent/repair/commands.ts';
+import { CIB_FILE, ENTER_MOUNT_POINT } from '../../../../agent/repair/commands.ts';
 import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
 import { DISK_FILE } from '../../../../agent/repair/file-causes.ts';
 import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../../../agent/repair/pve-database.ts';
@@ -68,6 +68,7 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
       dialect !== 'bundled' &&
       `[ -d /run/systemd/system ] && systemctl is-enabled pacemaker && grep -q '<primitive ' ${CIB_FILE}`,
     store: kind === 'proxmox' && PVE_STORE_SCRIPT,
+    'mount-point': kind === 'proxmox' && `${ENTER_MOUNT_POINT} && ls -A | head -n 5`,
     'whole-cib': kind === 'pacemaker' && READ_CIB,
     certificates: kind !== 'agent' && CERTIFICATES_SCRIPT,
     paused: kind !== 'agent' && "ps -eo state=,unit= 2>/dev/null | sed -n 's/^T *//p'",

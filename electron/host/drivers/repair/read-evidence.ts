@@ -232,6 +232,7 @@ export function readEvidence(
     key: readKey(answers, facts),
     inlineKeyDigest: digestInlineKey(facts.conf ?? ''),
     isLocalMode: pve?.isLocalMode === true,
+    mountPointFiles: linesOf(textOf(answers, 'mount-point') ?? '').map(visibleText),
     isCorosyncSilent: report === null && engine.state === 'unreadable',
     pausedUnits: Object.values(UNITS).filter((unit) =>
       linesOf(outputOf(answers, 'paused')).includes(`${unit}.service`),
