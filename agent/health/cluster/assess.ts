@@ -63,6 +63,9 @@ export function assessCluster<Host extends ObservedHost>(
     hosts: listed.length > 0 ? listed : reporters.map((host) => hostFacts(host, null)),
     nodes,
     partitions,
+    unlisted: hosts.flatMap(({ id, isLive, observation }) =>
+      isLive && !nodes.some(({ host }) => host?.id === id) ? observation : [],
+    ),
     hasHostList: entries !== undefined,
     change:
       operation ?? live.map(({ observation }) => describeTimer(observation)).find((text) => text !== null) ?? null,

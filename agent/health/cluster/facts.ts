@@ -3,6 +3,7 @@ import type { Deciding, Votes } from '../../quorum/failures.ts';
 import type { EngineStateFacts } from '../node/facts.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import type { Inspection } from '../observation/inspection.ts';
+import type { Observation } from '../observation/observation.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
 
@@ -90,6 +91,8 @@ export interface Facts {
   readonly hosts: readonly HostFacts[];
   readonly nodes: readonly AssessedNode[];
   readonly partitions: readonly Partition[];
+  /** Reachable hosts that still have the cluster's configuration, although the nodelist has lost them. */
+  readonly unlisted: readonly Observation[];
   /** False for a command, which knows only the nodes that it has asked. */
   readonly hasHostList: boolean;
   /** The change that the app or its rollback timers are making, as a title; null without one. */

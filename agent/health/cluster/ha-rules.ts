@@ -154,7 +154,10 @@ const proxmox: Rule<Facts> = (facts) => {
     ...findSilentLrms(facts, findLrmReports(hosts), ha.manager, nowS),
     ...findStoppedGuests(facts, ha, ha.manager),
   ];
-  if (nowS - (ha.manager.timestamp ?? 0) <= SILENT_S) return found;
+  const lacksCrm = ({ host, state }: Facts['nodes'][number]): boolean =>
+    state !== 'member' ||
+    (host?.isLive === true && /^(inactive|failed)$/.test(valueOf(host.observation.units)?.['pve-ha-crm']?.state ?? ''));
+  if (nowS - (ha.manager.timestamp ?? 0) <= SILENT_S && !facts.nodes.every(lacksCrm)) return found;
   const summary = 'No HA manager is active';
   const remedy = {
     ...HA_STATUS,

@@ -103,8 +103,10 @@ interface DoubleStart extends Pick<Placement, 'id' | 'nodes'> {
 }
 
 /** Two sightings count only if their times overlap. Otherwise the resource may just have moved in between. */
-export function findDoubleStarts(facts: Pick<Facts, 'nodes' | 'partitions'>): DoubleStart[] {
-  const seen = listSightings(facts).flatMap(({ placements, ...time }) =>
+export function findDoubleStarts(facts: Pick<Facts, 'nodes' | 'partitions' | 'unlisted'>): DoubleStart[] {
+  // HA recovers the guests of a node that was deleted from the nodelist, although they still run there.
+  const outside = facts.unlisted.flatMap((observation) => sightGuests(observation, hostnameOf(observation), []));
+  const seen = [...listSightings(facts), ...outside].flatMap(({ placements, ...time }) =>
     placements.map((placement) => ({ ...placement, ...time })),
   );
   return [...Map.groupBy(seen, ({ id }) => id)].flatMap(([id, all]): DoubleStart | [] => {

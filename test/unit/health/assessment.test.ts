@@ -179,6 +179,31 @@ test('Proxmox VE names a guest that HA has given up, and a stopped pve-ha-lrm', 
   assert.match(assess([...stopped, ...onProxmox().slice(1)]).health.headline, /pve-ha-lrm is not responding on db1,/);
 });
 
+test('no HA manager is active as soon as pve-ha-crm has stopped on every node', () => {
+  const stopped = { units: said('Id=pve-ha-crm.service\nLoadState=loaded\nActiveState=inactive\n') };
+  assert.deepEqual(idsOf(assess(onProxmox(stopped))), ['no-ha-manager']);
+  assert.deepEqual(idsOf(assess([...onProxmox(stopped).slice(0, 2), ...onProxmox().slice(2)])), []);
+});
+
+test('a guest runs twice when it still runs on a host that was deleted from the nodelist', () => {
+  const shorter = removeNode(conf, 3);
+  assert.ok(shorter.ok);
+  const cmap = said(recorded('knet.cmap').replace(/^nodelist\.node\.2\..*\n/gm, ''));
+  const files = { conf: said(shorter.value), 'tree-conf': said(shorter.value) };
+  const [first = assert.fail(), second = assert.fail()] = [1, 2].map((id) =>
+    facts(`db${id}`, {
+      ...proxmox({ guests: id === 1 ? 'vm:100' : '' }),
+      ...files,
+      cmap,
+      quorum: partition([1, 2], 2, id),
+    }),
+  );
+  const deleted = facts('db3', { ...proxmox({ guests: 'vm:100' }), quorum: partition([3]) });
+  const { findings, members } = assess([first, second, deleted]);
+  assert.equal(members.length, 2);
+  assert.equal(findings.find(({ id }) => id === 'running-twice')?.message, 'vm:100 is running twice: on db1 and db3.');
+});
+
 test('a broken /etc/pve/corosync.conf is not blamed on the files of the nodes', () => {
   const typo = said(conf.replace('}\n', ''));
   const messagesOf = (hosts: Inspection[]): string[] =>
