@@ -8,12 +8,14 @@ import {
   model,
   parse,
   plannedChanges,
+  setNodeKey,
 } from '../conf/index.ts';
 import { syntaxErrorOf, type Diagnostic, type Dialect } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { recoverRunningConf } from '../conf/running-conf.ts';
-import { fixSyntax } from '../health/observation/configured-cluster.ts';
+import { fixSyntax, shortName } from '../health/observation/configured-cluster.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
+import { matchNodes } from './members.ts';
 
 /** The first line of a file from which a repair has taken nodes for a moment (restarts.ts). */
 export const UNLISTED_NOTE = '# A repair is in progress. The full nodelist is in corosync.conf.repair.\n';
@@ -45,12 +47,29 @@ export function findErrors(text: string, evidence: ClusterEvidence): Diagnostic[
 
 const MAX_FIXES = 20;
 
+/** The editor cannot know the name that a node has lost. The host that has the node's address does. */
+function restoreName(text: string, { nodes }: ClusterEvidence): { text: string; fix: string } | null {
+  const names = model(parse(text)).nodelist.flatMap(({ name }) => name ?? []);
+  const nameless = matchNodes(text, nodes).members.find(({ entry }) => entry.name === null);
+  if (nameless === undefined || names.length === 0) return null;
+  const { hostname } = nameless.node;
+  const name = names.some((other) => other.includes('.')) ? hostname : shortName(hostname);
+  const named = setNodeKey(text, nameless.nodeId, 'name', name);
+  return named.ok ? { text: named.value, fix: `Name node ${nameless.nodeId} after its host, ${name}` } : null;
+}
+
 /** Applies the editor's quick fixes, one at a time. `fixes`: what they have changed besides the syntax. */
 export function fixErrors(text: string, evidence: ClusterEvidence): { text: string; fixes: string[] } {
   let fixed = fixSyntax(text, evidence.dialect);
   const fixes: string[] = [];
   while (fixes.length < MAX_FIXES && fixed.trim() !== '') {
     const errors = findErrors(fixed, evidence);
+    const named = errors.length > 0 && syntaxErrorOf(errors) === null ? restoreName(fixed, evidence) : null;
+    if (named !== null) {
+      fixed = named.text;
+      fixes.push(named.fix);
+      continue;
+    }
     const { fix = null, line } = syntaxErrorOf(errors) ?? errors.find((error) => error.fix !== null) ?? {};
     if (fix === null) break;
     fixed = applyEdits(fixed, fix.edits);

@@ -104,6 +104,21 @@ test('a rebuilt node is not cleared while its guests are unknown, or while it ha
   );
 });
 
+test('a node that has lost its name in every file gets the name of the host with its address', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  const nameless = cluster.conf.replace('name: n2', '#ame: n2');
+  for (const node of cluster.nodes) {
+    cluster.stop(node);
+    Object.assign(node, { disk: nameless, shared: nameless });
+  }
+  const { blockers, conf } = cluster.plan(
+    {},
+    cluster.evidence(() => ({ startCheck: null })),
+  );
+  assert.deepEqual(blockers, []);
+  assert.match(conf.text, /^ +name: n2$/m);
+});
+
 test('a host that forms a cluster with other hosts is never changed', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
   FAULTS.reinstalled(cluster, cluster.node(2));
