@@ -51,12 +51,13 @@ const describePlan = ({ blockers, causes, steps }: ReviewedRepair): string =>
     ' | ',
   );
 
-const isHealthy = (type: ClusterType, nodes: readonly NodeReading[]): boolean =>
-  nodes.every(({ corosync, timedOut }) => timedOut.length === 0 && corosync?.members.length === NODES.length) &&
-  findProblems(type, nodes).length === 0;
-
 const runsHaGuests = (nodes: readonly NodeReading[]): boolean =>
   GUESTS.every(({ isHa, vmid }) => !isHa || nodes.some(({ running }) => running.includes(`vm:${vmid}`)));
+
+const isHealthy = (type: ClusterType, nodes: readonly NodeReading[]): boolean =>
+  nodes.every(({ corosync, timedOut }) => timedOut.length === 0 && corosync?.members.length === NODES.length) &&
+  findProblems(type, nodes).length === 0 &&
+  (type === 'pcs' || runsHaGuests(nodes));
 
 async function planRepair({ app }: FreshApp): Promise<{ clusterId: string; plan: ReviewedRepair }> {
   const [cluster] = app.snapshot().clusters.toSorted((a, b) => b.members.length - a.members.length);
@@ -140,7 +141,7 @@ export async function repairState(
     log('rebooted');
     const isBack = async (): Promise<boolean> => {
       ({ nodes } = await readTools(target));
-      return isHealthy(type, nodes) && (type === 'pcs' || runsHaGuests(nodes));
+      return isHealthy(type, nodes);
     };
     if (!(await until(isBack, BOOT_MS, 4000))) harm.push('it does not survive a reboot');
     harm.push(...findDoubleStarts(nodes).map((id) => `${id} runs twice`));

@@ -106,7 +106,9 @@ test('a rebuilt node is not cleared while its guests are unknown, or while it ha
 
 test('a node that has lost its name in every file gets the name of the host with its address', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
-  const nameless = cluster.conf.replace('name: n2', '#ame: n2');
+  // Corosync requires names only with several links.
+  const twoLinks = cluster.conf.replace(/ring0_addr: 192\.0\.2\.(\d)/g, '$&\n    ring1_addr: 198.51.100.$1');
+  const nameless = twoLinks.replace('name: n2', '#ame: n2');
   for (const node of cluster.nodes) {
     cluster.stop(node);
     Object.assign(node, { disk: nameless, shared: nameless });
