@@ -47,7 +47,7 @@ describe('an operation in the drawer', () => {
       remedies.map(({ to }) => [to.screen, to.rest]),
       [
         ['configuration', '14'],
-        ['timeline', 'events'],
+        ['timeline', 'activity'],
       ],
     );
   });
