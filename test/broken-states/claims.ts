@@ -97,7 +97,10 @@ function checkPresence(
 function checkQuorum({ cluster: { islands, quorum }, sources }: Evidence): string[] {
   const rings = ringsOf(sources);
   const counts = rings.flatMap(({ votes }) => votes ?? []);
-  const isQuorate = counts.some((votes) => votes.isQuorate);
+  // corosync-quorumtool fails after a reload without a quorum provider. Pacemaker and pmxcfs still know their quorum.
+  const isQuorate = sources.some(({ corosync, pacemaker, proxmox }) =>
+    corosync?.votes === null ? (pacemaker ?? proxmox)?.isQuorate === true : corosync?.votes.isQuorate === true,
+  );
   // On Proxmox VE the app may count a node without /etc/pve as not quorate.
   const isWritable = sources.some(
     ({ corosync, pacemaker, proxmox }) =>

@@ -50,6 +50,7 @@ interface Corosync {
 
 interface Pacemaker {
   readonly dc: string | null;
+  readonly isQuorate: boolean;
   readonly online: readonly string[];
   readonly isInMaintenance: boolean;
   /** One for each instance. */
@@ -139,6 +140,7 @@ function parsePacemaker(xml: string): Pacemaker | null {
   const nodes = findAll(xml, /(<node name="[^"]*" id="[^"]*" online=.*)/g);
   return {
     dc: find(xml, /<current_dc present="true".* name="([^"]*)"/),
+    isQuorate: /<current_dc .* with_quorum="true"/.test(xml),
     online: nodes
       .filter((node) => / online="true".* pending="false" unclean="false"/.test(node))
       .map((node) => attribute(node, 'name')),

@@ -21,6 +21,11 @@ systemctl reload ssh`;
 /** watchdog-mux keeps writing to the deleted file, and no node is reset. A reset would take minutes, and end the state. */
 const DISCONNECT_WATCHDOG = `${waitFor('rm /var/lib/watchdog-device', 20)} 2> /dev/null`;
 
+/** The reset that is left out would also delete this directory. While it exists, watchdog-mux refuses to start again. */
+const FORGET_EXPIRED_WATCHDOG = `mkdir -p /etc/systemd/system/watchdog-mux.service.d
+printf '[Service]\\nExecStopPost=-/bin/rmdir /run/watchdog-mux.active\\n' > /etc/systemd/system/watchdog-mux.service.d/no-reset.conf
+systemctl daemon-reload`;
+
 /** A clean stop of the HA services waits for the master, and a kill alone makes systemd restart pmxcfs. */
 const kill = (units: string): string => `
 systemctl kill --signal=KILL ${units} 2> /dev/null
@@ -55,7 +60,7 @@ async function saveIntactCluster(cluster: PveCluster): Promise<void> {
   const { nodes } = cluster;
   const [first] = nodes;
   const runOnAll = (script: string) => Promise.all(nodes.map((host) => host.runOnConsole(script)));
-  await runOnAll(`${ADD_SPARE_KEYS}\n${PREPARE_NODE}`);
+  await runOnAll(`${ADD_SPARE_KEYS}\n${FORGET_EXPIRED_WATCHDOG}\n${PREPARE_NODE}`);
   await cluster.addGuests(
     GUESTS.flatMap((guest) => nodes.filter(({ name }) => name === guest.node).map((node) => ({ ...guest, node }))),
   );
