@@ -4,6 +4,7 @@ import { applyEdits } from './edits.ts';
 import { parse, parseUncached, type ConfDocument } from './syntax.ts';
 import { checkCharacters, explainByCharacters } from './rules/characters.ts';
 import { checkRings, forCorosync2 } from './rules/corosync2.ts';
+import { checkAddressPatterns } from './rules/address-patterns.ts';
 import { checkAddresses } from './rules/addresses.ts';
 import { checkBraces } from './rules/braces.ts';
 import { checkLines, checkNames, checkTrailing, wrongLineEnds } from './rules/lines.ts';
@@ -16,6 +17,7 @@ import { explainByPastedLines } from './rules/pasted-lines.ts';
 import { checkProxmox } from './rules/proxmox.ts';
 import { checkQDevice } from './rules/qdevice.ts';
 import { checkQuorum } from './rules/quorum.ts';
+import { checkRecommendations } from './rules/recommendations.ts';
 import { mergeRepeats } from './rules/repeats.ts';
 import type { Diagnostic, Dialect, Environment, Fix, Mistake, Report, Subject } from './rules/report.ts';
 import { checkRequired } from './rules/required.ts';
@@ -48,6 +50,7 @@ const FILE_RULES = [
   checkRequired,
   checkNodes,
   checkAddresses,
+  checkAddressPatterns,
   checkTotem,
   checkTimers,
   checkDotted,
@@ -57,6 +60,7 @@ const FILE_RULES = [
   checkRings,
   checkEnvironment,
   checkProxmox,
+  checkRecommendations,
 ];
 
 /** The fixes to try when the first fix of a finding would cause another error. */
@@ -75,7 +79,8 @@ export function collector(): { readonly found: Diagnostic[]; readonly report: Re
         key: 'key' in at ? at.key : null,
         // Messages quote the file, which may contain characters that change the direction of the text around them.
         message: visibleText(message),
-        why: visibleText(why),
+        // A reload accepts such a file, so the text says when it is rejected.
+        why: visibleText(timeBomb ? why.replace(/rejects the file(?=[.:])/, '$& at startup') : why),
         fix,
         timeBomb: timeBomb && severity === 'error',
         ...(rejectedBy !== undefined && { rejectedBy }),
@@ -91,12 +96,13 @@ export interface DiagnoseOptions {
   readonly dialect?: Dialect;
   readonly environment?: Environment;
   readonly proxmox?: boolean;
+  readonly pacemaker?: boolean;
   readonly hasTree?: boolean;
 }
 
 function subjectOf(document: ConfDocument, options: DiagnoseOptions): Subject {
   const { dialect = 'corosync3', environment = null, proxmox = false, hasTree = dialect === 'bundled' } = options;
-  return { document, dialect, environment, proxmox, hasTree };
+  return { document, dialect, environment, proxmox, pacemaker: options.pacemaker === true, hasTree };
 }
 
 /** In characters. Testing a fix validates the whole file again, and the editor validates at every keystroke. */
@@ -134,8 +140,11 @@ const countOf = (found: readonly Diagnostic[], wanted: string): number =>
   found.filter(({ rule }) => rule === wanted).length;
 
 function hasNewError(before: readonly Diagnostic[], after: readonly Diagnostic[]): boolean {
-  const old = before.filter(({ severity }) => severity === 'error');
-  const errors = after.filter(({ severity }) => severity === 'error');
+  // Corosync accepts one address on two links, but no fix may leave a node with that.
+  const isHarmful = ({ rule, severity }: Diagnostic): boolean =>
+    severity === 'error' || rule === 'address-on-two-links';
+  const old = before.filter(isHarmful);
+  const errors = after.filter(isHarmful);
   return errors.some(({ rule }) => countOf(errors, rule) > countOf(old, rule));
 }
 
@@ -172,8 +181,24 @@ function runRules(subject: Subject): Diagnostic[] {
     ['name-not-stored', 'strange-character', 'text-after-brace'].includes(rule);
   if (found.some(isSyntaxError)) return found.filter((finding) => isSyntaxError(finding) || mayBeCause(finding));
   for (const check of FILE_RULES) check(subject, report);
-  return found;
+  // The findings for Proxmox VE say that Corosync accepts the line, which is untrue where Corosync has an error of its own.
+  const rejected = new Set(found.flatMap((finding) => (isRejection(finding) ? finding.line : [])));
+  return found.filter(({ line, rejectedBy }) => rejectedBy !== 'Proxmox VE' || !rejected.has(line));
 }
+
+/** With these errors Corosync starts, and the cluster does not work. */
+const NOT_CHECKED_BY_COROSYNC = new Set([
+  'address-twice',
+  'address-unreachable',
+  'knet-mtu',
+  'name-twice',
+  'quorum-out-of-reach',
+  'votes-none',
+]);
+
+/** Does Corosync itself refuse the file for this finding? */
+export const isRejection = ({ rejectedBy, rule, severity }: Diagnostic): boolean =>
+  severity === 'error' && rejectedBy === undefined && !NOT_CHECKED_BY_COROSYNC.has(rule);
 
 /** The findings that need only a line and its section, also those that `diagnose` holds back behind a syntax error. For Corosync 3. */
 export function findingsOfLines(text: string): Diagnostic[] {

@@ -1,7 +1,7 @@
 /** Finds out which program a corosync.conf was written for. Corosync 2 and 3 read the same syntax, and differ in their keys. */
 import { visibleText } from '../visible-text.ts';
 import { storedEntries } from './cmap.ts';
-import { findEngineErrors, syntaxErrorOf } from './diagnose.ts';
+import { findEngineErrors, isRejection, syntaxErrorOf } from './diagnose.ts';
 import { remembered } from './remembered.ts';
 import { isNewKey, OLD_SECTIONS } from './rules/corosync2.ts';
 import type { Diagnostic, Dialect } from './rules/report.ts';
@@ -32,7 +32,8 @@ function signOfTwo(document: ConfDocument): { readonly words: string; readonly a
   return section && { words: `a ${section.name} section`, at: nameRange(section) };
 }
 
-const errorsOf = (text: string, dialect: Dialect): Diagnostic[] => findEngineErrors(text, { dialect });
+const errorsOf = (text: string, dialect: Dialect): Diagnostic[] =>
+  findEngineErrors(text, { dialect }).filter(isRejection);
 
 /** Returns the dialect and the reason for it, as a clause such as "because it has rrp_mode: passive". */
 export const recogniseDialect = remembered((text): { readonly dialect: Dialect; readonly why: string } => {

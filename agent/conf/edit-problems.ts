@@ -7,23 +7,23 @@ import type { ConfFacts } from './facts.ts';
 import { diagnoseMachines } from './machines/diagnose-machines.ts';
 import type { Machine } from './machines/machine.ts';
 import { refusalErrors } from './refusals/refusals.ts';
-import type { Diagnostic } from './rules/report.ts';
+import type { Diagnostic, Environment } from './rules/report.ts';
 
 /** An error waits for the next start only when a reload takes the file, and takes that line without harm. */
-export const besideReload = (found: readonly Diagnostic[], ofReload: readonly Diagnostic[]): Diagnostic[] =>
+const besideReload = (found: readonly Diagnostic[], ofReload: readonly Diagnostic[]): Diagnostic[] =>
   found.map((problem) =>
     ofReload.some(({ rule, line }) => rule === 'reload-refused' || line === problem.line)
       ? { ...problem, timeBomb: false }
       : problem,
   );
 
-/** All problems of a draft. A line with an error gets no warning about the effect of applying it. */
+/** The problems of the text, of its hosts and of its consequences; review.ts adds the rest. A line with an error gets no warning about the effect of applying it. */
 export function editProblems(
   text: string,
-  facts: ConfFacts & { readonly machines?: readonly Machine[] },
+  facts: ConfFacts & { readonly machines?: readonly Machine[]; readonly environment?: Environment },
 ): Diagnostic[] {
-  const { running, dialect, hasTree, proxmox = false, machines = [] } = facts;
-  const ofText = diagnose(text, { dialect, proxmox, hasTree });
+  const { running, dialect, machines = [] } = facts;
+  const ofText = diagnose(text, facts);
   // The editor marks the place of a missing brace, so the line that Corosync would name adds nothing.
   if (syntaxErrorOf(ofText) !== null) return ofText.filter(({ rule }) => rule !== 'section-open-at-end');
   if (running === null) return ofText;

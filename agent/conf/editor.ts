@@ -17,11 +17,14 @@ import { machineValues } from './machines/complete.ts';
 import type { Machine } from './machines/machine.ts';
 import { nodeOf } from './model.ts';
 import { type NewNode, newConf } from './edits.ts';
+import { buildSnippet } from './snippets.ts';
 
 export interface Completion {
   readonly label: string;
   readonly detail: string;
   readonly insert: string;
+  /** `insert` has the snippet syntax of VS Code. */
+  readonly isSnippet?: true;
   /** The column from which it replaces the rest of the line. Without it, it replaces the word before the cursor. */
   readonly from?: number;
 }
@@ -74,7 +77,7 @@ export function completions(
   const below = Object.entries(SECTIONS).filter(([path]) => parentOf(path) === section.path);
   const sections = below.map(([path, detail]) => {
     const name = path.split('.').at(-1) ?? path;
-    return { label: `${name} { }`, detail, insert: `${name} {\n  \n}` };
+    return { label: `${name} { }`, detail, insert: buildSnippet(text, path), isSnippet: true } as const;
   });
   return [...keys, ...sections];
 }
@@ -205,15 +208,23 @@ export function foldings(
   return [...sections, ...comments.filter(({ line, endLine }) => endLine > line)];
 }
 
-const STEP = '  ';
+/** The most common indentation in the outermost sections, or two blanks. */
+export function detectIndent(text: string): string {
+  const { lines, root } = parse(text);
+  const indents = root.sections
+    .flatMap(({ entries, sections }) => [...entries, ...sections])
+    .flatMap(({ line }) => /^(?:\t| {2,8})(?=\S)/.exec(lines[line - 1]?.text ?? '') ?? []);
+  return [...Map.groupBy(indents, (indent) => indent)].sort(([, a], [, b]) => b.length - a.length)[0]?.[0] ?? '  ';
+}
 
-/** Formats a file: two blanks per level, `key: value`, one empty line between sections. Comments and order stay. */
+/** Formats a file: its own indentation, `key: value`, one empty line between sections. Comments and order stay. */
 export function format(text: string): string {
   const ending = text.includes('\r\n') ? '\r\n' : '\n';
+  const step = detectIndent(text);
   const out: string[] = [];
   let level = 0;
   let last: Line['kind'] | null = null;
-  const put = (line: string): void => void out.push(line === '' ? '' : STEP.repeat(level) + line);
+  const put = (line: string): void => void out.push(line === '' ? '' : step.repeat(level) + line);
   for (const line of parse(text).lines) {
     const words = line.text.trim();
     if (line.kind === 'blank') {

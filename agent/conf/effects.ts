@@ -6,10 +6,11 @@
 import { afterFailures, type Votes } from '../quorum/failures.ts';
 import { bundledTransport, derivedValues, standardOf } from './defaults.ts';
 import { cmapOf } from './cmap.ts';
-import { type Change, editOf, isKeyOf, sentenceOf } from './difference.ts';
+import { type Change, type Edit, editOf, isKeyOf, sentenceOf } from './difference.ts';
 import type { ConfFacts, KnownMember, KnownRing } from './facts.ts';
 import { BUNDLED_KEYS, isBundledKey, keyFact, WHOLE_RESTART_KEYS } from './keys.ts';
 import { linksOf, model, wholeNumber } from './model.ts';
+import { perDocument } from './remembered.ts';
 import type { Diagnostic, Dialect } from './rules/report.ts';
 import { type ConfDocument, type Range, entryAt, parse } from './syntax.ts';
 import { votingOf } from './voting.ts';
@@ -50,10 +51,20 @@ const QDEVICE: Outcome = {
     'corosync-qdevice reads this setting only at startup, so applying the change restarts that service on every node.',
 };
 
+/** Several parts of a review ask for the same changes at every key. */
+const plannedByDialect = perDocument((_edit: Edit) => new Map<Dialect, readonly PlannedChange[]>());
+
 /** The changes from the running file to a new one. */
 export function plannedChanges(before: string, after: string, dialect: Dialect = 'corosync3'): PlannedChange[] {
-  const documents = { before: parse(before), after: parse(after) };
-  const { changes } = editOf(documents.before, documents.after);
+  const edit = editOf(parse(before), parse(after));
+  const known = plannedByDialect(edit);
+  const planned = known.get(dialect) ?? planChanges(edit, dialect);
+  known.set(dialect, planned);
+  return [...planned];
+}
+
+function planChanges(documents: Edit, dialect: Dialect): PlannedChange[] {
+  const { changes } = documents;
   const outcomes = changes.map((change) => (dialect === 'bundled' ? bundledOutcome : outcomeOf)(change, documents));
   // qnetd refuses a client whose settings differ from those of the others, so the nodes cannot restart one by one.
   const restartsTogether = outcomes.includes(QDEVICE) && outcomes.some(({ effect }) => effect === 'rolling-restart');
@@ -189,6 +200,8 @@ function interfaceOutcome(change: ValueChange, { before, after }: Documents): Ou
   }
 }
 
+export const SECOND_RELOAD = 'If you install the file manually, run "corosync-cfgtool -R" twice.';
+
 /**
  * A reload derives knet's ping timers from the token that ran before it, so they lag one reload behind (measured on 3.1.7).
  * Corosync has fixed that after 3.1.10, in commit 29206cdf.
@@ -206,7 +219,7 @@ function tokenOutcome({ before, after }: Documents): Outcome {
     if (stale.length > 0)
       return {
         ...LIVE,
-        advice: `Corosync up to 3.1.10 keeps the ping timers derived from the old token timeout until its next reload or restart: ${stale.join(', ')}. To update them, run "corosync-cfgtool -R" once after you keep the change.`,
+        advice: `Corosync up to 3.1.10 keeps the ping timers derived from the old token timeout until its next reload or restart: ${stale.join(', ')}. ${SECOND_RELOAD}`,
       };
   }
   return LIVE;
@@ -333,8 +346,8 @@ export function reloadFindings(running: string, text: string, dialect: Dialect =
         return [
           made(
             'reload-refused',
-            `${sentence} A running cluster rejects this change.`,
-            `The reload fails, so no change in this file takes effect until ${WHO_RESTARTS[effect]}.`,
+            `${sentence} This requires a restart.`,
+            `A reload fails, so no change in this file takes effect until ${WHO_RESTARTS[effect]}.`,
           ),
         ];
       case 'destroys':

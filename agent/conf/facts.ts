@@ -1,6 +1,7 @@
 /** The facts that are known about a cluster while its corosync.conf is edited. No rule draws a conclusion from a missing fact. */
 import type { Votes } from '../quorum/failures.ts';
 import type { Dialect } from './rules/report.ts';
+import type { FencingSetup } from './watchdogs/fencing-setup.ts';
 
 /** A watchdog that resets its node when that has lost quorum. */
 export interface ArmedWatchdog {
@@ -48,4 +49,5 @@ export interface ConfFacts {
   readonly joining?: readonly number[] | undefined;
   /** The armed one with the shortest timeout. */
   readonly watchdog?: ArmedWatchdog | null | undefined;
+  readonly fencing?: FencingSetup | undefined;
 }

@@ -1,7 +1,6 @@
 /** The language of corosync.conf. Pure: the same code runs on a node, in the app and in the page. */
 export { networkOf, plainAddress } from './address.ts';
 export type { Advice } from './advice/advice.ts';
-export { reviewDesign } from './advice/review-design.ts';
 export { cmapOf, multicastGroup } from './cmap.ts';
 export {
   ACK_PORT,
@@ -22,6 +21,7 @@ export type { ConfFacts } from './facts.ts';
 export { quorumWithout } from './voting.ts';
 export {
   completions,
+  detectIndent,
   foldings,
   format,
   hover,
@@ -52,10 +52,9 @@ export {
   withoutVersion,
 } from './edits.ts';
 export { encryptionOf, protect, protectionOf, type Protection } from './encryption.ts';
-export { isSilent, plannedChanges, reloadFindings, type Effect } from './effects.ts';
+export { isSilent, plannedChanges, type Effect } from './effects.ts';
 export { isFlag, type KeyFact } from './key-facts.ts';
 export { isBundledKey, keysOf } from './keys.ts';
-export { besideReload, editProblems } from './edit-problems.ts';
 export { isHostName, machineScript, readMachine } from './machines/ask-machine.ts';
 export { diagnoseMachines, findLoadFaults, refusalOf } from './machines/diagnose-machines.ts';
 export { roundTripsOf, withPrefixes, type Machine } from './machines/machine.ts';
@@ -68,7 +67,8 @@ export { hasRingKeys, isOldDialect, rrpToKnet } from './rings-to-links.ts';
 export { logFolderOf, namesToResolve, pathsToLookAt } from './rules/environment.ts';
 export { LIMITS } from './rules/limits.ts';
 export type { Diagnostic, Dialect, Environment, PathFact } from './rules/report.ts';
+export { reviewChange, type Review, type ReviewFacts } from './review.ts';
 export { remembered } from './remembered.ts';
 export { parse, print } from './syntax.ts';
-export { dialectWarning, isFromProxmox, recogniseDialect } from './dialect.ts';
+export { isFromProxmox, recogniseDialect } from './dialect.ts';
 export { confTextOf, MAX_CONF_BYTES } from './bytes.ts';

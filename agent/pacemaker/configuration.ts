@@ -1,6 +1,6 @@
 /** Reads Pacemaker's configuration (its CIB), the only place where high availability is stored. Pure. */
 import type { Element } from '@xmldom/xmldom';
-import { secondsOf } from './fencing/sbd.ts';
+import { isTrue, secondsOf } from '../conf/watchdogs/pacemaker-values.ts';
 import type { FenceDevice, HaFencing, HaRule } from './ha-state.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
@@ -108,12 +108,6 @@ function onlyNodes(constraint: Element): string[] | null {
   const joinsAll = parts.length === 1 || valueOf(rule, 'boolean-op') !== 'or';
   return isOurs && joinsAll && parts.length > 0 ? parts.map((part) => valueOf(part, 'value')) : null;
 }
-
-/** Reads a truth value as Pacemaker does (crm_str_to_boolean in lib/common/strings.c). */
-export const isTrue = (value: string | undefined, otherwise: boolean): boolean => {
-  if (/^(?:true|on|yes|y|1)$/i.test(value ?? '')) return true;
-  return /^(?:false|off|no|n|0)$/i.test(value ?? '') ? false : otherwise;
-};
 
 /** Since Pacemaker 3.0.2 the options are called fencing-enabled and so on. */
 export const fencingOption = ({ properties }: Configuration, name: string): string | undefined =>

@@ -5,7 +5,8 @@ import type { CibOptions, NodeStandby } from '../health/observation/observation.
 import { ifExists } from '../health/readers/sections.ts';
 import { CONFIGURATION_FILE } from '../os/pacemaker-note.ts';
 import { quote } from '../shell-word.ts';
-import { configurationIn, fencingOption, isTrue, pairsIn } from './configuration.ts';
+import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
+import { configurationIn, fencingOption, isDevice, pairsIn } from './configuration.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 /** The time limit for a question that reads the CIB, in seconds. */
@@ -17,8 +18,13 @@ const LOAD_CIB = `{ command -v cibadmin && pidof pacemakerd; } >/dev/null && cib
 /** Prints the CIB of the running Pacemaker, or else the file on the disk. Exits with NO_FILE without one. It may hold passwords. */
 export const READ_CIB = `${LOAD_CIB}\nprintf '%s\\n' "$cib"`;
 
-const PUBLIC_NAMES =
-  '(stonith-|fencing-|pcmk_host_)[a-z-]*|have-watchdog|cluster-name|maintenance-mode|(ringmaster-)?standby|ip|ipv6addr';
+const FENCING_PROPERTIES = '(stonith-|fencing-)[a-z-]*|no-quorum-policy|priority-fencing-delay|concurrent-fencing';
+const DEVICE_OPTIONS =
+  'pcmk_(delay_base|delay_max|reboot_timeout|monitor_retries|action_limit)|action|method|delay|power_timeout';
+const PUBLIC_NAMES = `${FENCING_PROPERTIES}|${DEVICE_OPTIONS}|pcmk_host_[a-z-]*|have-watchdog|cluster-name|maintenance-mode|(ringmaster-)?standby|ip|ipv6addr`;
+
+const pick = (pairs: ReadonlyMap<string, string>, names: string): Record<string, string> =>
+  Object.fromEntries([...pairs].filter(([name]) => new RegExp(`^(${names})$`).test(name)));
 
 /** Gets one tag on each line, without its "<". The history of the resources is left out, because it is most of a large CIB. */
 const FILTER = `1d; /^\\/?lrm/d; /^nvpair .*name="(${PUBLIC_NAMES})"/!s/[[:space:]]value=("[^"]*"|'[^']*')//; s/^/</`;
@@ -48,6 +54,15 @@ export function summarizeCib(text: string): CibSummary {
     options: {
       maintenanceMode: configuration.properties.get('maintenance-mode') ?? '',
       isFencingEnabled: isTrue(fencingOption(configuration, 'enabled'), true),
+      fencing: {
+        properties: pick(configuration.properties, FENCING_PROPERTIES),
+        devices: configuration.primitives.filter(isDevice).map(({ agent, id, options }) => ({
+          id,
+          agent: agent.slice('stonith:'.length),
+          options: pick(options, DEVICE_OPTIONS),
+        })),
+        hasDlm: configuration.primitives.some(({ agent }) => agent.endsWith(':controld')),
+      },
     },
     standby: isLive ? listStandby([...nodes, ...allIn(root, 'transient_attributes')]) : null,
   };

@@ -2,6 +2,7 @@
  * The interface between the page and the desktop's back end, carried by Electron IPC or a WebSocket, with birpc on
  * both. The back end holds all state and pushes complete snapshots. Types only.
  */
+import type { TimerChange } from '../../agent/conf/watchdogs/dependent-timers.ts';
 import type { EngineKind } from '../../agent/conf/engines.ts';
 import type { Refreshed } from '../../agent/updates/refresh.ts';
 import type { NodeSoftware } from '../../agent/updates/software.ts';
@@ -315,12 +316,23 @@ export interface ActiveHa {
 
 export interface ConfPlan extends ApplyPlan {
   readonly ha: ActiveHa | null;
+  /** Present when the change makes a timer of Pacemaker or sbd too short. */
+  readonly timers?: PlannedTimers;
+}
+
+export interface PlannedTimers {
+  /** In the order in which they are raised. */
+  readonly changes: readonly TimerChange[];
+  /** Sentences with the commands for what the trial cannot change. */
+  readonly manual: readonly string[];
 }
 
 /** A reviewed plan with the options the user chose. */
 export interface ApplyConfRequest {
   /** Disarms HA during the trial, if the plan allows it. */
   readonly disarmHa?: boolean | undefined;
+  /** Raises the timers of the plan in the same trial. */
+  readonly raiseTimers?: boolean | undefined;
   readonly text: string;
   readonly baseDigest: string;
   readonly method: ApplyMethod;

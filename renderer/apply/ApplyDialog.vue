@@ -1,6 +1,8 @@
 <script setup lang="ts">
 import { computed, ref, shallowRef, watch } from 'vue';
 import type { ProposedChange } from '../../agent/conf/change-report/change-report.ts';
+import type { Machine } from '../../agent/conf/index.ts';
+import { checkProfile, type ProfileId } from '../../agent/conf/profiles.ts';
 import type { ClusterView, ConfPlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
@@ -15,12 +17,14 @@ import PlanView from './PlanView.vue';
 import TrialTime from './TrialTime.vue';
 
 /** Shows the plan and starts the apply. Its steps are then in the drawer, and every page asks for a confirmation. */
-const { cluster, text, current, digest } = defineProps<{
+const { cluster, text, current, digest, machines, profile } = defineProps<{
   cluster: ClusterView;
   text: string;
   /** The file that the text was made from, and its digest. */
   current: string;
   digest: string;
+  machines: readonly Machine[];
+  profile: ProfileId | undefined;
 }>();
 const emit = defineEmits<{ close: []; started: [planned: string] }>();
 
@@ -29,12 +33,17 @@ const plan = shallowRef<ConfPlan | null>(null);
 const planning = useCall();
 const starting = useCall();
 const disarmHa = ref(false);
+const raiseTimers = ref(true);
 const within = ref<'30' | '60' | '120' | '300'>('60');
 
 function look(): void {
   void planning.runLatest(async () => {
     plan.value = null;
-    plan.value = await backend.planConf(cluster.id, text, digest);
+    const planned = await backend.planConf(cluster.id, text, digest);
+    // Only this window knows the platform that the user has selected.
+    const ofProfile = profile === undefined ? [] : checkProfile(planned.text, profile, cluster);
+    const warnings = [...planned.warnings, ...ofProfile.map(({ line, message }) => `Line ${line}: ${message}`)];
+    plan.value = { ...planned, warnings };
     disarmHa.value = plan.value.ha?.needsDisarm ?? false;
   });
 }
@@ -48,7 +57,8 @@ function go(): void {
     const { baseDigest, method, text: planned, version } = made;
     const confirmWithinMs = Number(within.value) * 1000;
     const request = { text: planned, baseDigest, method, version, confirmWithinMs, disarmHa: disarmHa.value };
-    const started = await backend.applyConf(cluster.id, request);
+    const timers = made.timers === undefined ? {} : { raiseTimers: raiseTimers.value };
+    const started = await backend.applyConf(cluster.id, { ...request, ...timers });
     drawer.follow(started);
     emit('started', planned);
   });
@@ -63,15 +73,15 @@ const refusal = computed(() => {
 const describeHa = ({ advice, sentence, warningWhileDisarmed }: NonNullable<ConfPlan['ha']>): string =>
   [sentence, advice ?? [], (disarmHa.value && warningWhileDisarmed) || []].flat().join(' ');
 
-const describeChange = ({ ha, method, nodes, text: after, warnings }: ConfPlan): ProposedChange => ({
+const describeChange = ({ ha, method, nodes, text: after, timers, warnings }: ConfPlan): ProposedChange => ({
   before: current,
   after,
   names: ['the current file', 'the new file'],
-  facts: knownFactsOf(cluster),
+  facts: { ...knownFactsOf(cluster), machines, profile },
   live: {
     method,
     nodes,
-    warnings: ha === null ? warnings : [describeHa(ha), ...warnings],
+    warnings: [...(ha === null ? [] : [describeHa(ha)]), ...warnings, ...(timers?.manual ?? [])],
     confirmWithinS: Number(within.value),
   },
 });
@@ -99,6 +109,7 @@ const title = computed(() =>
       <PlanView
         v-if="plan !== null"
         v-model:disarm-ha="disarmHa"
+        v-model:raise-timers="raiseTimers"
         :plan="plan"
         :has-files="cluster.capabilities.shareFiles"
       >

@@ -1,10 +1,12 @@
 <script setup lang="ts">
 import { Server } from '@lucide/vue';
 import { computed } from 'vue';
+import { formatStep } from '../../agent/conf/watchdogs/failure-timeline.ts';
 import type { ConfPlan } from '../../electron/host/api.ts';
 import DependentAnswers from './DependentAnswers.vue';
 import ChangeList from './ChangeList.vue';
 import ConsequenceList from './ConsequenceList.vue';
+import FailureTimeline from './FailureTimeline.vue';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Fold from '../ui/Fold.vue';
@@ -13,14 +15,29 @@ import Fold from '../ui/Fold.vue';
 const { plan, hasFiles } = defineProps<{ plan: ConfPlan; hasFiles: boolean }>();
 /** Whether to disarm high availability during the trial, where the plan offers it. */
 const disarmHa = defineModel<boolean>('disarmHa', { required: true });
+const raiseTimers = defineModel<boolean>('raiseTimers', { required: true });
 defineSlots<{ export(props: { shown: ConfPlan }): unknown }>();
 const isHaAsAdvised = computed(() => plan.ha?.canDisarm === true && disarmHa.value === plan.ha.needsDisarm);
-const warnings = computed(() => plan.warnings.filter((one) => !plan.dependents?.some(({ detail }) => detail === one)));
+/** The sections on the dependents and on the timers show their own warnings. */
+const warnings = computed(() => {
+  const ofTimers = plan.timers && plan.findings?.find(({ rule }) => rule === 'dependent-timers')?.message;
+  return plan.warnings.filter(
+    (warning) =>
+      !plan.dependents?.some(({ detail }) => detail === warning) && !(ofTimers && warning.endsWith(ofTimers)),
+  );
+});
+const changedTimeline = computed(() => {
+  const { timeline = null } = plan;
+  return timeline?.steps.some((step) => formatStep(step, timeline).before !== null) === true ? timeline : null;
+});
 /** The line of the method tells of the restart. */
 const consequences = computed(
   () =>
     plan.consequences?.filter(
-      ({ isDegraded, topic, trend }) => topic !== 'restart' && (trend !== 'same' || isDegraded),
+      ({ isDegraded, topic, trend }) =>
+        topic !== 'restart' &&
+        (topic !== 'outage' || changedTimeline.value === null) &&
+        (trend !== 'same' || isDegraded),
     ) ?? [],
 );
 /** The line of the method already says what happens on these nodes. */
@@ -55,7 +72,7 @@ const METHODS = {
         >
       </p>
       <p v-if="plan.ha.advice !== null">{{ plan.ha.advice }}</p>
-      <label v-if="plan.ha.canDisarm" class="disarm">
+      <label v-if="plan.ha.canDisarm" class="option">
         <input v-model="disarmHa" type="checkbox" data-testid="disarm-ha" />
         Disarm HA until the change is kept or rolled back. It is armed again automatically.
       </label>
@@ -79,6 +96,23 @@ const METHODS = {
     <section>
       <h3>Changes</h3>
       <ChangeList :differences="plan.changes" :from-version="plan.fromVersion" :to-version="plan.version" />
+    </section>
+    <section v-if="plan.timers !== undefined" data-testid="plan-timers">
+      <h3>Dependent timers</h3>
+      <ul class="stack-1">
+        <li v-for="{ fromS, name, toS, why } in plan.timers.changes" :key="`${name} ${fromS}`">
+          {{ name }}: {{ fromS }} s → <strong>{{ toS }} s</strong>. <span class="muted">{{ why }}</span>
+        </li>
+      </ul>
+      <label class="option">
+        <input v-model="raiseTimers" type="checkbox" data-testid="raise-timers" />
+        Raise these timers before the file is installed. A rollback restores them too.
+      </label>
+      <p v-for="step in plan.timers.manual" :key="step" class="drift manual">{{ step }}</p>
+    </section>
+    <section v-if="changedTimeline !== null">
+      <h3>After a node failure</h3>
+      <FailureTimeline :timeline="changedTimeline" />
     </section>
     <section v-if="consequences.length > 0">
       <h3>Consequences</h3>
@@ -125,7 +159,7 @@ const METHODS = {
   gap: var(--gap-5);
 }
 
-.disarm {
+.option {
   display: flex;
   align-items: flex-start;
   gap: var(--gap-2);
@@ -133,11 +167,12 @@ const METHODS = {
   cursor: pointer;
 }
 
-.while-disarmed {
+.while-disarmed,
+.manual {
   margin-top: var(--gap-2);
 }
 
-.disarm input {
+.option input {
   flex: none;
   margin-top: 3px;
 }

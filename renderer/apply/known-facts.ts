@@ -18,7 +18,7 @@ const toKnownMember = ({ guests, links, name, nodeId, state, votes }: ClusterMem
 
 /** The caller adds `running`, the file that the draft was made from. The last known state of an unreachable cluster is not used. */
 export function knownFactsOf(cluster: ClusterView): Omit<ConfFacts, 'running'> {
-  const { adopted, capabilities, engine, engineState, members, quorum, reportedBy, watchdog } = cluster;
+  const { adopted, capabilities, engine, engineState, fencing, members, quorum, reportedBy, watchdog } = cluster;
   const reporter = members.find(({ hostId }) => hostId !== null && hostId === reportedBy);
   const isKnown = reporter !== undefined && engineState.kind === 'operational';
   return {
@@ -27,6 +27,7 @@ export function knownFactsOf(cluster: ClusterView): Omit<ConfFacts, 'running'> {
     proxmox: capabilities.proxmoxConfRules,
     pacemaker: adopted?.manager === 'pacemaker',
     watchdog,
+    fencing,
     ring: isKnown ? { members: members.map(toKnownMember), quorum, localNode: reporter.nodeId } : undefined,
   };
 }

@@ -2,14 +2,7 @@
 import { FileX, History, RotateCcw, Send } from '@lucide/vue';
 import { computed, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import { BUNDLED } from '../../agent/conf/engines.ts';
-import {
-  editProblems,
-  isOldDialect,
-  syntaxErrorOf,
-  withoutVersion,
-  type ConfFacts,
-  type Machine,
-} from '../../agent/conf/index.ts';
+import { isOldDialect, reviewChange, withoutVersion, type Machine, type ReviewFacts } from '../../agent/conf/index.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import ApplyDialog from '../apply/ApplyDialog.vue';
 import ConfHistoryDialog from '../apply/ConfHistoryDialog.vue';
@@ -30,7 +23,6 @@ import { isOnTrial } from '../words/trial-words.ts';
 import ComparePane from './ComparePane.vue';
 import ConfEditor from './ConfEditor.vue';
 import { useClusterFiles } from './document/cluster-files.ts';
-import DropArea from './DropArea.vue';
 import { announced } from './edit-state.ts';
 import { followHistory } from './history.ts';
 import { LOCAL_FILE } from './local-file.ts';
@@ -42,6 +34,7 @@ import NodeVersions from './NodeVersions.vue';
 import OldDialect from './OldDialect.vue';
 import OpenMenu from './OpenMenu.vue';
 import OvertakenEdit from './OvertakenEdit.vue';
+import { useClusterProfile } from './profile.ts';
 import RejectedConf from './RejectedConf.vue';
 import { useConfEditor } from './store.ts';
 
@@ -70,19 +63,28 @@ followMachines(machines, () => ({
 }));
 /** A snapshot comes every second, and most change none of these facts. */
 const known = steady(() => knownFactsOf(cluster));
-const facts = computed((): ConfFacts => ({ ...known.value, running: against.value }));
+const profile = useClusterProfile(() => cluster.id);
+const facts = computed((): ReviewFacts => ({
+  ...known.value,
+  running: against.value,
+  raisesVersion: true,
+  profile: profile.value || undefined,
+}));
 const onTrial = computed(() => isOnTrial(cluster));
 const history = followHistory(() => ({ cluster, opened: opened.value, isChanged: changed.value }));
-const ofDraft = computed(() => editProblems(text.value, { ...facts.value, machines: machines.value }));
+const review = computed(() => reviewChange(text.value, { ...facts.value, machines: machines.value }));
 const rollback = computed(() =>
-  changed.value && !onTrial.value && syntaxErrorOf(ofDraft.value) === null
+  changed.value && !onTrial.value && review.value.isComplete
     ? rollbackCause(history.value, text.value, cluster.applyCheck === undefined)
     : null,
 );
-const problems = computed(() => [...(rollback.value?.diagnostics ?? []), ...ofDraft.value]);
-const errors = computed(() => problems.value.filter(({ severity }) => severity === 'error').length);
+const shownReview = computed(() => ({
+  ...review.value,
+  problems: [...(rollback.value?.diagnostics ?? []), ...review.value.problems],
+}));
+const errors = computed(() => shownReview.value.problems.filter(({ severity }) => severity === 'error').length);
 const offersProcedures = computed(
-  () => changed.value && store.overtaken === null && !store.isProcedureRunning && syntaxErrorOf(ofDraft.value) === null,
+  () => changed.value && store.overtaken === null && !store.isProcedureRunning && review.value.isComplete,
 );
 /** Undo must not bring back the settings of another file. */
 const undoKey = computed(() => withoutVersion(origin.value));
@@ -226,11 +228,7 @@ watch(
         <Button variant="primary" data-testid="conf-repair" @click="openRepair(cluster.id)">Repair…</Button>
       </template>
     </EmptyState>
-    <DropArea
-      v-else
-      hint="Drop to import this file into the draft. Nothing is written until you apply."
-      @take="importFile"
-    >
+    <div v-else class="stack-0 full-height">
       <OldDialect v-if="!keepsRings" v-model="text" :engine="cluster.engine" class="banner" />
       <Banner v-if="isStuck" tone="quiet" class="banner" data-testid="conf-no-quorum">
         Applying a change requires quorum. Without quorum, you can apply it by repairing the cluster.
@@ -277,9 +275,10 @@ watch(
       <ConfEditor
         ref="editor"
         v-model="text"
+        v-model:profile="profile"
         :origin="against"
         :facts="facts"
-        :problems="problems"
+        :review="shownReview"
         :file-key="opened.clusterId"
         :undo-key="undoKey"
         :cluster="cluster"
@@ -304,13 +303,15 @@ watch(
           </Button>
         </template>
       </ConfEditor>
-    </DropArea>
+    </div>
     <ApplyDialog
       v-if="showApply && opened !== null"
       :cluster="cluster"
       :text="raised.text"
       :current="opened.file.text"
       :digest="opened.file.digest"
+      :machines="machines"
+      :profile="facts.profile"
       @started="started"
       @close="showApply = false"
     />

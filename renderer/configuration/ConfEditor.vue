@@ -1,17 +1,21 @@
 <script setup lang="ts">
 import { computed, nextTick, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import type { ProposedChange } from '../../agent/conf/change-report/change-report.ts';
-import { applyEdits, setConfigVersion, type ConfFacts, type Diagnostic, type Machine } from '../../agent/conf/index.ts';
+import { applyEdits, setConfigVersion } from '../../agent/conf/index.ts';
+import type { Diagnostic, Machine, Review, ReviewFacts } from '../../agent/conf/index.ts';
 import { nextLink } from '../../agent/conf/link-edits.ts';
+import { PROFILE_IDS, PROFILES, type ProfileId } from '../../agent/conf/profiles.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { machinesOf } from '../addresses/address-offers.ts';
 import ChangeList from '../apply/ChangeList.vue';
 import ConsequenceList from '../apply/ConsequenceList.vue';
 import ExportPlanMenu from '../apply/ExportPlanMenu.vue';
+import FailureTimeline from '../apply/FailureTimeline.vue';
 import EditorPane from '../editor/EditorPane.vue';
 import ProblemList from '../editor/ProblemList.vue';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
+import SelectInput from '../ui/SelectInput.vue';
 import { steady } from '../ui/steady.ts';
 import Tabs from '../ui/Tabs.vue';
 import { sentence } from '../words/health-words.ts';
@@ -31,8 +35,9 @@ import { versionNotes, type VersionStep } from './version-note.ts';
 /** A corosync.conf as text or form, next to its diagram, above its problems and consequences. All of them edit the same text. */
 const {
   origin,
+  originName = null,
   facts,
-  problems,
+  review,
   undoKey = '',
   cluster = null,
   machines = [],
@@ -40,8 +45,10 @@ const {
 } = defineProps<{
   /** The file that the text was made from. */
   origin: string;
-  facts: ConfFacts;
-  problems: readonly Diagnostic[];
+  /** Set when that is another file or a cluster. */
+  originName?: string | null;
+  facts: ReviewFacts;
+  review: Review;
   /** Both keys go to EditorPane. */
   fileKey: string;
   undoKey?: string;
@@ -52,6 +59,7 @@ const {
   version?: VersionStep | null;
 }>();
 const text = defineModel<string>({ required: true });
+const profile = defineModel<ProfileId | ''>('profile', { required: true });
 defineSlots<{
   compare(): unknown;
   procedures(): unknown;
@@ -73,22 +81,34 @@ const editor = useTemplateRef('editor');
 const form = useTemplateRef('form');
 const picture = useTemplateRef('picture');
 
-const { undrawable, ring, consequences, advice, hasWeaknesses, differences } = useDraftAnalysis({
+const problems = computed(() => review.problems);
+const { undrawable, ring, consequences, timeline, advice, hasWeaknesses, differences } = useDraftAnalysis({
   text: () => text.value,
   origin: () => origin,
   facts: () => facts,
-  machines: () => machines,
-  problems: () => problems,
+  review: () => review,
 });
 const isChanged = computed(() => text.value !== origin);
-/** Without a cluster nothing is applied, and an unchanged file restarts nothing. */
-const shownConsequences = computed(() =>
-  consequences.value.filter(({ topic }) => topic !== 'restart' || (cluster !== null && isChanged.value)),
+const isTimelineLeading = computed(
+  () =>
+    consequences.value.some(({ topic, trend }) => topic === 'outage' && trend !== 'same') &&
+    shownConsequences.value.every(({ trend }) => trend !== 'worse'),
 );
+/** An unchanged file restarts nothing, and the timeline shows the stall. */
+const shownConsequences = computed(() =>
+  consequences.value.filter(({ topic }) =>
+    topic === 'restart' ? isChanged.value : topic !== 'outage' || timeline.value === null,
+  ),
+);
+const PLATFORMS = [
+  { value: '' as const, text: 'None' },
+  ...PROFILE_IDS.map((value) => ({ value, text: PROFILES[value].name })),
+];
+/** The platforms prescribe their values for Pacemaker. */
+const offersPlatforms = computed(() => profile.value !== '' || (!facts.hasTree && facts.proxmox !== true));
 /** The list of changes says how each one is applied, which is untrue of a draft that cannot be. */
 const canApply = computed(
-  () =>
-    cluster !== null && cluster.writability !== 'read-only' && problems.every(({ severity }) => severity !== 'error'),
+  () => cluster?.writability !== 'read-only' && problems.value.every(({ severity }) => severity !== 'error'),
 );
 /** The trial bar reports the fault. "No problems found" below it would contradict that. */
 const isBreaking = computed(
@@ -112,7 +132,7 @@ const tabs = computed(() => [
 const describeChange = (): ProposedChange => ({
   before: origin,
   after: version === null ? text.value : setConfigVersion(text.value, version.to),
-  names: [cluster === null ? 'the saved file' : 'the current file', 'the draft'],
+  names: [originName ?? (cluster === null ? 'the baseline' : 'the current file'), 'the draft'],
   facts: { ...facts, machines },
 });
 
@@ -238,7 +258,15 @@ function press(event: KeyboardEvent): void {
       </Tabs>
     </template>
     <template #problems>
-      <h2>Problems</h2>
+      <div class="heading row-2">
+        <h2 class="fills">
+          Problems<span v-if="originName !== null" class="faint"> compared with {{ originName }}</span>
+        </h2>
+        <label v-if="offersPlatforms" class="row-2 muted small-text">
+          Platform
+          <SelectInput v-model="profile" :options="PLATFORMS" class="platform" data-testid="conf-platform" />
+        </label>
+      </div>
       <slot name="procedures" />
       <ProblemList
         :problems="problems"
@@ -294,13 +322,19 @@ function press(event: KeyboardEvent): void {
       </RingPicture>
     </template>
     <template #consequences>
-      <h2>
-        Consequences
-        <span v-if="undrawable !== null && consequences.length > 0" class="faint"
-          >based on the last valid version of the file</span
-        >
-      </h2>
-      <ConsequenceList :rows="shownConsequences" @reveal="(line) => revealLine(line)" />
+      <div class="column stack-1">
+        <h2>
+          Consequences
+          <span v-if="undrawable !== null && consequences.length > 0" class="faint"
+            >based on the last valid version of the file</span
+          >
+        </h2>
+        <ConsequenceList :rows="shownConsequences" @reveal="(line) => revealLine(line)" />
+      </div>
+      <div v-if="timeline !== null" class="column wide stack-1" :class="{ leading: isTimelineLeading }">
+        <h2>After a node failure</h2>
+        <FailureTimeline :timeline="timeline" />
+      </div>
     </template>
   </EditorPanes>
   <AddLinkDialog
@@ -326,6 +360,32 @@ h2 {
 
 h2 span {
   font-weight: 400;
+}
+
+.heading :deep(.platform) {
+  height: 24px;
+  border-color: var(--line-strong);
+  font: var(--type-s);
+}
+
+.heading :deep(.select > svg) {
+  top: 5px;
+}
+
+.column {
+  flex: 1 1 220px;
+  min-width: 0;
+}
+
+.wide {
+  flex: 1.4 1 300px;
+}
+
+/* Only one column is in sight, so the one that the edit changes comes first. */
+@container consequences (width < 544px) {
+  .leading {
+    order: -1;
+  }
 }
 
 .later {

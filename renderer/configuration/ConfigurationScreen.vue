@@ -3,21 +3,44 @@ import { computed } from 'vue';
 import { route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ClusterConf from './ClusterConf.vue';
-import { LOCAL_FILE } from './local-file.ts';
+import DocumentTabs from './document/DocumentTabs.vue';
+import { claimDropped } from './document/file-access.ts';
+import DropArea from './DropArea.vue';
+import { LOCAL_FILE, useLocalConf } from './local-file.ts';
 import LocalConf from './LocalConf.vue';
 
 defineOptions({ name: 'ConfigurationScreen' });
 
+/** Each tab keeps its editor, and with it its undo history. Beyond this number, the one that was shown longest ago starts anew. */
+const KEPT_EDITORS = 12;
+
 const fleet = useFleet();
+const local = useLocalConf();
 /** This screen lives on behind the others, whose addresses say nothing about it. */
 const wantsFile = computed<boolean>((last = false) =>
   route.value.screen === 'configuration' ? route.value.rest === LOCAL_FILE : last,
 );
+const documentId = computed(() => local.document?.id ?? '');
 </script>
 
 <template>
-  <KeepAlive>
-    <LocalConf v-if="wantsFile || fleet.cluster === null" />
-    <ClusterConf v-else :cluster="fleet.cluster" />
-  </KeepAlive>
+  <DropArea
+    hint="Drop to open this file in a tab. It stays on this computer."
+    @take="(file, transfer) => local.open(claimDropped(file, transfer))"
+  >
+    <DocumentTabs />
+    <div class="shown stack-0">
+      <KeepAlive :max="KEPT_EDITORS">
+        <LocalConf v-if="wantsFile || fleet.cluster === null" :key="`file ${documentId}`" :document-id="documentId" />
+        <ClusterConf v-else :cluster="fleet.cluster" />
+      </KeepAlive>
+    </div>
+  </DropArea>
 </template>
+
+<style scoped>
+.shown {
+  flex: 1;
+  min-height: 0;
+}
+</style>

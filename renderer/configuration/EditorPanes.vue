@@ -56,12 +56,7 @@ const styleOf = (pane: Pane) => (sizes[pane] === null ? {} : { flexBasis: `${siz
     <div v-show="view !== 'review'" class="right stack-0" :style="styleOf(rightPane)">
       <div class="main stack-0"><slot name="diagram" /></div>
       <PaneSplitter v-model="sizes.consequences" direction="column" label="Resize the consequences pane" />
-      <section
-        class="panel consequences stack-1"
-        :style="styleOf('consequences')"
-        aria-label="Consequences"
-        tabindex="0"
-      >
+      <section class="panel consequences" :style="styleOf('consequences')" aria-label="Consequences" tabindex="0">
         <slot name="consequences" />
       </section>
     </div>
@@ -118,6 +113,11 @@ const styleOf = (pane: Pane) => (sizes[pane] === null ? {} : { flexBasis: `${siz
 
 /* Its height is fixed, so that the diagram does not move while the user types. */
 .consequences {
+  container: consequences / inline-size;
+  display: flex;
+  flex-wrap: wrap;
+  align-content: flex-start;
+  gap: var(--gap-3) var(--gap-6);
   flex-basis: clamp(140px, 30%, 240px);
 }
 

@@ -1,16 +1,10 @@
 <script setup lang="ts">
-import { FileCog, FilePlus, RotateCcw, Save, X } from '@lucide/vue';
+import { FileCog, FilePlus, RotateCcw, Save } from '@lucide/vue';
 import { computed, useTemplateRef, watch } from 'vue';
-import {
-  configVersionOf,
-  dialectWarning,
-  editProblems,
-  isFromProxmox,
-  recogniseDialect,
-  syntaxErrorOf,
-  type ConfFacts,
-  type Dialect,
-} from '../../agent/conf/index.ts';
+import { configVersionOf, diagnose, isFromProxmox, recogniseDialect, reviewChange } from '../../agent/conf/index.ts';
+import type { Dialect, ReviewFacts } from '../../agent/conf/index.ts';
+import type { ProfileId } from '../../agent/conf/profiles.ts';
+import { findFatalError } from '../../agent/conf/review.ts';
 import DiffPane from '../editor/DiffPane.vue';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
@@ -19,29 +13,36 @@ import NextStep from '../ui/NextStep.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { keyCaps } from '../ui/shortcuts.ts';
+import { steady } from '../ui/steady.ts';
 import ConfEditor from './ConfEditor.vue';
-import { changedTextOf, textToSave, type ValidationTarget } from './document/document-state.ts';
-import { claimDropped } from './document/file-access.ts';
+import { useComparison } from './document/comparison.ts';
+import { changedTextOf, isModified, textToSave } from './document/document-state.ts';
+import type { DocumentEvent, ValidationTarget } from './document/document-state.ts';
 import { runFileCommand } from './document/file-commands.ts';
 import { isSameFormat } from './document/file-format.ts';
 import FileNotices from './document/FileNotices.vue';
-import DropArea from './DropArea.vue';
 import { useLocalConf } from './local-file.ts';
 import OldDialect from './OldDialect.vue';
 import OpenMenu from './OpenMenu.vue';
 
-/** Edits a corosync.conf without a cluster. The file never leaves this computer. */
+/** Edits one corosync.conf without a cluster. The file never leaves this computer. */
+const { documentId } = defineProps<{ documentId: string }>();
 const fleet = useFleet();
 const local = useLocalConf();
-const origin = computed(() => local.document?.saved.text ?? '');
-const text = computed({
-  get: () => local.document?.text ?? '',
-  set: (typed) => local.send({ kind: 'typed', text: typed }),
-});
+const document = computed(() => local.documents.find(({ id }) => id === documentId) ?? null);
+const send = (event: DocumentEvent): void => local.send(event, documentId);
+const saved = computed(() => document.value?.saved.text ?? '');
+const text = computed({ get: () => document.value?.text ?? '', set: (typed) => send({ kind: 'typed', text: typed }) });
 const isConverted = computed(
-  () => local.document !== null && !isSameFormat(local.document.format, local.document.saved.format),
+  () => document.value !== null && !isSameFormat(document.value.format, document.value.saved.format),
 );
-const canDiscard = computed(() => text.value !== origin.value || isConverted.value);
+const canDiscard = computed(() => text.value !== saved.value || isConverted.value);
+const isUnsaved = computed(() => document.value !== null && isModified(document.value));
+const { against, chosen: comparedWith, clusterFacts, options: comparisons } = useComparison(() => document.value);
+const profile = computed({
+  get: () => document.value?.profile ?? '',
+  set: (id: ProfileId | '') => send({ kind: 'profile-chosen', profile: id }),
+});
 
 const PROGRAMS = {
   corosync3: 'Corosync 3',
@@ -50,8 +51,8 @@ const PROGRAMS = {
   bundled: 'Ringmaster agent',
 } as const;
 const chosen = computed({
-  get: () => local.document?.target ?? '',
-  set: (target: ValidationTarget) => local.send({ kind: 'target-chosen', target }),
+  get: () => document.value?.target ?? '',
+  set: (target: ValidationTarget) => send({ kind: 'target-chosen', target }),
 });
 const detected = computed(() => {
   const found = recogniseDialect(text.value).dialect;
@@ -63,39 +64,42 @@ const programs = computed(() => [
   ...(Object.keys(PROGRAMS) as (keyof typeof PROGRAMS)[]).map((value) => ({ value, text: PROGRAMS[value] })),
 ]);
 const dialect = computed((): Dialect => (program.value === 'proxmox' ? 'corosync3' : program.value));
-/** A file that was opened with broken syntax is no basis for a comparison. */
+/** A file with broken syntax, or an empty one, is no basis for a comparison. */
 const running = computed(() => {
-  const alone = editProblems(origin.value, { running: null, dialect: dialect.value, hasTree: false });
-  return syntaxErrorOf(alone) === null ? origin.value : null;
+  const other = against.value.text;
+  return other.trim() !== '' && findFatalError(diagnose(other, { dialect: dialect.value })) === null ? other : null;
 });
-const facts = computed((): ConfFacts => ({
+const toSave = computed(() => (document.value === null ? '' : textToSave(document.value)));
+const facts = steady((): ReviewFacts => ({
+  ...(clusterFacts.value ?? {
+    dialect: dialect.value,
+    hasTree: dialect.value === 'bundled',
+    proxmox: program.value === 'proxmox',
+    isInferred: chosen.value === '',
+  }),
   running: running.value,
-  dialect: dialect.value,
-  hasTree: dialect.value === 'bundled',
-  proxmox: program.value === 'proxmox',
+  raisesVersion:
+    document.value?.onlyCopy === 'new' ||
+    (configVersionOf(toSave.value) ?? -1) > (configVersionOf(against.value.text) ?? -1),
+  profile: profile.value || undefined,
 }));
-const problems = computed(() => {
-  const found = editProblems(text.value, facts.value);
-  const inferred = chosen.value === '' && syntaxErrorOf(found) === null ? dialectWarning(text.value) : null;
-  return inferred === null ? found : [inferred, ...found];
-});
+const review = computed(() => reviewChange(text.value, facts.value));
 
-const toSave = computed(() => (local.document === null ? '' : textToSave(local.document)));
 const versionStep = computed(() => {
-  const from = configVersionOf(origin.value);
+  const from = configVersionOf(saved.value);
   const to = configVersionOf(toSave.value);
   return to === null || (to === from && toSave.value === text.value) ? null : { from, to, why: null };
 });
-const onDisk = computed(() => (local.document === null ? null : changedTextOf(local.document)));
+const onDisk = computed(() => (document.value === null ? null : changedTextOf(document.value)));
 const subtitle = computed(() => {
-  if (local.document === null) return '';
-  const { file, name } = local.document;
-  return `${file?.path || name}${local.isModified ? ' (unsaved)' : ''}`;
+  if (document.value === null) return '';
+  const { file, name } = document.value;
+  return `${file?.path || name}${isUnsaved.value ? ' (unsaved)' : ''}`;
 });
 
 const editor = useTemplateRef('editor');
 watch(
-  () => local.wantsFocus && editor.value,
+  () => local.wantsFocus && local.document?.id === documentId && editor.value,
   (shown) => {
     if (!shown) return;
     local.wantsFocus = false;
@@ -110,14 +114,13 @@ watch(
 
 <template>
   <ScreenFrame title="Configuration" :subtitle="subtitle">
-    <template v-if="local.document !== null" #actions>
+    <template v-if="document !== null" #actions>
       <OpenMenu />
-      <Button variant="ghost" :icon="RotateCcw" :disabled="!canDiscard" @click="local.send({ kind: 'discarded' })"
+      <Button variant="ghost" :icon="RotateCcw" :disabled="!canDiscard" @click="send({ kind: 'discarded' })"
         >Discard changes</Button
       >
-      <Button variant="ghost" :icon="X" data-testid="close-file" @click="void runFileCommand('close')">Close</Button>
       <Button
-        :variant="local.isModified ? 'primary' : 'secondary'"
+        :variant="isUnsaved ? 'primary' : 'secondary'"
         :icon="Save"
         :title="keyCaps('Mod+S').join('+')"
         data-testid="save-file"
@@ -125,11 +128,8 @@ watch(
         >Save</Button
       >
     </template>
-    <DropArea
-      hint="Drop to open this file. It stays on this computer."
-      @take="(file, transfer) => local.open(claimDropped(file, transfer))"
-    >
-      <EmptyState v-if="local.document === null" :icon="FileCog" title="Design or review a corosync.conf">
+    <div class="stack-0 full-height">
+      <EmptyState v-if="document === null" :icon="FileCog" title="Design or review a corosync.conf">
         Drop a file here, or paste its text with {{ keyCaps('Mod+V').join('+') }}, to validate it and see the cluster's
         topology and fault tolerance. No cluster is needed, and the file stays on this computer.
         <template #action>
@@ -139,38 +139,70 @@ watch(
         </template>
       </EmptyState>
       <template v-else>
-        <FileNotices :document="local.document" @compare="editor?.show('compare')" />
+        <FileNotices :document="document" @compare="editor?.show('compare')" />
         <OldDialect v-if="dialect === 'corosync3'" v-model="text" engine="corosync" class="banner" />
         <ConfEditor
           ref="editor"
           v-model="text"
-          :origin="origin"
+          v-model:profile="profile"
+          :origin="against.text"
+          :origin-name="against.name"
           :facts="facts"
-          :problems="problems"
-          :file-key="local.document.id"
+          :review="review"
+          :file-key="document.id"
           :version="versionStep"
         >
-          <template #status>
+          <template v-if="clusterFacts === null" #status>
             <label class="row-2 muted small-text">
               Validate for
               <SelectInput v-model="chosen" :options="programs" class="program" data-testid="file-dialect" />
             </label>
           </template>
-          <template #compare
-            ><DiffPane
-              :before="onDisk ?? origin"
-              :after="toSave"
-              :names="[onDisk === null ? local.document.name : 'Changed on disk', 'Your changes']"
-          /></template>
+          <template #compare>
+            <div class="stack-0 full-height">
+              <div v-if="onDisk === null" class="bar row-2">
+                <label class="row-2 muted">
+                  Compare with
+                  <SelectInput v-model="comparedWith" :options="comparisons" data-testid="compare-with" />
+                </label>
+                <Button
+                  v-if="comparedWith === '' && document.baseline !== saved"
+                  size="s"
+                  title="Review only the changes since the last save"
+                  data-testid="reset-baseline"
+                  @click="send({ kind: 'baseline-reset' })"
+                  >Reset baseline</Button
+                >
+              </div>
+              <div class="diff">
+                <DiffPane
+                  :before="onDisk ?? against.text"
+                  :after="toSave"
+                  :names="[onDisk === null ? (against.name ?? 'Baseline') : 'Changed on disk', local.labelOf(document)]"
+                />
+              </div>
+            </div>
+          </template>
         </ConfEditor>
       </template>
-    </DropArea>
+    </div>
   </ScreenFrame>
 </template>
 
 <style scoped>
 .banner {
   margin: var(--gap-3) var(--gap-6) var(--gap-1);
+}
+
+.bar {
+  flex: none;
+  padding: var(--gap-2) var(--gap-6);
+  border-bottom: 1px solid var(--line);
+}
+
+.diff {
+  flex: 1;
+  min-height: 0;
 }
 
 label :deep(.program) {

@@ -88,6 +88,7 @@ function create(): void {
     title="New corosync.conf"
     description="Creates a file only. No host is changed."
     :width="Math.max(600, 260 + 180 * form.subnets.length)"
+    ignores-outside-click
     data-testid="new-conf-dialog"
     @close="emit('close')"
   >

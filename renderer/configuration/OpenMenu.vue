@@ -10,7 +10,7 @@ import { keyCaps } from '../ui/shortcuts.ts';
 import { runFileCommand } from './document/file-commands.ts';
 import { DEFAULT_NAME, LOCAL_FILE, useLocalConf } from './local-file.ts';
 
-/** The File menu inside the page. In a cluster's editor, an import or an example becomes the draft. */
+/** The File menu inside the page. Only its Import entries change the draft of a cluster. */
 const { isCluster = false, isPrimary = false } = defineProps<{ isCluster?: boolean; isPrimary?: boolean }>();
 const emit = defineEmits<{ importText: [text: string]; importFile: [file: File] }>();
 const local = useLocalConf();
@@ -44,9 +44,7 @@ function listEntries(): MenuEntry[] {
     note: directoryOf(file.path),
   }));
   const examples = TEMPLATES.map(({ id, title, text }) =>
-    item(title, FileText, `template-${id}`, () =>
-      isCluster ? emit('importText', text) : local.openText({ name: DEFAULT_NAME, text }),
-    ),
+    item(title, FileText, `template-${id}`, () => local.openText({ name: DEFAULT_NAME, text })),
   );
   if (!isCluster)
     return [
@@ -57,15 +55,21 @@ function listEntries(): MenuEntry[] {
     ];
   return [
     item('Import into draft…', Import, 'open-file', () => chooser.value?.click()),
+    ...local.documents.map((document, index) =>
+      item(`Import ${local.labelOf(document)} into draft`, Import, `import-document-${index}`, () =>
+        emit('importText', document.text),
+      ),
+    ),
     saveAs('Save a copy…'),
     ...section('Without this cluster', [
       ...openers,
-      item(
-        local.document === null ? 'Edit a local file' : `Edit ${local.document.name}`,
-        FileSearch,
-        'open-alone',
-        () => goTo({ screen: 'configuration', rest: LOCAL_FILE }),
-      ),
+      ...(local.document !== null
+        ? []
+        : [
+            item('Edit a local file', FileSearch, 'open-alone', () =>
+              goTo({ screen: 'configuration', rest: LOCAL_FILE }),
+            ),
+          ]),
     ]),
     ...section('Examples', examples),
   ];

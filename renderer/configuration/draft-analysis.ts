@@ -1,15 +1,7 @@
-/** Derives the diagram, the consequences, the design advice and the list of changes from the text of the editor. */
+/** Keeps the diagram and the consequences of the last text that could be parsed, while the user types. */
 import { computed } from 'vue';
-import {
-  consequencesOf,
-  plannedChanges,
-  reviewDesign,
-  setConfigVersion,
-  syntaxErrorOf,
-  type ConfFacts,
-  type Diagnostic,
-  type Machine,
-} from '../../agent/conf/index.ts';
+import { reviewChange, type Review, type ReviewFacts } from '../../agent/conf/index.ts';
+import { findFatalError } from '../../agent/conf/review.ts';
 import { steady } from '../ui/steady.ts';
 import { draftRing } from './picture/draft-ring.ts';
 
@@ -17,37 +9,33 @@ interface Draft {
   readonly text: () => string;
   /** The file that the text was made from. */
   readonly origin: () => string;
-  readonly facts: () => ConfFacts;
-  readonly machines: () => readonly Machine[];
-  readonly problems: () => readonly Diagnostic[];
+  readonly facts: () => ReviewFacts;
+  readonly review: () => Review;
 }
 
-export function useDraftAnalysis({ text, origin, facts, machines, problems }: Draft) {
-  /** A file with too many nodes parses, but cannot be drawn either. */
-  const undrawable = computed(
-    () => syntaxErrorOf(problems()) ?? problems().find(({ rule }) => rule === 'too-many-nodes') ?? null,
-  );
+export function useDraftAnalysis({ text, origin, facts, review }: Draft) {
+  const undrawable = computed(() => findFatalError(review().problems));
   /** The last text that could be drawn. The text of another file does not count. */
   const drawn = computed<{ readonly origin: string; readonly text: string }>((last) => {
     if (undrawable.value === null) return { origin: origin(), text: text() };
     return last?.origin === origin() ? last : { origin: origin(), text: facts().running ?? '' };
   });
   const ring = computed(() => draftRing(facts().running ?? drawn.value.text, drawn.value.text));
-  const consequences = computed(() =>
-    drawn.value.text.trim() === '' ? [] : consequencesOf(drawn.value.text, facts()).rows,
+  const ofLastDrawn = computed(() => reviewChange(drawn.value.text, facts()));
+  const ofDrawn = computed(() =>
+    drawn.value.text.trim() === '' ? null : undrawable.value === null ? review() : ofLastDrawn.value,
   );
-  const advice = steady(() =>
-    undrawable.value === null ? reviewDesign(text(), { ...facts(), machines: machines() }, problems()) : [],
-  );
+  const consequences = computed(() => ofDrawn.value?.consequences ?? []);
+  const timeline = steady(() => ofDrawn.value?.timeline ?? null);
+  const advice = steady(() => review().advice);
   const hasWeaknesses = computed(
     () => advice.value.length > 0 || consequences.value.some((row) => row.isSinglePointOfFailure ?? row.isDegraded),
   );
-  /** The list leaves out config_version, because the editor shows that change next to its line. */
-  const differences = computed(() => {
-    const { dialect, running } = facts();
-    return undrawable.value === null && text() !== origin() && running !== null
-      ? plannedChanges(setConfigVersion(running, 1), setConfigVersion(text(), 1), dialect)
-      : null;
-  });
-  return { undrawable, ring, consequences, advice, hasWeaknesses, differences };
+  /** The problem on a change that needs a restart has its advice already. */
+  const differences = computed(() =>
+    text() === origin()
+      ? null
+      : (review().changes?.map((change) => (change.reload === 'takes' ? change : { ...change, advice: null })) ?? null),
+  );
+  return { undrawable, ring, consequences, timeline, advice, hasWeaknesses, differences };
 }

@@ -1,4 +1,4 @@
-/** A corosync.conf of this computer, which belongs to no cluster. It is kept among the drafts, so it survives a reload. */
+/** The open files of this computer, which belong to no cluster. They are kept among the drafts, so they survive a reload. */
 import { defineStore } from 'pinia';
 import { computed, ref, shallowRef, watch } from 'vue';
 import type { LocalFile } from '../../electron/host/api.ts';
@@ -11,8 +11,8 @@ import { useToasts } from '../stores/toasts.ts';
 import { isBrowserHandle, recentInBrowser, requestBrowserAccess } from './document/browser-files.ts';
 import { isModified, type LocalDocument } from './document/document-state.ts';
 import { chooseToOpen, fileAccess, readUpload } from './document/file-access.ts';
-import { createFileActions, type FileAnswer, type FileQuestion } from './document/file-actions.ts';
-import { documentOf, draftOf } from './document/stored-document.ts';
+import { createFileActions, type FileAnswer, type FileQuestion, type OpenDocuments } from './document/file-actions.ts';
+import { documentOf, draftOf, draftPathOf } from './document/stored-document.ts';
 
 /** The rest of its address, `#/configuration/file`. */
 export const LOCAL_FILE = 'file';
@@ -20,6 +20,7 @@ export const LOCAL_FILE = 'file';
 const NO_CLUSTER = '';
 export const DEFAULT_NAME = 'corosync.conf';
 const TOAST = 'local file';
+const ACTIVE_KEY = 'ringmaster.active-document';
 
 /** The desktop window serves local files by itself, so their editor does not wait for the back end. */
 export const isFileInWindow = (): boolean =>
@@ -33,32 +34,48 @@ export const useLocalConf = defineStore('local-conf', () => {
   const fleet = useFleet();
   const toasts = useToasts();
 
-  const findDraft = () => drafts.all.find(({ cluster }) => cluster === NO_CLUSTER);
-  function restore(): LocalDocument | null {
-    const draft = findDraft();
-    return draft === undefined ? null : documentOf(draft);
+  /** The key of each document's draft, by the id of the document. */
+  const keys = new Map<string, string>();
+  function restore(wantedId: string | null): OpenDocuments {
+    keys.clear();
+    const all = drafts.all.flatMap((draft) => {
+      const document = draft.cluster === NO_CLUSTER ? documentOf(draft) : null;
+      if (document === null || keys.has(document.id)) return [];
+      keys.set(document.id, draft.key);
+      return document;
+    });
+    const activeId = (all.find(({ id }) => id === wantedId) ?? all[0])?.id ?? null;
+    return { all: all.sort((a, b) => a.id.localeCompare(b.id)), activeId };
   }
-  const current = shallowRef(restore());
-  drafts.onOtherWindow(() => (current.value = restore()));
-  const state = computed({
-    get: () => current.value,
+
+  function store(document: LocalDocument, before: LocalDocument | undefined): void {
+    // The state of the disk is not stored, and writing it would make two browser tabs reset each other's notice.
+    if (before !== undefined && JSON.stringify(draftOf(document)) === JSON.stringify(draftOf(before))) return;
+    const old = keys.get(document.id);
+    const key = draftKey(NO_CLUSTER, draftPathOf(document));
+    keys.set(document.id, key);
+    drafts.save(key, draftOf(document));
+    if (old !== undefined && old !== key) drafts.remove(old);
+  }
+
+  const opened = shallowRef(restore(localStorage.getItem(ACTIVE_KEY)));
+  drafts.onOtherWindow(() => (opened.value = restore(opened.value.activeId)));
+  const documents = computed({
+    get: () => opened.value,
     set: (next) => {
-      const before = current.value;
-      if (next === before) return;
-      current.value = next;
-      // The state of the disk is not stored, and writing it would make two browser tabs reset each other's notice.
-      if (
-        next !== null &&
-        next.name === before?.name &&
-        JSON.stringify(draftOf(next)) === JSON.stringify(draftOf(before))
-      )
-        return;
-      const old = findDraft()?.key;
-      const key = next === null ? null : draftKey(NO_CLUSTER, next.name);
-      if (old !== undefined && old !== key) drafts.remove(old);
-      if (next !== null && key !== null) drafts.save(key, draftOf(next));
+      const before = opened.value;
+      const findBefore = ({ id }: LocalDocument) => before.all.find((document) => document.id === id);
+      opened.value = next;
+      for (const document of next.all) if (!before.all.includes(document)) store(document, findBefore(document));
+      for (const [id, key] of keys) {
+        if (next.all.some((document) => document.id === id)) continue;
+        drafts.remove(key);
+        keys.delete(id);
+      }
+      if (next.activeId !== before.activeId) localStorage.setItem(ACTIVE_KEY, next.activeId ?? '');
     },
   });
+  const current = computed(() => opened.value.all.find(({ id }) => id === opened.value.activeId) ?? null);
 
   const question = shallowRef<(FileQuestion & { answer(given: FileAnswer): void }) | null>(null);
   function ask(asked: FileQuestion): Promise<FileAnswer> {
@@ -76,14 +93,15 @@ export const useLocalConf = defineStore('local-conf', () => {
   const wantsFocus = ref(false);
   const actions = createFileActions({
     access: fileAccess,
-    state,
+    documents,
     ask,
     notify: (tone, title, detail) => toasts.show(tone, title, detail, TOAST),
     show: () => {
       goTo({ screen: 'configuration', rest: LOCAL_FILE });
       wantsFocus.value = true;
     },
-    newId: () => Math.random().toString(36).slice(2),
+    // The tabs are in the order of their ids.
+    newId: () => `${Date.now().toString(36)}${Math.random().toString(36).slice(2)}`,
   });
   const isUnsaved = computed(() => current.value !== null && isModified(current.value));
   // A successful save ends the message about a failed one.
@@ -103,7 +121,14 @@ export const useLocalConf = defineStore('local-conf', () => {
   const recentInShell = shallowRef<readonly LocalFile[]>([]);
   return {
     ...actions,
-    document: computed(() => current.value),
+    documents: computed(() => opened.value.all),
+    document: current,
+    /** Most files are named corosync.conf, so their directories or a number tell them apart. */
+    labelOf: ({ file, id, name }: LocalDocument): string => {
+      const namesakes = opened.value.all.filter((other) => other.name === name);
+      if (namesakes.length < 2) return name;
+      return `${name} (${file?.path.split(/[\\/]/).at(-2) || namesakes.findIndex((other) => other.id === id) + 1})`;
+    },
     isModified: isUnsaved,
     /** The editor on the screen. */
     editor: computed(() => {

@@ -10,7 +10,16 @@ import { copiedText } from './copied-text.ts';
 import { changeMarks, litMarks, noteMarks } from './line-marks.ts';
 import type { LineNote } from './line-note.ts';
 import { markersOf, openTexts, rangeOf } from './text-help.ts';
-import { hoversOutliveEditors, COMMON, COROSYNC, monaco, newModel, themeName } from './monaco.ts';
+import {
+  expandCompletions,
+  followIndentation,
+  hoversOutliveEditors,
+  COMMON,
+  COROSYNC,
+  monaco,
+  newModel,
+  themeName,
+} from './monaco.ts';
 
 /** The text editor, for corosync.conf unless told otherwise. */
 const {
@@ -159,6 +168,8 @@ onMounted(() => {
     renderWhitespace: 'none',
   });
   hoversOutliveEditors();
+  expandCompletions();
+  editor.onDidPaste(() => model && followIndentation(model));
   const keybindings = [monaco.KeyMod.CtrlCmd | monaco.KeyCode.KeyS];
   const review =
     onReview && editor.addAction({ id: 'review', label: 'Save', keybindings, run: () => void onReview?.() });
@@ -193,6 +204,7 @@ watch(
   () => {
     if (model !== null) monaco.editor.setModelLanguage(model, language);
     model?.setValue(text.value);
+    if (model !== null) followIndentation(model);
     editor?.updateOptions({ ariaLabel: describeEditor() });
     show();
   },
@@ -224,6 +236,7 @@ watch(text, (fresh) => {
   const operations = edits.map((edit) => ({ range: rangeOf(edit), text: edit.text }));
   model.pushEditOperations(editor?.getSelections() ?? [], operations, () => null);
   if (isAnnounced) model.pushStackElement();
+  if (!isInOneLine) followIndentation(model);
   outside = { line: isAnnounced ? 0 : first.line, version: model.getAlternativeVersionId(), atMs: Date.now() };
 });
 // This runs after the watcher of `text`, so the saved cursor already fits the new text.

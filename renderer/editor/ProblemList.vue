@@ -44,8 +44,7 @@ const LABEL = { error: 'Error', warning: 'Warning', info: 'Note' } as const;
         <template v-if="!brief" #why>
           {{ problem.why }}
           <template v-if="problem.timeBomb && !problems.some(({ rule }) => rule === 'reload-refused')"
-            >A running cluster accepts this configuration on reload, but the cluster engine will fail at its next
-            start.</template
+            >A reload does not detect this, so the cluster engine fails at its next start.</template
           >
         </template>
         <template v-if="problem.fix !== null && !brief" #actions>

@@ -4,7 +4,10 @@ declare module 'monaco-editor/base/browser/ui/hover/hoverDelegateFactory.js' {
 }
 declare module 'monaco-editor/editor/standalone/browser/standaloneServices.js' {
   export const StandaloneServices: {
-    get(service: unknown): { createInstance(what: unknown, ...args: readonly unknown[]): unknown };
+    get(service: unknown): {
+      createInstance(what: unknown, ...args: readonly unknown[]): unknown;
+      store(key: string, value: boolean, scope: number, target: number): void;
+    };
   };
 }
 declare module 'monaco-editor/platform/instantiation/common/instantiation.js' {
@@ -12,4 +15,7 @@ declare module 'monaco-editor/platform/instantiation/common/instantiation.js' {
 }
 declare module 'monaco-editor/platform/hover/browser/hover.js' {
   export const WorkbenchHoverDelegate: unknown;
+}
+declare module 'monaco-editor/platform/storage/common/storage.js' {
+  export const IStorageService: unknown;
 }

@@ -24,8 +24,11 @@ import 'monaco-editor/editor/contrib/snippet/browser/snippetController2.js';
 import 'monaco-editor/editor/contrib/suggest/browser/suggestController.js';
 import 'monaco-editor/editor/contrib/toggleTabFocusMode/browser/toggleTabFocusMode.js';
 import 'monaco-editor/editor/contrib/wordOperations/browser/wordOperations.js';
+import 'monaco-editor/editor/standalone/browser/quickAccess/standaloneGotoLineQuickAccess.js';
+import 'monaco-editor/editor/standalone/browser/quickAccess/standaloneGotoSymbolQuickAccess.js';
 import * as monaco from 'monaco-editor/editor/editor.api.js';
 import EditorWorker from 'monaco-editor/editor/editor.worker.js?worker';
+import { detectIndent } from '../../agent/conf/index.ts';
 import { isDesktop, localFiles } from '../connection/local-files.ts';
 import { registerFileLanguages } from './file-languages.ts';
 import { registerFirewallLanguages } from './firewall-language.ts';
@@ -33,6 +36,7 @@ import { registerLanguage } from './conf-language.ts';
 import { setHoverDelegateFactory } from 'monaco-editor/base/browser/ui/hover/hoverDelegateFactory.js';
 import { StandaloneServices } from 'monaco-editor/editor/standalone/browser/standaloneServices.js';
 import { WorkbenchHoverDelegate } from 'monaco-editor/platform/hover/browser/hover.js';
+import { IStorageService } from 'monaco-editor/platform/storage/common/storage.js';
 import { IInstantiationService } from 'monaco-editor/platform/instantiation/common/instantiation.js';
 
 /** The name of corosync.conf's language in Monaco. */
@@ -64,8 +68,20 @@ export const COMMON: monaco.editor.IEditorConstructionOptions = {
 
 export function newModel(text: string, language = COROSYNC): monaco.editor.ITextModel {
   const model = monaco.editor.createModel(text, language);
-  model.updateOptions({ tabSize: 2, insertSpaces: true });
+  followIndentation(model);
   return model;
+}
+
+/** Monaco's own guess is misled by short files, and Format must agree with the Tab key. */
+export function followIndentation(model: monaco.editor.ITextModel): void {
+  const indent = model.getLanguageId() === COROSYNC ? detectIndent(model.getValue()) : '  ';
+  const size = indent === '\t' ? 4 : indent.length;
+  model.updateOptions({ tabSize: size, indentSize: size, insertSpaces: indent !== '\t' });
+}
+
+/** The explanation of a completion opens beside the list. In the list's own row it would be cut off. */
+export function expandCompletions(): void {
+  StandaloneServices.get(IStorageService).store('expandSuggestionDocs', true, 0, 0);
 }
 
 /**

@@ -21,6 +21,9 @@ export const openTexts = new WeakMap<
   { readonly problems: readonly Diagnostic[]; readonly companion: string; readonly machines: readonly Machine[] }
 >();
 
+/** A longer text does not fit beside the label. */
+const MAX_INLINE_DETAIL = 36;
+
 export function registerHelp(
   monaco: typeof Monaco,
   id: string,
@@ -37,14 +40,15 @@ export function registerHelp(
         endLineNumber: lineNumber,
         endColumn: column,
       };
-      const indent = /^[ \t]*/.exec(model.getLineContent(lineNumber))?.[0] ?? '';
       const { companion = '', machines = [] } = openTexts.get(model) ?? {};
       return {
         suggestions: completions(model.getValue(), lineNumber, column, companion, machines).map(
-          ({ label, detail, insert, from }, index) => ({
+          ({ label, detail, insert, isSnippet, from }, index) => ({
             label,
-            detail,
-            insertText: insert.replaceAll('\n', `\n${indent}`),
+            ...(detail.length > MAX_INLINE_DETAIL ? { documentation: detail } : { detail }),
+            // Monaco indents the lines itself, in the style of the file.
+            insertText: insert,
+            ...(isSnippet && { insertTextRules: monaco.languages.CompletionItemInsertTextRule.InsertAsSnippet }),
             kind: insert.includes('{')
               ? monaco.languages.CompletionItemKind.Module
               : insert.endsWith(': ')

@@ -58,8 +58,11 @@ export function useAlarm(): void {
     const tried = fleet.clusters.find(isOnTrial);
     const trial = tried?.trial === undefined ? null : `${tried.name}: version ${tried.trial.version} unconfirmed`;
     const alert = silentSince.value !== null ? 'No response' : (trouble ?? trial);
-    // An unsaved file stays in the title on other screens too.
-    const name = localConf.editor === 'file' || localConf.isModified ? localConf.document?.name : undefined;
+    // An unsaved file stays in the title on other screens, but not in the cluster's editor, where Ctrl+S does not save it.
+    const name =
+      localConf.editor === 'file' || (localConf.editor === null && localConf.isModified)
+        ? localConf.document?.name
+        : undefined;
     const file = name === undefined ? null : `${localConf.isModified ? '● ' : ''}${name}`;
     const parts = [file, alert ?? (localConf.editor === 'file' ? null : page), 'Ringmaster'];
     document.title = parts.filter((part) => part !== null).join(' – ');

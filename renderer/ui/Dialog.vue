@@ -17,12 +17,15 @@ const {
   title,
   description = '',
   width = 480,
+  ignoresOutsideClick = false,
 } = defineProps<{
   title: string;
   /** One sentence below the title. */
   description?: string;
   /** In CSS pixels; never wider than the window. */
   width?: number;
+  /** For a long form, which a stray click would discard. */
+  ignoresOutsideClick?: boolean;
 }>();
 const emit = defineEmits<{ close: [] }>();
 
@@ -70,6 +73,7 @@ async function submit(event: KeyboardEvent): Promise<void> {
         :style="{ width: `${width}px` }"
         v-bind="{ ...$attrs, onKeydown: submit, ...(description === '' ? { 'aria-describedby': undefined } : {}) }"
         @open-auto-focus="focusFirst"
+        @pointer-down-outside="(event: Event) => ignoresOutsideClick && event.preventDefault()"
       >
         <header class="head">
           <div class="words fills">

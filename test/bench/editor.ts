@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { consequencesOf, editProblems, newConf, plannedChanges, reviewDesign } from '../../agent/conf/index.ts';
+import { newConf, reviewChange } from '../../agent/conf/index.ts';
 import { until } from '../../agent/os/wait.ts';
 import { openPage } from '../e2e/app.ts';
 import { inventedSnapshot } from '../e2e/invented-clusters.ts';
@@ -51,14 +51,12 @@ export async function benchEditor(): Promise<void> {
   const text = file(hostname());
   console.log(`${NODES} nodes, ${LINKS} links, ${text.split('\n').length} lines; ${KEYS} keys`);
   const typed = (index: number): string => text.replace('version: 2', `version: 2\n  token: ${1000 + index}`);
-  const facts = { running: text, dialect: 'corosync3', hasTree: true } as const;
+  const facts = { running: text, dialect: 'corosync3', hasTree: true, raisesVersion: true } as const;
   const ours: number[] = [];
   for (let index = 0; index < KEYS + 20; index += 1) {
     const now = typed(index);
     const begun = performance.now();
-    reviewDesign(now, facts, editProblems(now, facts));
-    consequencesOf(now, facts);
-    plannedChanges(text, now);
+    reviewChange(now, facts);
     // V8 compiles during the first runs.
     if (index >= 20) ours.push(performance.now() - begun);
   }

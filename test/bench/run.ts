@@ -3,6 +3,7 @@ import { benchApply } from './apply.ts';
 import { benchEditor } from './editor.ts';
 import { benchEngines } from './engines.ts';
 import { benchExplain } from './explain.ts';
+import { benchFailover } from './failover.ts';
 import { benchFirstPicture } from './first-picture.ts';
 import { benchFrames } from './frames.ts';
 import { benchFs } from './fs.ts';
@@ -22,6 +23,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   editor: benchEditor,
   engines: benchEngines,
   explain: benchExplain,
+  failover: benchFailover,
   'first-picture': benchFirstPicture,
   frames: benchFrames,
   fs: benchFs,

@@ -1,7 +1,8 @@
 /** Says what a change of the cluster means to HA, to its fence devices and to sbd. changes/ha/follow-members.ts carries it out. Pure. */
 import { deviceOf, model, parse } from '../../conf/index.ts';
 import { listed, nameOrId } from '../../conf/named-node.ts';
-import { fencingKind, guestOf, isDevice, isTrue, nameOfResource } from '../../pacemaker/configuration.ts';
+import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
+import { fencingKind, guestOf, isDevice, nameOfResource } from '../../pacemaker/configuration.ts';
 import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
 import { restartRisk } from '../../conf/watchdogs/quorum-risk.ts';
 import { judgeSelfFencing, whyNotBeside } from '../../conf/watchdogs/self-fencing.ts';

@@ -25,6 +25,7 @@ const answer = z.object({
     ports: z.optional(z.array(z.object({ address: z.string(), port: z.number(), program: z.nullable(z.string()) }))),
     onlyInDns: z.optional(z.array(z.string())),
     transient: z.optional(z.array(z.object({ address: z.string(), isLeased: z.boolean() }))),
+    storageServers: z.optional(z.array(z.object({ address: z.string(), protocol: z.string() }))),
     roundTrips: z.optional(z.array(z.object({ link: z.number(), peer: z.number(), latencyUs: z.number() }))),
   }),
   preflight: z.optional(

@@ -1,16 +1,14 @@
 /** Plans an apply and describes it before anything is changed. Pure. */
 import { dialectOfEngine } from '../../conf/engines.ts';
 import {
-  consequencesOf,
   diagnose,
   diagnoseMachines,
   findLoadFaults,
   isSilent,
   mergeConf,
-  plannedChanges,
   raiseConfigVersion,
   refusalOf,
-  setConfigVersion,
+  reviewChange,
   withoutVersion,
   type ConfFacts,
   type Consequence,
@@ -22,9 +20,12 @@ import { err, ok, type Result } from '../../result.ts';
 import { modelOf, versionOf } from '../../node/conf-write.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
 import type { ApplyMethod } from '../../rollout/kinds/conf-change.ts';
+import { toReportedFinding, type ReportedFinding } from '../../conf/change-report/change-report.ts';
 import { methodOf, methodOn } from '../../conf/effects.ts';
 import { pmxcfsVersionOf } from '../../conf/pmxcfs-version.ts';
 import { proposalOf, whyRefused } from '../../conf/refusals/refusals.ts';
+import { isAboutReload } from '../../conf/review.ts';
+import type { FailureTimeline } from '../../conf/watchdogs/failure-timeline.ts';
 import type { WithDependents } from '../dependents/change.ts';
 import { waitingEdits, waitingWarning } from './waiting-edits.ts';
 
@@ -68,6 +69,9 @@ export interface ApplyPlan extends WithDependents {
   readonly nodes: readonly PlannedNode[];
   /** Missing from older agents. `warnings` repeats those that get worse. */
   readonly consequences?: readonly Consequence[];
+  /** The review of the change, as the editor shows it. Both are missing from older agents. */
+  readonly findings?: readonly ReportedFinding[];
+  readonly timeline?: FailureTimeline | null;
   readonly warnings: readonly string[];
   /** The cluster's file has changed since the person opened it, and `text` contains both changes. */
   readonly merged: boolean;
@@ -99,6 +103,7 @@ export interface Known {
   /** False where there is no replicated tree: then only quorum is lost for a moment. */
   readonly hasTree?: boolean;
   readonly watchdog?: ConfFacts['watchdog'];
+  readonly fencing?: ConfFacts['fencing'];
 }
 
 export interface Wanted extends PlanRequest {
@@ -108,20 +113,19 @@ export interface Wanted extends PlanRequest {
 
 /** The plan, or why it cannot be done: one sentence or several, ready for a person. */
 export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, string> {
-  const { status, present, running = present, facts, digest } = known;
+  const { status, present, running = present, facts: nodeFacts, digest } = known;
   const dialect = dialectOfEngine(status.engine);
   const merged = mergeWith(known, wanted);
   if (!merged.ok) return merged;
   const version = Math.max(highestVersion(known), versionOf(merged.value.text) ?? 0);
   const raised = raiseConfigVersion(merged.value.text, highestVersion(known));
   const cluster = confFactsOf(known);
-  const found = diagnose(raised.text, cluster);
-  const errors = found.filter(({ severity }) => severity === 'error');
+  const errors = diagnose(raised.text, cluster).filter(({ severity }) => severity === 'error');
   if (errors.length > 0) return err(errorWords(errors));
-  // Compare both texts with the same config_version, because the list of changes must not name the raised number.
-  const sameVersion = setConfigVersion(raised.text, versionOf(running) ?? raised.version);
-  const edits = waitingEdits(running, dialect === 'corosync3' ? status.members : [], facts);
-  const changes = plannedChanges(edits.asRun, sameVersion, dialect);
+  const edits = waitingEdits(running, dialect === 'corosync3' ? status.members : [], nodeFacts);
+  const facts = { ...cluster, running: edits.asRun, joining: wanted.joining, raisesVersion: true };
+  const review = reviewChange(raised.text, facts);
+  const changes = review.changes ?? [];
   const waiting = changes.map(({ sentence }) => sentence).filter((sentence) => edits.sentences.has(sentence));
   // Comments count as a change: somebody wrote them to be kept.
   if (changes.length === 0 && withoutVersion(present) === withoutVersion(raised.text)) {
@@ -135,11 +139,12 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   const refusal = whyRefused(proposalOf(running, raised.text, circumstances));
   if (refusal !== null) return err(refusal);
   const method = methodOn(wantedMethod, status);
-  const consequences = consequencesOf(raised.text, { ...cluster, running: edits.asRun, joining: wanted.joining });
+  // The review's refusals rest on the last reports. The plan has just judged those itself, or asks the nodes next.
+  const findings = review.problems.filter(({ severity }) => severity !== 'error');
   const warnings = [
-    ...found.filter(({ severity }) => severity === 'warning').map(onLine),
     ...waitingWarning(waiting, edits.nodes),
-    ...consequences.warnings.map(onLine),
+    // The list of changes tells which of them need a restart.
+    ...findings.filter((finding) => finding.severity === 'warning' && !isAboutReload(finding)).map(onLine),
     ...methodWarnings(wantedMethod, method, known.hasTree ?? true),
     ...(version > highestVersion(known) + 1 ? [`config_version skips ahead to ${raised.version}.`] : []),
   ];
@@ -155,18 +160,28 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
     }),
     nodes: status.members.map((member) =>
       after.nodelist.some(({ nodeId }) => nodeId === member.nodeId)
-        ? plannedNode(member, members, method, digest(present), facts.get(member.nodeId))
-        : removedNode(member, facts.get(member.nodeId)),
+        ? plannedNode(member, members, method, digest(present), nodeFacts.get(member.nodeId))
+        : removedNode(member, nodeFacts.get(member.nodeId)),
     ),
-    consequences: consequences.rows,
+    consequences: review.consequences,
+    findings: findings.map(toReportedFinding),
+    timeline: review.timeline,
     warnings,
     merged: merged.value.merged,
   });
 }
 
-function confFactsOf({ hasTree, pacemaker = false, proxmox = false, status, watchdog }: Known) {
+function confFactsOf({ fencing, hasTree, pacemaker = false, proxmox = false, status, watchdog }: Known) {
   const dialect = dialectOfEngine(status.engine);
-  return { dialect, hasTree: !proxmox && hasTree !== false, pacemaker, proxmox, ring: status, watchdog } as const;
+  return {
+    dialect,
+    hasTree: !proxmox && hasTree !== false,
+    pacemaker,
+    proxmox,
+    ring: status,
+    watchdog,
+    fencing,
+  } as const;
 }
 
 const onLine = ({ line, message }: Diagnostic): string => `Line ${line}: ${message}`;

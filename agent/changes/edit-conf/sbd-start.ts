@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import type { PreflightFacts } from '../../health/baseline/preflight.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { readSbd, SBD_FILES, SBD_SHELL, secondsOf } from '../../pacemaker/fencing/sbd.ts';
+import { secondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
+import { readSbd, SBD_FILES, SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
 
 const ASK_MS = 4_000;
 

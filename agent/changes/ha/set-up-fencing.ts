@@ -1,6 +1,7 @@
 /** Gives the cluster fencing, and tests everything about it that fences no node. */
 import { until as poll } from '../../os/wait.ts';
-import { isTrue, type Configuration } from '../../pacemaker/configuration.ts';
+import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
+import { type Configuration } from '../../pacemaker/configuration.ts';
 import { givenOptions, layered, storedOptions } from '../../pacemaker/fencing/device-options.ts';
 import { judgeDevice, sharedDevice, type TriedDevice } from '../../pacemaker/fencing/judge-device.ts';
 import {

@@ -1,5 +1,5 @@
 /** Sets up watchdog fencing in an order in which Pacemaker never finds sbd missing, or slower than it waits for. */
-import { isTrue } from '../../pacemaker/configuration.ts';
+import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
 import { presentConfiguration, setProperty } from '../../pacemaker/pacemaker.ts';
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';

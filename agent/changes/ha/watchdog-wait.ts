@@ -1,6 +1,6 @@
 /** Sets the time for which Pacemaker waits until a lost node has reset itself. */
 import { fencingOption, watchdogWaitOf } from '../../pacemaker/configuration.ts';
-import { secondsOf } from '../../pacemaker/fencing/sbd.ts';
+import { secondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
 import type { FencingTimes } from '../../conf/watchdogs/times.ts';
 import { presentConfiguration, setProperty } from '../../pacemaker/pacemaker.ts';
 

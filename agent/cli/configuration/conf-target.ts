@@ -4,11 +4,13 @@ import { join, resolve } from 'node:path';
 import { Option } from 'commander';
 import { dialectOfEngine } from '../../conf/engines.ts';
 import { isFromProxmox, recogniseDialect, type Dialect } from '../../conf/index.ts';
+import { PROFILE_IDS, type ProfileId } from '../../conf/profiles.ts';
 import type { Node } from '../../node/node.ts';
 
 export interface DialectOption {
   /** Earlier releases call the bundled engine `ringmaster` here. */
   readonly dialect?: Dialect | 'proxmox' | 'ringmaster';
+  readonly profile?: ProfileId;
 }
 
 export const dialectOption = new Option(
@@ -16,7 +18,12 @@ export const dialectOption = new Option(
   "program to validate for; ringmaster is an alias of bundled (default: this node's engine for its own files, otherwise detected from the file)",
 ).choices(['corosync3', 'corosync2', 'proxmox', 'bundled', 'ringmaster'] satisfies DialectOption['dialect'][]);
 
-export interface Target {
+export const profileOption = new Option(
+  '--profile <platform>',
+  'also check the values that this platform prescribes',
+).choices(PROFILE_IDS);
+
+interface Target {
   readonly dialect: Dialect;
   readonly proxmox: boolean;
   readonly hasTree: boolean;

@@ -3,28 +3,17 @@ import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import * as z from 'zod/mini';
 import { toReportedAdvice, type ReportedAdvice } from '../../conf/change-report/change-report.ts';
-import {
-  besideReload,
-  confTextOf,
-  consequencesOf,
-  diagnose,
-  dialectWarning,
-  MAX_CONF_BYTES,
-  reloadFindings,
-  reviewDesign,
-  syntaxErrorOf,
-  type Consequence,
-  type Diagnostic,
-  type Environment,
-} from '../../conf/index.ts';
-import { checkVersionStep } from '../../conf/version-step.ts';
+import { confTextOf, MAX_CONF_BYTES, reviewChange, syntaxErrorOf } from '../../conf/index.ts';
+import type { Consequence, Diagnostic, Environment, ReviewFacts } from '../../conf/index.ts';
+import { diagnose } from '../../conf/diagnose.ts';
+import { isAboutReload } from '../../conf/review.ts';
 import type { Node } from '../../node/node.ts';
 import { messageOf } from '../../result.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { consequenceLines } from '../pvecm-output.ts';
 import { complain } from '../terminal.ts';
 import { displayName, firstBytesOf, readConfFile, STDIN } from './conf-file.ts';
-import { chooseTarget, dialectOption, type DialectOption, type Target } from './conf-target.ts';
+import { chooseTarget, dialectOption, profileOption, type DialectOption } from './conf-target.ts';
 
 const EXIT_ERRORS = 1;
 const EXIT_UNREADABLE = 2;
@@ -54,6 +43,7 @@ export function addCheck(conf: Command, context: PvecmContext): void {
     .command('check <file...>')
     .description('validate corosync.conf files (- for standard input); needs no cluster and no root privileges')
     .addOption(dialectOption)
+    .addOption(profileOption)
     .option('--env <file>', 'also validate against the host in this JSON file: hostname, ips, hosts, authkey')
     .option(
       '--against <file>',
@@ -93,12 +83,17 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
     const read = confTextOf(bytes);
     const { description, ...target } = chooseTarget(file, running ?? (read.ok ? read.value : ''), options, node);
     const { advice, consequences, found } = read.ok
-      ? evaluate(read.value, { ...target, running, ...(environment !== undefined && { environment }) })
+      ? evaluate(read.value, {
+          ...target,
+          running,
+          profile: options.profile,
+          ...(environment !== undefined && { environment }),
+        })
       : { found: [noText(bytes, read.error)], consequences: [], advice: [] };
     const errors = found.filter(({ severity }) => severity === 'error');
     const warnings = found.filter(({ severity }) => severity === 'warning');
     // `live`: would a reload bring the whole file into effect? It accepts errors that only prevent the next start.
-    const held = found.some(({ rule }) => ['needs-restart', 'reload-refused', 'reload-destroys'].includes(rule));
+    const held = found.some(isAboutReload);
     const live = errors.every(({ timeBomb, rejectedBy }) => timeBomb || rejectedBy === 'corosync-qdevice') && !held;
     const taken = read.ok
       ? [`${displayName(file)}: checked for ${description}`, ...consequenceLines(consequences), ...formatAdvice(advice)]
@@ -121,11 +116,6 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
   return worst;
 }
 
-interface Reading extends Omit<Target, 'description'> {
-  readonly running: string | null;
-  readonly environment?: Environment;
-}
-
 interface Evaluation {
   readonly found: readonly Diagnostic[];
   readonly consequences: readonly Consequence[];
@@ -133,24 +123,19 @@ interface Evaluation {
 }
 
 /** A file with errors makes no cluster, so it has no consequences. */
-function evaluate(text: string, reading: Reading): Evaluation {
-  const { dialect, isInferred, running } = reading;
-  // The layout of a file is no proof of Proxmox VE, so it does not decide the exit code.
-  const ofText = diagnose(text, reading).map((finding): Diagnostic =>
-    isInferred && finding.rejectedBy === 'Proxmox VE' ? { ...finding, severity: 'warning' } : finding,
-  );
+function evaluate(text: string, facts: ReviewFacts): Evaluation {
+  const ofText = diagnose(text, facts);
   if (syntaxErrorOf(ofText) !== null) return { found: ofText, consequences: [], advice: [] };
-  const ofReload = running === null ? [] : reloadFindings(running, text, dialect);
-  const ofDialect = isInferred && dialect === 'corosync2' ? dialectWarning(text) : null;
-  const found = [...besideReload(ofText, ofReload), ...(ofDialect === null ? [] : [ofDialect]), ...ofReload];
-  if (running !== null) found.push(...checkVersionStep(running, text));
-  if (found.some(({ severity }) => severity === 'error')) return { found, consequences: [], advice: [] };
-  const { rows, warnings } = consequencesOf(text, reading);
-  return {
-    found: [...found, ...warnings],
-    consequences: rows,
-    advice: reviewDesign(text, reading).map(toReportedAdvice),
-  };
+  const { advice, consequences, problems } = reviewChange(text, facts);
+  // The exit code tells whether the file works. Neither its layout, which is no proof of Proxmox VE, nor a refusal of an apply decides that.
+  const isDecisive = ({ rejectedBy, rule }: Diagnostic): boolean =>
+    ofText.some((own) => own.rule === rule) && !(facts.isInferred === true && rejectedBy === 'Proxmox VE');
+  const found = problems.map((problem): Diagnostic =>
+    problem.severity === 'error' && !isDecisive(problem) ? { ...problem, severity: 'warning' } : problem,
+  );
+  return found.some(({ severity }) => severity === 'error')
+    ? { found, consequences: [], advice: [] }
+    : { found, consequences, advice: advice.map(toReportedAdvice) };
 }
 
 const formatAdvice = (advice: readonly ReportedAdvice[]): string[] => [
@@ -180,9 +165,7 @@ function asText(file: string, found: readonly Diagnostic[]): string {
   const isRefused = found.some(({ rule }) => rule === 'reload-refused');
   const lines = found.map(({ line, column, severity, rule, message, why, fix, timeBomb }) => {
     const later =
-      timeBomb && !isRefused
-        ? ' A running cluster accepts the file on reload, but the cluster engine fails at the next start.'
-        : '';
+      timeBomb && !isRefused ? ' A reload does not detect this, so the cluster engine fails at its next start.' : '';
     const way = fix === null ? '' : `\n    fix: ${fix.title}`;
     return `${file}:${line}:${column}: ${severity}: ${message} [${rule}]\n    ${why}${later}${way}\n`;
   });

@@ -33,9 +33,9 @@ export function compareFiles(oldFile: string, newFile: string, options: CompareO
     complain(`pvecm: ${messageOf(error)}\n`);
     return EXIT_USAGE;
   }
-  const { dialect, hasTree, proxmox } = chooseTarget(oldFile, before, options, node);
+  const { description: _, ...target } = chooseTarget(oldFile, before, options, node);
   const names = [displayName(oldFile), displayName(newFile)] as const;
-  const report = buildChangeReport({ before, after, names, facts: { dialect, hasTree, proxmox } });
-  answer(options, { dialect, ...report }, FORMATS[options.format ?? 'text'](report));
+  const report = buildChangeReport({ before, after, names, facts: { ...target, profile: options.profile } });
+  answer(options, { dialect: target.dialect, ...report }, FORMATS[options.format ?? 'text'](report));
   return report.findings.some(({ severity }) => severity === 'error') ? 1 : 0;
 }

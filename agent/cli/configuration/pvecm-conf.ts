@@ -30,7 +30,7 @@ import {
 import { formatHealth, formatHistory, formatOpen, formatPlan } from '../pvecm-output.ts';
 import { agreed, complain, print } from '../terminal.ts';
 import { readConfFile, STDIN } from './conf-file.ts';
-import { dialectOption } from './conf-target.ts';
+import { dialectOption, profileOption } from './conf-target.ts';
 import { addCheck } from './pvecm-conf-check.ts';
 import { compareFiles, formatOption, type CompareOptions } from './pvecm-conf-compare.ts';
 
@@ -122,6 +122,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     )
     .addOption(formatOption)
     .addOption(dialectOption)
+    .addOption(profileOption)
     .addOption(jsonOption)
     .action(
       async (file: string | undefined, newFile: string | undefined, options: CompareOptions, command: Command) => {
@@ -129,8 +130,8 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
           context.exitCode = compareFiles(file, newFile, options, node);
           return;
         }
-        if (options.format !== undefined || options.dialect !== undefined)
-          command.error('error: --format and --dialect require two files', { exitCode: EXIT_USAGE });
+        if ([options.format, options.dialect, options.profile].some((option) => option !== undefined))
+          command.error('error: --format, --dialect and --profile require two files', { exitCode: EXIT_USAGE });
         if (file === undefined) return compareNodes(context, options);
         await context.clusterStatus();
         const plan = await planConf(node, requestFrom(file));

@@ -44,12 +44,12 @@ function describeSingleLink(
     rule: 'single-link',
     line: findLine(nodes[0], link) ?? sectionsAt(document, 'totem.interface')[0]?.line ?? null,
     message: 'All cluster traffic uses one link.',
-    why: 'Unless the link is bonded, a NIC failure isolates a node, and a switch failure stops the cluster.',
+    why: 'A NIC failure isolates a node, and a switch failure stops the cluster. A bond does not replace a second link: it can keep using a member that passes no traffic.',
     remedy: canAdd
       ? 'Add a second link on a separate NIC and switch.'
       : dialect === 'corosync2'
-        ? 'Add a second ring with "rrp_mode: passive" on a separate NIC and switch, or use a bond.'
-        : `Change the transport from ${transport} to knet and add a second link, or use a bond.`,
+        ? 'Add a second ring with "rrp_mode: passive" on a separate NIC and switch.'
+        : `Change the transport from ${transport} to knet and add a second link.`,
     isSinglePointOfFailure: true,
     actions: canAdd ? ['add-link'] : [],
     coveredBy: ['worse-links', 'links-need-knet'],

@@ -33,7 +33,8 @@ export function reviewQuorum(document: ConfDocument, facts: DesignFacts): Weakne
     checkCriticalNodes(subject) ??
     checkTwoNodeMode(subject) ??
     checkEvenSplit(subject) ??
-    checkOddDevice(subject);
+    checkOddDevice(subject) ??
+    checkUnequalVotes(subject);
   return [main, checkLastManStanding(subject)].filter((weakness) => weakness !== null);
 }
 
@@ -57,6 +58,24 @@ const describeMissingProvider = ({ document }: Subject): Weakness => ({
   isSinglePointOfFailure: false,
   coveredBy: ['no-quorum', 'worse-votes'],
 });
+
+/** The upgrade check of Proxmox VE warns of this too. */
+function checkUnequalVotes({ document }: Subject): Weakness | null {
+  const entries = sectionsAt(document, 'nodelist.node').flatMap((node) =>
+    node.entries.filter(({ name, value }) => name === 'quorum_votes' && Number(value) !== 1),
+  );
+  if (entries[0] === undefined) return null;
+  return {
+    rule: 'unequal-votes',
+    line: entries[0].line,
+    message: 'Not every node has exactly one vote.',
+    why: 'Which failures the cluster survives then depends on the nodes that fail, and ffsplit and last_man_standing cannot be used.',
+    remedy: 'Give every node one vote. To break a tie, add a QDevice.',
+    isSinglePointOfFailure: false,
+    fix: { title: 'Give every node one vote', edits: entries.map((entry) => ({ ...valueRange(entry), text: '1' })) },
+    coveredBy: ['worse-nodes', 'last-man-votes'],
+  };
+}
 
 function checkDeviceHost({ critical, deviceHost, document }: Subject): Weakness | null {
   if (deviceHost === null) return null;

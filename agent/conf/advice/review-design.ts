@@ -1,7 +1,6 @@
 /** Reviews a corosync.conf as it stands, whatever was changed in it. */
 import { visibleText } from '../../visible-text.ts';
 import { parses } from '../diagnose.ts';
-import { editProblems } from '../edit-problems.ts';
 import type { Diagnostic } from '../rules/report.ts';
 import { parse, sectionsAt } from '../syntax.ts';
 import type { Advice, DesignFacts } from './advice.ts';
@@ -15,7 +14,7 @@ import { reviewQuorum } from './quorum.ts';
 export function reviewDesign(
   text: string,
   facts: DesignFacts,
-  problems: readonly Pick<Diagnostic, 'rule'>[] = editProblems(text, facts),
+  problems: readonly Pick<Diagnostic, 'rule'>[],
 ): readonly Advice[] {
   const document = parse(text);
   if (!parses(document, facts.dialect) || sectionsAt(document, 'totem').length === 0) return [];

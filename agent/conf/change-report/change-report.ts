@@ -1,17 +1,16 @@
 /** Collects the facts of a change of corosync.conf for a change ticket. The app's export and `pvecm conf diff A B` both show these. */
 import { visibleLine, visibleText } from '../../visible-text.ts';
-import type { Advice, DesignFacts } from '../advice/advice.ts';
-import { reviewDesign } from '../advice/review-design.ts';
-import { consequencesOf, type Consequence } from '../consequences/consequences.ts';
-import { diagnose, syntaxErrorOf } from '../diagnose.ts';
-import { editProblems } from '../edit-problems.ts';
+import type { Advice } from '../advice/advice.ts';
+import type { Consequence } from '../consequences/consequences.ts';
+import { diagnose } from '../diagnose.ts';
 import { configVersionOf } from '../edits.ts';
-import { isSilent, methodOfChange, plannedChanges, type Effect, type Method } from '../effects.ts';
+import { isSilent, methodOfChange, type Effect, type Method } from '../effects.ts';
 import { createKeyFilter } from '../inline-key.ts';
 import { model } from '../model.ts';
+import { findFatalError, reviewChange, type ReviewFacts } from '../review.ts';
 import type { Diagnostic } from '../rules/report.ts';
 import { parse } from '../syntax.ts';
-import { checkVersionStep } from '../version-step.ts';
+import type { FailureTimeline } from '../watchdogs/failure-timeline.ts';
 import { buildDiagram, type Diagram } from './diagram.ts';
 import { describeRestarts, describeRollback } from './procedure.ts';
 import { unifiedDiff } from './unified-diff.ts';
@@ -28,7 +27,7 @@ export interface ProposedChange {
   readonly before: string;
   readonly after: string;
   readonly names: readonly [before: string, after: string];
-  readonly facts: Omit<DesignFacts, 'running'>;
+  readonly facts: Omit<ReviewFacts, 'running'>;
   readonly live?: LivePlan | undefined;
 }
 
@@ -36,6 +35,16 @@ export type ReportedAdvice = Omit<Advice, 'actions' | 'fix'>;
 
 /** Leaves out what only the editor can use. */
 export const toReportedAdvice = ({ actions: _actions, fix: _fix, ...advice }: Advice): ReportedAdvice => advice;
+
+export type ReportedFinding = Pick<Diagnostic, 'rule' | 'severity' | 'line' | 'message' | 'why'>;
+
+export const toReportedFinding = ({ line, message, rule, severity, why }: Diagnostic): ReportedFinding => ({
+  rule,
+  severity,
+  line,
+  message,
+  why,
+});
 
 export interface ChangeReport {
   readonly clusterName: string | null;
@@ -51,7 +60,8 @@ export interface ChangeReport {
     readonly advice: string | null;
   }[];
   readonly consequences: readonly Consequence[];
-  readonly findings: readonly Pick<Diagnostic, 'rule' | 'severity' | 'line' | 'message' | 'why'>[];
+  readonly timeline: FailureTimeline | null;
+  readonly findings: readonly ReportedFinding[];
   /** Warnings of the preflight on the nodes. */
   readonly warnings: readonly string[];
   readonly advice: readonly ReportedAdvice[];
@@ -63,10 +73,8 @@ export interface ChangeReport {
   readonly previous: readonly string[];
 }
 
-function isComparable(text: string, { dialect }: ProposedChange['facts']): boolean {
-  const found = diagnose(text, { dialect });
-  return syntaxErrorOf(found) === null && !found.some(({ rule }) => rule === 'too-many-nodes');
-}
+const isComparable = (text: string, { dialect }: ProposedChange['facts']): boolean =>
+  findFatalError(diagnose(text, { dialect })) === null;
 
 /** The sentence on the restarts covers the nodes if they all do the same. */
 const listExceptions = (nodes: LivePlan['nodes']): string[] =>
@@ -85,7 +93,7 @@ export function buildChangeReport({ after, before, facts: known, live, names }: 
   const fromVersion = configVersionOf(before);
   const version = configVersionOf(after);
   const method = canCompare ? (live?.method ?? methodOfChange(before, after, facts)) : null;
-  const findings = [...editProblems(after, facts), ...(canCompare ? checkVersionStep(before, after) : [])];
+  const { advice, changes, consequences, problems: findings, timeline } = reviewChange(after, facts);
   const rollback = { fromVersion, toVersion: version, confirmWithinS: live?.confirmWithinS ?? null };
   const hideKeys = createKeyFilter(before, after);
   const showLine = (line: string): string => visibleText(hideKeys(line));
@@ -95,18 +103,17 @@ export function buildChangeReport({ after, before, facts: known, live, names }: 
     fromVersion,
     version,
     method,
-    changes: (canCompare ? plannedChanges(before, after, facts.dialect) : [])
-      .filter(({ sentence }) => !sentence.startsWith('totem: config_version '))
-      .map((change) => ({
-        sentence: change.sentence,
-        effect: change.effect,
-        silent: isSilent(change),
-        advice: change.advice,
-      })),
-    consequences: canCompare ? consequencesOf(after, facts).rows : [],
-    findings: findings.map(({ line, message, rule, severity, why }) => ({ rule, severity, line, message, why })),
+    changes: (changes ?? []).map((change) => ({
+      sentence: change.sentence,
+      effect: change.effect,
+      silent: isSilent(change),
+      advice: change.advice,
+    })),
+    consequences: canCompare ? consequences : [],
+    timeline: canCompare ? timeline : null,
+    findings: findings.map(toReportedFinding),
     warnings: live?.warnings.filter((warning) => !findings.some(({ message }) => warning.includes(message))) ?? [],
-    advice: isComparable(after, known) ? reviewDesign(after, facts).map(toReportedAdvice) : [],
+    advice: advice.map(toReportedAdvice),
     restarts: method === null ? [] : [describeRestarts(method, facts), ...listExceptions(live?.nodes ?? [])],
     rollback: canCompare ? describeRollback({ ...rollback, method: methodOfChange(after, before, facts) }, facts) : [],
     diagram: canCompare ? buildDiagram(parse(before), parse(after)) : null,

@@ -2,6 +2,7 @@
 import { counted } from '../../counted.ts';
 import type { Effect } from '../effects.ts';
 import { HIDDEN_KEY } from '../inline-key.ts';
+import { formatStep } from '../watchdogs/failure-timeline.ts';
 import type { ChangeReport } from './change-report.ts';
 import type { Diagram } from './diagram.ts';
 
@@ -61,6 +62,18 @@ const listConsequences = ({ consequences }: ChangeReport): Item[] =>
       tag: trend === 'worse' ? { text: trend, tone: 'bad' } : trend === 'better' ? { text: trend, tone: 'good' } : null,
     }));
 
+function listTimeline({ timeline }: ChangeReport): Item[] {
+  if (timeline === null) return [];
+  const { basis, steps, watchdog } = timeline;
+  const items = steps.map((step): Item => {
+    const { after, before } = formatStep(step, timeline);
+    return { text: `${step.title}: ${before === null ? '' : `${before} → `}${after}` };
+  });
+  if (watchdog !== null)
+    items.push({ text: watchdog.text, tag: watchdog.isAtRisk ? { text: 'no safe margin', tone: 'bad' } : null });
+  return [...items, { text: basis.join(' ') }];
+}
+
 const listProblems = ({ findings, warnings }: ChangeReport): Item[] => [
   ...findings.map(({ line, message, severity, why }) => ({
     text: `Line ${line}: ${message}`,
@@ -96,6 +109,7 @@ export function outlineReport(report: ChangeReport): Outline {
       ...list('Changes', listChanges(report)),
       ...list('Restarts', plain(restarts)),
       ...list('Consequences', listConsequences(report)),
+      ...list('After a node failure', listTimeline(report)),
       ...list('Problems', listProblems(report)),
       ...list('Design advice', listAdvice(report)),
       ...(diagram === null || diagram.nodes.length === 0

@@ -50,7 +50,7 @@ export const NODES: Topic<Survival> = {
     const tolerance = computeTolerance(document, facts);
     const { atOnce, degraded, voting } = tolerance;
     // Corosync 2 needs neither a nodelist nor expected_votes.
-    const isKnown = voting.ring.length > 0;
+    const isKnown = voting.ring.length > 0 && voting.isCounted;
     return {
       ...tolerance,
       words: isKnown ? String(atOnce) : 'unknown',

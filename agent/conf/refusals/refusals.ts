@@ -65,6 +65,7 @@ export function refusalErrors(running: string, text: string, facts: ConfFacts): 
   const propose = (draft: string): Proposal =>
     proposalOf(running, draft, {
       facts,
+      joining: facts.joining ?? [],
       restarts: methodOf(plannedChanges(running, draft, facts.dialect)) !== 'reload',
     });
   const proposal = propose(text);

@@ -4,7 +4,8 @@ import { linkOfKey, linksOf, model } from '../model.ts';
 import { type StoredNode, storedNodes } from '../cmap.ts';
 import { type Entry, type Range, type Section, lineRange, nameRange, sectionsAt, valueRange } from '../syntax.ts';
 import { addNodeNames } from '../rings-to-links.ts';
-import { editing, type Report, type Subject } from './report.ts';
+import { suggestNodeId } from '../suggestions.ts';
+import { editing, replacing, type Fix, type Report, type Subject } from './report.ts';
 import { switchingToKnet } from './totem.ts';
 import { transportOf } from '../defaults.ts';
 
@@ -91,7 +92,7 @@ function checkNode(one: StoredNode, transport: string, { dialect }: Subject, rep
     const finding = {
       rule: 'address-missing',
       at: nameRange(section),
-      message: `${capital(whoIs(one))} has no ring0_addr.`,
+      message: `${asSubject(one)} has no ring0_addr.`,
       why: 'Corosync silently includes this node in the expected votes, but the node can never join.',
     };
     report.error(dialect === 'corosync2' ? { ...finding, why: 'Corosync 2 rejects the file.' } : finding);
@@ -112,7 +113,7 @@ function checkNode(one: StoredNode, transport: string, { dialect }: Subject, rep
 
 /** The subject of a finding that is reported once for all nodes which lack a key. */
 const describeNodes = (first: StoredNode, count: number): string =>
-  count === 1 ? `${capital(whoIs(first))} has` : `${count} nodes have`;
+  count === 1 ? `${asSubject(first)} has` : `${count} nodes have`;
 
 function checkNodeNames(listed: readonly StoredNode[], subject: Subject, report: Report): void {
   const { document, dialect, hasTree, proxmox } = subject;
@@ -210,6 +211,7 @@ function checkUnique(listed: readonly StoredNode[], dialect: Subject['dialect'],
         at: at(section, 'nodeid'),
         message: `nodeid ${node.nodeId} is already used by ${whoIs(sameId)}.`,
         why: 'Corosync rejects the file at startup.',
+        fix: renumbering(listed, sameId, one),
       });
     } else if (node.nodeId !== null) ids.set(node.nodeId, one);
     const severity = dialect === 'corosync2' ? report.warn.bind(report) : report.error.bind(report);
@@ -245,7 +247,7 @@ function checkLinks(listed: readonly StoredNode[], transport: string, subject: S
       report.error({
         rule: 'link-missing',
         at: nameRange(one.section),
-        message: `${capital(whoIs(one))} has no address on link ${missing.join(', ')}.`,
+        message: `${asSubject(one)} has no address on link ${missing.join(', ')}.`,
         why: 'Corosync rejects the file: every node needs an address on every link.',
       });
     }
@@ -293,4 +295,18 @@ function checkFamilies(
   }
 }
 
-const capital = (words: string): string => `${words.charAt(0).toUpperCase()}${words.slice(1)}`;
+/** Begins a sentence. A name keeps its spelling. */
+const asSubject = (stored: StoredNode): string =>
+  stored.node.name ?? whoIs(stored).replace(/^./, (letter) => letter.toUpperCase());
+
+/** Nodes are usually numbered by their position, so the node that breaks that order gets the ID of its position. */
+function renumbering(listed: readonly StoredNode[], first: StoredNode, second: StoredNode): Fix | null {
+  const used = listed.map(({ node }) => node.nodeId);
+  const positionOf = (stored: StoredNode): number => listed.indexOf(stored) + 1;
+  const wrong = second.node.nodeId === positionOf(second) ? first : second;
+  // The last node is most likely a new one, and a gap may be the ID of a removed node.
+  const keepsOrder = wrong !== listed.at(-1) && !used.includes(positionOf(wrong));
+  const id = keepsOrder ? positionOf(wrong) : suggestNodeId(used);
+  const entry = entryOf(wrong.section, 'nodeid');
+  return entry === undefined ? null : replacing(`Give ${whoIs(wrong)} nodeid ${id}`, valueRange(entry), String(id));
+}

@@ -24,11 +24,17 @@ export function checkQuorum(subject: Subject, report: Report): void {
   if (quorum.provider === null) {
     // qdevice.ts reports it for a QDevice.
     if (device && dialect !== 'bundled') return;
-    report.warn({
+    // Before Corosync 2, which has the same dialect, Pacemaker counts the votes itself.
+    const manager = subject.proxmox ? 'Proxmox VE' : subject.pacemaker && dialect === 'corosync3' ? 'Pacemaker' : null;
+    (manager === null ? report.warn : report.error)({
       rule: 'no-quorum',
       at: at('provider'),
       message: 'No quorum provider is set.',
-      why: 'Votes are not counted, so a network partition causes split brain.',
+      why:
+        manager === null
+          ? 'Votes are not counted, so a network partition causes split brain. Pacemaker and Proxmox VE do not work without a provider.'
+          : `Corosync starts, but ${manager} never gets quorum and starts nothing.`,
+      ...(manager !== null && { rejectedBy: manager }),
       // Without a nodelist or expected_votes, Corosync does not start with the provider.
       fix:
         nodelist.length === 0 && quorum.expectedVotes === null

@@ -32,7 +32,7 @@ export interface Fix {
 }
 
 /** The programs besides Corosync that read the file. */
-type OtherReader = 'corosync-qdevice' | 'Proxmox VE';
+type OtherReader = 'corosync-qdevice' | 'Proxmox VE' | 'Pacemaker';
 
 /** `error`: a program rejects the file, now or at its next start. `warning`: accepted, but probably not intended. */
 export interface Diagnostic extends Range {
@@ -77,6 +77,8 @@ export interface Subject {
   readonly environment: Environment | null;
   /** Is this a cluster of Proxmox VE, whose own tools read the file too? */
   readonly proxmox: boolean;
+  /** Is Pacemaker known to manage the cluster? */
+  readonly pacemaker: boolean;
   /** Does Ringmaster's own /etc/pve follow this file? */
   readonly hasTree: boolean;
 }

@@ -1,8 +1,9 @@
 /** Rules for the timeouts and packet sizes of totem (totemconfig.c). */
 import { effectiveTimers, timersOf, transportOf } from '../defaults.ts';
+import { setInSection } from '../edits.ts';
 import { wholeNumber } from '../model.ts';
 import { type ConfDocument, type Entry, entryAt, sectionsAt, valueRange } from '../syntax.ts';
-import { type Report, type Subject, removingLine, replacing } from './report.ts';
+import { type Report, type Subject, editing, removingLine, replacing } from './report.ts';
 
 /** Smallest values in milliseconds; 0 means the default. */
 const MIN_VALUES: Readonly<Record<string, number>> = {
@@ -176,8 +177,8 @@ function checkLongTimers(subject: Subject, report: Report): void {
 
 function checkPings(document: ConfDocument, report: Report): void {
   const { token } = effectiveTimers(document);
-  for (const { entries } of sectionsAt(document, 'totem.interface')) {
-    const find = (name: string): Entry | undefined => entries.findLast((entry) => entry.name === name);
+  for (const section of sectionsAt(document, 'totem.interface')) {
+    const find = (name: string): Entry | undefined => section.entries.findLast((entry) => entry.name === name);
     const interval = find('knet_ping_interval');
     const timeout = find('knet_ping_timeout');
     const pongs = numberOf(find('knet_pong_count')) || 2;
@@ -194,7 +195,20 @@ function checkPings(document: ConfDocument, report: Report): void {
       });
     }
     const entry = interval ?? timeout ?? find('knet_pong_count');
-    if (entry === undefined || (intervalMs < timeoutMs && timeoutMs >= MIN_PING_TIMEOUT)) continue;
+    if (entry === undefined) continue;
+    if (intervalMs < timeoutMs && timeoutMs >= MIN_PING_TIMEOUT) {
+      if (interval !== undefined && intervalMs < MIN_PING_TIMEOUT) reportShortInterval(interval, report);
+      if (numberOf(interval) > 0 === numberOf(timeout) > 0) continue;
+      const [name, ms] = numberOf(interval) > 0 ? ['knet_ping_timeout', timeoutMs] : ['knet_ping_interval', intervalMs];
+      report.warn({
+        rule: 'ping-timers-unpaired',
+        at: valueRange(entry),
+        message: 'knet_ping_interval and knet_ping_timeout should be set together.',
+        why: `${name} follows the token timeout instead (now ${ms} ms), so a later change of token can make the link unstable.`,
+        fix: editing(`Set "${name}: ${ms}"`, document, (text) => setInSection(text, section, name, String(ms))),
+      });
+      continue;
+    }
     report.warn({
       rule: 'ping-timeout',
       at: valueRange(entry),
@@ -205,4 +219,14 @@ function checkPings(document: ConfDocument, report: Report): void {
       why: 'The link would be down most of the time. Corosync 3.1.8 and later reject invalid ping timers at startup.',
     });
   }
+}
+
+function reportShortInterval(interval: Entry, report: Report): void {
+  report.warn({
+    rule: 'ping-interval',
+    at: valueRange(interval),
+    message: `knet_ping_interval should be at least ${MIN_PING_TIMEOUT} ms.`,
+    why: `The timer of knet has a resolution of ${MIN_PING_TIMEOUT} ms, and pcs rejects a shorter interval.`,
+    fix: replacing(`Change to ${MIN_PING_TIMEOUT}`, valueRange(interval), String(MIN_PING_TIMEOUT)),
+  });
 }

@@ -1,9 +1,10 @@
 /** The time limits that the HA watchdog of Proxmox VE sets for Corosync's timeouts and for a rollback. Pure. */
 import { effectiveTimers } from '../defaults.ts';
 import type { ArmedWatchdog } from '../facts.ts';
+import { model } from '../model.ts';
 import { parse } from '../syntax.ts';
 import type { ConfStep } from './quorum-risk.ts';
-import { isJoin, SAFE, type FencingRisk } from './self-fencing.ts';
+import { SAFE, type FencingRisk } from './self-fencing.ts';
 import { fencingTimes } from './times.ts';
 
 /** CLIENT_WATCHDOG_TIMEOUT in watchdog-mux.c. */
@@ -27,6 +28,14 @@ const recoveryMs = (conf: string): number => {
   const { consensus, token } = effectiveTimers(parse(conf));
   return token + consensus;
 };
+
+/** Each node lengthens the token timeout a little (token_coefficient). That is worth a warning, and no reason to keep it out. */
+function isJoin({ after, before }: Pick<ConfStep, 'after' | 'before'>): boolean {
+  const old = model(parse(before));
+  const next = model(parse(after));
+  const timers = ({ totem }: typeof old): string => [totem.token, totem.consensus, totem.tokenCoefficient].join();
+  return next.nodelist.length > old.nodelist.length && timers(old) === timers(next);
+}
 
 /** Checks the new timeouts while HA is in use. HA is armed again after a change, so disarming it does not help. */
 export function checkProxmoxTimeouts(step: Pick<ConfStep, 'after' | 'before'>): FencingRisk {

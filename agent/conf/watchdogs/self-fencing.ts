@@ -1,7 +1,5 @@
 /** Decides whether a change of corosync.conf may make a healthy node reset itself through sbd. Pure. */
 import type { ArmedWatchdog } from '../facts.ts';
-import { model } from '../model.ts';
-import { parse } from '../syntax.ts';
 import { quorumRisk, type ConfStep, type Ring } from './quorum-risk.ts';
 import { fencingTimes } from './times.ts';
 
@@ -79,22 +77,11 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: 
     return refused(
       `All nodes would reset themselves: sbd assumes that quorum is lost when the QDevice sync_timeout (${next.witnessS} s) is longer than ${watchdog}. ${remedy}`,
     );
-  const ringGrows = next.ringS > old.ringS;
   const stale = nodes.find(({ sbd }) => isArmed(sbd) && sbd?.isStale === true);
-  if (stale !== undefined && (witnessGrows || (ringGrows && !isJoin(step))))
+  if (stale !== undefined && witnessGrows)
     return refused(
       `The sbd settings on ${stale.node} were changed after sbd started, so its watchdog timeout is unknown. ${keeper === 'agent' ? 'Run "pvecm ha add --fence watchdog" first.' : 'Restart Corosync on that node first.'}`,
     );
-  if (!ringGrows || next.ringS <= timeoutS) return SAFE;
-  // Pacemaker cannot elect a controller while the ring stands still, and sbd feeds no watchdog without one (compute_status).
-  const slow = `After a node failure, the cluster would stall for ${next.ringS} s (token plus consensus), which is longer than ${watchdog}. Healthy nodes may reset themselves during that time. ${remedy}`;
-  return isJoin(step) ? { refusal: null, warnings: [slow] } : refused(slow);
+  // token + consensus may exceed the watchdog timeout: sbd keeps feeding it while a membership forms (test/servers/sbd-token.story.ts).
+  return SAFE;
 }
-
-/** Each node lengthens the token timeout a little (token_coefficient). That is worth a warning, and no reason to keep it out. */
-export const isJoin = ({ after, before }: Pick<ConfStep, 'after' | 'before'>): boolean => {
-  const old = model(parse(before));
-  const next = model(parse(after));
-  const timers = ({ totem }: typeof old): string => [totem.token, totem.consensus, totem.tokenCoefficient].join();
-  return next.nodelist.length > old.nodelist.length && timers(old) === timers(next);
-};

@@ -37,6 +37,10 @@ const SYNC_TIMEOUT_MS = 30_000;
 const MARGIN_S = 5;
 const USUAL_GIVE_UP_S = 60;
 
+/** stonith-timeout, where sbd needs `waitS` to fence a node. */
+export const fencingTimeoutS = (waitS: number, ringS: number): number =>
+  Math.max(USUAL_GIVE_UP_S, Math.ceil((waitS * 6) / 5)) + ringS;
+
 export function fencingTimes({ askedS, conf, presentS = [], waitS: presentWaitS = 0 }: TimesInput): FencingTimes {
   const document = parse(conf);
   const { consensus, token } = effectiveTimers(document);
@@ -52,8 +56,7 @@ export function fencingTimes({ askedS, conf, presentS = [], waitS: presentWaitS 
   // Pacemaker ends on a node whose watchdog timeout is longer than this (pcmk__valid_sbd_timeout in lib/common/watchdog.c).
   // Nodes keep their present timeout until they restart.
   const waitS = Math.max(presentWaitS, 2 * Math.max(watchdogS, ...presentS));
-  const giveUpS = Math.max(USUAL_GIVE_UP_S, Math.ceil(1.2 * waitS)) + ringS;
-  return { ringS, witnessS, leastS, watchdogS, waitS, giveUpS };
+  return { ringS, witnessS, leastS, watchdogS, waitS, giveUpS: fencingTimeoutS(waitS, ringS) };
 }
 
 const RESTING_SYNC = /^[ \t]*#[ \t]*sync_timeout:[ \t]*(\d+)/m;

@@ -8,7 +8,10 @@ import { GUEST_RULES } from './guest-rules.ts';
 import { MACHINE_RULES } from './machine-rules.ts';
 import { NAME_RULES } from './name-rules.ts';
 import { NETWORK_RULES } from './network-rules.ts';
+import { PACEMAKER_RULES } from './pacemaker-rules.ts';
+import { SBD_RULES } from './sbd-rules.ts';
 import { SSH_RULES } from './ssh-rules.ts';
+import { SYSTEM_RULES } from './system-rules.ts';
 import { TOKEN_RULES } from './token-rules.ts';
 import { memberFindings, VOTE_RULES } from './vote-rules.ts';
 
@@ -26,6 +29,8 @@ export interface Checkup {
 /** Among findings of one severity, those that lose data come first, then those that stop the cluster. */
 const RULES = [
   ...FENCING_RULES,
+  ...SBD_RULES,
+  ...PACEMAKER_RULES,
   ...FILE_RULES,
   ...MACHINE_RULES,
   ...TOKEN_RULES,
@@ -34,6 +39,7 @@ const RULES = [
   ...NETWORK_RULES,
   ...SSH_RULES,
   ...GUEST_RULES,
+  ...SYSTEM_RULES,
 ];
 
 /** The findings that the live view does not have. */

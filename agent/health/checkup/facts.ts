@@ -1,11 +1,13 @@
 /** The facts that a check-up adds to those of the live view. agent/inspect/checkup collects them with a shell on each node. */
 import type { MigrationSetting } from '../../conf/datacenter.ts';
+import type { ArmedWatchdog } from '../../conf/facts.ts';
 import type { Result } from '../../result.ts';
 import type { ClusterFacts } from '../cluster/facts.ts';
 import type { LinkEnd } from '../cluster/flaps.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
 import type { Finding, Rule } from '../finding.ts';
 import type { DiskFacts } from '../node/facts.ts';
+import type { Observation } from '../observation/observation.ts';
 import type { InterfaceAddress } from '../readers/machine-questions.ts';
 import type { Pause } from '../readers/read-cmap.ts';
 import type { VmNeeds, VmSupport } from '../readers/vm-support.ts';
@@ -87,7 +89,7 @@ export interface FailedReplication {
 }
 
 export interface Watchdog {
-  readonly by: 'sbd' | 'Proxmox VE';
+  readonly by: ArmedWatchdog['by'];
   readonly timeoutS: number;
   /** The ring may stand still for this long. */
   readonly mostRingS: number;
@@ -111,6 +113,8 @@ export interface Unchecked {
 /** Null, here and below, stands for what the node did not tell. */
 export interface Examination extends Pick<LinkEnd, 'name' | 'nodeId' | 'runsForS'> {
   readonly hasAgent: boolean;
+  /** With our agent it has only the facts that the check-up has asked for. */
+  readonly observation: Observation;
   /** Its clock minus that of the asker lies between these, in milliseconds. */
   readonly clock: { readonly leastMs: number; readonly mostMs: number } | null;
   /** By its clock, in milliseconds since 1970. */

@@ -53,9 +53,8 @@ const tooLong: CheckupRule = ({ examined }) => {
   const ringMs = timers.token + timers.consensus;
   if (ringMs <= mostRingS * 1000) return [];
   const message = `After a failure, the cluster is blocked for ${seconds(ringMs)}, but the ${by} watchdog resets a node after ${timeoutS} s. One failure may reset the healthy nodes too.`;
-  const ways = ['Lower token or token_coefficient', ...(by === 'sbd' ? ['increase the sbd watchdog timeout'] : [])];
   return [
-    finding('token-long', ringMs >= timeoutS * 1000 && by !== 'sbd' ? 'error' : 'warning', message, {
+    finding('token-long', ringMs >= timeoutS * 1000 ? 'error' : 'warning', message, {
       evidence: [
         {
           node: name,
@@ -64,7 +63,7 @@ const tooLong: CheckupRule = ({ examined }) => {
         { node: name, text: `The watchdog timeout is ${timeoutS} s.` },
       ],
       remedy: {
-        text: `The sum of token and consensus must not exceed ${mostRingS} s. ${ways.join(', or ')}.`,
+        text: `The sum of token and consensus must not exceed ${mostRingS} s. Lower token or token_coefficient.`,
         action: { kind: 'edit-conf' },
       },
     }),

@@ -18,7 +18,7 @@ export interface RunningCluster {
 const FIRST_FIXED = [3, 1, 10, 3];
 
 /** Only Proxmox's packages have the fix, since 3.1.10-pve3. */
-function hasGhostMemberBug(corosyncPackage: string | null): boolean {
+export function hasGhostMemberBug(corosyncPackage: string | null): boolean {
   const parts = /^(\d+)\.(\d+)\.(\d+)-pve(\d+)/.exec(corosyncPackage ?? '')?.slice(1);
   if (parts === undefined) return true;
   const difference = parts.map((part, index) => Number(part) - (FIRST_FIXED[index] ?? 0)).find((value) => value !== 0);

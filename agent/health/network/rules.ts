@@ -8,7 +8,7 @@ import { placesOf, type PathGroup } from './places.ts';
  * "The final %loss number should be < 1%", "latencies under 2 milliseconds" (pvecm(1), Network Requirements). With more than
  * 10 ms a cluster of more than three nodes is unlikely to work (the same chapter for Proxmox VE 8).
  */
-const LIMITS = { loss: 0.01, slowUs: 2_000, tooSlowUs: 10_000, clockMs: 100, clockStopMs: 2_000 } as const;
+const LIMITS = { loss: 0.01, slowUs: 5_000, tooSlowUs: 10_000, clockMs: 100, clockStopMs: 2_000 } as const;
 /** A group without packets for this time was forgotten by a switch. Milliseconds. */
 const MULTICAST_SILENCE_MS = 15_000;
 /** Missing sizes prove nothing when more packets than this share are lost. */
@@ -202,7 +202,7 @@ const CELL_RULES: readonly CellRule[] = [
     applies: (cell) => usual(cell) >= LIMITS.slowUs && usual(cell) < LIMITS.tooSlowUs,
     say: (place, on) => ({
       message: `A round trip ${place.words}${on.words} takes ${ms(worst(place.cells, usual))}.`,
-      remedy: 'A cluster needs less than 2 ms of latency: use a local network that is not saturated by other traffic.',
+      remedy: 'A cluster needs less than 5 ms of latency: use a local network that is not saturated by other traffic.',
     }),
   },
   {

@@ -9,6 +9,7 @@ import type { InterfaceAddress, LoadCounters, MachineLoad } from '../readers/mac
 import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
 import type { EngineStatus } from './engine-status.ts';
+import type { CibFencing, HostSettings, SbdDetails } from './settings.ts';
 import type { TrialState } from './trial-state.ts';
 
 /** `atMs`: when it was read. `sinceMs`: when this value was first read. Both by the observer's clock. */
@@ -26,7 +27,7 @@ export const knownOrAbsent = <T>(value: T | null, atMs: number): Fact<T> =>
 /** The reason for a fact that nobody has asked for. */
 export const NOT_COLLECTED = 'it was not collected';
 
-export const valueOf = <T>(fact: Fact<T>): T | null => (fact.state === 'known' ? fact.value : null);
+export const valueOf = <T>(fact: Fact<T> | undefined): T | null => (fact?.state === 'known' ? fact.value : null);
 
 export interface Software {
   /** The versions that the programs report themselves. */
@@ -88,6 +89,8 @@ export interface CibOptions {
   /** The value of maintenance-mode as it is written; empty when it is not set. */
   readonly maintenanceMode: string;
   readonly isFencingEnabled: boolean;
+  /** Missing from recordings of earlier releases. */
+  readonly fencing?: CibFencing;
 }
 
 interface Cib {
@@ -162,6 +165,9 @@ export interface Observation {
   readonly guests: Fact<{ readonly running: readonly string[]; readonly leaving: readonly string[] }>;
   readonly pacemaker: Fact<PacemakerStatus>;
   readonly sbd: Fact<SbdState & { readonly hasTimeoutOption: boolean }>;
+  /** Only a shell collects these two. */
+  readonly sbdDetails?: Fact<SbdDetails>;
+  readonly hostSettings?: Fact<HostSettings>;
   readonly standby: Fact<readonly NodeStandby[]>;
 
   /** The apply or firewall change for which the app has started a rollback timer on this host. */

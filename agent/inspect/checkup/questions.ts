@@ -170,5 +170,9 @@ export function questionsFor(subject: Subject): Question[] {
   if (!hasAgent) return own;
   // A node with our agent is not watched through a shell, so that part of its observation is collected here.
   const ofEngine = usesCorosync ? ['running', 'cmap', 'stats', 'runs-for'] : [];
-  return [...pickQuestions('conf', 'key', 'addresses', 'sbd', ...ofEngine), ...own, ...pickQuestions('tree-conf')];
+  return [
+    ...pickQuestions('conf', 'key', 'addresses', 'sbd', 'host-settings', ...ofEngine),
+    ...own,
+    ...pickQuestions('tree-conf'),
+  ];
 }

@@ -127,6 +127,7 @@ export function readExamination(
     name: node.name,
     nodeId: node.nodeId,
     hasAgent,
+    observation,
     clock,
     nowMs,
     conf,
@@ -165,7 +166,7 @@ export function readExamination(
     pacemaker,
     versions: { ...readVersions(text('versions')), ...(!usesCorosync && { corosync: null }) },
     runsSbd: sbd?.runs === true,
-    watchdog: watchdogOf(sbd, proxmox),
+    watchdog: watchdogOf(proxmox),
     unchecked,
   };
 }

@@ -3,10 +3,9 @@ import { readCephConf } from '../../conf/ceph.ts';
 import { storageServers } from '../../firewall/rules/service-flows.ts';
 import { readStorages } from '../../guests/conf/storage-conf.ts';
 import type { PacemakerFacts, ProxmoxFacts, Watchdog } from '../../health/checkup/facts.ts';
-import { fencingOption, isTrue, readConfiguration, watchdogWaitOf } from '../../pacemaker/configuration.ts';
-import type { Sbd } from '../../pacemaker/fencing/sbd.ts';
+import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
+import { fencingOption, readConfiguration, watchdogWaitOf } from '../../pacemaker/configuration.ts';
 import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from '../../conf/watchdogs/proxmox-limits.ts';
-import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
 import { runsDaemonOf } from '../../health/baseline/from-observation.ts';
 import type { Inspection } from '../../health/observation/inspection.ts';
 import { readMonitor, readSummary } from '../../pacemaker/monitor.ts';
@@ -53,9 +52,8 @@ const serversIn = (text: string): ProxmoxFacts['storages'] =>
       })),
     );
 
-/** The watchdog that resets this node while the ring stands still; null when none does. */
-export function watchdogOf(sbd: Sbd | null, proxmox: ProxmoxFacts | null): Watchdog | null {
-  if (sbd !== null && isArmed(sbd)) return { by: 'sbd', timeoutS: sbd.timeoutS, mostRingS: sbd.timeoutS };
+/** The watchdog that resets this node while the ring stands still; null when none does. That of sbd does not. */
+export function watchdogOf(proxmox: ProxmoxFacts | null): Watchdog | null {
   return proxmox !== null && proxmox.haResources > 0
     ? { ...PROXMOX_WATCHDOG, mostRingS: RECOVERY_LIMITS_S.most }
     : null;

@@ -6,6 +6,7 @@ import { READ_STATS } from '../../health/readers/read-cmap.ts';
 import { NO_FILE, readFile, type Question } from '../../health/readers/sections.ts';
 import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
 import { READ_CIB_S, READ_PUBLIC_CIB } from '../../pacemaker/read-cib.ts';
+import { HOST_SETTINGS, SBD_DETAILS } from './settings.ts';
 
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
 export const TREE_CONF = '/etc/pve/corosync.conf';
@@ -23,7 +24,7 @@ export interface ObservationQuestion extends Question {
   readonly needs?: 'corosync' | 'pacemaker' | 'proxmox' | 'pmxcfs';
 }
 
-const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 pve-cluster pve-ha-manager pve-manager';
+const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 sbd pve-cluster pve-ha-manager pve-manager';
 export const UNITS =
   'corosync corosync-qdevice corosync-qnetd pacemaker sbd dlm pve-cluster pve-ha-crm pve-ha-lrm watchdog-mux'.split(
     ' ',
@@ -117,6 +118,8 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   { name: 'addresses', command: 'ip -o addr show up scope global', after: ['ring'], everyS: 30 },
   { name: 'units', command: UNIT_STATES, after: ['services'], seconds: 15, isExpensive: true },
   { name: 'sbd', command: SBD_SHELL, after: ['services', 'files'] },
+  { name: 'sbd-details', command: SBD_DETAILS, after: ['services', 'files'], seconds: 15, isExpensive: true },
+  { name: 'host-settings', command: HOST_SETTINGS, after: ['services', 'files'], isExpensive: true },
   { name: 'cib', command: READ_PUBLIC_CIB, after: ['files', 'pacemaker', 'services'], seconds: READ_CIB_S },
   { name: 'tool-signs', command: TOOL_SIGNS, after: ['software', 'files'], isExpensive: true },
   {

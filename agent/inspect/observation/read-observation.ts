@@ -30,6 +30,7 @@ import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
 import { messageOf } from '../../result.ts';
 import { findLocalNode, readEngine } from './read-engine.ts';
 import { readCfgTool, readQuorumTool } from './read-tools.ts';
+import { readHostSettings, readSbdDetails } from './settings.ts';
 
 /** An answer without a time is from now. */
 export type TimedAnswers = ReadonlyMap<string, Answer & { readonly atMs?: number }>;
@@ -106,7 +107,11 @@ export function readObservation(
   const host = readHost(read, previous);
   const files = readFiles(read, host);
   const corosync = readCorosync(read, host, previous);
-  const facts = { ...host, ...files, ...corosync, ...readHa(read, { ...host, ...files, ...corosync }) };
+  const settings = {
+    sbdDetails: read.fact('sbd-details', readSbdDetails),
+    hostSettings: read.fact('host-settings', readHostSettings),
+  };
+  const facts = { ...host, ...files, ...corosync, ...settings, ...readHa(read, { ...host, ...files, ...corosync }) };
   const withAges = Object.entries(facts).map(([name, fact]) => {
     const before = previous?.[name as keyof typeof facts];
     const isSame =

@@ -29,6 +29,7 @@ const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
   services: [
     ...UNITS.map((unit) => `/run/systemd/units/invocation:${unit}.service`),
     '/etc/systemd/system',
+    '/etc/systemd/system/sbd.service.d/*',
     '/etc/systemd/system/multi-user.target.wants',
     '/run/systemd/system',
     '/etc/rc2.d',

@@ -1,5 +1,6 @@
 /** Decides whether Pacemaker can fence a node. Pure. */
-import { fenceDevices, fencingOption, isTrue, readConfiguration, watchdogWaitOf } from '../configuration.ts';
+import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
+import { fenceDevices, fencingOption, readConfiguration, watchdogWaitOf } from '../configuration.ts';
 import { allIn, readXml, valueOf } from '../xml.ts';
 
 export interface FenceTarget {

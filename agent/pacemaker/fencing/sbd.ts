@@ -1,4 +1,5 @@
 /** Reads and writes the settings of sbd, the daemon that feeds a node's watchdog (sbd(8) 1.5.2). Pure. */
+import { secondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
 
 export interface Sbd extends SbdState {
@@ -24,19 +25,12 @@ const DEFAULT_TIMEOUT_S = 5;
 const ASSIGNMENT = /^\s*(SBD_\w+)\s*=(.*)$/;
 
 /** The last assignment counts, as in systemd's EnvironmentFile. */
-function settingsIn(text: string): ReadonlyMap<string, string> {
+export function settingsIn(text: string): ReadonlyMap<string, string> {
   const pairs = text.split(/\r?\n/).flatMap((line): [string, string][] => {
     const [, name, value = ''] = ASSIGNMENT.exec(line) ?? [];
     return name === undefined ? [] : [[name, value.trim().replace(/^(["'])(.*)\1$/, '$2')]];
   });
   return new Map(pairs);
-}
-
-/** Whole seconds of a time as sbd and Pacemaker read it (crm_get_msec in lib/common/strings.c); null when it is none. */
-export function secondsOf(text: string | undefined): number | null {
-  const [, digits, unit = 's'] = /^\s*(-?\d+)(?:\.\d*)?\s*(ms|us|s|m|h|$)/.exec(text?.toLowerCase() ?? '') ?? [];
-  const ms = { us: 0.001, ms: 1, m: 60_000, h: 3_600_000 }[unit] ?? 1000;
-  return digits === undefined ? null : Math.floor((Number(digits) * ms) / 1000);
 }
 
 /** `answer`: what SBD_SHELL prints. Null on a node without sbd. */

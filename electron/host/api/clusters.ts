@@ -1,4 +1,5 @@
 /** Types for clusters on the page: members, links, the firewall, and what a removed node leaves behind. */
+import type { FencingSetup } from '../../../agent/conf/watchdogs/fencing-setup.ts';
 import type { EngineKind } from '../../../agent/conf/engines.ts';
 import type { HealthComparison } from '../../../agent/health/baseline/compare.ts';
 import type { ArmedWatchdog, ReportedFacts } from '../../../agent/health/cluster/facts.ts';
@@ -175,6 +176,8 @@ export interface ClusterState {
   readonly rejectedConf: (RejectedConf & { readonly nodes: readonly string[] }) | null;
   /** The armed watchdog with the shortest timeout; missing when no node that answers reports one. */
   readonly watchdog?: ArmedWatchdog;
+  /** Missing with our agent, without HA software, and when no node has told. */
+  readonly fencing?: FencingSetup;
   /** Its last rolling update or reboot; missing when none is known. */
   readonly rolling?: RollingView;
   /** A sentence on why the record of a run cannot be read. */

@@ -15,6 +15,8 @@ interface FoundFile {
   /** One character per byte. A file above the size limit is cut off one byte after the limit. */
   readonly bytes: string;
   readonly digest: string;
+  /** Saving in place would fail. A browser does not tell. */
+  readonly isReadOnly?: true;
 }
 
 type FileFailure =
@@ -28,7 +30,7 @@ export type WriteOutcome = { readonly kind: 'written'; readonly digest: string }
 
 /** The state of the page that the native menu and the window need. */
 export interface DocumentStatus {
-  /** The open file; null when there is none. */
+  /** The unsaved files, or else the one in the editor; null when none is open. */
   readonly name: string | null;
   readonly handle: string | null;
   readonly isModified: boolean;

@@ -66,6 +66,7 @@ export const confCalls = {
         version: z.number().int().optional(),
         confirmWithinMs: z.number().int().min(5_000, TOO_SHORT).max(3_600_000, TOO_LONG),
         disarmHa: z.boolean().optional(),
+        raiseTimers: z.boolean().optional(),
       }),
     ]),
     permission: 'changes',

@@ -20,7 +20,18 @@ export async function readLocalFile(path: string): Promise<ReadOutcome> {
     if (!stats.isFile())
       return { kind: 'failed', reason: `${path} is ${stats.isDirectory() ? 'a directory' : 'not a regular file'}.` };
     const data = await withFile(path, 'r', (file) => readStart(file, MAX_CONF_BYTES + 1));
-    return { kind: 'found', bytes: data.toString('latin1'), digest: digestOf(data) };
+    const isWritable =
+      (stats.mode & 0o222) !== 0 &&
+      (await access(path, constants.W_OK).then(
+        () => true,
+        () => false,
+      ));
+    return {
+      kind: 'found',
+      bytes: data.toString('latin1'),
+      digest: digestOf(data),
+      ...(!isWritable && { isReadOnly: true }),
+    };
   } catch (error) {
     return isMissing(error)
       ? { kind: 'missing' }

@@ -19,6 +19,7 @@ roll_back() {
     elif [ -e "$dir/loaded" ]; then restart_together
     else reload_old_file; fi
   fi
+  restore_timers
   restore_stack
 }
 

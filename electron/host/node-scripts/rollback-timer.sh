@@ -14,6 +14,7 @@
 #   phase                  "effect" while the app applies the change, then "confirm"
 #   installed, loaded      the app has replaced the file; it has begun to restart services
 #   disarmed, stopped.*    this node has yet to arm HA; the HA services that the app has stopped for that
+#   sbd.*, drop-in.*, timeout-raised   the timers that were raised with the file (timers.sh)
 #   restarted              this node has rebooted during the trial
 #   revert                 the app asks for a rollback, with the reason
 #   decided, why           "confirmed" or "reverted", and the reason
@@ -21,7 +22,7 @@
 #   read                   an app has read the report
 # shellcheck disable=SC2154,SC2034 # The settings and the included scripts share their variables with this one.
 dir=$1
-for part in node.sh stack.sh health.sh ha.sh firewall.sh restore.sh timer-service.sh settings; do
+for part in node.sh stack.sh health.sh ha.sh timers.sh firewall.sh restore.sh timer-service.sh settings; do
   [ -e "$dir/$part" ] || exit 0
   . "$dir/$part"
 done
@@ -72,7 +73,7 @@ done
 
 if [ "$subject" != ha ] && [ "$(decided)" = reverted ] && ! is_over; then
   why=$(cat "$dir/why" 2>/dev/null)
-  if [ ! -e "$dir/installed" ] && [ ! -e "$dir/restarted" ]; then report 'The new file was not installed yet.'
+  if [ ! -e "$dir/installed" ] && [ ! -e "$dir/restarted" ]; then restore_timers; report 'The new file was not installed yet.'
   elif [ "$subject" = firewall ]; then put_back_firewall
   else roll_back; fi
 fi
@@ -81,6 +82,10 @@ end=$(( $(now) + linger ))
 # Proxmox VE may be without quorum for longer than that. Pacemaker may have been stopped on this node for good.
 until ! is_current || arm_ha || { [ "$ha" = pacemaker ] && [ "$(now)" -ge "$end" ]; }; do sleep 2; done
 ! is_current || rm -f "$dir/disarmed"
+# Pacemaker may not have been running when the rollback first tried this.
+if [ "$(decided)" = reverted ]; then
+  until ! is_current || restore_fencing_timeout || [ "$(now)" -ge "$end" ]; do sleep 2; done
+fi
 if [ "$subject" = ha ]; then log 'Requested that HA is armed again.'
 elif [ "$(decided)" = confirmed ]; then log "The new $subject was confirmed."
 else

@@ -13,6 +13,7 @@ export const SESSION_SHELL = readScript('session.sh');
 export const STACK_SHELL = readScript('stack.sh');
 export const HEALTH_SHELL = readScript('health.sh');
 export const HA_SHELL = readScript('ha.sh');
+export const TIMERS_SHELL = readScript('timers.sh');
 export const MEMBERSHIP_SHELL = `${STACK_SHELL}${readScript('membership.sh')}`;
 export const CRM_FACTS_SHELL = readScript('crm-facts.sh');
 export const FIREWALL_SHELL = readScript('firewall.sh');
@@ -36,6 +37,7 @@ export const TIMER_FILES: Readonly<Record<string, string>> = {
   'stack.sh': STACK_SHELL,
   'health.sh': HEALTH_SHELL,
   'ha.sh': HA_SHELL,
+  'timers.sh': TIMERS_SHELL,
   'firewall.sh': FIREWALL_SHELL,
   'timer-service.sh': TIMER_SERVICE_SHELL,
   unit: readScript('ringmaster-trial.service'),

@@ -20,7 +20,7 @@ interface Prompt {
   ])[];
 }
 
-function promptOf({ kind, name }: FileQuestion): Prompt {
+function promptOf({ detail = '', kind, name }: FileQuestion): Prompt {
   switch (kind) {
     case 'unsaved':
       return {
@@ -43,6 +43,12 @@ function promptOf({ kind, name }: FileQuestion): Prompt {
         text: 'Another program has changed the file on disk. Saving replaces those changes with yours.',
         buttons: [['Overwrite', 'save', 'danger']],
       };
+    case 'invalid':
+      return {
+        title: `Save ${name} with errors?`,
+        text: `A cluster would not work with this file. ${detail}`,
+        buttons: [['Save anyway', 'save', 'danger']],
+      };
     case 'replace-draft':
       return {
         title: 'Replace your draft?',
@@ -56,7 +62,6 @@ const answer = (given: FileAnswer): void => local.question?.answer(given);
 
 const TARGETS = { proxmox: 'proxmox', pacemaker: 'corosync3', agent: 'bundled' } as const;
 async function create(text: string, target: keyof typeof TARGETS): Promise<void> {
-  // If the user cancels the question about the open file, the dialog keeps what was entered.
   if (await local.openText({ name: DEFAULT_NAME, text, target: TARGETS[target], onlyCopy: 'new' }))
     local.isCreating = false;
 }

@@ -38,6 +38,9 @@ const format = computed(() => describeFormat(document.format));
   <Banner v-else-if="document.file !== null && document.digest === null" class="notice" data-testid="file-missing">
     {{ document.file.path }} does not exist yet. Saving creates it.
   </Banner>
+  <Banner v-else-if="document.isReadOnly" tone="warn" class="notice" data-testid="file-read-only">
+    {{ document.name }} is read-only. Use Save As to keep your changes.
+  </Banner>
   <Banner
     v-if="format !== ''"
     :tone="document.format.hasBom ? 'warn' : 'quiet'"

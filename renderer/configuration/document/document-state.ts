@@ -6,6 +6,7 @@ import {
   setConfigVersion,
   withoutVersion,
 } from '../../../agent/conf/index.ts';
+import type { ProfileId } from '../../../agent/conf/profiles.ts';
 import { entryAt, sectionsAt } from '../../../agent/conf/syntax.ts';
 import type { LocalFile, ReadOutcome } from '../../../electron/host/api.ts';
 import { decodeFile, isSameFormat, savedFormatOf, UNIX_FORMAT, type FileText } from './file-format.ts';
@@ -28,13 +29,17 @@ export interface LocalDocument extends FileText {
   readonly file: LocalFile | null;
   /** The text as it was opened or last saved. */
   readonly saved: FileText;
+  /** The text that changes are reviewed against. It is that of the opened file until the user resets it. */
+  readonly baseline: string;
   /** The digest of the file when it was opened or last saved; null if the file did not exist. */
   readonly digest: string | null;
-  /** The highest config_version that was opened or saved. Undo and reload never lower it. */
+  /** The highest config_version that was opened or saved. Undo and reload never lower it, but a correction does. */
   readonly highestVersion: number | null;
   /** Why `saved` may exist nowhere else. A browser does not report whether a download was cancelled. */
   readonly onlyCopy: 'new' | 'downloaded' | null;
   readonly target: ValidationTarget;
+  readonly profile: ProfileId | '';
+  readonly isReadOnly: boolean;
   readonly diskChange: DiskChange | null;
 }
 
@@ -42,6 +47,9 @@ export type DocumentEvent =
   | { readonly kind: 'typed'; readonly text: string }
   | { readonly kind: 'converted' }
   | { readonly kind: 'target-chosen'; readonly target: ValidationTarget }
+  | { readonly kind: 'profile-chosen'; readonly profile: ProfileId | '' }
+  /** The saved text becomes the baseline. */
+  | { readonly kind: 'baseline-reset' }
   /** Goes back to the saved text, or to the file on disk if that has changed. */
   | { readonly kind: 'discarded' }
   | { readonly kind: 'disk-read'; readonly outcome: ReadOutcome }
@@ -55,12 +63,13 @@ export type DocumentEvent =
     };
 
 export type DocumentSource = Pick<LocalDocument, 'name' | 'text'> &
-  Partial<Pick<LocalDocument, 'digest' | 'file' | 'format' | 'onlyCopy' | 'target'>>;
+  Partial<Pick<LocalDocument, 'digest' | 'file' | 'format' | 'isReadOnly' | 'onlyCopy' | 'target'>>;
 
 export function createDocument(id: string, source: DocumentSource): LocalDocument {
   const { format = UNIX_FORMAT, text } = source;
   const defaults = { file: null, digest: null, onlyCopy: null, target: '', diskChange: null } as const;
-  return { ...defaults, ...source, id, format, saved: { text, format }, highestVersion: configVersionOf(text) };
+  const opened = { saved: { text, format }, baseline: text, highestVersion: configVersionOf(text) };
+  return { ...defaults, profile: '', isReadOnly: false, ...source, id, format, ...opened };
 }
 
 export function step(document: LocalDocument, event: DocumentEvent): LocalDocument {
@@ -71,6 +80,10 @@ export function step(document: LocalDocument, event: DocumentEvent): LocalDocume
       return { ...document, format: UNIX_FORMAT };
     case 'target-chosen':
       return { ...document, target: event.target };
+    case 'profile-chosen':
+      return { ...document, profile: event.profile };
+    case 'baseline-reset':
+      return { ...document, baseline: document.saved.text };
     case 'discarded':
       return reload(document) ?? { ...document, ...document.saved };
     case 'disk-read':
@@ -80,12 +93,16 @@ export function step(document: LocalDocument, event: DocumentEvent): LocalDocume
       const saved = { text: written.text, format: savedFormatOf(written.format) };
       return {
         ...document,
-        ...(to !== null && { ...to, name: to.file.name, diskChange: null }),
+        ...(to !== null && { ...to, name: to.file.name, diskChange: null, isReadOnly: false }),
         // The user may have kept typing while the file was written.
         text: document.text === typed ? saved.text : document.text,
         format: savedFormatOf(document.format),
         saved,
-        highestVersion: higherOf(document.highestVersion, configVersionOf(saved.text)),
+        // A new file has nothing earlier to be compared with.
+        baseline: document.onlyCopy === 'new' || document.baseline === '' ? saved.text : document.baseline,
+        highestVersion: correctsVersion({ ...document, text: saved.text })
+          ? configVersionOf(saved.text)
+          : higherOf(document.highestVersion, configVersionOf(saved.text)),
         onlyCopy: to === null ? 'downloaded' : null,
       };
     }
@@ -104,6 +121,8 @@ function noteDisk(document: LocalDocument, outcome: ReadOutcome): LocalDocument 
     case 'missing':
       return note(digest === null ? null : { kind: 'deleted' });
     case 'found': {
+      const isReadOnly = outcome.isReadOnly === true;
+      if (isReadOnly !== document.isReadOnly) return noteDisk({ ...document, isReadOnly }, outcome);
       if (outcome.digest === digest) return note(null);
       const isKnown = diskChange?.kind === 'changed' && diskChange.digest === outcome.digest;
       // An edit that the user has undone must stay reachable by Redo, so a change that was announced is not reloaded later.
@@ -152,10 +171,18 @@ export function textToSave(document: LocalDocument, replaced = changedTextOf(doc
   const { highestVersion, onlyCopy, saved, target, text } = document;
   const needsVersion = (target === 'proxmox' || target === 'bundled') && configVersionOf(text) === null;
   const highest = highestVersion ?? (needsVersion ? 0 : null);
-  const own = onlyCopy === 'new' ? text : numberAfter(text, saved.text, highest);
+  const own = onlyCopy === 'new' || correctsVersion(document) ? text : numberAfter(text, saved.text, highest);
   return replaced === null || configVersionOf(own) === null
     ? own
     : numberAfter(own, replaced, configVersionOf(replaced));
+}
+
+/** The user has changed nothing but the number, to take back a mistyped one. The baseline's number comes back by Undo instead. */
+function correctsVersion({ baseline, saved, text }: LocalDocument): boolean {
+  const typed = configVersionOf(text);
+  const before = configVersionOf(saved.text);
+  if (typed === null || before === null || typed >= before || typed === configVersionOf(baseline)) return false;
+  return withoutVersion(text) === withoutVersion(saved.text);
 }
 
 function numberAfter(text: string, previous: string, highest: number | null): string {

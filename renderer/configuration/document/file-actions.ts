@@ -1,4 +1,5 @@
-/** Open, Save and Close for the local document. All input and output goes through `FileEdges`, so this runs without a page. */
+/** Open, Save and Close for the local documents. All input and output goes through `FileEdges`, so this runs without a page. */
+import { findEngineErrors, recogniseDialect } from '../../../agent/conf/index.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { LocalFile, LocalFilesApi, ReadOutcome } from '../../../electron/host/api.ts';
 import {
@@ -14,8 +15,10 @@ import {
 import { decodeFile, encodeFile, isSameFormat, savedFormatOf } from './file-format.ts';
 
 export interface FileQuestion {
-  readonly kind: 'unsaved' | 'downloaded' | 'overwrite' | 'replace-draft';
+  readonly kind: 'unsaved' | 'downloaded' | 'overwrite' | 'invalid' | 'replace-draft';
   readonly name: string;
+  /** For `invalid`: the first error. */
+  readonly detail?: string;
 }
 export type FileAnswer = 'save' | 'discard' | 'cancel';
 
@@ -27,9 +30,15 @@ export interface FileAccess extends Pick<LocalFilesApi, 'addRecent' | 'removeRec
   download(name: string, bytes: string): void;
 }
 
+export interface OpenDocuments {
+  readonly all: readonly LocalDocument[];
+  /** The one in the editor; null when none is open. */
+  readonly activeId: string | null;
+}
+
 interface FileEdges {
   readonly access: FileAccess;
-  readonly state: { value: LocalDocument | null };
+  readonly documents: { value: OpenDocuments };
   ask(question: FileQuestion): Promise<FileAnswer>;
   notify(tone: 'good' | 'bad', title: string, detail: string | null): void;
   /** Brings the editor to the screen. */
@@ -37,23 +46,54 @@ interface FileEdges {
   newId(): string;
 }
 
-/** Each action reports its own failure, and resolves to whether it has succeeded. */
+/** Each action reports its own failure, and resolves to whether it has succeeded. Without an id it acts on the active document. */
 interface FileActions {
-  send(event: DocumentEvent): void;
+  send(event: DocumentEvent, id?: string): void;
+  activate(id: string): void;
   openText(source: DocumentSource): Promise<boolean>;
   openFile(file: LocalFile, ifMissing?: 'create' | 'fail'): Promise<boolean>;
   save(): Promise<boolean>;
   saveAs(): Promise<boolean>;
+  /** Stops at the first document that is not saved. */
+  saveAll(): Promise<boolean>;
   /** Saves over a file that has changed on disk, after the user has seen the notice. */
   overwrite(): Promise<boolean>;
-  close(): Promise<boolean>;
-  /** Drops the edit before the window closes. */
-  discard(): void;
+  close(id?: string): Promise<boolean>;
+  /** Drops all edits before the window closes. */
+  discardAll(): void;
   checkDisk(): Promise<void>;
 }
 
-export function createFileActions({ access, ask, newId, notify, show, state }: FileEdges): FileActions {
-  const send = (event: DocumentEvent): void => void (state.value &&= step(state.value, event));
+/** The first error that a save would newly put on the disk. A file that was broken before is saved without a question. */
+function findNewError(text: string, { saved, target }: LocalDocument): string | null {
+  const dialect = target === '' ? recogniseDialect(text).dialect : target === 'proxmox' ? 'corosync3' : target;
+  const [error] = findEngineErrors(text, { dialect });
+  if (error === undefined || findEngineErrors(saved.text, { dialect }).length > 0) return null;
+  return `Line ${error.line}: ${error.message}`;
+}
+
+export function createFileActions({ access, ask, documents, newId, notify, show }: FileEdges): FileActions {
+  // The user can switch tabs while an action waits, so each action keeps to the id that it began with.
+  const activeId = (): string => documents.value.activeId ?? '';
+  const find = (id: string): LocalDocument | undefined => documents.value.all.find((document) => document.id === id);
+
+  function send(event: DocumentEvent, id = activeId()): void {
+    const before = find(id);
+    const after = before && step(before, event);
+    if (after === undefined || after === before) return;
+    documents.value = { ...documents.value, all: documents.value.all.map((own) => (own === before ? after : own)) };
+  }
+
+  function activate(id: string): void {
+    documents.value = { ...documents.value, activeId: id };
+    show();
+  }
+
+  function remove(id: string): void {
+    const index = documents.value.all.findIndex((document) => document.id === id);
+    const all = documents.value.all.filter((document) => document.id !== id);
+    documents.value = { all, activeId: id === activeId() ? ((all[index] ?? all.at(-1))?.id ?? null) : activeId() };
+  }
 
   /** Actions run one at a time. The count also tells a slow check of the disk that its result is out of date. */
   let started = 0;
@@ -72,12 +112,21 @@ export function createFileActions({ access, ask, newId, notify, show, state }: F
     return last;
   }
 
-  async function mayDiscard(): Promise<boolean> {
-    const document = state.value;
-    if (document === null || !needsConfirmation(document)) return true;
+  async function mayDiscard(id: string): Promise<boolean> {
+    const document = find(id);
+    if (document === undefined || !needsConfirmation(document)) return true;
     const answer = await ask({ kind: isModified(document) ? 'unsaved' : 'downloaded', name: document.name });
+    if (answer !== 'save') return answer === 'discard';
     // A download may still be cancelled, so it is followed by its own question.
-    return answer === 'save' ? (await save().catch(reportSaveFailure)) && mayDiscard() : answer === 'discard';
+    return (await saveChecked(id, save)) && mayDiscard(id);
+  }
+
+  async function saveChecked(id: string, write: (id: string) => Promise<boolean>): Promise<boolean> {
+    const document = find(id);
+    if (document === undefined) return false;
+    const detail = findNewError(textToSave(document), document);
+    if (detail !== null && (await ask({ kind: 'invalid', name: document.name, detail })) !== 'save') return false;
+    return write(id).catch(reportSaveFailure);
   }
 
   function reportSaveFailure(error: unknown): false {
@@ -86,17 +135,18 @@ export function createFileActions({ access, ask, newId, notify, show, state }: F
   }
 
   async function openText(source: DocumentSource): Promise<boolean> {
-    if (!(await mayDiscard())) return false;
-    state.value = createDocument(newId(), source);
+    const document = createDocument(newId(), source);
+    documents.value = { all: [...documents.value.all, document], activeId: document.id };
     show();
     return true;
   }
 
   async function openFile(file: LocalFile, ifMissing: 'create' | 'fail'): Promise<boolean> {
     const { handle, name } = file;
-    if (state.value?.file?.handle === handle) {
-      noteDisk(await access.read(handle));
-      show();
+    const known = documents.value.all.find((document) => document.file?.handle === handle);
+    if (known !== undefined) {
+      noteDisk(known.id, await access.read(handle));
+      activate(known.id);
       return true;
     }
     const found = await read(file);
@@ -107,7 +157,7 @@ export function createFileActions({ access, ask, newId, notify, show, state }: F
     }
     const decoded = decodeFile(found.bytes);
     if (!decoded.ok) throw new Error(`${name} ${decoded.error}`);
-    if (!(await openText({ name, file, digest: found.digest, ...decoded.value }))) return false;
+    await openText({ name, file, digest: found.digest, isReadOnly: found.isReadOnly === true, ...decoded.value });
     await access.addRecent(handle);
     return true;
   }
@@ -127,30 +177,30 @@ export function createFileActions({ access, ask, newId, notify, show, state }: F
   }
 
   /** `seenDigest`: the user has agreed to overwrite this version of the file. */
-  async function save(seenDigest?: string): Promise<boolean> {
-    const document = state.value;
-    if (document === null) return false;
+  async function save(id: string, seenDigest?: string): Promise<boolean> {
+    const document = find(id);
+    if (document === undefined) return false;
     const { digest, file, format, name } = document;
-    if (file === null) return saveAs();
+    if (file === null) return saveAs(id);
     if (digest !== null && !isModified(document) && isSameFormat(format, savedFormatOf(format))) {
       // The file may have been deleted or changed since the last check.
-      noteDisk(await access.read(file.handle));
-      if (state.value !== null && !isModified(state.value)) return true;
+      noteDisk(id, await access.read(file.handle));
+      if (!isModified(find(id) ?? document)) return true;
     }
     const { bytes, event } = prepare(document);
     const outcome = await access.write(file.handle, bytes, seenDigest ?? digest);
     if (outcome.kind === 'failed') throw new Error(outcome.reason);
-    if (outcome.kind === 'written') return finishSave({ ...event, to: { file, digest: outcome.digest } });
-    noteDisk(outcome);
-    if (outcome.kind === 'unknown-handle') return saveAs();
+    if (outcome.kind === 'written') return finishSave(id, { ...event, to: { file, digest: outcome.digest } });
+    noteDisk(id, outcome);
+    if (outcome.kind === 'unknown-handle') return saveAs(id);
     // A document without edits has been reloaded.
-    if (state.value?.diskChange?.kind !== 'changed') return save();
-    return (await ask({ kind: 'overwrite', name })) === 'save' && save(outcome.digest);
+    if (find(id)?.diskChange?.kind !== 'changed') return save(id);
+    return (await ask({ kind: 'overwrite', name })) === 'save' && save(id, outcome.digest);
   }
 
-  async function saveAs(): Promise<boolean> {
-    const before = state.value;
-    if (before === null) return false;
+  async function saveAs(id: string): Promise<boolean> {
+    const before = find(id);
+    if (before === undefined) return false;
     // A text that cannot be written fails before the user has chosen a place.
     const { bytes: copy, event: downloaded } = prepare(before);
     const file = await access.chooseToSave(before.name, before.file?.handle ?? null);
@@ -158,61 +208,74 @@ export function createFileActions({ access, ask, newId, notify, show, state }: F
     if (file === 'download') {
       access.download(before.name, copy);
       // The file that is open stays as it is, so its edit is still unsaved.
-      if (before.file === null) send({ ...downloaded, to: null });
+      if (before.file === null) send({ ...downloaded, to: null }, id);
       return true;
     }
     // The dialog has asked before replacing an existing file.
     const present = await read(file);
     const replaced = present.kind === 'found' ? decodeFile(present.bytes) : null;
-    const { bytes, event } = prepare(state.value ?? before, replaced?.ok === true ? replaced.value.text : null);
+    const { bytes, event } = prepare(find(id) ?? before, replaced?.ok === true ? replaced.value.text : null);
     const outcome = await access.write(file.handle, bytes, present.kind === 'found' ? present.digest : null);
-    if (outcome.kind === 'written') return finishSave({ ...event, to: { file, digest: outcome.digest } });
+    if (outcome.kind === 'written') return finishSave(id, { ...event, to: { file, digest: outcome.digest } });
     throw new Error(outcome.kind === 'failed' ? outcome.reason : `Another program has just changed ${file.name}.`);
   }
 
-  async function finishSave(event: Extract<DocumentEvent, { kind: 'saved' }>): Promise<true> {
-    send(event);
+  async function finishSave(id: string, event: Extract<DocumentEvent, { kind: 'saved' }>): Promise<true> {
+    send(event, id);
     if (event.to !== null) await access.addRecent(event.to.file.handle);
     return true;
   }
 
-  function noteDisk(outcome: ReadOutcome | null): void {
-    const before = state.value;
-    if (before === null || outcome === null) return;
-    send({ kind: 'disk-read', outcome });
-    if (outcome.kind === 'found' && before.digest !== outcome.digest && state.value?.digest === outcome.digest)
+  function noteDisk(id: string, outcome: ReadOutcome | null): void {
+    const before = find(id);
+    if (before === undefined || outcome === null) return;
+    send({ kind: 'disk-read', outcome }, id);
+    if (outcome.kind === 'found' && before.digest !== outcome.digest && find(id)?.digest === outcome.digest)
       notify('good', `Reloaded ${before.name}`, 'Another program changed the file on disk.');
   }
 
-  const saving = (action: () => Promise<boolean>) => (): Promise<boolean> =>
-    enqueue('Could not save the file', () => action().catch(reportSaveFailure));
+  function saveActive(write: (id: string) => Promise<boolean>): Promise<boolean> {
+    const id = activeId();
+    return enqueue('Could not save the file', () => saveChecked(id, write));
+  }
 
   return {
     send,
+    activate,
     openText: (source) => enqueue('Could not open the file', () => openText(source)),
     openFile: (file, ifMissing = 'fail') => enqueue('Could not open the file', () => openFile(file, ifMissing)),
-    save: saving(save),
-    saveAs: saving(saveAs),
-    overwrite: () => {
-      const change = state.value?.diskChange;
-      return saving(() => save(change?.kind === 'changed' ? change.digest : undefined))();
-    },
-    close: () =>
-      enqueue('Could not close the file', async () => {
-        if (!(await mayDiscard())) return false;
-        state.value = null;
+    save: () => saveActive(save),
+    saveAs: () => saveActive(saveAs),
+    saveAll: () =>
+      enqueue('Could not save the file', async () => {
+        for (const { id } of documents.value.all.filter(isModified)) {
+          if (await saveChecked(id, save)) continue;
+          activate(id);
+          return false;
+        }
         return true;
       }),
-    discard: () => {
-      send({ kind: 'discarded' });
-      if (state.value !== null && isModified(state.value)) state.value = null;
+    overwrite: () => {
+      const change = find(activeId())?.diskChange;
+      return saveActive((id) => save(id, change?.kind === 'changed' ? change.digest : undefined));
+    },
+    close: (id = activeId()) =>
+      enqueue('Could not close the file', async () => {
+        if (!(await mayDiscard(id))) return false;
+        remove(id);
+        return true;
+      }),
+    discardAll: () => {
+      for (const { id } of documents.value.all) send({ kind: 'discarded' }, id);
+      for (const { id } of documents.value.all.filter(isModified)) remove(id);
     },
     checkDisk: async () => {
-      const handle = state.value?.file?.handle;
+      const id = activeId();
+      const handle = find(id)?.file?.handle;
       if (handle === undefined || pending > 0) return;
       const startedBefore = started;
       const outcome = await access.read(handle).catch(() => null);
-      if (started === startedBefore && state.value?.file?.handle === handle) noteDisk(outcome);
+      if (started === startedBefore && find(id)?.file?.handle === handle) noteDisk(id, outcome);
     },
   };
 }

@@ -1,13 +1,13 @@
-/** Connects the local document to the keyboard, the native menu, the window and the file on disk. */
+/** Connects the local documents to the keyboard, the native menu, the window and the file on disk. */
 import { onScopeDispose, watch } from 'vue';
+import { listed } from '../../../agent/conf/named-node.ts';
 import type { FileCommand } from '../../../electron/host/api.ts';
 import { isDesktop, localFiles, onLocalFileEvents, servesLocalFiles } from '../../connection/local-files.ts';
 import { goTo } from '../../routing/route.ts';
-import { useToasts } from '../../stores/toasts.ts';
 import { pressed } from '../../ui/shortcuts.ts';
 import { useLocalConf } from '../local-file.ts';
 import { loadRecentInBrowser } from './browser-files.ts';
-import { needsConfirmation } from './document-state.ts';
+import { isModified, needsConfirmation } from './document-state.ts';
 
 /** Polling also works on network shares, and across editors that replace the file. */
 const CHECK_DISK_EVERY_MS = 1000;
@@ -34,12 +34,18 @@ export async function runFileCommand(command: FileCommand): Promise<void> {
   if (command === 'new') local.isCreating = true;
   else if (command === 'open') await local.chooseAndOpen();
   else if (command === 'close') {
-    if (await local.close()) goTo({ screen: 'configuration', rest: '' });
+    if (local.editor === 'file') await closeDocument();
   } else {
     commitFocusedField();
     if (local.editor === 'cluster') clusterCommands?.[command]();
     else if (local.editor === 'file') await (command === 'save' ? local.save() : local.saveAs());
   }
+}
+
+/** The cluster's editor returns when the last file is closed. */
+export async function closeDocument(id?: string): Promise<void> {
+  const local = useLocalConf();
+  if ((await local.close(id)) && local.documents.length === 0) goTo({ screen: 'configuration', rest: '' });
 }
 
 /** Some form fields hand over their value only when they lose the focus. */
@@ -60,18 +66,15 @@ export function startFileCommands(): void {
 
   onLocalFileEvents({
     run: runUnlessModal,
-    open: ([first, ...others], source) => {
-      if (first === undefined) return;
-      void local.openFile(first, source === 'command-line' ? 'create' : 'fail');
-      const skipped = others.map(({ name }) => name).join(', ');
-      if (skipped !== '') useToasts().show('warn', 'Ringmaster edits one file at a time', `Not opened: ${skipped}`);
+    open: (files, source) => {
+      for (const file of files) void local.openFile(file, source === 'command-line' ? 'create' : 'fail');
     },
     recentChanged: local.setRecent,
     settle: async (answer) => {
       local.question?.answer('cancel');
-      if (answer === 'discard') local.discard();
-      else await local.save();
-      return !local.isModified;
+      if (answer === 'discard') local.discardAll();
+      else await local.saveAll();
+      return !local.documents.some(isModified);
     },
   });
 
@@ -93,20 +96,23 @@ export function startFileCommands(): void {
   if (isDesktop) {
     watch(
       [
-        () => local.document?.name ?? null,
+        // The window names the unsaved files when it asks before closing.
+        () =>
+          listed(local.documents.filter(isModified).map(local.labelOf)).slice(0, 1000) ||
+          (local.document?.name ?? null),
         () => local.document?.file?.handle ?? null,
-        () => local.isModified,
+        () => local.documents.some(isModified),
         () => local.editor,
         servesLocalFiles,
       ],
-      ([name, handle, isModified, editor, isServed]) => {
-        if (isServed) localFiles.report({ name, handle, isModified, editor }).catch(() => undefined);
+      ([name, handle, hasUnsaved, editor, isServed]) => {
+        if (isServed) localFiles.report({ name, handle, isModified: hasUnsaved, editor }).catch(() => undefined);
       },
     );
     return;
   }
   if (window.showOpenFilePicker !== undefined) void loadRecentInBrowser();
   window.addEventListener('beforeunload', (event) => {
-    if (local.document !== null && needsConfirmation(local.document)) event.preventDefault();
+    if (local.documents.some(needsConfirmation)) event.preventDefault();
   });
 }

@@ -1,12 +1,15 @@
-/** The open document as a draft, so that it survives a reload and a crash. Pure. */
+/** An open document as a draft, so that it survives a reload and a crash. Pure. */
 import type { Draft, DraftText } from '../../drafts/drafts.ts';
 import { createDocument, type LocalDocument } from './document-state.ts';
 import type { FileFormat } from './file-format.ts';
 
-/** Release d93dd647 stored only the two texts, and ignores these fields. */
-type Details = Omit<LocalDocument, 'diskChange' | 'name' | 'saved' | 'text'> & { readonly savedFormat: FileFormat };
+/** Release d93dd647 stored only the two texts. Up to 0.2.0 the name was the draft's path, and the saved text was the baseline. */
+type Details = Omit<LocalDocument, 'diskChange' | 'saved' | 'text'> & { readonly savedFormat: FileFormat };
 
-export function draftOf({ diskChange: _change, name: _name, saved, text, ...rest }: LocalDocument): DraftText {
+/** Several documents may have the same name. */
+export const draftPathOf = ({ id, name }: LocalDocument): string => `${id}/${name}`;
+
+export function draftOf({ diskChange: _change, saved, text, ...rest }: LocalDocument): DraftText {
   const details: Details = { ...rest, savedFormat: saved.format };
   return { text, baseText: saved.text, baseDigest: '', details: JSON.stringify(details) };
 }

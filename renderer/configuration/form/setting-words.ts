@@ -153,7 +153,7 @@ export function situationOf(text: string, dialect: Dialect): Situation {
 
 /** The time until a node failure is detected, and until the new membership has formed. */
 const tokenWords = ({ timers: { token, consensus } }: Situation): string =>
-  `A failed node is detected after ${exactTime(token)}. The cluster recovers within ${exactTime(token + consensus)}.`;
+  `A failed node is detected after ${exactTime(token)}. A new membership forms within ${exactTime(token + consensus)}.`;
 
 function encryptionWords({ conf, dialect }: Situation): string {
   const { cipher, hash } = encryptionOf(conf.totem, dialect);

@@ -66,6 +66,7 @@ test('the plan is saved as Markdown and as one HTML file', async () => {
     'Changes',
     'Restarts',
     'Consequences',
+    'After a node failure',
     'Diagram',
     'Rollback',
     'Diff',

@@ -51,15 +51,13 @@ const card = (name: string): Locator => at(`draft-node-${name}`).getByRole('butt
 const isLit = (part: Locator): Promise<void> => part.and(page.locator('[aria-pressed=true]')).waitFor();
 const discard = (): Promise<void> => page.getByRole('button', { name: 'Discard changes' }).click();
 async function open(text: string): Promise<void> {
-  const isUnsaved = (await page.title()).startsWith('●');
   await at('file-chooser').setInputFiles({ name: 'corosync.conf', mimeType: 'text/plain', buffer: Buffer.from(text) });
-  if (isUnsaved) await at('file-answer-discard').click();
   await waitFor(async () => (await saved()) === text, 30_000, 'the opened file');
 }
 
 /** The editor's text, from the draft that it stores. Saving would make that text the new basis of the comparison. */
-const STORED_TEXT =
-  "JSON.parse(Object.entries(localStorage).find(([key]) => key.startsWith('ringmaster.draft./'))?.[1] ?? '{}').text";
+const STORED_TEXT = `JSON.parse(Object.entries(localStorage).find(([key]) =>
+  key.startsWith('ringmaster.draft./' + localStorage.getItem('ringmaster.active-document')))?.[1] ?? '{}').text`;
 const saved = (): Promise<string> => page.evaluate(STORED_TEXT);
 const isSaved = async (text: string): Promise<void> =>
   assert.equal(withoutVersion(await saved()), withoutVersion(text));
@@ -228,6 +226,22 @@ test('at 32 nodes the keyboard alone changes votes, adds the eighth link and rem
   assert.deepEqual(await page.evaluate(`${truncated}.map((text) => text.textContent)`), []);
   await page.setViewportSize({ width: 1440, height: 900 });
   assert.doesNotMatch(await saved(), /ring3_addr|linknumber: 3/);
+});
+
+async function goToLine(text: string): Promise<void> {
+  await at('conf-editor').click();
+  await page.keyboard.press('Control+g');
+  await page.locator('.quick-input-widget input:focus').waitFor();
+  await page.keyboard.type(String(THREE.split('\n').indexOf(text) + 1));
+  for (const key of ['Enter', 'End']) await page.keyboard.press(key);
+}
+
+test('Ctrl+G goes to a line, and a longer token there shows the timeline before and after', async () => {
+  await open(THREE);
+  await goToLine('totem {');
+  await page.keyboard.insertText('\n  token: 10000');
+  await says('timeline-membership', /7–9 s\s*21–24 s/);
+  await look('timeline');
 });
 
 test('the form stands beside the ring, and the choice is remembered', async () => {

@@ -5,6 +5,7 @@ import type { Page } from 'playwright-core';
 import { configVersionOf, setValue } from '../../../agent/conf/index.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { DemoApp } from '../serve-demo.ts';
+import { replaceDraft } from './replace-draft.ts';
 
 const seconds = (count: number): { timeout: number } => ({ timeout: count * 1000 });
 
@@ -148,7 +149,7 @@ describe('the editor of corosync.conf', () => {
     await page.getByText('Node demo2 changes from 1 vote to 3 votes.').waitFor(seconds(10));
     const token = page.getByTestId('form-token');
     await token.fill('4000');
-    await page.getByText('The cluster recovers within').waitFor(seconds(10));
+    await page.getByText('A new membership forms within').waitFor(seconds(10));
     await view.screenshot('e2-form');
     await page.emulateMedia({ colorScheme: 'light' });
     await view.screenshot('e2-form-light');
@@ -174,17 +175,8 @@ describe('the editor of corosync.conf', () => {
     await page.getByTestId('edit-tab').click();
   });
 
-  test('a file dropped in becomes the edit, and its redundant rings are made into links', async () => {
-    // In the page's own words: the test program has no DataTransfer.
-    const script = `(() => {
-      const data = new DataTransfer();
-      data.items.add(new File([${JSON.stringify(OLD)}], 'corosync.conf', { type: 'text/plain' }));
-      return data;
-    })()`;
-    const transfer = await page.evaluateHandle(script);
-    const area = page.getByTestId('drop-area');
-    await area.dispatchEvent('dragover', { dataTransfer: transfer });
-    await area.dispatchEvent('drop', { dataTransfer: transfer });
+  test('an imported file becomes the edit, and its redundant rings are made into links', async () => {
+    await replaceDraft(page, OLD);
     await page.getByTestId('old-dialect').waitFor(seconds(10));
     await view.screenshot('e3-old-dialect');
     await page.getByTestId('convert-rrp').click();
@@ -195,11 +187,22 @@ describe('the editor of corosync.conf', () => {
     await discard();
   });
 
-  test('an example is taken as an edit', async () => {
+  test('an example opens beside the cluster, and changes its draft only when it is imported', async () => {
     await page.getByTestId('open-menu').click();
     await page.getByTestId('template-two-links').click();
     await shows('ring1_addr: 10.10.20.1');
+    await page.getByTestId('review-tab').click();
+    await page.getByTestId('compare-with').selectOption({ index: 1 });
+    await view.screenshot('e4-compared-with-cluster');
+    await page.getByTestId('cluster-tab').click();
+    assert.ok(await page.getByRole('button', { name: 'Discard changes' }).isDisabled());
+    await page.getByTestId('open-menu').click();
+    await page.getByTestId('import-document-0').click();
+    await shows('ring1_addr: 10.10.20.1');
     await discard();
+    await page.getByTestId('document-tab').click();
+    await page.getByTestId('close-file').click();
+    await page.getByTestId('apply').waitFor();
   });
 
   test('the edit is compared with what one node has and runs', async () => {

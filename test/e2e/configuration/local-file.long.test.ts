@@ -58,41 +58,47 @@ async function chooseInMenu(id: string): Promise<void> {
   await at(id).click();
 }
 
-test('the file of the command line is saved in place', async () => {
+test('the file of the command line is saved in place, and keeps its baseline until that is reset', async () => {
   await hasTitle('given.conf');
   await append('#1');
   await hasTitle('● given.conf');
   await page.keyboard.press('Control+s');
   await hasTitle('given.conf');
   assert.equal(readFileSync(path, 'utf8'), conf(2, '#1'));
+  await at('review-tab').click();
+  await at('reset-baseline').click();
+  await at('reset-baseline').waitFor({ state: 'detached' });
+  await at('edit-tab').click();
 });
 
-test('an example, pasted text, a new file and leaving the page ask before they discard an edit', async () => {
+test('an example opens beside an edit, and closing or leaving the page asks first', async () => {
   await append('2');
   writeFileSync(path, conf(7));
   await at('file-changed').waitFor();
   await inAllLooks(view, 'local-file-changed');
   await chooseInMenu(`template-${TEMPLATES[0]?.id}`);
+  await hasTitle('corosync.conf');
+  await at('document-tab').first().click();
+  await hasTitle('● given.conf');
+  await at('close-file').click();
   await at('file-question').waitFor();
   await inAllLooks(view, 'local-file-question');
   assert.deepEqual(await accessibilityProblems(page), []);
   await at('file-answer-cancel').click();
   await at('file-question').waitFor({ state: 'detached' });
-  await page.evaluate(`{
-    const clipboardData = new DataTransfer();
-    clipboardData.setData('text/plain', ${JSON.stringify(conf(1))});
-    document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
-  }`);
-  await at('file-answer-cancel').click();
   const asked: string[] = [];
   page.once('dialog', (dialog) => void (asked.push(dialog.type()), dialog.accept()));
   await page.reload();
   assert.deepEqual(asked, ['beforeunload']);
   await at('file-changed').waitFor();
+  assert.equal(await at('document-tab').count(), 2);
+  await at('close-file').click();
+  await at('file-answer-discard').click();
+  await hasTitle('corosync.conf');
   await chooseInMenu('new-file');
   await page.getByLabel('Cluster name').fill('lab');
+  await page.mouse.click(2, 2);
   await at('new-conf-create').click();
-  await at('file-answer-discard').click();
   await hasTitle('● corosync.conf');
   assert.equal(await at('file-dialect').inputValue(), 'proxmox');
   assert.equal(readFileSync(path, 'utf8'), conf(7));

@@ -114,7 +114,7 @@ describe('a file in the desktop app', { skip }, () => {
     );
     await window.press('Enter', 13);
     await shows('#2');
-    const stored = "JSON.parse(localStorage.getItem('ringmaster.draft./a.conf')).text";
+    const stored = "JSON.parse(Object.entries(localStorage).find(([key]) => key.endsWith('/a.conf'))[1]).text";
     assert.equal(await window.evaluate(stored), conf(4, '#2\n'));
   });
 
@@ -125,8 +125,6 @@ describe('a file in the desktop app', { skip }, () => {
     desktop.press(/Save As/, 'Escape');
     await countWindows(1);
     press('ctrl+w');
-    await window.click(id('file-answer-cancel'));
-    await window.drop(at('b.conf'));
     await window.click(id('file-answer-cancel'));
     press('ctrl+shift+s');
     await choose('Save As', 'b.conf');
@@ -262,8 +260,9 @@ describe('a file in the desktop app', { skip }, () => {
     await window.press('End', 35, 2);
     await window.type('#7\n');
     await window.drop(at('b.conf'));
-    await shows('Replace your draft?');
-    await window.click(id('file-answer-cancel'));
+    await hasWindow('b.conf – Ringmaster');
+    await window.click(id('cluster-tab'));
+    await shows('#7');
     press('ctrl+shift+s');
     await choose('Save corosync.conf', 'copy.conf');
     await until(() => read('copy.conf').endsWith('#7\n'));

@@ -34,6 +34,14 @@ systemctl enable --quiet sbd`;
 const NO_SBD =
   'systemctl disable --quiet sbd; rm /etc/default/sbd /etc/systemd/system/sbd.service; systemctl daemon-reload';
 
+/** The same unit without its sleep, for an sbd that seems to run. Its start delay is too short for a token of 30 s. */
+const DELAYED_SBD = `${SLOW_SBD.replace('oneshot', 'oneshot\nTimeoutStartSec=90').replace('$SBD_DELAY_START', '0')}
+printf 'SBD_WATCHDOG_TIMEOUT=15\\nSBD_DELAY_START=38\\n' > /etc/default/sbd
+printf '%10s\\n' "$(pidof corosync)" > /run/sbd.pid
+systemctl daemon-reload`;
+const READ_TIMERS = `echo $(grep DELAY /etc/default/sbd) $(systemctl show -p TimeoutStartUSec sbd) \\
+  $(crm_attribute --name stonith-timeout --query --quiet --default none)`;
+
 describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
   const settings = mkdtempSync(join(tmpdir(), 'ringmaster-trial-'));
   let cluster: PcsCluster;
@@ -50,10 +58,13 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
       return online?.length === count && view()?.apply === null;
     });
 
-  async function apply(change: (text: string) => string): Promise<{ warnings: string; log: string[] }> {
+  async function apply(
+    change: (text: string) => string,
+    raiseTimers = false,
+  ): Promise<{ warnings: string; log: string[] }> {
     const { file } = await app.api.openConf(id());
     const { baseDigest, method, text, warnings } = await app.api.planConf(id(), change(file.text), file.digest);
-    const request = { text, baseDigest, method, confirmWithinMs: 300_000, disarmHa: method !== 'reload' };
+    const request = { text, baseDigest, method, confirmWithinMs: 300_000, disarmHa: method !== 'reload', raiseTimers };
     const { operation } = await app.api.applyConf(id(), request);
     const find = (): OperationView | undefined => app.snapshot().operations.find((entry) => entry.id === operation);
     await waitFor('the apply', () => find()?.state !== 'running', 600_000);
@@ -103,6 +114,34 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
     assert.deepEqual(cluster.power.fenced, []);
     for (const journal of await onAll('journalctl -u corosync')) assert.doesNotMatch(journal, /my config version/);
     for (const version of await onAll('corosync-cmapctl -g totem.config_version')) assert.match(version, /= 3$/m);
+  });
+
+  test('a longer token raises the timers of sbd and Pacemaker in its trial, and a rollback restores them', async (t) => {
+    await showsOnline(3);
+    const original = await cluster.nodes[0].run(`cat ${CONF}`);
+    await onAll(DELAYED_SBD);
+    t.after(async () => {
+      await onAll(`rm -rf /run/sbd.pid /etc/systemd/system/sbd.service.d; ${NO_SBD}`);
+      await cluster.restart(original);
+      await cluster.waitForResources();
+    });
+    const hasTimers = async (expected: string): Promise<void> => {
+      for (const timers of await onAll(READ_TIMERS)) assert.equal(timers.trim(), expected);
+    };
+    const raiseToken = () => apply((text) => setValue(text, 'totem', 'token', '30000'), true);
+    const raised = 'SBD_DELAY_START=98 TimeoutStartUSec=1min 58s 128';
+
+    assert.match((await raiseToken()).warnings, /makes .*SBD_DELAY_START and stonith-timeout too short/);
+    await hasTimers(raised);
+    await app.api.revertConf(id());
+    await hasTimers('SBD_DELAY_START=38 TimeoutStartUSec=1min 30s none');
+
+    await showsOnline(3);
+    await raiseToken();
+    await app.api.confirmConf(id());
+    await showsOnline(3);
+    await hasTimers(raised);
+    assert.deepEqual(cluster.power.fenced, []);
   });
 
   test('the history does not call it rolled back when pcs has edited the file', async () => {

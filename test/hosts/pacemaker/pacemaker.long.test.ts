@@ -149,7 +149,7 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
       const { ha } = await plan('token_warning: 50');
       assert.equal(ha?.canDisarm, false);
       assert.match(ha.sentence, /sbd resets a node 5 s after the node loses quorum\. sbd cannot be disarmed/);
-      await assert.rejects(plan('token: 10000'), /watchdog timeout on hp2 \(5 s\).*SBD_WATCHDOG_TIMEOUT=27/);
+      assert.equal((await plan('token: 10000')).ha?.canDisarm, false);
       await assert.rejects(plan('netmtu: 1400'), /may cause a loss of quorum/);
     } finally {
       await hp2.run(NO_SBD);

@@ -1,7 +1,7 @@
 /** An adopted cluster of one node takes a second and loses it again: each change has a moment without quorum. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { consequencesOf, reviewDesign } from '../../../agent/conf/index.ts';
+import { reviewChange, consequencesOf } from '../../../agent/conf/index.ts';
 import { knownFactsOf } from '../../../renderer/apply/known-facts.ts';
 import { AppOnCluster } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';
@@ -52,7 +52,7 @@ describe('an adopted cluster of one node', { skip: whyNoCorosyncLab, timeout: 24
     const running = on.onDisk('one');
     const advice = await until('the advice on storage', 30_000, async () => {
       const machines = await on.app.api.machines(on.cluster.id, []);
-      const found = reviewDesign(running, { ...knownFactsOf(on.cluster), running, machines });
+      const found = reviewChange(running, { ...knownFactsOf(on.cluster), running, machines }).advice;
       return found.find(({ rule }) => rule === 'storage-on-active-link') ?? false;
     });
     assert.ok(advice.message.endsWith(`with the iSCSI server ${server}.`), advice.message);

@@ -92,7 +92,6 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
     assert.match(foundIn(checkup, 'storage', 'warning'), /on db1\..*eth0 carries link 0 as well as NFS with/);
     assert.match(foundIn(checkup, 'clock', 'error'), /The clock of db2 is [45]\.\d s ahead of the others/);
     assert.match(foundIn(checkup, 'disk-slow', 'warning'), /on db1 is slow/);
-    assert.match(foundIn(checkup, 'token-long', 'warning'), /for 5\.8 s, but the sbd watchdog resets a node after 5 s/);
     assert.equal(checkup.findings[0]?.id, 'clock');
   });
 

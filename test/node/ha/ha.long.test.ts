@@ -92,19 +92,19 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     assert.equal(lab.run('pve1', 'pvecm log prefer').match(/done +Set the HA rule: prefer pve2 for 7311/g)?.length, 2);
   });
 
-  void test('a node with sbd refuses a token that outlasts its watchdog, wherever it is applied', () => {
+  void test('a node with sbd refuses a change that risks quorum, wherever it is applied', () => {
     const before = lab.run('pve1', 'cat /etc/pve/corosync.conf');
-    const slow = Buffer.from(setValue(before, 'totem', 'token', '20000')).toString('base64');
+    const risky = Buffer.from(setValue(before, 'totem', 'netmtu', '1400')).toString('base64');
     lab.run('pve2', SEEMING_SBD);
     try {
       assert.match(lab.run('pve2', 'pvecm ha pause && pvecm ha resume'), /sbd .* cannot be disarmed/);
       for (const node of ['pve1', 'pve2']) {
         const { code, err } = lab.on(
           node,
-          `echo ${slow} | base64 -d > /root/slow && pvecm conf apply /root/slow --yes`,
+          `echo ${risky} | base64 -d > /root/risky && pvecm conf apply /root/risky --yes`,
         );
         assert.notEqual(code, 0, err);
-        assert.match(err, /watchdog timeout on pve2 \(5 s\).*--fence watchdog timeout=\d+/s);
+        assert.match(err, /may cause a loss of quorum.*sbd resets a node 5 s after/s);
       }
     } finally {
       lab.run('pve2', NO_SBD);

@@ -19,11 +19,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { createBirpc } from 'birpc';
+import { TEMPLATES } from '../../../agent/conf/index.ts';
 import { filesAmong } from '../../../electron/file-arguments.ts';
 import type { LocalFilesApi } from '../../../electron/host/api.ts';
 import { LocalFiles } from '../../../electron/host/local-files/local-files.ts';
 import type { LocalDocument } from '../../../renderer/configuration/document/document-state.ts';
-import { createFileActions, type FileAnswer } from '../../../renderer/configuration/document/file-actions.ts';
+import {
+  createFileActions,
+  type FileAnswer,
+  type OpenDocuments,
+} from '../../../renderer/configuration/document/file-actions.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-local-files-'));
 after(() => rmSync(root, { recursive: true }));
@@ -61,15 +66,25 @@ function startEditor(directory = mkdtempSync(join(root, 'home-'))) {
       deserialize: (line: string): unknown => JSON.parse(line),
     },
   );
-  const state: { value: LocalDocument | null } = { value: null };
+  const documents: { value: OpenDocuments } = { value: { all: [], activeId: null } };
+  /** The document in the editor. */
+  const state = {
+    get value(): LocalDocument | null {
+      return documents.value.all.find(({ id }) => id === documents.value.activeId) ?? null;
+    },
+    set value(document) {
+      documents.value = { all: document === null ? [] : [document], activeId: document?.id ?? null };
+    },
+  };
+  let opened = 0;
   const { addRecent, chooseToSave, read, removeRecent, write } = api;
   const actions = createFileActions({
     access: { addRecent, chooseToSave, read, removeRecent, write, download: nothing },
-    state,
+    documents,
     ask: async ({ kind }) => (user.asked.push(kind), user.answers.shift() ?? 'cancel'),
     notify: (_tone, title, detail) => user.told.push(`${title}: ${detail}`),
     show: nothing,
-    newId: () => 'id',
+    newId: () => String((opened += 1)),
   });
   const open = (name: string): Promise<boolean> => actions.openFile(files.handles.grant(at(name)), 'create');
   const type = (text: string): void => actions.send({ kind: 'typed', text });
@@ -79,7 +94,7 @@ function startEditor(directory = mkdtempSync(join(root, 'home-'))) {
   };
   const contents = (name = 'a.conf'): string => readFileSync(at(name), 'utf8');
   if (!existsSync(at('a.conf'))) writeFileSync(at('a.conf'), conf(1000));
-  return { ...actions, api, at, contents, directory, edit, files, open, state, type, user };
+  return { ...actions, api, at, contents, directory, documents, edit, files, open, state, type, user };
 }
 
 describe('saving', () => {
@@ -157,12 +172,33 @@ describe('saving', () => {
   });
 });
 
-test('after a cancelled Save As, closing and opening still ask, and Cancel keeps the edit', async () => {
-  const { close, edit, open, openText, saveAs, state, user } = startEditor();
+test('after a cancelled Save As, closing still asks, and Cancel keeps the edit', async () => {
+  const { close, edit, saveAs, state, user } = startEditor();
   await edit();
-  const results = [await saveAs(), await close(), await open('b.conf'), await openText({ name: 'pasted', text: '' })];
-  assert.deepEqual(results, [false, false, false, false]);
-  assert.deepEqual([user.asked, state.value?.text], [['unsaved', 'unsaved', 'unsaved'], conf(2000)]);
+  assert.deepEqual([await saveAs(), await close()], [false, false]);
+  assert.deepEqual([user.asked, state.value?.text], [['unsaved'], conf(2000)]);
+});
+
+test('another file opens beside an edited one, and both keep their text', async () => {
+  const { close, edit, open, openText, state, user } = startEditor();
+  await edit();
+  assert.deepEqual([await open('b.conf'), await openText({ name: 'pasted', text: '' })], [true, true]);
+  assert.equal(state.value?.name, 'pasted');
+  await close();
+  assert.equal(state.value?.name, 'b.conf');
+  await open('a.conf');
+  assert.deepEqual([user.asked, state.value?.text], [[], conf(2000)]);
+});
+
+test('saving a file that Corosync would reject asks first', async () => {
+  const { at, contents, open, save, type, user } = startEditor();
+  const good = TEMPLATES[0]?.text ?? '';
+  writeFileSync(at('a.conf'), good);
+  await open('a.conf');
+  type(`${good}}\n`);
+  assert.deepEqual([await save(), user.asked, contents()], [false, ['invalid'], good]);
+  user.answers.push('save');
+  assert.ok(await save());
 });
 
 test('opening the open file again shows its present contents, and keeps an edit', async () => {

@@ -148,7 +148,7 @@ describe('the plan of an apply', () => {
       );
       assert.deepEqual(
         [method, warnings],
-        ['reload', ['Line 42: Recovery after a node failure would take 10.2 s instead of 8 s.']],
+        ['reload', ['Line 42: A node failure would stall the cluster for 10.2 s instead of 8 s.']],
       );
     });
 

@@ -53,7 +53,7 @@ const good = file('good.conf', GOOD);
 const CONSEQUENCES = `  Node failures tolerated: 0
   Link failures tolerated: 0
   Votes needed: 2 of 2
-  Recovery time after a node failure: 6.6 s
+  Cluster stall after a node failure: 6.6 s
   Cluster traffic: encrypted
 `;
 

@@ -3,21 +3,23 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DesignFacts } from '../../../agent/conf/advice/advice.ts';
 import {
+  reviewChange,
   addInterface,
   applyEdits,
   consequencesOf,
-  editProblems,
   readStorageServers,
-  reviewDesign,
   setValue,
   withDevice,
   type Machine,
 } from '../../../agent/conf/index.ts';
+import { reviewDesign } from '../../../agent/conf/advice/review-design.ts';
+import { editProblems } from '../../../agent/conf/edit-problems.ts';
 import { confOf, factsOf, lineAt, withQuorum } from './sample-designs.ts';
 
 const SOUND = confOf([1, 1, 1], 2);
 const PAIR = confOf([1, 1], 2);
-const review = (text: string, more: Partial<DesignFacts> = {}) => reviewDesign(text, { ...factsOf(null), ...more });
+const review = (text: string, more: Partial<DesignFacts> = {}) =>
+  reviewChange(text, { ...factsOf(null), ...more }).advice;
 /** A single point of failure is marked with `!`. */
 const rulesOf = (...args: Parameters<typeof review>): string =>
   review(...args)

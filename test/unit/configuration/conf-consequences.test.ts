@@ -5,7 +5,6 @@ import {
   applyEdits,
   consequencesOf,
   diagnose,
-  editProblems,
   plannedChanges,
   quorumWithout,
   setValue,
@@ -14,6 +13,7 @@ import {
   type ConfFacts,
   type Consequence,
 } from '../../../agent/conf/index.ts';
+import { editProblems } from '../../../agent/conf/edit-problems.ts';
 import { confOf, factsOf, lineAt, withQuorum } from './sample-designs.ts';
 
 const THREE = confOf([1, 1, 1]);
@@ -74,11 +74,13 @@ test('a node more is no loss, unless the ring then stands still longer than the 
   const four = confOf([1, 1, 1, 1]);
   assert.deepEqual(consequencesOf(four, factsOf(THREE)).warnings, []);
   assert.equal(rowOf('nodes', confOf([1, 1, 1, 1, 1]), factsOf(THREE)).trend, 'better');
-  const outage = rowOf('outage', four, factsOf(THREE, { watchdog: { by: 'sbd', timeoutS: 9 } }));
-  assert.deepEqual(
-    [outage.trend, outage.after, outage.detail],
-    ['worse', '9.5 s', 'The sbd watchdog (9 s) may reset healthy nodes first.'],
-  );
+  // The fourth node takes the stall from 44.8 s to 46.2 s.
+  const slow = (text: string): string => setValue(text, 'totem', 'token', '19700');
+  const outageWith = (by: 'sbd' | 'Proxmox VE') =>
+    rowOf('outage', slow(four), factsOf(slow(THREE), { watchdog: { by, timeoutS: 60 } }));
+  assert.deepEqual([outageWith('Proxmox VE').trend, outageWith('Proxmox VE').after], ['worse', '46.2 s']);
+  // sbd keeps feeding its watchdog during the stall, as test/servers/sbd-token.story.ts shows.
+  assert.deepEqual([outageWith('sbd').trend, outageWith('sbd').detail], ['changed', null]);
 });
 
 test('the restart is that of the apply', () => {

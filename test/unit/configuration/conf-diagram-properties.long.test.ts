@@ -1,15 +1,8 @@
 /** Walks seeded files through the edits of the diagram. The measures of safety here do not use the consequences that they check. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  diagnose,
-  editProblems,
-  encryptionOf,
-  linksOf,
-  model,
-  parse,
-  quorumWithout,
-} from '../../../agent/conf/index.ts';
+import { diagnose, encryptionOf, linksOf, model, parse, quorumWithout } from '../../../agent/conf/index.ts';
+import { editProblems } from '../../../agent/conf/edit-problems.ts';
 import type { ConfFacts } from '../../../agent/conf/index.ts';
 import { allSections } from '../../../agent/conf/syntax.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';

@@ -5,7 +5,6 @@ import {
   applyEdits,
   consequencesOf,
   diagnose,
-  editProblems,
   findEngineErrors,
   linksOf,
   model,
@@ -17,6 +16,7 @@ import {
   withoutDevice,
   type Diagnostic,
 } from '../../../agent/conf/index.ts';
+import { editProblems } from '../../../agent/conf/edit-problems.ts';
 import { withoutLink } from '../../../agent/conf/link-edits.ts';
 import { numbers } from '../../node/conf/conf-accidents.ts';
 import { generateQDeviceFile, SINGLE_MUTATIONS } from '../../node/conf/qdevice-files.ts';
@@ -37,7 +37,7 @@ proxmox-words qdevice-ffsplit-node-votes qdevice-ffsplit-votes qdevice-heuristic
 qdevice-no-votes qdevice-nodelist qdevice-tie-breaker qdevice-timeout qdevice-two-nodes quorum-out-of-reach quorum-provider quotes
 repeated-key ring1-needs-rrp ringnumber-ignored rings-need-mode rrp-ignored rrp-needs-ring1 sctp secauth-word stray-closing-brace
 strange-character text-after-brace text-after-closing-brace tie-breaker-odd tie-breaker-off timer-too-short totem-version
-trailing-comment ttl-needs-udp two-node-count two-node-device unknown-key unknown-section votes-none`
+trailing-comment transport-not-knet ttl-needs-udp two-node-count two-node-device unknown-key unknown-section votes-none`
   .trim()
   .split(/\s+/);
 

@@ -92,7 +92,10 @@ describe('noise', () => {
   test('a token of 30 s delays the start only with knet', () => {
     const slow = changing('totem.token=30000')(GOOD);
     assert.deepEqual(listRules(slow), ['info timer-very-long']);
-    assert.deepEqual(listRules(changing('totem.transport=udpu, totem.secauth=off')(slow)), ['info no-crypto']);
+    assert.deepEqual(listRules(changing('totem.transport=udpu, totem.secauth=off')(slow)), [
+      'info no-crypto',
+      'info transport-not-knet',
+    ]);
   });
 });
 

@@ -6,12 +6,12 @@ import {
   applyEdits,
   completions,
   diagnoseMachines,
-  editProblems,
   newConf,
   readMachine,
   setValue,
   type Machine,
 } from '../../../agent/conf/index.ts';
+import { editProblems } from '../../../agent/conf/edit-problems.ts';
 
 const IDS = [1, 2, 3];
 const confOn = (address: (id: number) => string): string =>

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { addNode, editProblems, removeNode, setValue, withDevice, withoutVersion } from '../../../agent/conf/index.ts';
+import { addNode, removeNode, setValue, withDevice, withoutVersion } from '../../../agent/conf/index.ts';
+import { editProblems } from '../../../agent/conf/edit-problems.ts';
 import { setNodeKey, type ConfFacts } from '../../../agent/conf/index.ts';
 import { findMembershipEdits, mergeDraft } from '../../../agent/conf/membership-edits.ts';
 import { confOf, made, statusOf } from './numbered-nodes.ts';

@@ -6,7 +6,6 @@ import {
   addNode,
   applyEdits,
   diagnose,
-  editProblems,
   removeLink,
   removeNode,
   setValue,
@@ -14,6 +13,7 @@ import {
   type ConfFacts,
   type Diagnostic,
 } from '../../../agent/conf/index.ts';
+import { editProblems } from '../../../agent/conf/edit-problems.ts';
 import { formatPlan } from '../../../agent/cli/pvecm-output.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { whyLastLinkLost } from '../../../agent/rollout/links.ts';
@@ -105,7 +105,7 @@ test('an absent node may be removed, but Proxmox VE takes no edit without it', (
 test('the editor refuses what the nodes would: by their watchdog, their guests and their links', () => {
   const slow = setValue(THREE, 'totem', 'token', '30000');
   const sbd = factsOf(THREE, { hasTree: false, watchdog: { by: 'sbd', timeoutS: 15 } });
-  assert.match(refused(slow, sbd, 'watchdog', 'token: 30000').message, /stall for 68 s.*\(15 s\)/);
+  assert.deepEqual(errorsOf(slow, sbd), []);
   refused(setValue(THREE, 'totem', 'link_mode', 'active'), sbd, 'watchdog', 'link_mode: active');
   refused(
     slow,
@@ -208,9 +208,9 @@ test('the plan on the command line has the advice on a change', () => {
     history: [],
     digest: (text: string) => text,
   };
-  const plan = planApply(known, { text: setValue(THREE, 'totem', 'token', '9000'), baseDigest: THREE, editedMs: null });
+  const plan = planApply(known, { text: confOf(4), baseDigest: THREE, editedMs: null });
   assert.ok(plan.ok);
-  assert.match(formatPlan(plan.value), /\[live\]\n {4}Corosync up to 3\.1\.10 keeps the ping timers/);
+  assert.match(formatPlan(plan.value), /\[live\]\n {4}Start the new node after/);
 });
 
 test('the fix for a value with a unit keeps its meaning, and is missing where it would be a guess', () => {

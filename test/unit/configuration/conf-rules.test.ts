@@ -22,6 +22,7 @@ const IN_THE_CORPUS = [
   'token-very-short totem-missing totem-version tree-needs-majority',
   'trailing-comment ttl-needs-udp two-node-count two-node-device two-node-tie-breaker two-node-wait uidgid-key unknown-key unknown-section',
   'unresolvable qdevice-ffsplit-node-votes qdevice-ffsplit-votes qdevice-host qdevice-model',
+  'address-outlier cluster-name-long ping-interval ping-timers-unpaired transport-not-knet',
 ].flatMap((line) => line.split(' '));
 
 interface Case {

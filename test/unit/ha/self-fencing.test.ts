@@ -14,7 +14,8 @@ import {
 } from '../../../agent/conf/index.ts';
 import { whyNoNewcomer } from '../../../agent/pacemaker/fencing/newcomer.ts';
 import { restartRisk, type Ring } from '../../../agent/conf/watchdogs/quorum-risk.ts';
-import { readSbd, secondsOf, type Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
+import { secondsOf } from '../../../agent/conf/watchdogs/pacemaker-values.ts';
+import { readSbd, type Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
 import { isRefusedForSbd, judgeSelfFencing, whyNotBeside } from '../../../agent/conf/watchdogs/self-fencing.ts';
 import { fencingTimes } from '../../../agent/conf/watchdogs/times.ts';
 import type { Result } from '../../../agent/result.ts';
@@ -140,12 +141,11 @@ void test('a trial that may cost the quorum is refused, and a harmless one is no
     assert.equal(said(THREE, after, sbd()), 'safe');
 });
 
-void test('a longer token must end before the watchdog', () => {
+void test('sbd tolerates a longer token, because it feeds the watchdog while the cluster stalls', () => {
   assert.equal(said(THREE, totem(THREE, 'token', '10000'), LONG), 'safe');
-  assert.match(said(THREE, totem(THREE, 'token', '20000'), LONG), /^After a node failure.* 46 s.*pve2 \(35 s\)/);
-  assert.match(said(THREE, totem(THREE, 'consensus', '40000'), LONG), /^After a node failure/);
-  assert.equal(said(totem(THREE, 'token', '20000'), totem(THREE, 'token', '19000'), LONG), 'safe');
-  assert.match(said(THREE, confOf(4), sbd()), /^warning: After a node failure/);
+  assert.equal(said(THREE, totem(THREE, 'token', '20000'), LONG), 'safe');
+  assert.equal(said(THREE, totem(THREE, 'consensus', '40000'), LONG), 'safe');
+  assert.equal(said(THREE, confOf(4), sbd()), 'safe');
 });
 
 void test('the settings of sbd are read as sbd reads them', () => {

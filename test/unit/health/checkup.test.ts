@@ -4,92 +4,18 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { leftFlagsScript } from '../../../agent/ceph/noout.ts';
 import { newConf, setValue } from '../../../agent/conf/index.ts';
-import { checkUp, uncheckedWords, verdictWords, type Checkup } from '../../../agent/health/checkup/checkup.ts';
-import type { CheckupFacts } from '../../../agent/health/checkup/facts.ts';
+import { uncheckedWords, verdictWords, type Checkup } from '../../../agent/health/checkup/checkup.ts';
 import { flappingLinks, type LinkEnd } from '../../../agent/health/cluster/flaps.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
-import { readExamination } from '../../../agent/inspect/checkup/read-answers.ts';
 import { foundIn } from '../../node/provoked-faults.ts';
-import { observe } from '../adopted/recorded-cluster.ts';
 import { CephNode, osdDump } from '../ceph/ceph-node.ts';
-
-const recorded = (name: string): string => readFileSync(join(import.meta.dirname, '../../fixtures', name), 'utf8');
-const NOW_MS = 1_800_000_000_000;
-
-const listed = (address = (id: number): string => `10.243.114.${id}`) =>
-  [1, 2, 3].map((nodeId) => ({
-    nodeId,
-    name: `db${nodeId}`,
-    votes: 1,
-    addresses: [{ link: 0, address: address(nodeId) }],
-  }));
-const CONF = setValue(
-  newConf({ clusterName: 'payroll', transport: 'knet', nodes: listed(), secauth: 'on' }),
-  'totem',
-  'token',
-  '1000',
-);
-const CMAP = recorded('adopt/knet.cmap.txt');
-const STATS = recorded('adopt/knet.stats.txt');
-
-type Answers = Readonly<Record<string, string | Answer>>;
-
-/** Three nodes with a bridge on one card. `more` gives the answers that differ. */
-function checked(
-  more: (id: number) => Answers = () => ({}),
-  members = listed(),
-  others: Partial<CheckupFacts> = {},
-  hasAgent = false,
-): Checkup {
-  const examined = members.map((node) => {
-    const subject = { node, members, hasAgent, usesCorosync: true };
-    const given: Answers = {
-      conf: CONF,
-      running: 'corosync\n',
-      cmap: CMAP,
-      stats: STATS,
-      addresses: `4: vmbr0    inet 10.243.114.${node.nodeId}/24 scope global vmbr0\n5: vmbr0.50    inet 10.50.0.${node.nodeId}/24 scope global vmbr0.50\n3: eno2    inet 10.60.0.${node.nodeId}/24 scope global eno2`,
-      interfaces: ['vmbr0/lower_eno1', 'vmbr0/lower_tap100i0', 'vmbr0.50/lower_vmbr0']
-        .map((one) => `/sys/class/net/${one}`)
-        .join('\n'),
-      ...more(node.nodeId),
-    };
-    const answers = new Map(
-      questionsFor(subject).map(({ name }): [string, Answer] => {
-        const answer = given[name] ?? '';
-        return [name, typeof answer === 'string' ? { kind: 'said', code: 0, text: answer } : answer];
-      }),
-    );
-    return readExamination(
-      subject,
-      { answers, nowMs: NOW_MS, clock: { leastMs: -5, mostMs: 5 } },
-      null,
-      hasAgent ? undefined : observe(given),
-    );
-  });
-  const quorum = { quorate: true, expectedVotes: 3, totalVotes: 3, quorum: 2, flags: [] };
-  const nodes = members.map((one) => ({ ...one, state: 'works' as const }));
-  const cluster = {
-    nodes,
-    quorum,
-    deciding: 'corosync',
-    hasFiles: false,
-    apart: [],
-    linksDown: [],
-    witnessAway: false,
-    underWay: [],
-  } as const;
-  return checkUp({ cluster, members, witness: null, live: [], examined, silent: [], ...others });
-}
-
-const ids = ({ findings }: Checkup): string[] => findings.map(({ id, severity }) => `${severity} ${id}`);
+import { checked, CMAP, CONF, ids, listed, NOW_MS, recorded, STATS, type Answers } from './checked-cluster.ts';
 
 const proxmox =
   ({ storage = '', ceph = '', datacenter = '', resources = 0 }, more: Answers = {}) =>

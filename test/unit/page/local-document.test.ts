@@ -53,6 +53,9 @@ describe('config_version', () => {
           else if (kind === 'disk') document = findOnDisk(document, (onDisk = conf(token, version)));
           else {
             const before = document.saved.text;
+            // Lowering nothing but the number is a correction, which has its own test.
+            const isLower = (configVersionOf(document.text) ?? 0) < (configVersionOf(before) ?? 0);
+            if (isLower && withoutVersion(document.text) === withoutVersion(before)) continue;
             document = save(document);
             const saved = configVersionOf(document.text) ?? 0;
             if (withoutVersion(document.text) !== withoutVersion(before)) assert.ok(saved > highest);
@@ -104,6 +107,16 @@ test('text that is typed during a save stays, and is unsaved', () => {
   const typing = type(open(conf(1000)), conf(2001));
   const after = step(typing, { kind: 'saved', typed: conf(2000), written, to: { file, digest: 'd' } });
   assert.deepEqual([after.text, isModified(after), textToSave(after)], [conf(2001), true, conf(2001, 3)]);
+});
+
+test('the baseline outlives a save until it is reset', () => {
+  const saved = save(type(open(conf(1000)), conf(2000)));
+  assert.deepEqual([saved.baseline, step(saved, { kind: 'baseline-reset' }).baseline], [conf(1000), conf(2000, 2)]);
+});
+
+test('a mistyped config_version can be lowered again', () => {
+  const mistyped = save(type(open(conf(1000, 4)), conf(2000, 500)));
+  assert.equal(textToSave(type(mistyped, conf(2000, 5))), conf(2000, 5));
 });
 
 test('a download counts as saved, but closing still asks', () => {
@@ -169,6 +182,17 @@ describe('the stored document', () => {
     );
     openDrafts(storage, Date.now).save(draftKey('', document.name), draftOf(document));
     assert.deepEqual(openDrafts(storage, Date.now).list().map(documentOf), [document]);
+  });
+
+  test('of release 0.2.0 keeps its file and its edit, and is compared with the saved text', () => {
+    const fixture = new URL('../../fixtures/formats/50290cc0/local-file.json', import.meta.url);
+    const stored = JSON.parse(readFileSync(fixture, 'utf8')) as Record<string, string>;
+    const [document] = openDrafts(storageOf(stored), () => 1_798_700_000_000)
+      .list()
+      .map(documentOf);
+    assert.ok(document !== undefined);
+    assert.deepEqual([document.name, document.file?.handle, isModified(document)], ['prod.conf', 'h', true]);
+    assert.equal(document.baseline, document.saved.text);
   });
 
   test('of release d93dd647 opens with its edit', () => {

@@ -45,7 +45,7 @@ const FAULTS: Readonly<Record<string, NonNullable<VirtualNetwork['way']>>> = {
     return { loses: () => to === 1 && chance.happens(0.1) };
   },
   size: (from, to) => ({ loses: ({ size }) => from + to === 3 && (size ?? 0) > 1400 }),
-  slow: () => ({ delayMs: 2 }),
+  slow: () => ({ delayMs: 3 }),
 };
 
 export interface Search {

@@ -52,10 +52,10 @@ describe('a network test', () => {
   test('names a host once when it has the same problem with all others', () => {
     const cut: VirtualNetwork = { hosts: 4, way: (from, to) => ({ loses: () => from === 4 || to === 4 }) };
     assert.deepEqual(found(cut), [['no-packets', 'bad', 'No packets arrive between pve4 and all others.']]);
-    const slow: VirtualNetwork = { hosts: 4, way: (from, to) => ({ delayMs: from === 4 || to === 4 ? 1.5 : 0.25 }) };
+    const slow: VirtualNetwork = { hosts: 4, way: (from, to) => ({ delayMs: from === 4 || to === 4 ? 3 : 0.25 }) };
     const [problem, ...others] = found(slow);
     assert.deepEqual([problem?.[0], problem?.[1], others], ['slow', 'warn', []]);
-    assert.match(problem?.[2] ?? '', /^A round trip between pve4 and all others takes 3\.\d ms\.$/);
+    assert.match(problem?.[2] ?? '', /^A round trip between pve4 and all others takes 6\.\d ms\.$/);
   });
 
   test('counts the loss of each way on its own: 1 % is too much', () => {

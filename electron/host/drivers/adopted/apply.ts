@@ -21,6 +21,7 @@ import { holdAgainstFirewall } from '../proxmox/firewall-flows.ts';
 import { askSbd, checkTimers, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { digestOf, surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import { applyOf } from './open-trial.ts';
+import { listNodeTimers } from './trial/dependent-timers.ts';
 import { preflightTrial } from './trial/preflight.ts';
 import { OTHER_TRIAL_CHECK } from './trial/trial-host.ts';
 import { ANOTHER_TRIAL_IS_OPEN, awaitConfirmation, HEALTH_STEP, runTrial, trialSteps } from './trial/trial.ts';
@@ -139,7 +140,8 @@ export async function applyAdopted(
   const staysArmed = survey.manager === 'proxmox' && fencing !== null && disarm === null;
   const reset = staysArmed ? whyNotWhileArmed(survey, stepOf(survey, plan)) : null;
   if (reset !== null) throw new Error(reset);
-  const procedure = new Procedure([...trialSteps(survey, plan, disarm), HEALTH_STEP], {
+  const timers = request.raiseTimers === true ? listNodeTimers(survey, plan.text) : undefined;
+  const procedure = new Procedure([...trialSteps(survey, plan, disarm, timers), HEALTH_STEP], {
     onStep: (step) => watch.onStep({ ...step, where }),
     signal: watch.signal,
   });
@@ -156,7 +158,18 @@ export async function applyAdopted(
   try {
     const trial = await runTrial(
       survey,
-      { plan, author, leader: hostname(), confirmWithinMs, without, disarm, staysArmed, onArmed, comparesHealth: true },
+      {
+        plan,
+        author,
+        leader: hostname(),
+        confirmWithinMs,
+        without,
+        disarm,
+        staysArmed,
+        timers,
+        onArmed,
+        comparesHealth: true,
+      },
       procedure,
       watch.signal,
     );

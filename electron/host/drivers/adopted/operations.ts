@@ -7,6 +7,7 @@ import { CONF_ON_TRIAL, followTrial } from '../follow-trial.ts';
 import { applyAdopted, planAdoptedConf } from './apply.ts';
 import { stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { surveyCluster } from './survey.ts';
+import { planTimers } from './trial/dependent-timers.ts';
 import { until } from './wait.ts';
 
 export async function planConf(
@@ -16,13 +17,15 @@ export async function planConf(
   baseDigest: string,
 ): Promise<ConfPlan> {
   const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, { text, baseDigest });
-  if (fencing === null) return { ...plan, ha: null };
+  const timers = planTimers(survey, plan.text);
+  const planned = { ...plan, ...(timers !== undefined && { timers }) };
+  if (fencing === null) return { ...planned, ha: null };
   const { disarm: _, ...ha } = fencing;
   const step = stepOf(survey, plan);
   const armed = survey.manager === 'proxmox' ? whyNotWhileArmed(survey, step) : null;
   // A disarmed HA recovers no failed node, so a change that cannot cut the ring is safer without that.
   const needsDisarm = ha.canDisarm && quorumRisk(survey.status, step) !== null;
-  return { ...plan, ha: { ...ha, needsDisarm, ...(armed !== null && { refusalWhileArmed: armed }) } };
+  return { ...planned, ha: { ...ha, needsDisarm, ...(armed !== null && { refusalWhileArmed: armed }) } };
 }
 
 export function applyConf(context: DriverContext, clusterId: string, request: ApplyConfRequest): string {

@@ -28,7 +28,7 @@ export interface PlanSurvey {
   readonly present: string;
   /** The configuration that runs, where that is not `present`. */
   readonly running?: string;
-  readonly view?: Pick<ClusterState, 'watchdog'>;
+  readonly view?: Pick<ClusterState, 'fencing' | 'watchdog'>;
   /** Without them only the addresses of the nodes are known. */
   readonly machines?: readonly Machine[];
 }
@@ -43,7 +43,7 @@ export function planAdopted(
   const { manager, nodes, status, present, running = present } = survey;
   const facts = factsOf(nodes, digest);
   const proxmox = manager === 'proxmox';
-  const { watchdog } = survey.view ?? {};
+  const { fencing, watchdog } = survey.view ?? {};
   const ofText = planApply(
     {
       status,
@@ -56,6 +56,7 @@ export function planAdopted(
       pacemaker: manager === 'pacemaker',
       hasTree: proxmox,
       watchdog,
+      fencing,
     },
     wanted,
   );

@@ -3,7 +3,8 @@ import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
 import type { PacemakerStatus } from '../../../../agent/health/observation/observation.ts';
 import { readManager, readWatchdog } from '../../../../agent/health/readers/proxmox-ha.ts';
-import { configurationIn, fencingOption, isTrue } from '../../../../agent/pacemaker/configuration.ts';
+import { isTrue } from '../../../../agent/conf/watchdogs/pacemaker-values.ts';
+import { configurationIn, fencingOption } from '../../../../agent/pacemaker/configuration.ts';
 import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/pacemaker/xml.ts';
 import type { HaEvidence, StoreEntry, StoreEvidence } from '../../../../agent/repair/evidence.ts';
 

@@ -3,7 +3,7 @@ import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
 import { changesQDevice } from '../../../../../agent/health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
 import type { Say } from '../../../../../agent/procedure.ts';
-import { model, parse } from '../../../../../agent/conf/index.ts';
+import { effectiveTimers, model, parse } from '../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import type { Inspection } from '../../../../../agent/health/observation/inspection.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
@@ -36,6 +36,11 @@ async function reloadAll(trial: RunningTrial, say: Say): Promise<void> {
   // pmxcfs reloads too, but a second later, and not after a file without config_version.
   await first?.host.reload(meta.id);
   say(`${first?.name ?? ''}: corosync-cfgtool -R`);
+  // Corosync up to 3.1.10 derives knet's ping timers from the token timeout that ran before the reload.
+  if (effectiveTimers(parse(baseline.before)).token !== effectiveTimers(parse(baseline.after)).token) {
+    await until(effectMs(trial), () => findUnread(trial, nodes));
+    await first?.host.reload(meta.id);
+  }
   if (!changesQDevice(baseline.before, baseline.after)) return;
   await until(effectMs(trial), () => findUnread(trial, nodes));
   // qnetd refuses a client whose settings differ from those of the others, so all stop before one starts.

@@ -1,8 +1,17 @@
 /** The settings of the rollback timer (node-scripts/rollback-timer.sh), which it reads as shell variables. Pure. */
 import type { Method } from '../../../../../agent/conf/effects.ts';
 import { effectiveTimers, parse } from '../../../../../agent/conf/index.ts';
+import type { TimerChange } from '../../../../../agent/conf/watchdogs/dependent-timers.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/inspect/observation/questions.ts';
+import { quote } from '../../../../../agent/shell-word.ts';
 import type { Disarmed } from '../active-ha.ts';
+
+/** The timers that a trial raises on one node. Each node has its own settings of sbd. */
+export interface NodeTimers {
+  readonly changes: readonly TimerChange[];
+  /** The fencing timeout as it is written in the CIB; empty when it is not set. */
+  readonly oldTimeout: string;
+}
 
 export interface TimerSettings {
   readonly id: string;
@@ -27,6 +36,7 @@ export interface TimerSettings {
   /** False when the preflight found a node that could not start with the old file. */
   readonly hasSafeRollback: boolean;
   readonly disarmed: Disarmed | null;
+  readonly timers?: NodeTimers | undefined;
 }
 
 /** How long the timer tries to write /etc/pve and to end Pacemaker's maintenance mode. */
@@ -43,6 +53,17 @@ const haVariables = (disarmed: Disarmed | null) => ({
   ha: disarmed?.by ?? '',
   ha_before: disarmed?.by === 'pacemaker' ? disarmed.before : '',
 });
+
+function timerVariables({ changes, oldTimeout }: NodeTimers) {
+  const find = (wanted: TimerChange['timer']) => changes.find(({ timer }) => timer === wanted);
+  return {
+    new_start_timeout: find('start-timeout')?.toS ?? '',
+    new_start_delay: find('start-delay')?.toS ?? '',
+    timeout_name: find('fencing-timeout')?.name ?? '',
+    old_timeout: quote(oldTimeout),
+    new_timeout: find('fencing-timeout')?.toS ?? '',
+  };
+}
 
 export const settingsFile = (settings: TimerSettings): string =>
   asVariables({
@@ -64,6 +85,7 @@ export const settingsFile = (settings: TimerSettings): string =>
     qdevice_changed: settings.changesQDevice ? 'yes' : 'no',
     safe_rollback: settings.hasSafeRollback ? 'yes' : 'no',
     ...haVariables(settings.disarmed),
+    ...(settings.timers !== undefined && timerVariables(settings.timers)),
   });
 
 export const firewallSettingsFile = (id: string, grace: number): string =>

@@ -15,6 +15,7 @@ import {
   STACK_SHELL,
   TIMER_FILES,
   TIMER_SERVICE_SHELL,
+  TIMERS_SHELL,
   TRIAL_DIRECTORY,
 } from '../../../node-scripts/scripts.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
@@ -199,6 +200,15 @@ durable ${dir}/mtime.*`;
   async runHa(id: string, command: string, withinMs: number): Promise<void> {
     const guard = command === 'arm_ha' ? ':' : NOT_ROLLED_BACK;
     await this.#step(id, `${guard}\ndir=${dir}\n. "$dir/settings"\n${HA_SHELL}\n${command}`, withinMs);
+  }
+
+  /** Runs a function of timers.sh with the settings of this change. The rollback timer may have ended the trial meanwhile. */
+  async runTimers(id: string, command: string, withinMs: number): Promise<void> {
+    const script = `${NOT_ROLLED_BACK}\ndir=${dir}\n. "$dir/settings"\n${STACK_SHELL}${HA_SHELL}${TIMERS_SHELL}
+${command} || exit
+[ ! -e ${dir}/decided ] || { touch ${dir}/timeout-raised; restore_timers; }
+${NOT_ROLLED_BACK}`;
+    await this.#step(id, script, withinMs);
   }
 
   /** From now on a rollback restarts the services too. */

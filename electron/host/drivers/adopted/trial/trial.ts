@@ -19,11 +19,12 @@ import { DISARM_COMMANDS, disarmHa, HA_STEP_MS } from '../disarm.ts';
 import { nodesWithHa } from '../fencing.ts';
 import { digestOf, type Survey, type SurveyedNode } from '../survey.ts';
 import { until } from '../wait.ts';
+import { describeTimerChange, mergeTimers, raiseTimers, timersStep } from './dependent-timers.ts';
 import { effectTrial, readBackTrial, throwIfRolledBack } from './effect.ts';
 import { takeSnapshot } from './health.ts';
 import { LEASE_S, renewLease } from './lease.ts';
 import { rollbackFileOf } from './preflight.ts';
-import { graceS, type TimerSettings } from './timer-settings.ts';
+import { graceS, type NodeTimers, type TimerSettings } from './timer-settings.ts';
 import { onAll } from '../on-nodes.ts';
 import { takeBack, type RunningTrial } from './trial-end.ts';
 import { waitForBaseline } from './verify.ts';
@@ -45,6 +46,8 @@ export interface TrialRequest {
   readonly disarm?: Disarmed | null;
   /** The HA watchdog of Proxmox VE stays armed, so a rollback must begin sooner. */
   readonly staysArmed?: boolean;
+  /** The timers that are raised before the file is installed, by node ID. */
+  readonly timers?: ReadonlyMap<number, NodeTimers> | undefined;
   /** Ends with the step HEALTH_STEP. A join or a removal checks its own result. */
   readonly comparesHealth?: boolean;
   /** Every node is armed, and nothing is changed yet. */
@@ -56,6 +59,7 @@ export function trialSteps(
   { manager }: Pick<Survey, 'manager'>,
   { method }: ApplyPlan,
   disarm: Disarmed | null = null,
+  timers: ReadonlyMap<number, NodeTimers> = new Map(),
 ) {
   const conf = manager === 'proxmox' ? '/etc/pve/corosync.conf' : '/etc/corosync/corosync.conf';
   const effect = {
@@ -70,6 +74,7 @@ export function trialSteps(
       command: 'corosync-quorumtool -s && corosync-cfgtool -s',
     },
     ...(disarm === null ? [] : [disarmStep(disarm)]),
+    ...(timers.size === 0 ? [] : [timersStep(mergeTimers(timers))]),
     {
       id: 'install',
       title: 'Install the new corosync.conf, and keep the old one as corosync.conf.bak',
@@ -109,7 +114,10 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
     fromVersion: plan.fromVersion,
     version: plan.version,
     method: plan.method,
-    changes: plan.changes.map((change) => change.sentence),
+    changes: [
+      ...plan.changes.map((change) => change.sentence),
+      ...mergeTimers(request.timers ?? new Map()).map(describeTimerChange),
+    ],
     confirmWithinMs,
     nodes: nodes.map(({ nodeId }) => nodeId),
     disarmed: disarm !== null,
@@ -139,6 +147,7 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
         hasSafeRollback: request.comparesHealth !== true || hasSafeRollback(plan),
         // A node without Pacemaker could never arm it again.
         disarmed: proxmox || facts.running.pacemaker ? disarm : null,
+        timers: request.timers?.get(nodeId),
       };
       settings.set(nodeId, own);
       await host.arm({ meta, settings: own, baseline, backText, withinS: LEASE_S });
@@ -246,12 +255,14 @@ export async function runTrial(
   const trial = await procedure.step('arm', (say) => armTrial(survey, request, say));
   try {
     await withLease(trial, async () => {
-      const { disarm = null } = request;
+      const { disarm = null, timers } = request;
       const nodes = nodesWithHa({ manager: survey.manager, nodes: trial.nodes });
       if (disarm !== null)
         await procedure.step('disarm', () =>
           disarmHa(disarm.by, nodes, ({ host }, command) => host.runHa(trial.meta.id, command, HA_STEP_MS)),
         );
+      if (timers !== undefined && timers.size > 0)
+        await procedure.step('timers', (say) => raiseTimers(trial.meta.id, trial.nodes, timers, say));
       await procedure.step('install', (say) => installTrial(trial, say));
       await procedure.step('effect', (say) => effectTrial(trial, say, signal));
       await procedure.step('read-back', (say) => readBackTrial(trial, say));

@@ -1,6 +1,6 @@
 /** The settings in the CIB that crmsh changes with the number of nodes. Pure. */
 import { isDevice, readConfiguration } from '../../../../../agent/pacemaker/configuration.ts';
-import { secondsOf } from '../../../../../agent/pacemaker/fencing/sbd.ts';
+import { secondsOf } from '../../../../../agent/conf/watchdogs/pacemaker-values.ts';
 import { allIn, readXml, valueOf } from '../../../../../agent/pacemaker/xml.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 

@@ -1,0 +1,111 @@
+/** The one review of a corosync.conf and of its change. The editor, the plan of an apply, the export and `pvecm conf` all show it. */
+import type { Advice, DesignFacts } from './advice/advice.ts';
+import { reviewDesign } from './advice/review-design.ts';
+import { consequencesOf, type Consequence } from './consequences/consequences.ts';
+import { syntaxErrorOf } from './diagnose.ts';
+import { dialectWarning } from './dialect.ts';
+import { editOf } from './difference.ts';
+import { editProblems } from './edit-problems.ts';
+import { withoutVersion } from './edits.ts';
+import { plannedChanges, reloadFindings, SECOND_RELOAD, type PlannedChange } from './effects.ts';
+import { checkProfile, type ProfileId } from './profiles.ts';
+import type { Diagnostic, Environment } from './rules/report.ts';
+import { parse } from './syntax.ts';
+import { checkVersionStep } from './version-step.ts';
+import { checkDependentTimers } from './watchdogs/dependent-timers.ts';
+import { buildTimeline, type FailureTimeline } from './watchdogs/failure-timeline.ts';
+
+export interface ReviewFacts extends DesignFacts {
+  readonly environment?: Environment;
+  /** The dialect was detected from the text, and not chosen. */
+  readonly isInferred?: boolean;
+  /** Saving or applying the text raises its config_version above that of `running`. */
+  readonly raisesVersion?: boolean;
+  readonly profile?: ProfileId | undefined;
+}
+
+export interface Review {
+  /** Errors first, then warnings and notes, each in the order of the file. */
+  readonly problems: readonly Diagnostic[];
+  /** False when the text cannot be parsed. Then there is nothing but problems. */
+  readonly isComplete: boolean;
+  /** Without that of config_version. Null when there is nothing to compare with. */
+  readonly changes: readonly PlannedChange[] | null;
+  readonly consequences: readonly Consequence[];
+  readonly timeline: FailureTimeline | null;
+  readonly advice: readonly Advice[];
+}
+
+/** The findings that say which changes a reload does not bring into effect. */
+export const isAboutReload = ({ rule }: Pick<Diagnostic, 'rule'>): boolean =>
+  rule === 'needs-restart' || rule === 'reload-refused' || rule === 'reload-destroys';
+
+/** A file with too many nodes parses, but is not examined any further. */
+export const findFatalError = (problems: readonly Diagnostic[]): Diagnostic | null =>
+  syntaxErrorOf(problems) ?? problems.find(({ rule }) => rule === 'too-many-nodes') ?? null;
+
+const SEVERITIES = ['error', 'warning', 'info'];
+
+/** Never throws. */
+export function reviewChange(text: string, facts: ReviewFacts): Review {
+  const found = editProblems(text, facts);
+  if (findFatalError(found) !== null)
+    return { problems: found, isComplete: false, changes: null, consequences: [], timeline: null, advice: [] };
+  const inferred = facts.isInferred === true && facts.dialect === 'corosync2' ? dialectWarning(text) : null;
+  const problems = [
+    ...weighByChange(found, text, facts),
+    ...(inferred === null ? [] : [inferred]),
+    ...(facts.running === null ? [] : checkChange(facts.running, text, facts, found)),
+    ...(facts.profile === undefined ? [] : checkProfile(text, facts.profile, facts)),
+  ].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || a.line - b.line);
+  return {
+    problems,
+    isComplete: true,
+    changes: facts.running === null ? null : listChanges(facts.running, text, facts),
+    consequences: consequencesOf(text, facts).rows,
+    timeline: buildTimeline(text, facts),
+    advice: reviewDesign(text, facts, problems),
+  };
+}
+
+function checkChange(running: string, text: string, facts: ReviewFacts, found: readonly Diagnostic[]): Diagnostic[] {
+  // An error on a line makes the effect of that line irrelevant.
+  const isFree = ({ line }: Diagnostic): boolean =>
+    !found.some((problem) => problem.severity === 'error' && problem.line === line);
+  return [
+    ...reloadFindings(running, text, facts.dialect).filter(
+      (problem) => isFree(problem) || problem.rule === 'reload-refused',
+    ),
+    ...(facts.raisesVersion === true ? [] : checkVersionStep(running, text)),
+    ...checkDependentTimers(running, text, facts),
+  ];
+}
+
+/** Two notes on a file become warnings in an edit: the address was just typed, or the edit will be overwritten. */
+function weighByChange(found: readonly Diagnostic[], text: string, { ring, running }: ReviewFacts): Diagnostic[] {
+  const isNewAddress = (line: number, before: string): boolean =>
+    editOf(parse(before), parse(text)).changes.some((change) =>
+      change.kind === 'address'
+        ? change.at.line === line
+        : change.kind === 'node-added' &&
+          change.node.addresses.some(({ address }) => parse(text).lines[line - 1]?.text.includes(address)),
+    );
+  return found.flatMap((problem): Diagnostic | never[] => {
+    const { line, rule } = problem;
+    // The hosts of a running cluster tell their real subnets.
+    if (rule === 'address-outlier' && ring !== undefined) return [];
+    const isRaised =
+      running !== null &&
+      ((rule === 'address-outlier' && isNewAddress(line, running)) ||
+        (rule === 'managed-file' && withoutVersion(text) !== withoutVersion(running)));
+    return isRaised ? { ...problem, severity: 'warning' } : problem;
+  });
+}
+
+/** An apply reloads twice, and so does Proxmox VE where its Corosync needs that. */
+function listChanges(running: string, text: string, facts: ReviewFacts): PlannedChange[] {
+  const reloadsTwice = facts.ring !== undefined || facts.proxmox === true || facts.hasTree;
+  return plannedChanges(running, text, facts.dialect)
+    .filter(({ sentence }) => !sentence.startsWith('totem: config_version '))
+    .map((change) => (reloadsTwice && change.advice?.endsWith(SECOND_RELOAD) ? { ...change, advice: null } : change));
+}

@@ -1,0 +1,34 @@
+/** The rarely changing settings in the observation of a host. */
+import type { FenceDeviceSetup } from '../../conf/watchdogs/fencing-setup.ts';
+
+export interface HostSettings {
+  readonly architecture: string | null;
+  /** `+0100` */
+  readonly utcOffset: string | null;
+  /** Null without systemd. Then the time services are unknown too. */
+  readonly platform: 'container' | 'vm' | 'metal' | null;
+  readonly timeServices: readonly string[];
+  /** The programs of the QDevice's heuristics that cannot be run here. */
+  readonly missingHeuristics: readonly string[];
+}
+
+export interface SbdDetails {
+  /** The variables of its settings file. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** Null without a limit. */
+  readonly startTimeoutS: number | null;
+  /** `softdog-until-reboot`: the module is loaded, but nothing loads it at boot. */
+  readonly watchdog: 'missing' | 'softdog' | 'softdog-until-reboot' | 'other';
+  /** `header` is null when it cannot be read. */
+  readonly disks: readonly {
+    readonly device: string;
+    readonly header: { readonly uuid: string; readonly watchdogS: number; readonly msgwaitS: number } | null;
+  }[];
+}
+
+/** The part of the CIB that decides how a node is fenced. It has no passwords. */
+export interface CibFencing {
+  readonly properties: Readonly<Record<string, string>>;
+  readonly devices: readonly Pick<FenceDeviceSetup, 'agent' | 'id' | 'options'>[];
+  readonly hasDlm: boolean;
+}
