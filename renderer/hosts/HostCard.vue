@@ -86,6 +86,7 @@ const retry = (): Promise<boolean> => connectNow(host);
         :server="host.connection.server"
         :key-type="host.connection.keyType"
         :fingerprint="host.connection.fingerprint"
+        :note="host.connection.note"
       />
     </div>
     <div v-else-if="host.connection.kind === 'changed-key'" class="next">
@@ -98,6 +99,7 @@ const retry = (): Promise<boolean> => connectNow(host);
         :fingerprint="host.connection.fingerprint"
         :known-hosts-line="host.connection.knownHostsLine"
         :known-key="host.connection.knownKey ?? null"
+        :note="host.connection.note"
       />
     </div>
     <div v-else-if="host.connection.kind === 'needs-credentials'" class="next">

@@ -16,6 +16,7 @@ const {
   fingerprint,
   knownHostsLine = null,
   knownKey = null,
+  note = '',
 } = defineProps<{
   hostId: string;
   /** The server that presents the key. It may be a jump host. */
@@ -26,6 +27,8 @@ const {
   knownHostsLine?: string | null;
   /** The key on that line; null when it cannot be replaced. */
   knownKey?: KnownKey | null;
+  /** Why a host certificate or an SSH setting has not made the key trusted. */
+  note?: string | undefined;
 }>();
 const approving = useCall();
 const retrying = useCall();
@@ -52,6 +55,7 @@ async function replaceKey(): Promise<void> {
 
 <template>
   <div class="stack-2">
+    <p v-if="note !== ''">{{ note }}</p>
     <template v-if="knownHostsLine === null">
       <p>
         First connection to {{ server }}. Compare this fingerprint with the one the host prints on its own console:

@@ -71,6 +71,8 @@ export type ConnectionState =
       readonly server: string;
       readonly keyType: string;
       readonly fingerprint: string;
+      /** Why a host certificate or an SSH setting has not made the key trusted. */
+      readonly note?: string;
     }
   /** known_hosts has another key. */
   | {
@@ -81,6 +83,7 @@ export type ConnectionState =
       readonly knownHostsLine: string;
       /** The key on that line. Missing when the presented key is revoked, and so cannot be trusted. */
       readonly knownKey?: KnownKey;
+      readonly note?: string;
     }
   /**
    * The server accepts none of the offered keys, and no passwords. `attended`: the account, when its login needs the user and is

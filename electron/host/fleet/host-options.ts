@@ -45,6 +45,8 @@ export interface RemoteHostOptions {
 }
 
 const CONNECT_WITHIN_MS = 10_000;
+/** A lab node is on this machine, so one that is silent for 5 seconds has been stopped or cut off. */
+const LAB_SSH_CONFIG = 'ServerAliveInterval 1\nServerAliveCountMax 4';
 
 export function connectOptionsOf(
   { appKnownHosts, labKnownHosts, listed, shared }: RemoteHostOptions,
@@ -53,5 +55,5 @@ export function connectOptionsOf(
   // The user's SSH configuration and agent are not used for the lab.
   return labKnownHosts === null
     ? { knownHostsFiles: [appKnownHosts], timeoutMs: CONNECT_WITHIN_MS, secrets: secrets.read, listed, shared }
-    : { knownHostsFiles: [labKnownHosts], timeoutMs: CONNECT_WITHIN_MS, userConfig: '', agent: null };
+    : { knownHostsFiles: [labKnownHosts], timeoutMs: CONNECT_WITHIN_MS, userConfig: LAB_SSH_CONFIG, agent: null };
 }

@@ -2,7 +2,7 @@
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { hasCorosync, type Inspection } from '../../../agent/health/observation/inspection.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf, ok } from '../../../agent/result.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type {
   AdoptedNode,
@@ -34,11 +34,15 @@ import { AgentPulse, newsIn, newsInObservation, paceOf } from './pace.ts';
 import { shownName } from './host-names.ts';
 import { HostLogin } from './host-login.ts';
 import { whyNoServer } from '../ssh/presented-key.ts';
-import { CONNECTION_CLOSED } from '../ssh/login-failures.ts';
+import { CONNECTION_CLOSED, stoppedAnswering } from '../ssh/login-failures.ts';
+import { unlessSilent } from '../ssh/silence.ts';
 import { limitEvents } from './agent-events.ts';
 import { connectOptionsOf, type RemoteHostOptions } from './host-options.ts';
 import type { HostReport } from './host-report.ts';
+import { outlastSilence } from './outlast-silence.ts';
 import { interruptibleWait, reasonIn, retryDelayMs } from './reconnect.ts';
+
+type Login = Awaited<ReturnType<typeof openConnection>>;
 
 const GIVES_UP_MS = 10_000;
 const PAST_EVENTS = 200;
@@ -79,6 +83,7 @@ export class RemoteHost {
   readonly #options: RemoteHostOptions;
   readonly #pause = interruptibleWait();
   #ssh: SshConnection | null = null;
+  #retrySilent: (() => void) | null = null;
   #client: AgentClient | null = null;
   #pulse: AgentPulse | null = null;
   #installing: Promise<unknown> | null = null;
@@ -133,8 +138,9 @@ export class RemoteHost {
     return this.#client;
   }
 
+  /** Null also while the host is silent. */
   get ssh(): SshConnection | null {
-    return this.#ssh;
+    return this.#ssh?.silence?.isSilent() === true ? null : this.#ssh;
   }
 
   /** The agent answers, so the report is current. */
@@ -203,6 +209,7 @@ export class RemoteHost {
   reconnect(): void {
     if (this.#ssh === null && this.#login.isAsking) return;
     if (this.#ssh === null) this.#setConnection({ kind: 'connecting' });
+    this.#retrySilent?.();
     this.#pause.wake();
   }
 
@@ -352,8 +359,10 @@ export class RemoteHost {
     }
     let failures = 0;
     let failed: ConnectFailure['kind'] | null = null;
+    let next: SshConnection | null = null;
     while (!this.#stopped) {
-      const opened = await this.#connect((state) => this.#setConnection(state));
+      const opened: Login = next === null ? await this.#connect((state) => this.#setConnection(state)) : ok(next);
+      next = null;
       if (this.#stopped) {
         if (opened.ok) opened.value.close();
         return;
@@ -370,28 +379,54 @@ export class RemoteHost {
       }
       if (failures > 0 || this.summary !== null) this.#options.events.logged('notice', 'Reconnected.');
       failures = 0;
-      this.#ssh = opened.value;
-      let lost: string | null = null;
-      void opened.value.closed.then((reason) => {
-        lost = reason;
-        this.#pause.wake();
-      });
-      this.#setConnection({ kind: 'connected', sudo: opened.value.usesSudo });
-      this.#options.events.connected?.();
-      while (!this.#stopped && lost === null) await this.#serve(opened.value, () => lost !== null);
-      this.#stopWatching();
-      this.#ssh = null;
-      this.#client = null;
-      if (this.#stopped) return;
-      this.agent = { kind: 'unknown' };
-      const reason: string = lost ?? CONNECTION_CLOSED;
-      const now = Date.now();
-      // SSH gives up some seconds after the host went silent.
-      const sinceMs = now - this.heardMs < GIVES_UP_MS ? this.heardMs : now;
-      this.#setConnection({ kind: 'unreachable', reason, sinceMs });
-      this.#options.events.logged('warning', `Connection lost. ${reason}`);
-      await this.#pause.wait(200);
+      next = await this.#use(opened.value);
+      if (next === null && !this.#stopped) await this.#pause.wait(200);
     }
+    next?.close();
+  }
+
+  /** Serves one connection until it ends. Resolves to the connection that has replaced it, if there is one. */
+  async #use(ssh: SshConnection): Promise<SshConnection | null> {
+    const end: { reason: string | null; next: SshConnection | null } = { reason: null, next: null };
+    const connected = { kind: 'connected', sudo: ssh.usesSudo } as const;
+    this.#ssh = ssh;
+    void ssh.closed.then((reason) => {
+      if (end.next !== null) return;
+      end.reason = reason;
+      this.#pause.wake();
+    });
+    this.#retrySilent = outlastSilence(ssh, {
+      changed: (isSilent) => {
+        if (isSilent) return this.#noteLoss(stoppedAnswering(this.entry.name));
+        this.#options.events.logged('notice', 'Reconnected.');
+        this.#setConnection(connected);
+        this.#pause.wake();
+      },
+      logIn: () => openConnection(this.entry, { ...this.connectOptions(), isNewLogin: true }),
+      replace: (next) => {
+        Object.assign(end, { reason: CONNECTION_CLOSED, next });
+        this.#client?.close();
+        ssh.drain?.();
+        this.#pause.wake();
+      },
+    });
+    this.#setConnection(connected);
+    this.#options.events.connected?.();
+    while (!this.#stopped && end.reason === null) await this.#serve(ssh, () => end.reason !== null);
+    this.#stopWatching();
+    [this.#ssh, this.#client, this.#retrySilent] = [null, null, null];
+    if (this.#stopped) return end.next;
+    this.agent = { kind: 'unknown' };
+    if (this.connection.kind === 'connected') this.#noteLoss(end.reason ?? CONNECTION_CLOSED);
+    return end.next;
+  }
+
+  #noteLoss(reason: string): void {
+    const now = Date.now();
+    // A silence is noticed some seconds after it began.
+    const sinceMs = now - this.heardMs < GIVES_UP_MS ? this.heardMs : now;
+    this.#setConnection({ kind: 'unreachable', reason, sinceMs });
+    this.#options.events.logged('warning', `Connection lost. ${reason}`);
   }
 
   /** Finds the agent, connects to it, and returns when it ends. Never rejects. */
@@ -401,7 +436,7 @@ export class RemoteHost {
     try {
       // A simulated host always has the agent of this app.
       if (this.simulated) return await this.#listen(ssh).then(async () => void (await this.#pause.wait(300)));
-      const found = await detectAgent(ssh);
+      const found = await unlessSilent(ssh.silence, detectAgent(ssh), CONNECTION_CLOSED);
       this.foreign = found.foreign;
       if (found.version === null) return await this.#watch(ssh, lost);
       this.#stopWatching();
@@ -410,6 +445,7 @@ export class RemoteHost {
       await this.#pause.wait(300);
     } catch (error) {
       if (lost()) return;
+      if (this.ssh === null) return void (await this.#pause.wait(5000));
       const kind = error instanceof LimitExceeded ? 'refused' : 'failed';
       this.#setAgent({ kind, reason: messageOf(error) });
       await this.#pause.wait(5000);

@@ -33,7 +33,7 @@ interface Contact {
 }
 
 export class HostWatcher {
-  readonly #ssh: Pick<SshConnection, 'open'>;
+  readonly #ssh: Pick<SshConnection, 'open' | 'silence'>;
   readonly #events: WatcherEvents;
   #session: Promise<ShellSession> | null = null;
   #answers: TimedAnswers = new Map();
@@ -43,7 +43,7 @@ export class HostWatcher {
   #next: Contact | null = null;
   #isClosed = false;
 
-  constructor(ssh: Pick<SshConnection, 'open'>, events: WatcherEvents) {
+  constructor(ssh: Pick<SshConnection, 'open' | 'silence'>, events: WatcherEvents) {
     this.#ssh = ssh;
     this.#events = events;
   }

@@ -10,6 +10,7 @@ import {
 import { quote } from '../../../agent/shell-word.ts';
 import { SESSION_SHELL } from '../node-scripts/scripts.ts';
 import type { Executed, OpenedCommand, SshConnection } from '../ssh/connection.ts';
+import { unlessSilent } from '../ssh/silence.ts';
 
 /** For one question, in seconds: a healthy tool answers within a tenth of one. */
 const QUESTION_S = 4;
@@ -73,8 +74,16 @@ export class ShellSession {
   #isOpen = true;
 
   /** `onQuorumChange`: Corosync has reported another membership, or has stopped. */
-  static async open(ssh: Pick<SshConnection, 'open'>, onQuorumChange: () => void): Promise<ShellSession> {
-    return new ShellSession(await ssh.open('exec sh'), onQuorumChange);
+  static async open(ssh: Pick<SshConnection, 'open' | 'silence'>, onQuorumChange: () => void): Promise<ShellSession> {
+    const opening = ssh.open('exec sh');
+    const shell = await unlessSilent(ssh.silence, opening, HOST_SILENT).catch((error: unknown) => {
+      opening.then((late) => late.close()).catch(() => undefined);
+      throw error;
+    });
+    const session = new ShellSession(shell, onQuorumChange);
+    // An answer that arrives after an outage would be taken for a current one.
+    void shell.closed.then(ssh.silence?.watch(() => session.close()));
+    return session;
   }
 
   private constructor(shell: OpenedCommand, onQuorumChange: () => void) {

@@ -88,8 +88,13 @@ export function inOrder(
     certificates.filter(({ key }) => key.equals(one.held)).map(({ blob }) => ({ ...one, shown: blob })),
   );
   const isChosen = ({ key }: AgentKey): boolean => chosen.some((one) => one.equals(key));
-  const others = keys.filter(({ shown }) => !tried.some((one) => one.equals(shown)));
-  return [...fromFiles, ...others.filter(isChosen), ...(onlyChosen ? [] : others.filter((one) => !isChosen(one)))];
+  const isNew = ({ shown }: AgentKey): boolean => !tried.some((one) => one.equals(shown));
+  const others = keys.filter(isNew);
+  return [
+    ...fromFiles.filter(isNew),
+    ...others.filter(isChosen),
+    ...(onlyChosen ? [] : others.filter((one) => !isChosen(one))),
+  ];
 }
 
 export interface SigningListener {

@@ -139,7 +139,7 @@ export class Authentication implements LoginListener {
   async next(): Promise<AnyAuthMethod | null> {
     // `none` asks the server for its methods, and does not count as an attempt.
     if (this.#methods === null) return { type: 'none', username: this.#target.user };
-    const method = await this.#choose(this.#methods);
+    const method = await this.#choose(this.#methods.filter((type) => !this.#target.disabledMethods.has(type)));
     this.last = method?.type ?? this.last;
     return method;
   }

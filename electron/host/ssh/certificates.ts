@@ -1,4 +1,4 @@
-/** Reads OpenSSH's user certificates (its PROTOCOL.certkeys and PROTOCOL.u2f), and the public part of its private key files. */
+/** Reads OpenSSH's certificates (its PROTOCOL.certkeys and PROTOCOL.u2f), and the public part of its private key files. */
 import { readFileSync } from 'node:fs';
 import { asField, fieldsOf, isCertificate, plainTypeOf, times } from './wire.ts';
 
@@ -19,10 +19,18 @@ export interface Certificate {
   readonly key: Buffer;
   readonly validFromMs: number;
   readonly validUntilMs: number;
+  readonly isForHost: boolean;
+  readonly principals: readonly string[];
+  readonly hasCriticalOptions: boolean;
+  /** The public key of the certificate authority. */
+  readonly authority: Buffer;
+  /** The part of `blob` that the signature covers. */
+  readonly signed: Buffer;
+  readonly signature: Buffer;
 }
 
-/** Reads a certificate from its binary form; null when it is none for a user, or of an unknown kind. */
-export function parseCertificate(blob: Buffer): Certificate | null {
+/** Reads a certificate from its binary form; null when it is none, or of an unknown kind. */
+export function decodeCertificate(blob: Buffer): Certificate | null {
   try {
     const reader = fieldsOf(blob);
     const keyType = plainTypeOf(blob);
@@ -32,15 +40,34 @@ export function parseCertificate(blob: Buffer): Certificate | null {
     times(2, reader.string);
     const key = Buffer.concat([keyType, ...times(fields, reader.string)].map(asField));
     reader.number(8);
-    const isForUsers = reader.number(4) === 1;
-    // The id and the principals.
+    const isForHost = reader.number(4) === 2;
+    // The id.
+    reader.string();
+    const principals = listNames(reader.string());
+    const [validFromMs, validUntilMs] = [reader.number(8) * 1000, reader.number(8) * 1000];
+    const hasCriticalOptions = reader.string().length > 0;
+    // The extensions and a reserved field.
     times(2, reader.string);
-    const from = reader.number(8);
-    const until = reader.number(8);
-    return isForUsers ? { blob, key, validFromMs: from * 1000, validUntilMs: until * 1000 } : null;
+    const authority = reader.string();
+    const signed = blob.subarray(0, reader.position());
+    const terms = { isForHost, principals, validFromMs, validUntilMs, hasCriticalOptions };
+    return { blob, key, ...terms, authority, signed, signature: reader.string() };
   } catch {
     return null;
   }
+}
+
+function listNames(packed: Buffer): string[] {
+  const reader = fieldsOf(packed);
+  const names: string[] = [];
+  while (reader.position() < packed.length) names.push(reader.string().toString());
+  return names;
+}
+
+/** Null for anything but the certificate of a user. */
+export function parseCertificate(blob: Buffer): Certificate | null {
+  const certificate = decodeCertificate(blob);
+  return certificate?.isForHost === false ? certificate : null;
 }
 
 export const isValid = ({ validFromMs, validUntilMs }: Certificate, nowMs: number): boolean =>

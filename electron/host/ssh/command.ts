@@ -22,6 +22,17 @@ export interface OpenedCommand {
 /** Limit of a command's output, in bytes. Our commands print far less. */
 const MAX_OUTPUT = 32 * 1024 * 1024;
 
+/** The server has refused another channel on this connection, so nothing has run. */
+export class ChannelRefused extends Error {
+  override readonly name = 'ChannelRefused';
+}
+
+/** ssh2 sets a numeric `reason` only when the server refuses to open the channel (RFC 4254, 5.1). */
+export const describeRefusal = (error: Error, what: string): Error =>
+  'reason' in error && typeof error.reason === 'number'
+    ? new ChannelRefused(error.message)
+    : new Error(`${what}: ${error.message}`);
+
 /** Starts a command. Rejects when the connection is lost or the server refuses. */
 export function start(
   client: Client,
@@ -34,7 +45,7 @@ export function start(
     try {
       client.exec(command, { env: { ...env } }, (error, channel) => {
         if (error !== undefined) {
-          reject(new Error(`The host refuses to run commands: ${error.message}`));
+          reject(describeRefusal(error, 'The host refuses to run commands'));
           return;
         }
         const ended = new Promise<number | null>((done) => {

@@ -11,10 +11,12 @@ import {
 } from '../../../agent/os/sudo.ts';
 import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
 import type { SecretQuestion, TerminalSize } from '../api.ts';
+import { ChannelPool } from './channel-pool.ts';
 import { type Executed, finish, lossOf, type OpenedCommand, start } from './command.ts';
 import { type ConnectOptions, openSession } from './log-in.ts';
 import type { ConnectFailure } from './login-failures.ts';
 import type { Session } from './sessions.ts';
+import type { Silence } from './silence.ts';
 import { openTerminal, type Terminal } from './terminal.ts';
 import type { SshTarget } from './target.ts';
 
@@ -37,7 +39,11 @@ export interface SshConnection {
   readonly usesSudo: boolean;
   /** Its login took a one-time code or a hardware key. */
   readonly neededUser?: boolean;
+  /** While the host is silent, running commands and terminals wait, and new ones are refused. */
+  readonly silence?: Silence;
   close(): void;
+  /** Closes the connection when its commands and terminals have ended. */
+  readonly drain?: () => void;
   /** Resolves with the reason when the connection has ended. Never rejects. */
   readonly closed: Promise<string>;
 }
@@ -50,8 +56,13 @@ export async function openConnection(
   const opened = await openSession(target, options);
   if (!opened.ok) return opened;
   const session = opened.value;
+  const logInAgain = async (): Promise<Session | null> => {
+    const again = await openSession(target, { ...options, attendant: undefined, isNewLogin: true });
+    return again.ok ? again.value : null;
+  };
+  const link = { session, pool: new ChannelPool(session, session.neededUser ? null : logInAgain) };
   try {
-    const first = await openAsAccount(session, 'id -u; printf "%s\\n" "${RINGMASTER_ROOT:-}"');
+    const first = await openAsAccount(link, 'id -u; printf "%s\\n" "${RINGMASTER_ROOT:-}"');
     if (!first.ok) {
       session.end();
       return err({ kind: 'login-refused', reason: first.error });
@@ -60,8 +71,8 @@ export async function openConnection(
     const [uid, root] = probe.stdout.split('\n');
     if (probe.code !== 0 || uid === '0' || root !== '') {
       return ok(
-        connectionOf(session, false, async (command) => {
-          const running = await openAsAccount(session, command);
+        connectionOf(link, false, async (command) => {
+          const running = await openAsAccount(link, command);
           if (running.ok) return running.value;
           throw new Error(running.error);
         }),
@@ -71,7 +82,7 @@ export async function openConnection(
     const question: SecretQuestion = { kind: 'sudo', target: session.account };
     const password =
       options.secrets?.(question) ?? options.secrets?.({ kind: 'password', target: session.account }) ?? null;
-    const tried = await openAsRoot(session, password, 'exit 0');
+    const tried = await openAsRoot(link, password, 'exit 0');
     if (!tried.ok) {
       // The attempt with the password of sudo needs no second code.
       session.release();
@@ -79,8 +90,8 @@ export async function openConnection(
     }
     await finish(tried.value, session.closed);
     return ok(
-      connectionOf(session, true, async (command) => {
-        const running = await openAsRoot(session, password, command);
+      connectionOf(link, true, async (command) => {
+        const running = await openAsRoot(link, password, command);
         if (running.ok) return running.value;
         // sudo worked before and fails now: reconnecting determines what is missing, and asks the user.
         session.end();
@@ -93,15 +104,31 @@ export async function openConnection(
   }
 }
 
-function connectionOf(session: Session, usesSudo: boolean, open: SshConnection['open']): SshConnection {
+interface Link {
+  readonly session: Session;
+  readonly pool: ChannelPool;
+}
+
+const startInPool = (pool: ChannelPool, commandLine: string): Promise<OpenedCommand> =>
+  pool.use(
+    ({ client, closed }) => start(client, closed, commandLine),
+    ({ closed }) => closed,
+  );
+
+function connectionOf({ pool, session }: Link, usesSudo: boolean, open: SshConnection['open']): SshConnection {
   return {
     exec: async (command, stdin, onProgress) => finish(await open(command), session.closed, stdin, onProgress),
     open,
     terminal: (size, asRoot, program) =>
-      openTerminal(session.client, session.closed, size, asRoot && usesSudo, program ?? null),
+      pool.use(
+        ({ client, closed }) => openTerminal(client, closed, size, asRoot && usesSudo, program ?? null),
+        ({ ended }) => ended,
+      ),
     usesSudo,
     neededUser: session.neededUser,
+    silence: session.silence,
     close: session.end,
+    drain: () => pool.drain(),
     closed: session.closed,
   };
 }
@@ -110,8 +137,8 @@ const runsNoCommands = (host: string, user: string, said: string): string =>
   `The login shell of ${user} at ${host} does not run commands. ${said === '' ? 'It printed no error.' : `Output: ${said}`}`;
 
 /** Fails with a sentence when the login shell runs no commands. Rejects when the connection is lost. */
-async function openAsAccount(session: Session, command: string): Promise<Result<OpenedCommand, string>> {
-  const running = await start(session.client, session.closed, asAccount(command));
+async function openAsAccount({ pool, session }: Link, command: string): Promise<Result<OpenedCommand, string>> {
+  const running = await startInPool(pool, asAccount(command));
   const said = await skipGreetings(running);
   if (said === null) return ok(running);
   const loss = await lossOf(session.closed);
@@ -124,11 +151,11 @@ async function openAsAccount(session: Session, command: string): Promise<Result<
  * again.
  */
 async function openAsRoot(
-  session: Session,
+  { pool }: Link,
   password: string | null,
   command: string,
 ): Promise<Result<OpenedCommand, RootRefusal>> {
-  const running = await start(session.client, session.closed, asRootAfterGreeting(command));
+  const running = await startInPool(pool, asRootAfterGreeting(command));
   const refusal = await becomeRoot(running, { password: (asked) => (asked === 1 ? password : null) });
   if (refusal === null) {
     await skipGreeting(running.stdout);

@@ -1,6 +1,6 @@
 /**
- * The keys for a server, in the order of ssh(1): the named ones, those of the SSH agent, and the default keys if none was named.
- * Also keeps the secrets that the user gave.
+ * The keys for a server, in the order of ssh(1), because a server allows few attempts: those of CertificateFile, those of the SSH
+ * agent, and the remaining files. Only a key that was entered in the app comes before all. Also keeps the secrets that the user gave.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -47,7 +47,14 @@ export interface Credentials {
   readonly offered: readonly string[];
 }
 
-const DEFAULT_KEYS = ['id_ed25519', 'id_ecdsa', 'id_rsa', 'id_ed25519_sk', 'id_ecdsa_sk'];
+const DEFAULT_KEYS = ['id_rsa', 'id_ecdsa', 'id_ecdsa_sk', 'id_ed25519', 'id_ed25519_sk'];
+
+interface FileKey {
+  readonly key: ParsedKey;
+  /** The key or certificate that the server gets. */
+  readonly shown: Buffer;
+  readonly isFirst: boolean;
+}
 
 /** Reads the key files. Asks nobody. */
 export function gatherCredentials(
@@ -57,12 +64,12 @@ export function gatherCredentials(
   listener: SigningListener,
 ): Credentials {
   const username = target.user;
-  const methods: AnyAuthMethod[] = [];
+  const fromFiles: FileKey[] = [];
   const rsaAgain: AnyAuthMethod[] = [];
   const locked: string[] = [];
   const problems: string[] = [];
+  const unsigned: string[] = [];
   const offered: string[] = [];
-  const tried: Buffer[] = [];
   const hardwareKeys: { readonly file: string; readonly key: Buffer }[] = [];
   if (secrets({ kind: 'password', target: accountOf(target) }) !== null) offered.push('the password');
 
@@ -76,9 +83,9 @@ export function gatherCredentials(
   };
   const certificates = target.certificateFiles.flatMap(certificatesFor);
 
-  const offer = (key: ParsedKey): void => {
-    methods.push({ type: 'publickey', username, key });
+  const offer = ({ key }: FileKey): AnyAuthMethod => {
     if (key.type === 'ssh-rsa') rsaAgain.push({ type: 'publickey', username, key: withSha512(key) });
+    return { type: 'publickey', username, key };
   };
   const addKey = (file: string, named: boolean): void => {
     const publicKey = publicKeyOf(file);
@@ -101,13 +108,16 @@ export function gatherCredentials(
       // A public key in IdentityFile chooses one of the keys in the SSH agent.
       if (agent === null) problems.push(`${file} is a public key, and no SSH agent has the matching private key.`);
     } else if (!(parsed instanceof Error)) {
-      const own = [...certificates, ...certificatesFor(`${file}-cert.pub`)];
-      for (const certificate of own.filter(({ key }) => key.equals(parsed.getPublicSSH()))) {
-        offer(certified(parsed, certificate.blob));
-        offered.push(`the certificate of ${file}`);
-      }
-      offer(parsed);
-      tried.push(parsed.getPublicSSH());
+      const shown = parsed.getPublicSSH();
+      const addCertificates = (found: readonly Certificate[], isFirst: boolean): void => {
+        for (const { blob } of found.filter(({ key }) => key.equals(shown))) {
+          fromFiles.push({ key: certified(parsed, blob), shown: blob, isFirst });
+          offered.push(`the certificate of ${file}`);
+        }
+      };
+      addCertificates(certificates, true);
+      fromFiles.push({ key: parsed, shown, isFirst: target.isKeyEntered });
+      addCertificates(certificatesFor(`${file}-cert.pub`), target.isKeyEntered);
       offered.push(`the key ${file}`);
     } else if (/passphrase|integrity|decrypt/i.test(parsed.message)) {
       locked.push(file);
@@ -118,8 +128,6 @@ export function gatherCredentials(
 
   const defaultKeys = DEFAULT_KEYS.map((name) => join(homedir(), '.ssh', name));
   for (const file of target.identityFiles ?? []) addKey(file, true);
-  const ofNamed = methods.splice(0);
-  const triedBefore = [...tried];
   const socket = agent === '' ? null : agent;
   if (socket !== null) offered.push('the keys and certificates of the SSH agent');
   if (target.identityFiles === null) for (const file of defaultKeys) addKey(file, false);
@@ -133,7 +141,8 @@ export function gatherCredentials(
     }
   };
   async function* keys(): AsyncGenerator<AnyAuthMethod, void> {
-    yield* ofNamed;
+    const first = fromFiles.filter(({ isFirst }) => isFirst);
+    for (const key of first) yield offer(key);
     const held = await heldByAgent();
     for (const { file } of hardwareKeys.filter(({ key }) => !held.some((one) => one.key.equals(key)))) {
       const command = `ssh-add ${quote(file.replace(/\.pub$/, ''))}`;
@@ -141,18 +150,21 @@ export function gatherCredentials(
         `${file} is a hardware key, which this app can use only through the SSH agent. Add the key to the SSH agent with "${command}".`,
       );
     }
+    const tried = first.map(({ shown }) => shown);
     if (socket !== null) {
       const chosen = (target.identityFiles ?? defaultKeys).map(publicKeyOf).filter((key) => key !== null);
-      const choice = { certificates, chosen, tried: triedBefore, onlyChosen: target.identitiesOnly };
+      const choice = { certificates, chosen, tried, onlyChosen: target.identitiesOnly };
       for (const key of inOrder(held, choice)) {
         yield agentMethod(username, socket, key, listener);
+        // The file of a key is still tried when the SSH agent has refused to sign with it.
+        if (unsigned.length === 0) tried.push(key.shown);
         if (plainTypeOf(key.key) === 'ssh-rsa')
           rsaAgain.push(agentMethod(username, socket, { ...key, usesSha512: true }, listener));
       }
     }
-    yield* methods;
+    for (const key of fromFiles) if (!tried.some((shown) => shown.equals(key.shown))) yield offer(key);
   }
-  return { keys: keys(), rsaAgain, locked, problems, unsigned: [], offered };
+  return { keys: keys(), rsaAgain, locked, problems, unsigned, offered };
 }
 
 /** The public half of a key, also of one that is encrypted; null when it is unknown. */

@@ -1,7 +1,6 @@
 /**
  * Reads and extends known_hosts (sshd(8), "SSH_KNOWN_HOSTS FILE FORMAT"): plain, wildcard, negated, `[host]:port` and
- * hashed (`|1|salt|hash`) patterns, and the `@revoked` marker. `@cert-authority` lines are ignored, because ssh2 has no
- * host certificates.
+ * hashed (`|1|salt|hash`) patterns, and the markers `@revoked` and `@cert-authority`.
  */
 import { createHash, createHmac } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
@@ -35,6 +34,8 @@ export interface KnownHostsFile {
   /** Lines with wildcards or negated names. */
   readonly patterns: readonly KnownHostLine[];
   readonly hashed: readonly KnownHostLine[];
+  /** The `@cert-authority` lines, which are in none of the other lists. */
+  readonly authorities: readonly KnownHostLine[];
   /** The hashed lines of each host that was searched for. */
   readonly unhashed: Map<string, readonly KnownHostLine[]>;
 }
@@ -43,21 +44,19 @@ type KeyVerdict =
   | { readonly kind: 'known' }
   | { readonly kind: 'unknown' }
   /** Another key is recorded, or this one is revoked. `line` is the location of the record. */
-  | { readonly kind: 'changed'; readonly line: string };
+  | { readonly kind: 'changed'; readonly line: string; readonly isRevoked?: true };
 
 /** Parses one file. Invalid lines are ignored, as ssh(1) does. */
 export function parseKnownHosts(text: string, file: string): KnownHostsFile {
   const plain = new Map<string, KnownHostLine[]>();
   const patterns: KnownHostLine[] = [];
   const hashed: KnownHostLine[] = [];
+  const authorities: KnownHostLine[] = [];
   text.split('\n').forEach((raw, index) => {
     const fields = raw.trim().split(/\s+/);
-    let revoked = false;
-    if (fields[0]?.startsWith('@') === true) {
-      if (fields[0] !== '@revoked') return;
-      revoked = true;
-      fields.shift();
-    }
+    const marker = fields[0]?.startsWith('@') === true ? fields.shift() : undefined;
+    const revoked = marker === '@revoked';
+    if (marker !== undefined && !revoked && marker !== '@cert-authority') return;
     const [names, keyType, key] = fields;
     if (names === undefined || names.startsWith('#') || keyType === undefined || key === undefined) return;
     // The beginning of the key has its type too: a line in which the two differ is damaged.
@@ -70,11 +69,12 @@ export function parseKnownHosts(text: string, file: string): KnownHostsFile {
       key,
       patterns: (isHashed ? names : names.toLowerCase()).split(','),
     };
-    if (isHashed) hashed.push(line);
+    if (marker === '@cert-authority') authorities.push(line);
+    else if (isHashed) hashed.push(line);
     else if (/[*?!]/.test(names)) patterns.push(line);
     else for (const name of line.patterns) plain.set(name, [...(plain.get(name) ?? []), line]);
   });
-  return { plain, patterns, hashed, unhashed: new Map() };
+  return { plain, patterns, hashed, authorities, unhashed: new Map() };
 }
 
 const read = new Map<string, { readonly state: string; readonly lines: KnownHostsFile }>();
@@ -134,7 +134,7 @@ export async function judgeKey(
   const address = /^\[(.+)\]:\d+$/.exec(label)?.[1];
   const ofAddress = address === undefined ? [] : withKey(address);
   const revoked = [...own, ...ofAddress].find((line) => line.revoked);
-  if (revoked !== undefined) return { kind: 'changed', line: `${revoked.where} (revoked)` };
+  if (revoked !== undefined) return { kind: 'changed', line: `${revoked.where} (revoked)`, isRevoked: true };
   if (own.length > 0) return { kind: 'known' };
   const others = [...ofRoute, ...(await recordsOf(files, label))].filter((line) => !line.revoked);
   const other = others.find((line) => line.keyType === keyTypeOf(key)) ?? others[0];
@@ -151,6 +151,14 @@ export function recordedTypes(files: readonly KnownHostsFile[], label: string, r
   const own = [...recordsOfRoute(files, route), ...recordsAtOnce(files, label)];
   const records = own.length > 0 || address === undefined ? own : recordsAtOnce(files, address);
   return [...new Set(records.filter((line) => !line.revoked).map((line) => line.keyType))];
+}
+
+/** The certificate authorities of a server. As with its keys, those of the address alone count for every port. */
+export function listAuthorities(files: readonly KnownHostsFile[], label: string): KnownHostLine[] {
+  const names = [label, label.replace(/^\[(.+)\]:\d+$/, '$1')];
+  return files
+    .flatMap(({ authorities }) => authorities)
+    .filter((line) => names.some((name) => hashMatches(line, name) || matchesList(line.patterns, name)));
 }
 
 /** The app never hashes the name of a route, so only the plain names are searched. */

@@ -1,32 +1,26 @@
 /** Logs in to an SSH server, directly or through others, after verifying its host key. */
 import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
-import type { Client, ClientChannel, ConnectConfig, KexAlgorithm, NextAuthHandler, VerifyCallback } from 'ssh2';
+import type { Client, ClientChannel, ConnectConfig, NextAuthHandler, VerifyCallback } from 'ssh2';
 import { BAN_NOTICE, describeBan } from '../../../agent/os/ssh-ban.ts';
 import { quote } from '../../../agent/shell-word.ts';
 import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
+import { chooseAlgorithms, describeMismatch } from './algorithms.ts';
 import { type Attendant, Authentication } from './authentication.ts';
+import { decodeCertificate } from './certificates.ts';
 import { parseConfig } from './config-file.ts';
 import { accountOf, routeLabel, serverLabel, type ReadSecret } from './credentials.ts';
-import {
-  fingerprintOf,
-  judgeKey,
-  type KnownHostsFile,
-  keyTypeOf,
-  knownHostsLine,
-  readKnownHosts,
-  tooLargeOf,
-  recordedTypes,
-} from './known-hosts.ts';
+import { tooLargeOf } from './known-hosts.ts';
 import { CONNECTION_CLOSED, describeError, rejectedByPam, withNotes, type ConnectFailure } from './login-failures.ts';
 import { hasPenalties, penalties, PENALTY_MS } from './penalties.ts';
 import { runProxyCommand } from './proxy-command.ts';
 import type { Session, SharedSessions } from './sessions.ts';
+import { keepaliveOptions, watchSilence } from './silence.ts';
 import { resolveWithSsh } from './ssh-program.ts';
 import { nameUnsafeForShells, type ResolvedTarget, type SshTarget } from './target.ts';
 import { resolveTarget } from './user-config.ts';
-import { extendLogin, readGreeting } from './wire.ts';
-import { planKeyReplacement } from './replace-host-key.ts';
+import { listRecordedTypes, verifyHost } from './verify-host.ts';
+import { acceptHostCertificates, extendLogin, readGreeting } from './wire.ts';
 
 /** sshd closes a login after two minutes (sshd_config(5), LoginGraceTime). */
 const USER_ACTS_WITHIN_MS = 110_000;
@@ -79,10 +73,6 @@ export interface ConnectOptions {
   readonly isNewLogin?: boolean;
 }
 
-/** Three unanswered keepalives close the connection, so a dead node is noticed within about 5 seconds. */
-const KEEPALIVE_MS = 1250;
-const KEEPALIVES_UNANSWERED = 3;
-
 const CLOSED = CONNECTION_CLOSED;
 
 /** Jump hosts in a row, and jump hosts of jump hosts. */
@@ -120,11 +110,8 @@ export async function openSession(
   return session.ok ? session : err(withNotes(session.error, resolved.notes));
 }
 
-const knownHostsFor = (target: ResolvedTarget, options: ConnectOptions): KnownHostsFile[] =>
-  readKnownHosts([...options.knownHostsFiles, ...target.knownHostsFiles]);
-
 const typesOnRecord = (target: ResolvedTarget, options: ConnectOptions): string[] =>
-  recordedTypes(knownHostsFor(target, options), serverLabel(target), routeLabel(target));
+  listRecordedTypes(target, options.knownHostsFiles);
 
 /** The connection to a server that is reached through a jump host or a command. */
 interface Route {
@@ -229,13 +216,15 @@ export function notePenalty(client: Client, target: ResolvedTarget, key: Buffer 
 export const describeConnectError = (client: Client, error: Error, target: ResolvedTarget): string =>
   readGreeting(client).includes(BAN_NOTICE)
     ? describeBan(target.address, 'your address')
-    : describeError(error, target);
+    : (describeMismatch(error.message, target) ?? describeError(error, target));
 
 function logIn(
   target: ResolvedTarget,
   options: ConnectOptions,
   through: Duplex | null,
 ): Promise<Result<Session, ConnectFailure>> {
+  const algorithms = chooseAlgorithms(target, typesOnRecord(target, options));
+  if (typeof algorithms === 'string') return Promise.resolve(err({ kind: 'unreachable', reason: algorithms }));
   const secrets = options.secrets ?? ((): null => null);
   const configuredAgent = target.agent === undefined ? systemAgent() : target.agent;
   const agent = options.agent === undefined ? configuredAgent : options.agent;
@@ -253,17 +242,11 @@ function logIn(
 
   const verifyKey = async (key: Buffer): Promise<boolean> => {
     hostKey = key;
-    // Read again: the key may have been added while the connection waited for the host to start.
-    const files = knownHostsFor(target, options);
-    const route = routeLabel(target);
-    const verdict = await judgeKey(files, label, key, route);
-    const shown = { server: label, keyType: keyTypeOf(key), fingerprint: fingerprintOf(key) };
-    if (verdict.kind === 'unknown') keyFailure = { kind: 'unknown-key', ...shown, line: knownHostsLine(label, key) };
-    if (verdict.kind === 'changed') {
-      const planned = await planKeyReplacement(files, route === null ? [label] : [label, route], verdict.line, key);
-      keyFailure = { kind: 'changed-key', ...shown, knownHostsLine: verdict.line, ...planned };
-    }
-    return verdict.kind === 'known';
+    keyFailure = await verifyHost(target, options.knownHostsFiles, key).catch((error: unknown): ConnectFailure => ({
+      kind: 'login-refused',
+      reason: messageOf(error),
+    }));
+    return keyFailure === null;
   };
   const authHandler = (_methods: unknown, _isPartial: unknown, next: NextAuthHandler): void => {
     void course.next().then((method) => {
@@ -278,13 +261,14 @@ function logIn(
     username: target.user,
     // Switched off, because loginPatience limits the time.
     readyTimeout: 0,
-    keepaliveInterval: KEEPALIVE_MS,
-    keepaliveCountMax: KEEPALIVES_UNANSWERED,
+    ...keepaliveOptions(target),
     hostVerifier: (key: Buffer, done: VerifyCallback) => {
+      // At a rekeying the answer must come at once: ssh2 corrupts the packets that are sent while it waits for one.
+      if (hostKey !== null) return done(hostKey.equals(key));
       void verifyKey(key).then(done, () => done(false));
     },
     authHandler: authHandler as NonNullable<ConnectConfig['authHandler']>,
-    algorithms: { kex: KEY_EXCHANGES, serverHostKey: hostKeyOrder(typesOnRecord(target, options)) },
+    algorithms,
     ...(through === null ? {} : { sock: through }),
     ...(target.bindAddress === null ? {} : { localAddress: target.bindAddress }),
     forceIPv4: target.family === 4,
@@ -330,14 +314,17 @@ function logIn(
       if (through === null) client.setNoDelay(true);
       // ssh2 runs no command any more once the server has ended its side. `close` can be much later.
       client.on('end', () => ended(lastError === null ? CLOSED : describeError(lastError, target)));
-      const end = (): void => void client.end();
+      const silence = watchSilence(client);
+      // A silent server would not confirm an orderly end.
+      const end = (): void => void (silence.isSilent() ? client.destroy() : client.end());
       const { neededUser } = course;
       const account = accountOf(target);
-      resolve(ok({ client, closed, user: target.user, host: label, account, neededUser, end, release: end }));
+      resolve(ok({ client, closed, silence, user: target.user, host: label, account, neededUser, end, release: end }));
     });
     try {
       client.connect(config);
       extendLogin(client, course);
+      acceptHostCertificates(client, (certificate) => decodeCertificate(certificate)?.key);
     } catch (error) {
       resolve(err({ kind: 'unreachable', reason: messageOf(error) }));
     }
@@ -347,39 +334,4 @@ function logIn(
       notePenalty(client, target, hostKey, course.last === null ? PENALTY_MS.noauth : PENALTY_MS.authfail);
     return session;
   });
-}
-
-/**
- * Those of ssh2, with the small prime before the large ones. Electron tests the prime at every login, and the app stands still
- * meanwhile: 1 s for 2048 bits, 6 s for 4096, and 54 s for 8192, which a group exchange may get.
- */
-export const KEY_EXCHANGES: KexAlgorithm[] = [
-  'curve25519-sha256@libssh.org',
-  'curve25519-sha256',
-  'ecdh-sha2-nistp256',
-  'ecdh-sha2-nistp384',
-  'ecdh-sha2-nistp521',
-  'diffie-hellman-group14-sha256',
-  'diffie-hellman-group15-sha512',
-  'diffie-hellman-group16-sha512',
-  'diffie-hellman-group-exchange-sha256',
-  'diffie-hellman-group17-sha512',
-  'diffie-hellman-group18-sha512',
-];
-
-/** Recorded key types first. Otherwise a server with several keys may present one without a record. */
-export function hostKeyOrder(
-  recorded: readonly string[],
-): NonNullable<NonNullable<ConnectConfig['algorithms']>['serverHostKey']> {
-  const all = [
-    'ssh-ed25519',
-    'ecdsa-sha2-nistp256',
-    'ecdsa-sha2-nistp384',
-    'ecdsa-sha2-nistp521',
-    'rsa-sha2-512',
-    'rsa-sha2-256',
-  ] as const;
-  const keyType = (algorithm: string): string => (algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm);
-  const known = all.filter((algorithm) => recorded.includes(keyType(algorithm)));
-  return [...known, ...all.filter((algorithm) => !known.includes(algorithm))];
 }

@@ -15,6 +15,7 @@ export type ConnectFailure =
       readonly keyType: string;
       readonly fingerprint: string;
       readonly line: string;
+      readonly note?: string;
     }
   /** `refused`: a secret was given, and it is wrong. */
   | {
@@ -46,12 +47,19 @@ export function refusalOf(
   credentials: Credentials,
   { methods, hasPassedOne, said }: LoginCourse,
 ): ConnectFailure {
-  const takesPassword = methods.includes('password') || methods.includes('keyboard-interactive');
+  const isUsable = (method: string): boolean => methods.includes(method) && !target.disabledMethods.has(method);
+  const takesPassword = isUsable('password') || isUsable('keyboard-interactive');
+  const unused = methods.flatMap((method) => {
+    const setting = target.disabledMethods.get(method);
+    if (setting !== undefined) return `Your SSH setting ${setting} switches off the method ${method}.`;
+    return method === 'gssapi-with-mic' ? 'The app does not support Kerberos (GSSAPIAuthentication).' : [];
+  });
+  const problems = [...credentials.problems, ...credentials.unsigned, ...unused];
   const ask = (question: SecretQuestion, reason: string): ConnectFailure => {
     const given = secrets(question) !== null;
     return { kind: 'needs-credentials', question, refused: given, reason };
   };
-  const locked = methods.includes('publickey') ? credentials.locked[0] : undefined;
+  const locked = isUsable('publickey') ? credentials.locked[0] : undefined;
   if (locked !== undefined && (target.identityFiles?.includes(locked) === true || !takesPassword)) {
     return ask({ kind: 'passphrase', target: locked }, `The key ${locked} needs a passphrase.`);
   }
@@ -59,7 +67,7 @@ export function refusalOf(
     const first = `${target.address} accepted the first authentication step for ${target.user}`;
     if (takesPassword)
       return ask({ kind: 'password', target: accountOf(target) }, `${first}, and now requires the password.`);
-    const words = [`${first}, but rejected the next step.`, ...credentials.problems, ...credentials.unsigned];
+    const words = [`${first}, but rejected the next step.`, ...problems];
     return { kind: 'login-refused', reason: [...words, ...(said === '' ? [] : [`Server message: ${said}`])].join(' ') };
   }
   const refusal = refusedLogin(target.address, target.user, credentials.offered.join(', '));
@@ -71,9 +79,10 @@ export function refusalOf(
           'On Proxmox VE, key login also fails while pve-cluster is not running.',
         ]
       : [];
-  const reason = [refusal, ...credentials.problems, ...credentials.unsigned, ...advice].join(' ');
+  const reason = [refusal, ...problems, ...advice].join(' ');
   if (takesPassword) return ask({ kind: 'password', target: accountOf(target) }, reason);
   if (credentials.unsigned.length > 0) return { kind: 'login-refused', reason: credentials.unsigned.join(' ') };
+  if (!isUsable('publickey')) return { kind: 'login-refused', reason };
   return {
     kind: 'login-refused',
     reason: `${reason} The server accepts only keys: add a public key to ${target.user}'s authorized_keys there.`,
@@ -82,7 +91,8 @@ export function refusalOf(
 
 /** Adds settings that could not be applied, because they may be the reason. */
 export function withNotes(failure: ConnectFailure, notes: readonly string[]): ConnectFailure {
-  if (failure.kind !== 'unreachable' && failure.kind !== 'login-refused') return failure;
+  const asksForPassword = failure.kind === 'needs-credentials' && failure.question.kind === 'password';
+  if (failure.kind !== 'unreachable' && failure.kind !== 'login-refused' && !asksForPassword) return failure;
   return { ...failure, reason: [failure.reason, ...notes].join(' ') };
 }
 

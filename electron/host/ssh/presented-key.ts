@@ -3,11 +3,11 @@ import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { err, ok, type Result } from '../../../agent/result.ts';
+import { chooseAlgorithms } from './algorithms.ts';
+import { decodeCertificate } from './certificates.ts';
 import {
   type ConnectOptions,
   describeConnectError,
-  hostKeyOrder,
-  KEY_EXCHANGES,
   notePenalty,
   routeTo,
   settingsOf,
@@ -16,6 +16,7 @@ import {
 import { closedConnection, nobodyThere } from './login-failures.ts';
 import { PENALTY_MS } from './penalties.ts';
 import type { ResolvedTarget, SshTarget } from './target.ts';
+import { acceptHostCertificates } from './wire.ts';
 
 /** The key, or why there is none. `types` are requested first. The time limit holds for the route and for the server, each. */
 export async function presentedKey(
@@ -53,6 +54,8 @@ const exchangeKeys = (
   types: readonly string[],
 ): Promise<Result<Buffer, string>> =>
   new Promise((resolve) => {
+    const algorithms = chooseAlgorithms(target, types);
+    if (typeof algorithms === 'string') return resolve(err(algorithms));
     client.on('error', (error) => resolve(err(describeConnectError(client, error, target))));
     client.on('close', () => resolve(err(closedConnection(`${target.address} port ${target.port}`))));
     client.connect({
@@ -60,13 +63,14 @@ const exchangeKeys = (
       port: target.port,
       username: target.user,
       readyTimeout: 0,
-      algorithms: { kex: KEY_EXCHANGES, serverHostKey: hostKeyOrder(types) },
+      algorithms,
       hostVerifier: (key: Buffer) => {
         notePenalty(client, target, key, PENALTY_MS.noauth);
-        resolve(ok(key));
+        resolve(ok(decodeCertificate(key)?.key ?? key));
         return false;
       },
       ...(sock !== undefined && { sock }),
       ...(target.bindAddress !== null && { localAddress: target.bindAddress }),
     });
+    acceptHostCertificates(client, (certificate) => decodeCertificate(certificate)?.key);
   });

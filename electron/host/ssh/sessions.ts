@@ -7,11 +7,13 @@ import type { Client } from 'ssh2';
 import { ok, type Result } from '../../../agent/result.ts';
 import { routeLabel } from './credentials.ts';
 import { CONNECTION_CLOSED, type ConnectFailure } from './login-failures.ts';
+import type { Silence } from './silence.ts';
 import type { ResolvedTarget } from './target.ts';
 
 export interface Session {
   readonly client: Client;
   readonly closed: Promise<string>;
+  readonly silence: Silence;
   readonly user: string;
   /** Its name in known_hosts. */
   readonly host: string;

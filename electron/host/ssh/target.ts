@@ -14,6 +14,8 @@ export interface SshTarget {
 /** The SSH settings for one host, by their names in lower case. */
 export type Settings = ReadonlyMap<string, readonly string[]>;
 
+export type AlgorithmSetting = 'KexAlgorithms' | 'HostKeyAlgorithms' | 'Ciphers' | 'MACs';
+
 /** The target after applying the SSH settings. */
 export interface ResolvedTarget {
   /** The name or address as entered. */
@@ -23,6 +25,8 @@ export interface ResolvedTarget {
   readonly user: string;
   /** Explicitly configured keys; null means the default keys. */
   readonly identityFiles: readonly string[] | null;
+  /** The key was entered in the app, and is therefore tried before all others. */
+  readonly isKeyEntered: boolean;
   readonly certificateFiles: readonly string[];
   /** Do not try other keys of the SSH agent. */
   readonly identitiesOnly: boolean;
@@ -31,6 +35,17 @@ export interface ResolvedTarget {
   /** Its name in known_hosts, in place of the address. */
   readonly hostKeyAlias: string | null;
   readonly knownHostsFiles: readonly string[];
+  /** StrictHostKeyChecking is `accept-new` or `no`. */
+  readonly acceptsNewKeys: boolean;
+  readonly revokedKeysFile: string | null;
+  /** Sentences on the settings by which ssh(1) may trust a key that the app does not. */
+  readonly hostKeyNotes: readonly string[];
+  /** The lists as they are configured; null for the defaults. */
+  readonly algorithms: Readonly<Record<AlgorithmSetting, string | null>>;
+  /** The login methods that the settings switch off, each with the name of its setting. */
+  readonly disabledMethods: ReadonlyMap<string, string>;
+  /** The connection ends when the server is silent for this time; null without ServerAliveInterval. */
+  readonly silenceTimeoutMs: number | null;
   /** The jump hosts, the nearest first. */
   readonly jumps: readonly SshTarget[];
   /** A shell command whose input and output are the connection. */
@@ -43,8 +58,37 @@ export interface ResolvedTarget {
   readonly notes: readonly string[];
 }
 
-/** ssh(1) names these when none are configured. */
-const DEFAULT_KEY = /^~\/\.ssh\/id_\w+$/;
+/** `ssh -G` prints its default keys like configured ones. Which they are depends on its version, but it names at least four. */
+const areDefaultKeys = (files: readonly string[]): boolean =>
+  files.length === 0 ||
+  (files.length >= 4 && files.every((file) => /^~\/\.ssh\/id_(?:rsa|dsa|xmss|(?:ecdsa|ed25519)(?:_sk)?)$/.test(file)));
+
+const METHOD_SETTINGS = [
+  ['publickey', 'PubkeyAuthentication'],
+  ['password', 'PasswordAuthentication'],
+  ['keyboard-interactive', 'KbdInteractiveAuthentication'],
+] as const;
+
+const isOff = (value: string | null): boolean => /^(?:no|false|off)$/i.test(value ?? '');
+
+function findDisabledMethods(read: (name: string) => string | null): Map<string, string> {
+  const preferred = read('preferredauthentications')?.split(',');
+  return new Map(
+    METHOD_SETTINGS.flatMap(([method, setting]): [string, string][] => {
+      if (isOff(read(setting.toLowerCase()))) return [[method, setting]];
+      return preferred?.includes(method) === false ? [[method, 'PreferredAuthentications']] : [];
+    }),
+  );
+}
+
+/** With these settings, ssh(1) may log in where the app cannot. */
+const UNSUPPORTED_FOR_LOGIN = ['PKCS11Provider', 'HostbasedAuthentication', 'BindInterface', 'ControlPath'];
+const UNSUPPORTED_FOR_HOST_KEY = ['KnownHostsCommand', 'VerifyHostKeyDNS', 'NoHostAuthenticationForLocalhost'];
+
+function noteUnsupported(names: readonly string[], read: (name: string) => string | null): string[] {
+  const used = names.filter((name) => !isOff(read(name.toLowerCase()) ?? 'no'));
+  return used.length === 0 ? [] : [`The app does not support these SSH settings: ${used.join(', ')}.`];
+}
 
 /**
  * Values entered in the app take precedence over the settings; port 22 counts as not entered. Returns a sentence when the
@@ -85,18 +129,22 @@ export function resolvedTarget(
     return `The SSH settings of ${entered.address} use ProxyUseFdpass, which this app does not support. Use a ProxyCommand without it, or ProxyJump.`;
 
   const configuredKeys = all('identityfile');
-  const areDefault = configuredKeys.length !== 1 && configuredKeys.every((file) => DEFAULT_KEY.test(file));
   const keys =
     entered.identityFile === null ? configuredKeys.filter((file) => file !== 'none') : [entered.identityFile];
   const agent = one('identityagent');
   const seconds = Number(one('connecttimeout') ?? 0);
   const family = one('addressfamily');
+  const strictness = one('stricthostkeychecking');
+  const revokedKeysFile = one('revokedhostkeys');
+  // ssh(1) gives up one interval after the last unanswered keepalive.
+  const silenceS = Number(one('serveraliveinterval') ?? 0) * (Number(one('serveralivecountmax') ?? 3) + 1);
   return {
     name: entered.address,
     address,
     port,
     user,
-    identityFiles: entered.identityFile === null && areDefault ? null : keys.map(path),
+    identityFiles: entered.identityFile === null && areDefaultKeys(configuredKeys) ? null : keys.map(path),
+    isKeyEntered: entered.identityFile !== null,
     certificateFiles: all('certificatefile').map(path),
     identitiesOnly: one('identitiesonly') === 'yes',
     agent: all('identityagent')[0] === 'none' ? null : agent === null ? undefined : agentSocket(agent, path),
@@ -104,12 +152,23 @@ export function resolvedTarget(
     knownHostsFiles: [...all('userknownhostsfile'), ...all('globalknownhostsfile')]
       .filter((file) => file !== 'none')
       .map(path),
+    acceptsNewKeys: strictness === 'accept-new' || isOff(strictness),
+    revokedKeysFile: revokedKeysFile === null ? null : path(revokedKeysFile),
+    hostKeyNotes: noteUnsupported(UNSUPPORTED_FOR_HOST_KEY, one),
+    algorithms: {
+      KexAlgorithms: one('kexalgorithms'),
+      HostKeyAlgorithms: one('hostkeyalgorithms'),
+      Ciphers: one('ciphers'),
+      MACs: one('macs'),
+    },
+    disabledMethods: findDisabledMethods(one),
+    silenceTimeoutMs: silenceS > 0 ? silenceS * 1000 : null,
     jumps: jumps.filter((jump) => jump !== null),
     proxyCommand: proxyCommand === null ? null : withTokens(proxyCommand, forRoute),
     timeoutMs: Number.isInteger(seconds) && seconds > 0 ? seconds * 1000 : null,
     family: family === 'inet' ? 4 : family === 'inet6' ? 6 : null,
     bindAddress: one('bindaddress'),
-    notes,
+    notes: [...notes, ...noteUnsupported(UNSUPPORTED_FOR_LOGIN, one)],
   };
 }
 

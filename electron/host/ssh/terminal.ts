@@ -3,7 +3,7 @@ import type { Client, ClientChannel } from 'ssh2';
 import type { Readable } from 'node:stream';
 import { forAnyShell } from '../../../agent/os/sudo.ts';
 import type { TerminalSize } from '../api.ts';
-import { finish, start } from './command.ts';
+import { describeRefusal, finish, start } from './command.ts';
 
 // Chooses the language and character set of a shell on a host. Without UTF-8, its programs would garble umlauts and
 // line-drawing characters.
@@ -95,7 +95,7 @@ export async function openTerminal(
     void connectionClosed.then((reason) => reject(new Error(reason)));
     const opened = (error: Error | undefined, channel: ClientChannel): void => {
       if (error === undefined) resolve(terminalOf(channel, connectionClosed));
-      else reject(new Error(`The host could not open a terminal: ${error.message}`));
+      else reject(describeRefusal(error, 'The host could not open a terminal'));
     };
     try {
       if (command === null) client.shell(pty, { env: { ...env } }, opened);

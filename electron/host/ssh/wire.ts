@@ -2,6 +2,7 @@
  * The parts of the login protocol that ssh2 lacks. It knows neither certificates nor hardware keys, cuts the flags and the
  * counter off a hardware key's signature (its agent.js), and ignores a partial success of a key of the SSH agent (its client.js).
  */
+import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import type { Client, ParsedKey } from 'ssh2';
 
@@ -14,7 +15,7 @@ export function asField(bytes: Buffer | string): Buffer {
 export const times = <T>(count: number, work: () => T): T[] => Array.from({ length: count }, () => work());
 
 /** Reads the fields of a binary message (RFC 4251, 5). Throws at its end. */
-export function fieldsOf(bytes: Buffer): { string(): Buffer; number(size: 4 | 8): number } {
+export function fieldsOf(bytes: Buffer): { string(): Buffer; number(size: 4 | 8): number; position(): number } {
   let at = 0;
   const take = (length: number): Buffer => {
     if (at + length > bytes.length) throw new RangeError('The response from the SSH agent is incomplete.');
@@ -24,6 +25,7 @@ export function fieldsOf(bytes: Buffer): { string(): Buffer; number(size: 4 | 8)
   return {
     string: () => take(take(4).readUInt32BE(0)),
     number: (size) => (size === 4 ? take(4).readUInt32BE(0) : Number(take(8).readBigUInt64BE(0))),
+    position: () => at,
   };
 }
 
@@ -87,6 +89,7 @@ interface Protocol {
     USERAUTH_INFO_REQUEST: (self: Protocol, name: string, instructions: string, prompts: readonly unknown[]) => void;
   };
   authPK(user: string, key: ParsedKey, algorithm?: string, sign?: Sign): void;
+  ping(): void;
 }
 type Sign = (data: Buffer, done: (signature: Buffer) => void) => void;
 
@@ -158,4 +161,66 @@ function ecdsaSignature(signature: Buffer): Buffer {
     at = end;
   }
   return Buffer.concat(numbers.map(asField));
+}
+
+/** `rsa-sha2-512` becomes `rsa-sha2-512-cert-v01@openssh.com`. */
+export const certificateAlgorithm = (algorithm: string): string => `${algorithm}${OF_CERTIFICATE}`;
+
+/** The parts of ssh2's key exchange that concern the host key (its kex.js). */
+interface KeyExchange {
+  readonly negotiated: { serverHostKey: string };
+  _hostKey: Buffer | undefined;
+  finish(...given: unknown[]): unknown;
+}
+
+/**
+ * Lets a connecting client finish a key exchange in which the server presents a certificate. ssh2 reads the host key twice there:
+ * the exchange hash needs the certificate, and the signature check needs the key in it. If a later ssh2 reads it differently, the
+ * signature check fails.
+ */
+export function acceptHostCertificates(client: Client, keyIn: (certificate: Buffer) => Buffer | undefined): void {
+  const adapt = (exchange: KeyExchange): void => {
+    const { negotiated } = exchange;
+    if (!negotiated.serverHostKey.endsWith(OF_CERTIFICATE)) return;
+    const algorithm = negotiated.serverHostKey.slice(0, -OF_CERTIFICATE.length);
+    // ssh2 compares this name with the type of the certificate, which for RSA does not name a hash.
+    if (algorithm.startsWith('rsa-')) negotiated.serverHostKey = certificateAlgorithm('ssh-rsa');
+    const finish = exchange.finish.bind(exchange);
+    exchange.finish = (...given) => {
+      exchange.finish = finish;
+      const certificate = exchange._hostKey ?? Buffer.alloc(0);
+      const key = keyIn(certificate) ?? certificate;
+      let reads = 0;
+      const get = (): Buffer => (reads++ === 0 ? certificate : key);
+      Object.defineProperty(exchange, '_hostKey', { get, set: () => undefined });
+      negotiated.serverHostKey = algorithm;
+      return finish(...given);
+    };
+  };
+  let current: KeyExchange | undefined;
+  Object.defineProperty((client as Client & { readonly _protocol: Protocol })._protocol, '_kex', {
+    get: () => current,
+    set: (next: KeyExchange | undefined) => {
+      current = next;
+      if (next !== undefined) adapt(next);
+    },
+  });
+}
+
+/** Reports each keepalive of a connected client, and all data from its server. Any data counts as an answer, as it does for ssh(1). */
+export function watchKeepalives(client: Client, listener: { sent(): void; received(): void }): void {
+  const inner = client as Client & { readonly _protocol: Protocol; readonly _sock: Duplex; _resetKA(): void };
+  const ping = inner._protocol.ping.bind(inner._protocol);
+  let isWaiting = false;
+  inner._protocol.ping = () => {
+    isWaiting = true;
+    ping();
+    listener.sent();
+  };
+  inner._sock.on('data', () => {
+    if (!isWaiting) return;
+    isWaiting = false;
+    inner._resetKA();
+    listener.received();
+  });
 }

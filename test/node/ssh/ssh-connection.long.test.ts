@@ -357,9 +357,9 @@ describe('an SSH connection to a real sshd', { skip: missing }, () => {
     await assert.rejects(connection.exec('true'));
   });
 
-  test('a server that stops answering ends the connection within seven seconds', async () => {
+  test('a server that stops answering ends the connection after the time of ServerAliveInterval', async () => {
     recordHostKey('host_ed25519');
-    const connection = await connected();
+    const connection = await connected({ userConfig: 'ServerAliveInterval 1\nServerAliveCountMax 4' });
     const session = await serverProcess(connection);
     process.kill(session, 'SIGSTOP');
     try {

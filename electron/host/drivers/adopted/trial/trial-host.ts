@@ -19,6 +19,7 @@ import {
   TRIAL_DIRECTORY,
 } from '../../../node-scripts/scripts.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
+import { unlessSilent } from '../../../ssh/silence.ts';
 import { PACEMAKER_STOP_S } from '../../pacemaker/stop-shell.ts';
 import type { Disarmed } from '../active-ha.ts';
 import { firewallSettingsFile, haSettingsFile, settingsFile, type TimerSettings } from './timer-settings.ts';
@@ -341,7 +342,9 @@ rollback_timer_runs || leave_no_trace`;
   /** Only while this trial is the one on the node. */
   #step(id: string, script: string, withinMs: number): Promise<string> {
     const mine = `grep -qx id=${quote(id)} ${dir}/settings 2>/dev/null || { echo 'this change has already ended there'; exit ${EXIT.otherTrial}; }`;
-    return this.#must(`${NODE_SHELL}\n${mine}\n${script}`, withinMs);
+    const step = this.#must(`${NODE_SHELL}\n${mine}\n${script}`, withinMs);
+    // The rollback timers of the other nodes keep running, so a trial cannot wait for a silent node.
+    return unlessSilent(this.#ssh.silence, step, `${this.name} is not responding.`);
   }
 
   async #must(script: string, withinMs: number, stdin = ''): Promise<string> {

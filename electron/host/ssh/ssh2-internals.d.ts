@@ -1,4 +1,4 @@
-/** The SFTP client of ssh2, which it does not export. Its version is fixed in package.json. */
+/** The SFTP client and the algorithm lists of ssh2, which it does not export. Its version is fixed in package.json. */
 declare module 'ssh2/lib/protocol/SFTP.js' {
   import type { SFTPWrapper } from 'ssh2';
 
@@ -23,4 +23,16 @@ declare module 'ssh2/lib/protocol/SFTP.js' {
   }
   const protocol: { readonly SFTP: new (carrier: Carrier, channel: Channel) => StreamedSftp };
   export default protocol;
+}
+
+declare module 'ssh2/lib/protocol/constants.js' {
+  const constants: {
+    readonly DEFAULT_CIPHER: readonly string[];
+    readonly SUPPORTED_CIPHER: readonly string[];
+    readonly DEFAULT_MAC: readonly string[];
+    readonly SUPPORTED_MAC: readonly string[];
+    /** ssh2 refuses to offer an algorithm that is not in this list. */
+    readonly SUPPORTED_SERVER_HOST_KEY: string[];
+  };
+  export default constants;
 }
