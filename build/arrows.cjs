@@ -54,7 +54,7 @@ const pageFloors = [
   'health',
   'addresses|bridge',
   'apply|drafts',
-  'console|demo|editor|help|marks|support-report',
+  'captures|console|demo|editor|help|marks|support-report',
   'ui',
   'stores',
   'connection',

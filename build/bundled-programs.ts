@@ -6,6 +6,7 @@ import { project } from './project.ts';
 export const NPM_PROGRAMS = {
   start: join(project, 'build', 'start.ts'),
   lab: join(project, 'electron', 'lab', 'command.ts'),
+  'capture-script': join(project, 'electron', 'capture-command.ts'),
   'agent-bundle': join(project, 'build', 'agent-bundle.ts'),
   'ha/power-switch': join(project, 'electron', 'lab', 'ha', 'power-switch.ts'),
   'process/node-daemon': join(project, 'electron', 'lab', 'process', 'node-daemon.ts'),

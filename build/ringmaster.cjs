@@ -8,6 +8,7 @@ const { join } = require('node:path');
 
 const COMMANDS = {
   lab: { source: '../electron/lab/command.ts', built: 'lab.mjs' },
+  'capture-script': { source: '../electron/capture-command.ts', built: 'capture-script.mjs' },
   agent: { source: 'agent-bundle.ts', built: 'agent-bundle.mjs' },
 };
 const named = Object.hasOwn(COMMANDS, process.argv[2] ?? '') ? process.argv.splice(2, 1)[0] : undefined;

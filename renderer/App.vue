@@ -2,6 +2,8 @@
 import { TooltipProvider } from 'reka-ui';
 import { computed, defineAsyncComponent, type Component } from 'vue';
 import TrialBar from './apply/TrialBar.vue';
+import CaptureBar from './captures/CaptureBar.vue';
+import NotInCapture from './captures/NotInCapture.vue';
 import FileDialogs from './configuration/document/FileDialogs.vue';
 import { loadConfigurationScreen } from './configuration/load-screen.ts';
 import { isFileInWindow } from './configuration/local-file.ts';
@@ -71,6 +73,13 @@ const unserved = computed(() => {
   return isRootless.value && (name === 'guests' || name === 'storage' || name === 'firewall') ? name : null;
 });
 
+const needsConnection = computed(() => {
+  const { rest, screen: name } = route.value;
+  const isOffline =
+    ['overview', 'topology', 'configuration', 'hosts'].includes(name) || (name === 'timeline' && rest === 'files');
+  return fleet.capture !== null && !isOffline;
+});
+
 useAlarm();
 
 /** Screens that show the cluster's state. */
@@ -88,7 +97,8 @@ const isOld = computed(
       <Sidebar />
       <main class="main stack-0 fills" tabindex="-1">
         <DemoBar />
-        <MarkBar />
+        <CaptureBar />
+        <MarkBar v-if="fleet.capture === null" />
         <StateBanner />
         <template v-for="one in fleet.clusters" :key="one.id">
           <TrialBar v-if="one.trial !== undefined" :cluster="one" :trial="one.trial" />
@@ -102,6 +112,7 @@ const isOld = computed(
           <!-- Keeps an unsaved edit and the open file while another screen is shown. -->
           <KeepAlive :include="['ConfigurationScreen', 'FilesScreen']">
             <NeedsRoot v-if="unserved !== null" :screen="unserved" />
+            <NotInCapture v-else-if="needsConnection" />
             <component :is="screen" v-else :key="route.screen" />
           </KeepAlive>
         </div>

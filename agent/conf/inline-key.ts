@@ -11,6 +11,9 @@ const KEY_PART = /[A-Za-z0-9+/=]{12,}/g;
 
 export const hideInlineKey = (text: string): string => text.replace(KEY_LINE, `$1${HIDDEN_KEY}`);
 
+/** The same for `sed -E`, which also gets the line of corosync-cmapctl. */
+export const HIDE_KEY_SED = String.raw`s/^([[:blank:]#]*(totem\.)?key( \(str\))?[[:blank:]]*[:=][[:blank:]]*)[^[:blank:]].*/\1${HIDDEN_KEY}/`;
+
 /** Returns a function that replaces these files' cluster keys in any text, including a key that an error message has truncated. */
 export function createKeyFilter(...files: readonly string[]): (text: string) => string {
   const keys = files

@@ -181,6 +181,8 @@ export interface ClusterEvidence {
   } | null;
   /** A change of corosync.conf waits for its confirmation, or is being rolled back. */
   readonly hasOpenTrial: boolean;
+  /** It was read from a capture, which has no secrets and may be old. */
+  readonly isCaptured?: true;
 }
 
 export const hasSharedConf = ({ kind }: Pick<ClusterEvidence, 'kind'>): boolean =>

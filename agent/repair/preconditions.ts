@@ -53,6 +53,11 @@ export function checkPreconditions(
       ...all.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${shortName(hostname)}: ${gap}`)),
     ],
     warnings: [
+      ...(evidence.isCaptured === true
+        ? [
+            'This plan is based on a capture, and its commands do not check whether the cluster has changed since. A capture hides passwords, so it cannot show differences in resource parameters or in /etc/pve/priv.',
+          ]
+        : []),
       ...proxmoxErrors.map(({ line, message }) => `Line ${line}: ${message}`),
       ...others.map(
         ({ hostname }) =>

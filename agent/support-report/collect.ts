@@ -27,6 +27,8 @@ export interface ReportRequest {
   /** The findings that are known without a check-up. They stand in when it fails. */
   readonly knownFindings: readonly Finding[];
   checkUp(): Promise<{ readonly findings: readonly Finding[] }>;
+  /** Resolves to a capture of the cluster, whose script has removed the secrets on the nodes. */
+  capture?(): Promise<string>;
 }
 
 /** What a report has. It is also its file report.json. */
@@ -125,7 +127,10 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
     gaps.push(`The health check results are missing (${messageOf(error).replace(/\.$/, '')}).`);
     return { findings: request.knownFindings };
   });
-  const [logs, nodes] = await Promise.all([
+  const [capture, logs, nodes] = await Promise.all([
+    request.capture?.().catch((error: unknown) => {
+      gaps.push(`The capture is missing (${messageOf(error).replace(/\.$/, '')}).`);
+    }),
     readNodeLogs(sources, sinceMs),
     Promise.all(sources.map((source) => readNodeFiles(source, mark))),
   ]);
@@ -140,6 +145,7 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
     ...(conf === null ? [] : [textFile('corosync.conf', null, filter.text(conf))]),
     jsonFile('incidents.json', explanation.incidents),
     jsonFile('findings.json', found),
+    ...(capture === undefined ? [] : [textFile('cluster.capture', null, capture)]),
   ];
   // In the order in which `explainFiles` reads them, so that the archive is unpacked once.
   for (const log of logs.toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true })))
@@ -177,6 +183,9 @@ function readme(contents: ReportContents, { incidents }: Explanation, findings: 
     `# Support bundle for cluster ${visibleLine(contents.cluster)}\n`,
     `Collected at ${contents.created}, with the logs since ${contents.since}. Passwords, tokens and keys are replaced with "${REMOVED}".`,
     'To see the evidence for the incidents, drop this bundle on the Ringmaster window, or run `pvecm explain --logs BUNDLE` on a node.\n',
+    ...(contents.files.some(({ path }) => path === 'cluster.capture')
+      ? ['To see the topology and the findings, unpack the bundle and drop cluster.capture on the window.\n']
+      : []),
     section(
       'Incidents',
       incidents.map(({ begin, summary }) => `${begin} ${summary}`),

@@ -57,6 +57,8 @@ import type {
   ReachAnswer,
   ReachQuestion,
 } from './api/clusters.ts';
+import type { CaptureCalls, CaptureView } from './api/captures.ts';
+import type { CommandCalls, PlannedCommands } from './api/commands.ts';
 import type { HaCalls } from './api/ha.ts';
 import type {
   JoinAddresses,
@@ -83,6 +85,8 @@ import type {
 
 export type * from './api/hosts.ts';
 export type * from './api/capabilities.ts';
+export type * from './api/captures.ts';
+export type * from './api/commands.ts';
 export type * from './api/health.ts';
 export type * from './api/clusters.ts';
 export type * from './api/guests.ts';
@@ -253,6 +257,8 @@ export interface Snapshot {
   readonly shell: 'electron' | 'browser';
   readonly hosts: readonly HostView[];
   readonly clusters: readonly ClusterView[];
+  /** The open captures. Their hosts and clusters are not in the lists above. */
+  readonly captures?: readonly CaptureView[];
   readonly operations: readonly OperationView[];
   readonly networkTests: readonly NetworkTest[];
   readonly lab: LabView | null;
@@ -371,6 +377,8 @@ export interface BackendApi
     LeftoverCalls,
     MembershipCalls,
     BridgeCalls,
+    CaptureCalls,
+    CommandCalls,
     StorageCalls,
     GuestPageCalls,
     OtherNodesCalls,
@@ -421,6 +429,8 @@ export interface BackendApi
   planConf(clusterId: string, text: string, baseDigest: string): Promise<ConfPlan>;
   /** Applies the plan on trial: every node rolls back unless it is confirmed in time. */
   applyConf(clusterId: string, request: ApplyConfRequest): Promise<{ operation: string }>;
+  /** The commands that `applyConf` would send for this request. Changes nothing. */
+  planApplyCommands(clusterId: string, request: ApplyConfRequest): Promise<PlannedCommands>;
   /** Keeps the change. Rejects while the cluster is worse than planned, unless `acceptedLosses` has the key of each loss. */
   confirmConf(clusterId: string, acceptedLosses?: readonly string[]): Promise<string>;
   /** Rolls back the trial. Resolves to a sentence when every node is back. */

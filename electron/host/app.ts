@@ -12,6 +12,8 @@ import type { BackendApi, ClusterView, Snapshot } from './api.ts';
 import { author } from './author.ts';
 import type { CallContext } from './calls/call.ts';
 import { unguardedApi, withoutChanges } from './calls/guarded-api.ts';
+import { OpenCaptures } from './captures/open-captures.ts';
+import { runChange, runReading } from './command-scope.ts';
 import { Consoles } from './consoles.ts';
 import { findMissedChanges, noteVersions } from './drivers/adopted/missed-changes.ts';
 import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
@@ -34,6 +36,7 @@ import { Renderers } from './renderers.ts';
 import { RollingRuns } from './rolling/rolling-runs.ts';
 import type { Keychain } from './ssh/remembered-secrets.ts';
 import { AdoptedHistory } from './task-log/adopted-history.ts';
+import { CommandLog } from './task-log/command-log.ts';
 import { OwnTasks } from './task-log/own-tasks.ts';
 import packageFile from '../../package.json' with { type: 'json' };
 
@@ -66,6 +69,7 @@ export class HostApp {
   readonly #renderers: Renderers;
   readonly #operations: Operations;
   readonly #fleet: Fleet;
+  readonly #captures: OpenCaptures;
   readonly #checkups: Checkups;
   readonly #applyChecks: ApplyChecks;
   readonly #networkTests: NetworkTests;
@@ -90,6 +94,10 @@ export class HostApp {
       (view) => this.#ownTasks.begin(view),
       (id) => this.#rolling.whyHeld(id),
     );
+    const warn = (message: string): void =>
+      this.#event(null, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
+    const commandLog = new CommandLog(options.settingsDirectory, warn);
+    this.#captures = new OpenCaptures(options.settingsDirectory, changed);
     this.#checkups = new Checkups({
       changed,
       clusters: () => this.#clusters(),
@@ -102,7 +110,7 @@ export class HostApp {
           .flatMap(({ adopted }) => JSON.stringify(adopted && valueOf(adopted.observation.pacemaker)?.resources))
           .sort()
           .join(),
-      examine: (id) => checkCluster(this.#fleet, id),
+      examine: (id) => runReading(() => checkCluster(this.#fleet, id)),
       haState: async (id) =>
         this.#fleet.cluster(id).engine === 'corosync' && this.#fleet.cluster(id).adopted === null
           ? within(this.api.haState(id), HA_MS, `no response within ${HA_MS / 1000} s`)
@@ -116,7 +124,7 @@ export class HostApp {
     this.#applyChecks = new ApplyChecks({
       changed,
       clusters: () => this.#fleet.clusters(),
-      applyHealth: (id) => driverOf(this.#fleet.cluster(id)).applyHealth(context, id),
+      applyHealth: (id) => runReading(() => driverOf(this.#fleet.cluster(id)).applyHealth(context, id)),
     });
     this.#fleet = new Fleet(options, {
       changed,
@@ -135,18 +143,19 @@ export class HostApp {
         this.#rolling.treeChanged(clusterId, path);
         if (this.#checkups.treeChanged(clusterId, path)) changed();
       },
+      sent: (host, command) => commandLog.begin(host, command),
       inspected: (host, facts) => {
         noteVersions(this.#adopted, facts);
         const message = noteEnded(this.#adopted, host.entry.name, facts, Date.now());
         if (message !== null)
           this.#event(host, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
-        if (host.ssh !== null) void releaseEnded(this.#adopted, host.ssh, facts);
+        const { ssh } = host;
+        if (ssh !== null && facts.trial !== null && this.#fleet.refusal(host.id) === null)
+          void runChange({ title: 'Remove the files of a rollback' }, () => releaseEnded(this.#adopted, ssh, facts));
       },
     });
     this.#networkTests = new NetworkTests(this.#fleet, this.#operations, changed);
     this.#linkHistories = new LinkHistories(this.#fleet);
-    const warn = (message: string): void =>
-      this.#event(null, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
     options.warnings?.forEach(warn);
     this.#adopted = new AdoptedHistory(options.settingsDirectory, warn);
     this.#ownTasks = new OwnTasks({
@@ -173,6 +182,8 @@ export class HostApp {
     const context: CallContext = {
       ...this.#opened,
       fleet: this.#fleet,
+      captures: this.#captures,
+      commandLog,
       checkups: this.#checkups,
       applyChecks: this.#applyChecks,
       operations: this.#operations,
@@ -214,6 +225,7 @@ export class HostApp {
       clusters: clusters.map((cluster) =>
         withCheckup(this.#applyChecks.addTo(cluster), this.#checkups.stateOf(cluster)),
       ),
+      captures: this.#captures.views(),
       operations: operations.filter(
         ({ clusterId, hostIds }) => !this.#fleet.demos.hasEnded(clusterId ?? hostIds[0] ?? ''),
       ),
@@ -241,6 +253,7 @@ export class HostApp {
   /** Closes every connection. */
   close(): void {
     this.#renderers.close();
+    this.#captures.closeAll();
     this.#checkups.close();
     this.#applyChecks.close();
     this.#opened.consoles.closeAll();

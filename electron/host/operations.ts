@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../agent/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';
+import { runChange } from './command-scope.ts';
 
 /** A step with the name of the host it runs on, and the host's id where it is known. */
 export type PlacedStep = Step & {
@@ -144,7 +145,8 @@ export class Operations {
     const addToResult = (sentence: string): void => {
       entry.view = { ...entry.view, result: `${entry.view.result} ${sentence}` };
     };
-    void work({ id, signal: entry.abort.signal, step: (step) => this.#step(entry, step), addToResult }).then(
+    const running: Running = { id, signal: entry.abort.signal, step: (step) => this.#step(entry, step), addToResult };
+    void runChange({ title: plan.title }, () => work(running)).then(
       () => this.#end(entry, null),
       (error: unknown) => this.#end(entry, messageOf(error)),
     );

@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { Activity, Pause, Play, SearchX } from '@lucide/vue';
+import { Activity, Download, Pause, Play, SearchX } from '@lucide/vue';
 import { computed, ref, shallowRef } from 'vue';
 import OperationCard from '../operation/OperationCard.vue';
 import { setFilters, useFilter } from '../routing/timeline-views.ts';
@@ -14,7 +14,9 @@ import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';
 import { dayOf, isSameDay } from '../words/time.ts';
+import { exportCommands } from './commands.ts';
 import { listEntries, showsTasks, type Entry } from './entries.ts';
+import CommandList from './CommandList.vue';
 import EventLine from './EventLine.vue';
 import TaskLine from './TaskLine.vue';
 import { useTasks } from './tasks.ts';
@@ -24,6 +26,7 @@ const PAGE = 300;
 const KINDS = [
   { value: '', text: 'All activity' },
   { value: 'tasks', text: 'Tasks' },
+  { value: 'commands', text: 'Commands' },
   { value: 'events', text: 'Events' },
   { value: 'engine', text: 'Events: engine' },
   { value: 'pmxcfs', text: 'Events: pmxcfs' },
@@ -60,6 +63,10 @@ const { busy, error, hasOlder, missing, showOlder, tasks } = useTasks(
   () => text.value.trim(),
   () => clusterId.value,
 );
+const commandQuery = computed(() => ({
+  text: text.value.trim(),
+  ...(clusterId.value !== null && { clusterId: clusterId.value }),
+}));
 const hiddenHosts = computed(() => fleet.hosts.flatMap((host) => (isInScope(host.clusterId) ? [] : host.id)).join(' '));
 const events = computed(() => {
   const hidden = new Set(hiddenHosts.value.split(' '));
@@ -102,11 +109,23 @@ function showMore(): void {
         data-testid="activity-search"
       />
       <SelectInput v-model="show" :options="KINDS" aria-label="Type" />
-      <SelectInput v-model="atLeast" :options="SEVERITIES" aria-label="Severity" />
-      <SelectInput v-model="node" :options="nodes" aria-label="Node" />
+      <template v-if="show !== 'commands'">
+        <SelectInput v-model="atLeast" :options="SEVERITIES" aria-label="Severity" />
+        <SelectInput v-model="node" :options="nodes" aria-label="Node" />
+      </template>
       <SelectInput v-if="fleet.cluster !== null" v-model="scope" :options="scopes" aria-label="Scope" />
       <Button v-if="isFiltered" variant="ghost" @click="clear()">Clear</Button>
       <Button
+        v-if="show === 'commands'"
+        class="pause"
+        :icon="Download"
+        data-testid="export-commands"
+        @click="exportCommands(commandQuery)"
+      >
+        Export
+      </Button>
+      <Button
+        v-else
         class="pause"
         :icon="pausedAtMs === null ? Pause : Play"
         :aria-pressed="pausedAtMs !== null"
@@ -123,12 +142,13 @@ function showMore(): void {
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
       <Banner v-for="reason in missing" :key="reason" tone="quiet">{{ reason }}</Banner>
     </template>
+    <CommandList v-if="show === 'commands'" :query="commandQuery" />
     <template v-for="(entry, index) in shown.slice(0, limit)" :key="entry.key">
       <h2 v-if="beginsDay(entry, index)" class="day-heading">{{ dayOf(entry.timeMs) }}</h2>
       <TaskLine v-if="entry.kind === 'task'" :task="entry.task" />
       <EventLine v-else :event="entry.event" />
     </template>
-    <template v-if="shown.length === 0">
+    <template v-if="shown.length === 0 && show !== 'commands'">
       <Loading v-if="tasks === null && error === null" text="Loading the activity" />
       <EmptyState v-else-if="isFiltered" :icon="SearchX" title="No matching activity">
         Change or clear the filters to see more.

@@ -3,7 +3,7 @@ import { computed, ref, shallowRef, watch } from 'vue';
 import type { ProposedChange } from '../../agent/conf/change-report/change-report.ts';
 import type { Machine } from '../../agent/conf/index.ts';
 import { checkProfile, type ProfileId } from '../../agent/conf/profiles.ts';
-import type { ClusterView, ConfPlan } from '../../electron/host/api.ts';
+import type { ApplyConfRequest, ClusterView, ConfPlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../stores/drawer.ts';
@@ -11,6 +11,7 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Loading from '../ui/Loading.vue';
+import ApplyCommands from './ApplyCommands.vue';
 import ExportPlanMenu from './ExportPlanMenu.vue';
 import { knownFactsOf } from './known-facts.ts';
 import PlanView from './PlanView.vue';
@@ -50,17 +51,20 @@ function look(): void {
 // Another apply may take the version while this dialog is open.
 watch([() => text, () => digest], () => starting.busy.value || look(), { immediate: true });
 
+const request = computed((): ApplyConfRequest | null => {
+  if (plan.value === null) return null;
+  const { baseDigest, method, text: planned, version } = plan.value;
+  const confirmWithinMs = Number(within.value) * 1000;
+  const timers = plan.value.timers === undefined ? {} : { raiseTimers: raiseTimers.value };
+  return { text: planned, baseDigest, method, version, confirmWithinMs, disarmHa: disarmHa.value, ...timers };
+});
+
 function go(): void {
-  const made = plan.value;
+  const made = request.value;
   if (made === null) return;
   void starting.run(async () => {
-    const { baseDigest, method, text: planned, version } = made;
-    const confirmWithinMs = Number(within.value) * 1000;
-    const request = { text: planned, baseDigest, method, version, confirmWithinMs, disarmHa: disarmHa.value };
-    const timers = made.timers === undefined ? {} : { raiseTimers: raiseTimers.value };
-    const started = await backend.applyConf(cluster.id, { ...request, ...timers });
-    drawer.follow(started);
-    emit('started', planned);
+    drawer.follow(await backend.applyConf(cluster.id, made));
+    emit('started', made.text);
   });
 }
 
@@ -118,6 +122,7 @@ const title = computed(() =>
           ><ExportPlanMenu :describe="() => describeChange(shown)"
         /></template>
       </PlanView>
+      <ApplyCommands v-if="request !== null && refusal === null" :cluster-id="cluster.id" :request="request" />
       <Banner v-if="starting.error.value !== null" tone="bad" data-testid="operation-failed">
         Nothing was changed. {{ starting.error.value }}
       </Banner>

@@ -116,7 +116,7 @@ const isBreaking = computed(
 );
 const faults = steady(() => findLinkFaults(ring.value, cluster?.members ?? []));
 const absent = computed(() => cluster?.members.filter(({ state }) => state !== 'member').length ?? 0);
-const nodeMachines = steady(() => machinesOf(ring.value.text, cluster, cluster === null ? [] : fleet.hosts));
+const nodeMachines = steady(() => machinesOf(ring.value.text, cluster, cluster === null ? [] : fleet.allHosts));
 const notes = computed(() => (version === null || undrawable.value !== null ? [] : versionNotes(text.value, version)));
 const tabs = computed(() => [
   { value: 'edit' as const, text: 'Text', testId: 'edit-tab' },

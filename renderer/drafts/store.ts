@@ -1,20 +1,20 @@
 /** The drafts of this browser or desktop, as a store that the screens and the sidebar follow. */
 import { defineStore } from 'pinia';
 import { computed, shallowRef, watch } from 'vue';
-import { demoRunOf } from '../routing/address.ts';
+import { demoRunOf, isTemporary } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { CONF_DRAFTS, openDrafts, type Stored, type Draft, type DraftText } from './drafts.ts';
 
 /** The name of a draft ends with its key, which begins with the encoded id of its cluster. */
-const isOfDemo = (name: string): boolean =>
-  demoRunOf(name.replace(/^ringmaster\.draft\./, '').replace('%3A', ':')) !== null;
+const isForThisWindow = (name: string): boolean =>
+  isTemporary(name.replace(/^ringmaster\.draft\./, '').replace('%3A', ':'));
 
 /**
- * Keeps the drafts of the demo for this window only: they survive a reload, and never lie among the user's real
+ * Keeps the drafts of the demo and of captures for this window only: they survive a reload, and never lie among the user's real
  * drafts.
  */
 function draftStorage(lasting: Stored, ofWindow: Stored): Stored {
-  const placeOf = (name: string): Stored => (isOfDemo(name) ? ofWindow : lasting);
+  const placeOf = (name: string): Stored => (isForThisWindow(name) ? ofWindow : lasting);
   return {
     get length() {
       return lasting.length + ofWindow.length;

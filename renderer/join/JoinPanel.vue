@@ -6,6 +6,7 @@ import { backend } from '../connection/backend.ts';
 import HostGuests from '../guests/HostGuests.vue';
 import CheckList from '../health/CheckList.vue';
 import { usePlanAnswers } from '../operation/plan-answers.ts';
+import AgentJoinCommands from '../operation/AgentJoinCommands.vue';
 import ProcedureView from '../operation/ProcedureView.vue';
 import { stepLine } from '../operation/steps.ts';
 import { useDrawer } from '../stores/drawer.ts';
@@ -162,7 +163,10 @@ const cancel = (): Promise<boolean> =>
           v-model:passwords="form.passwords"
           :plan="procedure"
         />
-        <CheckList v-else :checks="proposed.preflight.checks" />
+        <template v-else>
+          <CheckList :checks="proposed.preflight.checks" />
+          <AgentJoinCommands v-if="having('fail') === 0" :host-ids="proposed.hostIds" />
+        </template>
       </template>
       <template v-if="guestsStop">
         <HostGuests v-for="id in withAgent" :key="id" :host-id="id" @changed="check()" />

@@ -16,7 +16,7 @@ const passwords = defineModel<AnswerForm['passwords']>('passwords', { required: 
 
 const isRefused = computed(() => plan.checks.some(({ state }) => state === 'fail'));
 const stepsLabel = computed(
-  () => `${count(plan.steps.length, 'step')}${plan.tool === null ? '' : ` with ${plan.tool}`}`,
+  () => `Show commands: ${count(plan.steps.length, 'step')}${plan.tool === null ? '' : ` with ${plan.tool}`}`,
 );
 </script>
 
@@ -51,6 +51,9 @@ const stepsLabel = computed(
         <span class="breaks">{{ text }}</span>
       </label>
       <Fold :text="stepsLabel" :icon="ListOrdered" data-testid="plan-steps">
+        <p class="muted small-text">
+          These run as root. Some are wrapped in checks, which the activity shows afterwards.
+        </p>
         <PlannedSteps :steps="plan.steps" aria-label="Steps" />
       </Fold>
     </template>

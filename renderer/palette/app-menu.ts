@@ -1,5 +1,6 @@
 /** The actions of the app itself, for the palette and its shortcuts. */
 import {
+  Camera,
   CircleQuestionMark,
   ClipboardPaste,
   FileUp,
@@ -46,6 +47,12 @@ export const appEntries = (): MenuEntry[] => [
     text: 'Import hosts from ~/.ssh/config…',
     icon: Import,
     run: () => useDialogs().open({ kind: 'import-hosts' }),
+  },
+  {
+    kind: 'item',
+    text: 'Review a capture without access…',
+    icon: Camera,
+    run: () => useDialogs().open({ kind: 'capture' }),
   },
   ...demoEntries(),
   { kind: 'item', text: 'Analyze log files…', icon: FileUp, run: () => chooseLogs(false) },

@@ -99,3 +99,9 @@ function decodePart(part: string): string {
  * Returns the run of the demo, or null for a real host or cluster.
  */
 export const demoRunOf = (id: string): string | null => /^demo-[0-9a-f]{6}(?=:)/.exec(id)?.[0] ?? null;
+
+/** The same for a capture (electron/host/captures/open-captures.ts): returns its id, or null for a live host or cluster. */
+export const captureOf = (id: string): string | null => /^capture-[0-9a-f]{6}(?=:)/.exec(id)?.[0] ?? null;
+
+/** The demo and the captures end with the app, so nothing about them is stored. */
+export const isTemporary = (id: string): boolean => (demoRunOf(id) ?? captureOf(id)) !== null;

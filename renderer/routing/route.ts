@@ -1,7 +1,7 @@
 /** The present address: the URL's fragment. */
 import { computed, shallowRef, watch } from 'vue';
 import { showAbout } from './overlays.ts';
-import { demoRunOf, SCREENS, fragmentOf, parseAddress, type Address, type Screen } from './address.ts';
+import { isTemporary, SCREENS, fragmentOf, parseAddress, type Address, type Screen } from './address.ts';
 
 export type { Screen } from './address.ts';
 
@@ -25,7 +25,7 @@ function show(address: Address): void {
   // Also turns a link from the desktop shell into the usual form.
   if (fragment !== window.location.hash) window.history.replaceState(null, '', fragment);
   // The demo is gone at the next start.
-  if (demoRunOf(address.cluster ?? '') === null) localStorage.setItem(LAST, fragment);
+  if (!isTemporary(address.cluster ?? '')) localStorage.setItem(LAST, fragment);
   here.value = address;
   left.value = { ...left.value, [address.screen]: address };
 }

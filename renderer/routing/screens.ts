@@ -15,7 +15,7 @@ import {
 } from '@lucide/vue';
 import type { Component } from 'vue';
 import type { Capabilities } from '../../electron/host/api.ts';
-import { SCREENS, type Screen } from './address.ts';
+import { captureOf, SCREENS, type Screen } from './address.ts';
 
 interface ScreenLabel {
   readonly text: string;
@@ -41,7 +41,7 @@ export const SCREEN_LABELS: Readonly<Record<Screen, ScreenLabel>> = {
 
 interface Situation {
   /** Null without a cluster. */
-  readonly cluster: { readonly capabilities: Capabilities } | null;
+  readonly cluster: { readonly id?: string; readonly capabilities: Capabilities } | null;
   readonly hosts: readonly { readonly clusterId: string | null; readonly agent: { readonly kind: string } }[];
 }
 
@@ -57,6 +57,7 @@ export const labelScreen = (screen: Screen, situation: Situation): ScreenLabel =
 /** The screens that have something to show. The address of another one still works, and its page says why it is empty. */
 export function listScreens(situation: Situation): (typeof SCREENS)[number][] {
   const { cluster, hosts } = situation;
+  if (captureOf(cluster?.id ?? '') !== null) return ['overview', 'topology', 'configuration', 'hosts'];
   const can = cluster?.capabilities;
   const hasStandaloneAgent = hosts.some(({ agent, clusterId }) => clusterId === null && agent.kind === 'running');
   const isUseful: Partial<Record<Screen, boolean>> = {

@@ -13,6 +13,7 @@ import UninstallAgentDialog from '../hosts/UninstallAgentDialog.vue';
 import CreateDialog from '../join/CreateDialog.vue';
 import MarkDialog from '../marks/MarkDialog.vue';
 import MayStopDialog from '../may-stop/MayStopDialog.vue';
+import CaptureDialog from '../captures/CaptureDialog.vue';
 import ReportDialog from '../support-report/ReportDialog.vue';
 import DissolveDialog from '../topology/DissolveDialog.vue';
 import StandbyDialog from '../topology/StandbyDialog.vue';
@@ -41,6 +42,7 @@ const dialogs = useDialogs();
       :changed-id="dialogs.current.hostId"
       @close="dialogs.close()"
     />
+    <CaptureDialog v-else-if="dialogs.current.kind === 'capture'" @close="dialogs.close()" />
     <ImportHostsDialog v-else-if="dialogs.current.kind === 'import-hosts'" @close="dialogs.close()" />
     <OtherNodesDialog
       v-else-if="dialogs.current.kind === 'other-nodes'"

@@ -1,8 +1,10 @@
 <script setup lang="ts">
-import { ChevronsUpDown } from '@lucide/vue';
+import { Camera, ChevronsUpDown } from '@lucide/vue';
 import { computed } from 'vue';
 import { silentSince } from '../connection/freshness.ts';
 import { markEntries } from '../marks/mark-menu.ts';
+import { captureOf } from '../routing/address.ts';
+import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import Name from '../ui/Name.vue';
@@ -13,13 +15,14 @@ const fleet = useFleet();
 const entries = computed<MenuEntry[]>(() => [
   ...fleet.clusters.map((cluster): MenuEntry => ({
     kind: 'item',
-    text: cluster.name,
+    text: captureOf(cluster.id) === null ? cluster.name : `${cluster.name} (capture)`,
     note: cluster.health.label,
     chosen: cluster.id === fleet.cluster?.id,
     run: () => fleet.choose(cluster.id),
   })),
   { kind: 'line' },
-  ...(fleet.cluster === null ? [] : markEntries(fleet.cluster.id)),
+  ...(fleet.cluster === null || fleet.capture !== null ? [] : markEntries(fleet.cluster.id)),
+  { kind: 'item', text: 'Open a capture…', icon: Camera, run: () => useDialogs().open({ kind: 'capture' }) },
 ]);
 const shown = computed(() => {
   if (fleet.cluster === null) return null;
@@ -37,7 +40,7 @@ const shown = computed(() => {
 });
 /** The colour of the worst other cluster that needs attention. */
 const elsewhere = computed(() => {
-  const tones = fleet.clusters.flatMap(({ id, health }) => (id === fleet.cluster?.id ? [] : [verdictTone(health)]));
+  const tones = fleet.liveClusters.flatMap(({ id, health }) => (id === fleet.cluster?.id ? [] : [verdictTone(health)]));
   return tones.find((tone) => tone === 'bad') ?? tones.find((tone) => tone === 'warn') ?? null;
 });
 </script>

@@ -9,8 +9,11 @@ import { duration } from '../words/time.ts';
 /** Says whether the page shows the present state, or how old it is. */
 const fleet = useFleet();
 const now = useNow();
-const since = computed(() => silentSince.value ?? fleet.cluster?.asOfMs ?? null);
-const text = computed(() => (since.value === null ? 'Live' : `${duration(now.value - since.value)} old`));
+const since = computed(() => fleet.capture?.lastMs ?? silentSince.value ?? fleet.cluster?.asOfMs ?? null);
+const text = computed(() => {
+  if (fleet.capture !== null) return 'Capture';
+  return since.value === null ? 'Live' : `${duration(now.value - since.value)} old`;
+});
 const about = computed(() =>
   since.value === null ? 'This page is updated within a second of a change.' : 'This page shows outdated data.',
 );

@@ -31,7 +31,7 @@ export function useAlarm(): void {
   const localConf = useLocalConf();
 
   const worst = computed(() =>
-    fleet.clusters.reduce<ClusterView | null>(
+    fleet.liveClusters.reduce<ClusterView | null>(
       (found, one) =>
         !one.health.isSound &&
         !isAsPlanned(one) &&
@@ -81,7 +81,7 @@ export function useAlarm(): void {
   /** The verdict on each cluster that the user knows of. */
   const told = new Map<string, ClusterHealth>();
   watch(
-    () => fleet.clusters,
+    () => fleet.liveClusters,
     (clusters) => {
       for (const cluster of clusters) {
         const { id, name, health } = cluster;

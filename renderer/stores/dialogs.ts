@@ -67,6 +67,7 @@ type OpenDialog =
   | { readonly kind: 'add-host'; readonly known?: Partial<HostForm> }
   | { readonly kind: 'remove-node'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'separate-node'; readonly clusterId: string; readonly nodeId: number }
+  | { readonly kind: 'capture' }
   | { readonly kind: 'repair'; readonly clusterId: string }
   | { readonly kind: 'bridge'; readonly clusterId: string }
   | { readonly kind: 'dissolve'; readonly clusterId: string }

@@ -9,7 +9,7 @@ import type {
   ShownReport,
   Snapshot,
 } from '../../electron/host/api.ts';
-import { demoRunOf } from '../routing/address.ts';
+import { captureOf, demoRunOf, isTemporary } from '../routing/address.ts';
 import { goTo, route } from '../routing/route.ts';
 
 const CHOSEN = 'ringmaster.cluster';
@@ -21,8 +21,12 @@ export const useFleet = defineStore('fleet', () => {
   const chosen = ref<string | null>(localStorage.getItem(CHOSEN));
 
   const hosts = computed<readonly HostView[]>(() => snapshot.value?.hosts ?? []);
+  const captures = computed(() => snapshot.value?.captures ?? []);
+  /** With the hosts of the captures, which are not in the list of hosts. */
+  const allHosts = computed(() => [...hosts.value, ...captures.value.flatMap((open) => open.hosts)]);
+  const clusters = computed(() => [...liveClusters.value, ...captures.value.flatMap((open) => open.clusters)]);
   /** The lab's cluster has no quorum now and then while its nodes join, so it is shown when it is complete. */
-  const clusters = computed<readonly ClusterView[]>(() => {
+  const liveClusters = computed<readonly ClusterView[]>(() => {
     const { clusters: all = [], lab: started = null } = snapshot.value ?? {};
     if (started?.starting !== true) return all;
     return all.filter((one) => !one.members.some(({ hostId }) => host(hostId)?.lab === true));
@@ -36,7 +40,7 @@ export const useFleet = defineStore('fleet', () => {
   const freeHosts = computed(() =>
     hosts.value
       .filter((host) => (host.clusterId === null || host.leftCluster) && !(host.lab && lab.value?.starting === true))
-      .filter(({ listedIn }) => listedIn === undefined)
+      .filter(({ listedIn }) => listedIn === undefined && capture.value === null)
       .filter((host) => cluster.value === null || host.simulated === cluster.value.simulated),
   );
 
@@ -45,6 +49,8 @@ export const useFleet = defineStore('fleet', () => {
   const cluster = computed<ClusterView | null>(
     () => named.value ?? clusters.value.find(({ id }) => id === chosen.value) ?? clusters.value[0] ?? null,
   );
+  /** The capture that the shown cluster belongs to. */
+  const capture = computed(() => captures.value.find(({ id }) => id === captureOf(cluster.value?.id ?? '')) ?? null);
   /** The cluster of the address, if no host here belongs to it; another one is shown. */
   const missing = computed(() => {
     const { cluster: id } = route.value;
@@ -71,7 +77,7 @@ export const useFleet = defineStore('fleet', () => {
     seen.add(id);
     if (chosen.value === id) return;
     chosen.value = id;
-    if (demoRunOf(id) === null) localStorage.setItem(CHOSEN, id);
+    if (!isTemporary(id)) localStorage.setItem(CHOSEN, id);
   }
 
   /** How this app treats the chosen cluster. */
@@ -94,7 +100,7 @@ export const useFleet = defineStore('fleet', () => {
   }
 
   function host(id: string | null): HostView | null {
-    return hosts.value.find((one) => one.id === id) ?? null;
+    return allHosts.value.find((one) => one.id === id) ?? null;
   }
 
   /** Returns a node's present report; null while it cannot be reached. */
@@ -119,7 +125,10 @@ export const useFleet = defineStore('fleet', () => {
   return {
     snapshot,
     hosts,
+    allHosts,
     clusters,
+    liveClusters,
+    capture,
     operations,
     lab,
     startingDemo,

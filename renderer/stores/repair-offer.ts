@@ -2,21 +2,24 @@
 import { isRepairable } from '../../agent/health/ways-out.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { isOnTrial } from '../words/trial-words.ts';
+import { captureOf } from '../routing/address.ts';
 import { useDialogs } from './dialogs.ts';
 import { useFleet } from './fleet.ts';
 
 /** A trial rolls back by itself, and Corosync 2 is read-only. */
 export function canRepair(cluster: ClusterView): boolean {
-  const { hosts, operations } = useFleet();
+  const { allHosts, operations } = useFleet();
   const isRepairing = operations.some(
     ({ clusterId, kind, state }) => clusterId === cluster.id && kind === 'repair' && state === 'running',
   );
-  const isReachable = hosts.some(
+  const isReachable = allHosts.some(
     ({ clusterId, connection, id }) =>
       connection.kind === 'connected' &&
       (clusterId === cluster.id || cluster.members.some(({ hostId }) => hostId === id)),
   );
-  return isReachable && !isRepairing && !isOnTrial(cluster) && cluster.adopted?.readOnly === undefined;
+  // The repair of a capture shows its commands.
+  const mayPlan = cluster.adopted?.readOnly === undefined || captureOf(cluster.id) !== null;
+  return isReachable && !isRepairing && !isOnTrial(cluster) && mayPlan;
 }
 
 /** False for the alarms that a repair cannot clear, such as missing fencing. */

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { FileUp } from '@lucide/vue';
 import { onScopeDispose, ref } from 'vue';
+import { isCapture } from '../captures/captures.ts';
 import { claimDropped, readUpload } from '../configuration/document/file-access.ts';
 import { asUnixText } from '../configuration/document/file-format.ts';
 import { DEFAULT_NAME, LOCAL_FILE, looksLikeConf, useLocalConf } from '../configuration/local-file.ts';
@@ -40,6 +41,7 @@ function drop(event: DragEvent): void {
 async function takeFile(file: File, transfer: DataTransfer): Promise<void> {
   const claimed = claimDropped(file, transfer);
   // A log may be too large for a corosync.conf, or packed.
+  if (await isCapture(file)) return openFiles([file]);
   const isConf =
     /corosync.*\.conf$/i.test(file.name) || looksLikeConf((await readUpload(file).catch(() => null))?.text ?? '');
   if (isConf) await localConf.open(claimed);
@@ -71,8 +73,7 @@ onScopeDispose(() => listening.abort());
 
 <template>
   <p v-if="over" class="hint title-l" data-testid="log-drop">
-    <FileUp class="icon" aria-hidden="true" />Drop log files, a folder, a support bundle or a corosync.conf to analyze
-    them
+    <FileUp class="icon" aria-hidden="true" />Drop logs, a support bundle, a capture or a corosync.conf
   </p>
   <PasteLogs v-if="isPasting" @close="isPasting = false" />
 </template>

@@ -4,6 +4,7 @@ import type { LinesAround, WantedLine } from '../../agent/incidents/lines/lines-
 import { MAX_FILES } from '../../agent/incidents/lines/unpack.ts';
 import { messageOf } from '../../agent/result.ts';
 import { visibleLine } from '../../agent/visible-text.ts';
+import { isCapture, openCaptureFiles } from '../captures/captures.ts';
 import { goTo } from '../routing/route.ts';
 import { bytes } from '../words/time.ts';
 import type { DroppedFile, Progress } from './explain-worker.ts';
@@ -103,7 +104,9 @@ async function filesBelow(entries: readonly FileSystemEntry[]): Promise<DroppedF
 export function openFiles(files: readonly File[]): void {
   const found = files.map((file) => ({ path: file.webkitRelativePath || file.name, file }));
   const names = new Set(found.map(({ path }) => path.replace(/\/.*/, '')));
-  if (found.length > 0) void open([...names], Promise.resolve(found));
+  const [first] = files;
+  if (first === undefined) return;
+  void isCapture(first).then((isOne) => (isOne ? openCaptureFiles(files) : open([...names], Promise.resolve(found))));
 }
 
 export const isPasting = shallowRef(false);

@@ -196,7 +196,7 @@ const links = computed(() => linksOf(cluster));
       </template>
       <WitnessMark
         v-if="parts[0] !== undefined && !isDivided"
-        :words="witnessWords(cluster, fleet.hosts)"
+        :words="witnessWords(cluster, fleet.allHosts)"
         :votes="cluster.quorum.witness?.votes ?? 0"
         :layout="parts[0].layout"
         :size="size"

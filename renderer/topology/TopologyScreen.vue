@@ -206,7 +206,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
         >
           Update…
         </Button>
-        <Menu :entries="() => (cluster === null ? [] : addNodeEntries(cluster))">
+        <Menu v-if="fleet.capture === null" :entries="() => (cluster === null ? [] : addNodeEntries(cluster))">
           <Button :variant="needsRepair(cluster) ? 'secondary' : 'primary'" :icon="Plus" data-testid="add-node"
             >Add a node</Button
           >

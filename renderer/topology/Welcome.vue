@@ -1,6 +1,7 @@
 <script setup lang="ts">
-import { ChevronRight, FileCode2, FlaskConical, Plug } from '@lucide/vue';
+import { Camera, ChevronRight, FileCode2, FlaskConical, Plug } from '@lucide/vue';
 import { computed } from 'vue';
+import SampleButtons from '../captures/SampleButtons.vue';
 import { startDemo } from '../demo/demo-menu.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
@@ -18,6 +19,13 @@ const choices = computed(() => [
     title: 'Connect to Proxmox VE or Pacemaker',
     text: 'Enter the SSH address of one node. Ringmaster finds the others, and needs no agent on them.',
     run: addHost,
+  },
+  {
+    id: 'review-without-access',
+    icon: Camera,
+    title: 'Review without access',
+    text: 'Run a read-only script on each node yourself, and open its output here.',
+    run: () => useDialogs().open({ kind: 'capture' }),
   },
   {
     id: 'try-file',
@@ -59,6 +67,10 @@ const choices = computed(() => [
         </span>
         <ChevronRight class="icon-16 faint" aria-hidden="true" />
       </button>
+      <div class="row-2 wraps">
+        <p class="fills muted">Or look at a recorded cluster:</p>
+        <SampleButtons />
+      </div>
       <div class="build row-3">
         <p class="fills muted">
           <strong>Build a new cluster.</strong> Add a Debian server, create a cluster on it, and drag more hosts onto

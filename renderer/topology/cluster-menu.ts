@@ -7,6 +7,7 @@ import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useJoining } from '../stores/joining.ts';
+import { listCaptureEntries } from '../captures/captures.ts';
 import { reportEntry } from '../support-report/report-entry.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { disabledBecause, procedureEntries } from '../ui/procedure-entry.ts';
@@ -66,6 +67,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
     test,
     ...rollingEntries(cluster),
     reportEntry(clusterId),
+    ...listCaptureEntries(cluster),
     ...when(changeLive && newLink(cluster) !== null, {
       kind: 'item',
       text: 'Add a link…',

@@ -13,7 +13,7 @@ import { whyWitness, witnessWords } from '../words/witness-words.ts';
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const fleet = useFleet();
 const dialogs = useDialogs();
-const words = computed(() => witnessWords(cluster, fleet.hosts));
+const words = computed(() => witnessWords(cluster, fleet.allHosts));
 const why = computed(() => whyWitness(cluster));
 const blocked = computed(() => whyNotReconfigure(cluster) !== null);
 </script>

@@ -17,6 +17,7 @@ export interface OpenScript {
 
 export interface NodeAnswers extends Pick<Examination, 'clock' | 'nowMs'> {
   readonly answers: Answers;
+  readonly whyNoClock?: string;
 }
 
 /** The time of each question, and of one that starts our agent, in seconds. */

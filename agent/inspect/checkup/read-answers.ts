@@ -79,7 +79,7 @@ export function readExamination(
     const [check, program = ''] = CHECKS[name] ?? [];
     if (check !== undefined) note(check, whyMissing(answers.get(name), program));
   }
-  if (clock === null) note('the clock', 'the date command does not report fractions of a second');
+  if (clock === null) note('the clock', told.whyNoClock ?? 'the date command does not report fractions of a second');
   if (status === null) note('links and votes', 'its cluster engine has not reported its status');
 
   const conf = valueOf(observation.diskConf);

@@ -8,6 +8,7 @@ import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from '../../../agen
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
 import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
+import { runReading } from '../command-scope.ts';
 import { author } from '../author.ts';
 import { quote } from '../../../agent/shell-word.ts';
 import { readFile } from 'node:fs/promises';
@@ -47,10 +48,12 @@ const SIGNS = 'signs of other software:';
 
 /** Detects the system, the installed agent and other cluster software. Rejects when the connection is lost. */
 export async function detectAgent(connection: SshConnection): Promise<InstalledAgent> {
-  const { stdout } = await connection.exec(
-    `uname -s; uname -m; readlink ${AGENT_HOME}/current && test -x ${AGENT_HOME}/current/ringmaster-agent && echo usable
+  const { stdout } = await runReading(() =>
+    connection.exec(
+      `uname -s; uname -m; readlink ${AGENT_HOME}/current && test -x ${AGENT_HOME}/current/ringmaster-agent && echo usable
 echo ${SIGNS}
 ${SIGNS_SCRIPT}`,
+    ),
   );
   const [about = '', signs = ''] = stdout.split(`${SIGNS}\n`);
   const [system = '', machine = '', target = '', usable = ''] = about.split('\n').map((line) => line.trim());

@@ -7,6 +7,7 @@ import { carriedMessage } from '../../../agent/result.ts';
 import { runSchema } from '../../../agent/rolling/stored.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type AgentHello } from '../../../agent/rpc/api.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
+import { runReading } from '../command-scope.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import { callsOf } from './agent-calls.ts';
 import { AGENT_HOME } from './bootstrap.ts';
@@ -130,6 +131,12 @@ const CALLS: Readonly<Record<keyof AgentApi, 'quick' | 'long'>> = {
   cancel: 'long',
 };
 
+const QUICK_CHANGES: readonly string[] = ['resumeRolling', 'abortRolling', 'keepCheckup'];
+
+/** The other quick calls only read. */
+export const mayChange = (call: string): boolean =>
+  CALLS[call as keyof AgentApi] !== 'quick' || QUICK_CHANGES.includes(call);
+
 export const AGENT_SESSION = `exec ${AGENT_HOME}/current/ringmaster-agent rpc`;
 
 export const AGENT_FAILED_SILENTLY = 'The agent failed without an error message.';
@@ -140,7 +147,7 @@ export async function openAgent(
   events: AgentEvents,
   heard: () => void = () => undefined,
 ): Promise<AgentClient> {
-  const command = await connection.open(AGENT_SESSION);
+  const command = await runReading(() => connection.open(AGENT_SESSION));
   let lastOutput = '';
   command.stderr.setEncoding('utf8');
   command.stderr.on('data', (text: string) => (lastOutput = (lastOutput + text).slice(-2000)));
@@ -176,7 +183,7 @@ export async function openAgent(
 
   const call = async (name: keyof AgentApi, args: unknown[]): Promise<unknown> => {
     const ask = (): Promise<unknown> => rpc.$callRaw({ method: name, args });
-    const answer = connection.duringCall?.(ask) ?? ask();
+    const answer = connection.duringCall?.(ask, name) ?? ask();
     try {
       return await (CALLS[name] === 'quick' ? within(answer, QUICK_MS, 'The agent is not responding.') : answer);
     } catch (error) {

@@ -1,5 +1,7 @@
 /** Every call of the page. The compiler refuses a call of api.ts that no feature has. */
 import type { Calls } from './call.ts';
+import { captureCalls } from './captures.ts';
+import { commandCalls } from './commands.ts';
 import { confCalls } from './conf.ts';
 import { consoleCalls } from './consoles.ts';
 import { fileCalls } from './files.ts';
@@ -32,6 +34,8 @@ export const calls: Calls = {
   ...storageCalls,
   ...haCalls,
   ...incidentCalls,
+  ...captureCalls,
+  ...commandCalls,
   ...networkCalls,
   ...updateCalls,
   ...rollingCalls,

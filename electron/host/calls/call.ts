@@ -1,6 +1,7 @@
 /** Defines a call of the page. Even a compromised page can do no more than its calls allow (guarded-api.ts). */
 import type { z } from 'zod';
 import type { BackendApi, HostEvent, ProcedureId, Snapshot } from '../api.ts';
+import type { OpenCaptures } from '../captures/open-captures.ts';
 import type { Consoles } from '../consoles.ts';
 import { requireFeature } from '../drivers/capabilities.ts';
 import type { ClusterDriver, DriverContext, Features, Method } from '../drivers/driver.ts';
@@ -11,11 +12,14 @@ import type { Uploads } from '../guests/uploads.ts';
 import type { LinkHistories } from '../network/link-history.ts';
 import type { NetworkTests } from '../network/network-tests.ts';
 import type { RollingRuns } from '../rolling/rolling-runs.ts';
+import type { CommandLog } from '../task-log/command-log.ts';
 import type { OwnTasks } from '../task-log/own-tasks.ts';
 
 /** The state of the back end. */
 export interface CallContext extends DriverContext {
+  readonly captures: OpenCaptures;
   readonly checkups: Checkups;
+  readonly commandLog: CommandLog;
   readonly consoles: Consoles;
   readonly screens: Screens;
   readonly uploads: Uploads;

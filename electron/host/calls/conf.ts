@@ -40,6 +40,16 @@ const liveRequest = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('rename-cluster'), to: clusterName }),
 ]);
 
+const applyRequest = z.object({
+  text: confText,
+  baseDigest: digest,
+  method: z.enum(['reload', 'rolling-restart', 'whole-restart']),
+  version: z.number().int().optional(),
+  confirmWithinMs: z.number().int().min(5_000, TOO_SHORT).max(3_600_000, TOO_LONG),
+  disarmHa: z.boolean().optional(),
+  raiseTimers: z.boolean().optional(),
+});
+
 export const confCalls = {
   openConf: {
     input: z.tuple([id]),
@@ -56,19 +66,13 @@ export const confCalls = {
     permission: 'always',
     run: byDriver((driver) => driver.planConf),
   },
+  planApplyCommands: {
+    input: z.tuple([id, applyRequest]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planApplyCommands),
+  },
   applyConf: {
-    input: z.tuple([
-      id,
-      z.object({
-        text: confText,
-        baseDigest: digest,
-        method: z.enum(['reload', 'rolling-restart', 'whole-restart']),
-        version: z.number().int().optional(),
-        confirmWithinMs: z.number().int().min(5_000, TOO_SHORT).max(3_600_000, TOO_LONG),
-        disarmHa: z.boolean().optional(),
-        raiseTimers: z.boolean().optional(),
-      }),
-    ]),
+    input: z.tuple([id, applyRequest]),
     permission: 'changes',
     run: starts(byDriver((driver) => driver.applyConf)),
   },

@@ -1,5 +1,6 @@
 /** The API as a page may use it: with valid arguments, and without changes to what is read-only. */
 import type { BackendApi } from '../api.ts';
+import { findSecrets, runChange, runReading } from '../command-scope.ts';
 import { calls } from './all-calls.ts';
 import type { CallContext, Permission } from './call.ts';
 
@@ -14,7 +15,12 @@ export function unguardedApi(context: CallContext): BackendApi {
   for (const name of NAMES) {
     // TypeScript cannot relate each call to its own arguments in this loop.
     const run = calls[name].run as (context: CallContext, ...args: readonly unknown[]) => unknown;
-    Object.assign(all, { [name]: async (...args: unknown[]) => run(context, ...args) });
+    const call = async (...args: unknown[]): Promise<unknown> => {
+      const scope = context.captures.scopeOf(name, args);
+      const work = (): unknown => run(scope === null ? context : { ...context, ...scope }, ...args);
+      return calls[name].permission === 'always' ? runReading(work) : runChange({ secrets: findSecrets(args) }, work);
+    };
+    Object.assign(all, { [name]: call });
   }
   return all;
 }

@@ -1,5 +1,6 @@
 /** The calls that examine a cluster: incidents, the check-up and a report. They only read. */
 import * as z from 'zod';
+import { saveCapture } from '../captures/save-capture.ts';
 import { clusterIncidents, clusterLines, linesAround } from '../incidents/cluster-incidents.ts';
 import { reportPiece, supportReport } from '../incidents/support-report.ts';
 import type { Calls } from './call.ts';
@@ -35,7 +36,8 @@ export const incidentCalls = {
   supportReport: {
     input: z.tuple([id, time]),
     permission: 'always',
-    run: ({ fleet }, clusterId, sinceMs) => supportReport(fleet, clusterId, sinceMs),
+    run: ({ fleet }, clusterId, sinceMs) =>
+      supportReport(fleet, clusterId, sinceMs, async () => (await saveCapture(fleet, clusterId)).text),
   },
   reportPiece: {
     input: z.tuple([id, z.number().int().min(0)]),

@@ -63,6 +63,7 @@ interface DriverCore {
 
   readonly openConf: Answers<'openConf'>;
   readonly planConf: Answers<'planConf'>;
+  readonly planApplyCommands: Answers<'planApplyCommands'>;
   readonly applyConf: Starts<'applyConf'>;
   readonly confirmConf: Answers<'confirmConf'>;
   readonly rollBackConf: Answers<'revertConf'>;

@@ -36,7 +36,6 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
       proxmox: 'pvecm create NAME',
       pcs: 'pcs cluster setup NAME NODE…',
       crm: 'crm cluster init',
-      ...onEach(['pacemaker', 'corosync'], 'corosync-keygen'),
     },
   },
   join: { title: 'Join hosts' },
@@ -81,7 +80,6 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
       proxmox: 'Proxmox VE has no command to dissolve a cluster. Separate or remove the nodes one at a time.',
     },
     commands: {
-      proxmox: 'pvecm delnode NODE',
       pcs: 'pcs cluster destroy --all',
       crm: 'crm cluster remove NODE',
       pacemaker: 'systemctl disable --now pacemaker corosync',

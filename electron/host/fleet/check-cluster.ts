@@ -66,6 +66,12 @@ async function examine(
   // A script that hangs in /etc/pve must not block the session that watches the host.
   const watcher = facts.treeHangs ? null : host.watcher;
   const questions = questionsFor(subject);
+  if (host.capture !== null) {
+    const recorded = { answers: host.capture.answers('check', questions), clock: null, nowMs: host.capture.endMs };
+    return ok(
+      readExamination(subject, { ...recorded, whyNoClock: 'a capture cannot compare clocks' }, facts.status, facts),
+    );
+  }
   const told = await (watcher === null
     ? askNode((script) => open(ssh, script), questions)
     : askWatched(watcher, questions));

@@ -16,7 +16,6 @@ import type {
   LabView,
   SecretQuestion,
 } from '../api.ts';
-import { adoptedCluster } from '../inspect/adopted-cluster.ts';
 import { TraySetting } from '../settings.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { isOld, shownReport } from './cluster-view.ts';
@@ -27,9 +26,10 @@ import { withoutDefaultName } from './host-names.ts';
 import { isSameHost, loginOfJump, wakeHostsBehind, wakeHostsOf } from './jump-hosts.ts';
 import { type Keychain, RememberedSecrets } from '../ssh/remembered-secrets.ts';
 import { sameQuestion } from '../ssh/credentials.ts';
+import type { CommandListener, SentCommand } from '../ssh/observed-connection.ts';
 import { SharedSessions } from '../ssh/sessions.ts';
 import { observedHostOf } from './host-report.ts';
-import { connectionOf, findListing } from './host-state.ts';
+import { connectionOf, findListing, withAdopted } from './host-state.ts';
 import { paceOf } from './pace.ts';
 import { RemoteHost } from './remote-host.ts';
 
@@ -41,6 +41,8 @@ interface FleetOptions {
   readonly lab: Lab | null;
   readonly demoDirectory?: string;
   readonly keychain?: Keychain;
+  /** A capture has a fleet of its own, so its hosts never mix with real ones. Its id precedes those of its clusters. */
+  readonly capture?: { readonly id: string; readonly hosts: readonly RemoteHost[] };
 }
 
 interface FleetEvents {
@@ -61,6 +63,8 @@ interface FleetEvents {
   operationOn?(clusterId: string): string | null;
   /** A rolling run has put this host into standby, and does not expect it to be away now. */
   mustStay?(hostId: string): boolean;
+  /** A CommandListener for all hosts. */
+  sent?(host: RemoteHost, command: SentCommand): ReturnType<CommandListener>;
   /** A host without an agent was inspected. */
   inspected(host: RemoteHost, facts: Inspection): void;
 }
@@ -104,6 +108,7 @@ export class Fleet {
     this.tray = new TraySetting(options.settingsDirectory);
     for (const warning of this.#settings.warnings) this.#note('warning', warning);
     for (const { id, host } of this.#settings.hosts) this.#open(id, host, null);
+    for (const host of options.capture?.hosts ?? []) this.#hosts.set(host.id, host);
     this.#labTimer =
       options.lab === null ? null : setInterval(() => void (events.isUnwatched() || this.refreshLab()), LAB_EVERY_MS);
     this.#ageTimer = setTimeout(() => this.#checkAge());
@@ -138,9 +143,9 @@ export class Fleet {
     if (this.#stale) {
       this.#stale = false;
       const hostsNow = [...this.#hosts.values()];
-      const demo = this.demos.present?.name;
+      const demo = this.#options.capture?.id ?? this.demos.present?.name;
       const reports = hostsNow.flatMap(({ hostReport, lab }) =>
-        hostReport === null ? [] : { ...hostReport, lab, demo },
+        hostReport === null ? [] : { ...hostReport, lab: lab || this.#options.capture !== undefined, demo },
       );
       const hosts = hostsNow.map((host) => ({
         id: host.id,
@@ -154,7 +159,9 @@ export class Fleet {
       }));
       this.#views = this.#clusters
         .update(reports, hosts, Date.now())
-        .map((view): ClusterState => (isOfDemo(view.id) ? { ...view, simulated: true } : this.#withAdopted(view)))
+        .map((view): ClusterState =>
+          isOfDemo(view.id) ? { ...view, simulated: true } : withAdopted(view, this.#ofCluster(view.id)),
+        )
         .map((view) => ({ ...view, capabilities: this.#events.capabilities(view) }));
       this.demos.noteClusters(this.#views);
       const members = this.#views.flatMap((view) => view.members);
@@ -257,16 +264,6 @@ export class Fleet {
 
   #ofCluster(clusterId: string): RemoteHost[] {
     return [...this.#hosts.values()].filter((host) => this.#clusters.clusterOf(host.id) === clusterId);
-  }
-
-  /** Adds what is known of a cluster in which no host has an agent. */
-  #withAdopted(view: ClusterState): ClusterState {
-    const hosts = this.#ofCluster(view.id).filter(({ id }) => !wasRemoved(id, view));
-    if (hosts.some(({ client }) => client !== null)) return view;
-    const asked = hosts.flatMap(({ id, adopted, adoptedLive }) =>
-      adopted === null ? [] : [{ hostId: id, name: adopted.hostname, facts: adopted, live: adoptedLive }],
-    );
-    return { ...view, adopted: adoptedCluster(asked, view.members) };
   }
 
   get knownHostsFile(): string {
@@ -507,6 +504,7 @@ export class Fleet {
           if (!path.startsWith('.')) noteNews();
           this.#treeChanged(host, path);
         },
+        sent: (command) => this.#events.sent?.(host, command) ?? null,
         inspected: (facts) => this.#events.inspected(host, facts),
       },
     });

@@ -3,8 +3,10 @@ import type { Inspection } from '../../../agent/health/observation/inspection.ts
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { HostAddress } from '../api.ts';
+import type { NodeCapture } from '../inspect/capture-file.ts';
 import type { ConnectOptions, openConnection } from '../ssh/connection.ts';
 import type { Secrets } from '../ssh/credentials.ts';
+import type { CommandListener } from '../ssh/observed-connection.ts';
 import type { RememberedSecrets } from '../ssh/remembered-secrets.ts';
 
 export interface RemoteHostEvents {
@@ -18,6 +20,7 @@ export interface RemoteHostEvents {
   logged(severity: EventEntry['severity'], message: string): void;
   step(operation: string, step: Step): void;
   treeChanged(path: string): void;
+  readonly sent?: CommandListener;
   /** The login has succeeded. */
   connected?(): void;
   /** A host without an agent was inspected. */
@@ -33,6 +36,7 @@ export interface RemoteHostOptions {
   readonly labKnownHosts: string | null;
   /** Reaches a host of the demo, in place of SSH. */
   readonly connectSimulated?: (() => ReturnType<typeof openConnection>) | undefined;
+  readonly capture?: NodeCapture;
   readonly appKnownHosts: string;
   readonly bundleDirectory: string;
   readonly fetchRuntime?: FetchRuntime | undefined;

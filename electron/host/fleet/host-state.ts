@@ -1,6 +1,8 @@
 /** The parts of a host's view that are derived from its state and from the clusters. Pure. */
-import type { ClusterView, ConnectionState, HostView } from '../api.ts';
+import type { ClusterState, ClusterView, ConnectionState, HostView } from '../api.ts';
+import { adoptedCluster } from '../inspect/adopted-cluster.ts';
 import { stoppedAnswering } from '../ssh/login-failures.ts';
+import { wasRemoved } from './clusters.ts';
 import type { RemoteHost } from './remote-host.ts';
 
 /** A connection over which nothing comes counts as lost, before SSH gives it up. */
@@ -16,4 +18,14 @@ export function findListing(hostId: string, clusters: readonly ClusterView[]): P
     if (adopted !== null && role !== undefined && role !== 'unknown') return { listedIn: { clusterId, role } };
   }
   return {};
+}
+
+/** Adds what is known of a cluster in which no host has an agent. */
+export function withAdopted(view: ClusterState, members: readonly RemoteHost[]): ClusterState {
+  const hosts = members.filter(({ id }) => !wasRemoved(id, view));
+  if (hosts.some(({ client }) => client !== null)) return view;
+  const asked = hosts.flatMap(({ id, adopted, adoptedLive }) =>
+    adopted === null ? [] : [{ hostId: id, name: adopted.hostname, facts: adopted, live: adoptedLive }],
+  );
+  return { ...view, adopted: adoptedCluster(asked, view.members) };
 }

@@ -8,6 +8,7 @@ import {
   withPrefixes,
   type Machine,
 } from '../../../agent/conf/index.ts';
+import { textOf } from '../../../agent/health/readers/sections.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { FACTS, readFacts } from '../../../agent/rollout/record.ts';
 import { sanitized } from '../agent/received.ts';
@@ -39,7 +40,8 @@ export async function machinesOf(fleet: Fleet, clusterId: string, names: readonl
   return Promise.all(members.map(async (member) => sanitized(await machineOf(member))));
 }
 
-async function askOverSsh({ ssh }: RemoteHost, names: readonly string[]): Promise<string> {
+async function askOverSsh({ capture, ssh }: RemoteHost, names: readonly string[]): Promise<string> {
+  if (capture !== null) return textOf(capture.answers('machine'), 'facts') ?? '';
   try {
     return (await ssh?.exec(`${machineScript(names)}\n${STORAGE_SCRIPT}`))?.stdout ?? '';
   } catch {

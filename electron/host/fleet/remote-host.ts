@@ -15,32 +15,26 @@ import type {
   ShownReport,
 } from '../api.ts';
 import { adoptedNode } from '../inspect/adopted-cluster.ts';
-import {
-  bootstrapAgent,
-  detectAgent,
-  isUpgrade,
-  readManifest,
-  removeAgent,
-  returnToAgent,
-  whyNotRemove,
-} from '../agent/bootstrap.ts';
+import { bootstrapAgent, detectAgent, isUpgrade, readManifest, returnToAgent } from '../agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, parseReport, unlessLimitExceeded } from '../agent/received.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
 import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
+import type { NodeCapture } from '../inspect/capture-file.ts';
 import { HostWatcher } from '../inspect/host-watcher.ts';
 import { summarize } from '../inspect/summary.ts';
 import { AgentPulse, newsIn, newsInObservation, paceOf } from './pace.ts';
 import { shownName } from './host-names.ts';
 import { HostLogin } from './host-login.ts';
-import { whyNoServer } from '../ssh/presented-key.ts';
+import { observeConnection } from '../ssh/observed-connection.ts';
 import { CONNECTION_CLOSED, stoppedAnswering } from '../ssh/login-failures.ts';
 import { unlessSilent } from '../ssh/silence.ts';
+import { uninstallAgent, upgradeLabAgent } from './agent-upkeep.ts';
 import { limitEvents } from './agent-events.ts';
 import { connectOptionsOf, type RemoteHostOptions } from './host-options.ts';
 import type { HostReport } from './host-report.ts';
 import { outlastSilence } from './outlast-silence.ts';
-import { interruptibleWait, reasonIn, retryDelayMs } from './reconnect.ts';
+import { interruptibleWait, retryDelayMs } from './reconnect.ts';
 
 type Login = Awaited<ReturnType<typeof openConnection>>;
 
@@ -59,6 +53,8 @@ export class RemoteHost {
   readonly id: string;
   readonly lab: boolean;
   readonly simulated: boolean;
+  /** The recorded answers of a host that is not connected at all (captured-host.ts). */
+  readonly capture: NodeCapture | null;
   /** The address that the user entered. Its name is empty unless the user typed one. */
   entered: HostAddress;
   /** The name in its cluster, or else its own host name; null while it is unknown. */
@@ -103,7 +99,8 @@ export class RemoteHost {
     this.nodeName = options.nodeName ?? null;
     this.lab = options.labKnownHosts !== null;
     this.simulated = options.connectSimulated !== undefined;
-    void this.#run();
+    this.capture = options.capture ?? null;
+    if (this.capture === null) void this.#run();
   }
 
   /** The address, with the name that is shown everywhere. */
@@ -280,16 +277,9 @@ export class RemoteHost {
     if (!isBack()) throw new Error(agentSilentOn(this.entry.name));
   }
 
-  async #remove(ssh: SshConnection): Promise<void> {
-    const own = await readManifest(this.#options.bundleDirectory).catch(() => null);
-    const refusal = whyNotRemove(await detectAgent(ssh), own?.version ?? null);
-    if (refusal !== null) throw new Error(refusal);
-    await removeAgent(ssh, false);
-  }
-
   async uninstall(): Promise<void> {
     if (this.#ssh === null) throw new Error(notConnected(this.entry.name));
-    const work = this.#remove(this.#ssh);
+    const work = uninstallAgent(this.#ssh, this.#options.bundleDirectory);
     this.#installing = work.catch(() => undefined);
     try {
       await work;
@@ -304,44 +294,6 @@ export class RemoteHost {
     }
     this.report = null;
     this.#setAgent({ kind: 'absent' });
-  }
-
-  /** Calls the agent through a connection of its own. Rejects when the host lets no new one in. */
-  async throughNewConnection<T>(work: (agent: AgentClient) => Promise<T>): Promise<T> {
-    const opened = await this.#logInAgain();
-    if (!opened.ok) throw this.#noNewConnection(reasonIn(opened.error));
-    const ignored = (): void => undefined;
-    try {
-      const events = { report: ignored, event: ignored, step: ignored, treeChanged: ignored };
-      return await work(await openAgent(opened.value, events));
-    } finally {
-      opened.value.close();
-    }
-  }
-
-  /** Rejects when the host lets no new connection in. It asks the user for nothing. */
-  async proveNewConnection(): Promise<void> {
-    if (this.#ssh?.neededUser !== true) return void (await this.throughNewConnection((agent) => agent.hello()));
-    const why = await this.whyNoNewLogin();
-    if (why !== null) throw this.#noNewConnection(why);
-  }
-
-  #noNewConnection(why: string): Error {
-    return new Error(
-      `${this.entry.name} does not accept new connections (${why}). Roll back the change, or wait until the nodes roll back automatically.`,
-    );
-  }
-
-  /**
-   * Logs in over a connection of its own. Resolves to why that failed, or to null. Where a login would take a code or a touch, the
-   * exchange of keys is enough to show that a firewall lets it through.
-   */
-  async whyNoNewLogin(): Promise<string | null> {
-    if (this.#ssh?.neededUser === true) return whyNoServer(this.entry, this.connectOptions());
-    const opened = await this.#logInAgain();
-    if (!opened.ok) return reasonIn(opened.error);
-    opened.value.close();
-    return null;
   }
 
   stop(): void {
@@ -379,7 +331,7 @@ export class RemoteHost {
       }
       if (failures > 0 || this.summary !== null) this.#options.events.logged('notice', 'Reconnected.');
       failures = 0;
-      next = await this.#use(opened.value);
+      next = await this.#use(this.#observe(opened.value));
       if (next === null && !this.#stopped) await this.#pause.wait(200);
     }
     next?.close();
@@ -440,7 +392,8 @@ export class RemoteHost {
       this.foreign = found.foreign;
       if (found.version === null) return await this.#watch(ssh, lost);
       this.#stopWatching();
-      if (this.lab && (await this.#upgradeLab(ssh, found.version))) return;
+      const show = (doing: string, fraction: number): void => this.#setAgent({ kind: 'installing', doing, fraction });
+      if (this.lab && (await upgradeLabAgent(ssh, found.version, this.#options.bundleDirectory, show))) return;
       await this.#listen(ssh);
       await this.#pause.wait(300);
     } catch (error) {
@@ -485,17 +438,6 @@ export class RemoteHost {
     this.adoptedNode = this.adopted && adoptedNode(inspection);
     if (this.adopted !== null) this.#options.events.inspected(inspection);
     this.#noteNews(newsInObservation(inspection.observation), wasAnswering);
-  }
-
-  /** Upgrades the agent of a lab node to the bundled version. True when it did. */
-  async #upgradeLab(ssh: SshConnection, version: string): Promise<boolean> {
-    const bundled = await readManifest(this.#options.bundleDirectory).catch(() => null);
-    if (bundled === null || bundled.version === version) return false;
-    const done = await bootstrapAgent(ssh, this.#options.bundleDirectory, (doing, fraction) =>
-      this.#setAgent({ kind: 'installing', doing, fraction }),
-    );
-    if (!done.ok) throw new Error(done.error);
-    return true;
   }
 
   async #listen(ssh: SshConnection): Promise<void> {
@@ -565,12 +507,18 @@ export class RemoteHost {
     );
   }
 
-  #logInAgain(): ReturnType<typeof openConnection> {
+  #observe(connection: SshConnection): SshConnection {
+    return observeConnection(connection, (command) => this.#options.events.sent?.(command) ?? null);
+  }
+
+  /** Opens a second connection, which the caller closes. */
+  async logInAgain(): Promise<Login> {
     const show = (state: LoginState | null): void => {
       this.newLogin = state;
       this.#options.events.changed();
     };
-    return this.#connect(show, true).finally(() => show(null));
+    const opened = await this.#connect(show, true).finally(() => show(null));
+    return opened.ok ? ok(this.#observe(opened.value)) : opened;
   }
 
   connectOptions(): ConnectOptions {

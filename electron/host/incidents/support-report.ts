@@ -11,8 +11,13 @@ const PIECE_BYTES = 512 * 1024;
 const KEPT_MS = 600_000;
 const archives = new Map<string, Buffer>();
 
-export async function supportReport(fleet: Fleet, clusterId: string, sinceMs: number): Promise<CollectedReport> {
-  const { findings, members, name } = fleet.cluster(clusterId);
+export async function supportReport(
+  fleet: Fleet,
+  clusterId: string,
+  sinceMs: number,
+  capture: () => Promise<string>,
+): Promise<CollectedReport> {
+  const { adopted, findings, members, name } = fleet.cluster(clusterId);
   const id = randomBytes(12).toString('hex');
   const { archive, contents, fileName } = await collectReport({
     cluster: name,
@@ -24,6 +29,7 @@ export async function supportReport(fleet: Fleet, clusterId: string, sinceMs: nu
     conf: null,
     knownFindings: [...members.flatMap((member) => member.findings ?? []), ...findings],
     checkUp: () => checkCluster(fleet, clusterId),
+    ...(adopted !== null && { capture }),
   });
   const chunks: Uint8Array[] = [];
   for await (const chunk of archive()) chunks.push(chunk);

@@ -1,6 +1,7 @@
 /** Asks a cluster over SSH: one member after the other, until one answers. */
 import { within } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/result.ts';
+import { runReading } from '../command-scope.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import { HOST_SILENT } from './shell-session.ts';
 import { NODE_SHELL } from '../node-scripts/scripts.ts';
@@ -26,7 +27,7 @@ export async function askMembers<T>(
   let nothing: T | undefined;
   for (const member of members) {
     try {
-      const answer = read(await runOn(member, script, ANSWER_MS), member);
+      const answer = read(await runReading(() => runOn(member, script, ANSWER_MS)), member);
       if (answer !== null) return answer;
       nothing = answer;
     } catch (error) {

@@ -144,6 +144,6 @@ export class HostWatcher {
 }
 
 /** The texts of corosync.conf must stay as they are. Throws LimitExceeded for an observation that no real host gives. */
-function withoutControlCharacters({ diskConf, runningConf, sharedConf, ...rest }: Observation): Observation {
+export function withoutControlCharacters({ diskConf, runningConf, sharedConf, ...rest }: Observation): Observation {
   return { ...sanitized(rest), diskConf, runningConf, sharedConf };
 }

@@ -8,6 +8,7 @@ import {
   type Question,
 } from '../../../agent/health/readers/sections.ts';
 import { quote } from '../../../agent/shell-word.ts';
+import { runReading } from '../command-scope.ts';
 import { SESSION_SHELL } from '../node-scripts/scripts.ts';
 import type { Executed, OpenedCommand, SshConnection } from '../ssh/connection.ts';
 import { unlessSilent } from '../ssh/silence.ts';
@@ -75,7 +76,7 @@ export class ShellSession {
 
   /** `onQuorumChange`: Corosync has reported another membership, or has stopped. */
   static async open(ssh: Pick<SshConnection, 'open' | 'silence'>, onQuorumChange: () => void): Promise<ShellSession> {
-    const opening = ssh.open('exec sh');
+    const opening = runReading(() => ssh.open('exec sh'));
     const shell = await unlessSilent(ssh.silence, opening, HOST_SILENT).catch((error: unknown) => {
       opening.then((late) => late.close()).catch(() => undefined);
       throw error;

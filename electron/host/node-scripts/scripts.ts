@@ -9,6 +9,7 @@ const readScript = (name: string): string => readFileSync(join(import.meta.dirna
 export { TRIAL_DIRECTORY } from '../../../agent/health/observation/trial-state.ts';
 
 export const NODE_SHELL = readScript('node.sh');
+export const CAPTURE_SHELL = readScript('capture.sh');
 export const SESSION_SHELL = readScript('session.sh');
 export const STACK_SHELL = readScript('stack.sh');
 export const HEALTH_SHELL = readScript('health.sh');
@@ -43,3 +44,32 @@ export const TIMER_FILES: Readonly<Record<string, string>> = {
   unit: readScript('ringmaster-trial.service'),
   init: readScript('timer-init.sh'),
 };
+
+/** The libraries that commands begin with, by the names under which they are shown. One that contains others comes before them. */
+export const LIBRARIES: Readonly<Record<string, string>> = Object.fromEntries(
+  Object.entries({
+    ...TIMER_FILES,
+    'membership.sh': MEMBERSHIP_SHELL,
+    'crm-facts.sh': CRM_FACTS_SHELL,
+    'pcs.sh': PCS_SHELL,
+    'ssh-trust.sh': SSH_TRUST_SHELL,
+    'proxmox-database.sh': PROXMOX_DATABASE_SHELL,
+    'probe-tcp.sh': PROBE_TCP_SHELL,
+    'qdevice.sh': QDEVICE_SHELL,
+    'standalone.sh': STANDALONE_SHELL,
+    'separate.sh': SEPARATE_SHELL,
+    'network-facts.sh': NETWORK_FACTS_SHELL,
+    'network-probe.pl': NETWORK_PROBE_PERL,
+    'network-probe.py': NETWORK_PROBE_PYTHON,
+  }).sort(([, a], [, b]) => b.length - a.length),
+);
+
+/** Replaces the text of each library by a line that loads it. */
+export const abbreviateLibraries = (command: string): string =>
+  Object.entries(LIBRARIES)
+    .reduce((rest, [name, text]) => rest.replaceAll(text, () => `. ${name}\n`), command)
+    .replace(/^(\. \S+\n)\n/gm, '$1');
+
+/** The libraries that an abbreviated command loads. */
+export const listLibraries = (command: string): string[] =>
+  Object.keys(LIBRARIES).filter((name) => command.includes(`. ${name}\n`));

@@ -44,7 +44,8 @@ export function decodeCertificate(blob: Buffer): Certificate | null {
     // The id.
     reader.string();
     const principals = listNames(reader.string());
-    const [validFromMs, validUntilMs] = [reader.number(8) * 1000, reader.number(8) * 1000];
+    const validFromMs = reader.number(8) * 1000;
+    const validUntilMs = reader.number(8) * 1000;
     const hasCriticalOptions = reader.string().length > 0;
     // The extensions and a reserved field.
     times(2, reader.string);

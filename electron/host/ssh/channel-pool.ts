@@ -28,7 +28,7 @@ export class ChannelPool {
   readonly #members = new Set<Member>();
   readonly #logInAgain: (() => Promise<Session | null>) | null;
   #freed = Promise.withResolvers<void>();
-  #adding: Promise<void> | null = null;
+  #isAdding = false;
   #state: 'open' | 'draining' | 'closed' = 'open';
 
   /** `logInAgain` is null where a login would need the user. It resolves to null when the login fails. */
@@ -119,10 +119,11 @@ export class ChannelPool {
 
   /** After a failed login the next one waits, because failed logins can get this computer banned. */
   #addConnection(): void {
-    if (this.#logInAgain === null || this.#members.size >= MAX_CONNECTIONS) return;
-    this.#adding ??= this.#logInAgain().then((session) => {
-      if (session === null) return void setTimeout(() => (this.#adding = null), IDLE_MS).unref();
-      this.#adding = null;
+    if (this.#logInAgain === null || this.#isAdding || this.#members.size >= MAX_CONNECTIONS) return;
+    this.#isAdding = true;
+    void this.#logInAgain().then((session) => {
+      if (session === null) return void setTimeout(() => (this.#isAdding = false), IDLE_MS).unref();
+      this.#isAdding = false;
       if (this.#state === 'closed') return session.end();
       const member: Member = { session, used: 0, limit: Infinity };
       this.#members.add(member);

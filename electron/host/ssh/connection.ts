@@ -34,7 +34,7 @@ export interface SshConnection {
    */
   terminal(size: TerminalSize, asRoot: boolean, program?: string): Promise<Terminal>;
   /** Wraps each call of the agent. A simulated host needs to know when somebody waits for it (demo/pace.ts). */
-  readonly duringCall?: <T>(call: () => Promise<T>) => Promise<T>;
+  readonly duringCall?: <T>(call: () => Promise<T>, name: string) => Promise<T>;
   /** Commands run as root through sudo. */
   readonly usesSudo: boolean;
   /** Its login took a one-time code or a hardware key. */

@@ -16,8 +16,10 @@ const withLength = (number: Buffer, bytes: number): Buffer =>
 
 /** Null for an algorithm that is not supported. SHA-1 is among them, as in the default of CASignatureAlgorithms. */
 function isSignedByAuthority({ authority, signature, signed }: Certificate): boolean | null {
-  const [key, proof] = [fieldsOf(authority), fieldsOf(signature)];
-  const [keyType, algorithm] = [key.string().toString(), proof.string().toString()];
+  const key = fieldsOf(authority);
+  const proof = fieldsOf(signature);
+  const keyType = key.string().toString();
+  const algorithm = proof.string().toString();
   const encode = (bytes: Buffer): string => bytes.toString('base64url');
   const check = (hash: string | null, jwk: JsonWebKey, bytes: Buffer): boolean =>
     verify(hash, signed, { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' }, bytes);

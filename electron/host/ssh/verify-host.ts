@@ -36,7 +36,8 @@ export async function verifyHost(
 ): Promise<ConnectFailure | null> {
   // The files are read now, because the key may have been added while the connection waited for the host to start.
   const files = readKnownHosts([...appFiles, ...target.knownHostsFiles]);
-  const [label, route] = [serverLabel(target), routeLabel(target)];
+  const label = serverLabel(target);
+  const route = routeLabel(target);
   const certificate = decodeCertificate(presented);
   const key = certificate?.key ?? presented;
   const shown = { server: label, keyType: keyTypeOf(key), fingerprint: fingerprintOf(key) };

@@ -42,6 +42,7 @@ test('the first screen offers an existing cluster first, and no page that would 
   await view.screenshot('look/welcome');
   assert.deepEqual(await page.locator('.welcome strong').allInnerTexts(), [
     'Connect to Proxmox VE or Pacemaker',
+    'Review without access',
     'Open a corosync.conf',
     'Try the demo',
     'Build a new cluster.',

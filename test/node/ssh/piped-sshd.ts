@@ -30,7 +30,8 @@ export interface PipedSshd {
 export async function startPipedSshd(configFile: string): Promise<PipedSshd> {
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 });
   const open = new Map<Socket, ChildProcess>();
-  let [log, count] = ['', 0];
+  let log = '';
+  let count = 0;
   const ignore = (): void => undefined;
   const server = createServer({ noDelay: true }, (socket) => {
     const child = spawn(SSHD, ['-i', '-e', '-f', configFile]);

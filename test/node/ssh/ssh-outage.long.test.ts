@@ -64,7 +64,8 @@ describe('an SSH connection under strain', { skip: whyNoOpenSsh, concurrency: tr
       const server = await serve(context);
       const settings = [`ServerAliveInterval ${interval}`, `ServerAliveCountMax ${countMax}`];
       const connection = await connect(context, server, settings.join('\n'));
-      const [ofApp, ofSsh] = [`app${server.port}`, `ssh${server.port}`];
+      const ofApp = `app${server.port}`;
+      const ofSsh = `ssh${server.port}`;
       const app = connection.exec(waitFor(ofApp)).then(
         ({ stdout }) => stdout,
         () => '',

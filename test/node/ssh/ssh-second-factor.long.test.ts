@@ -14,6 +14,11 @@ import type { ConnectionState, HostAddress } from '../../../electron/host/api.ts
 import { Fleet } from '../../../electron/host/fleet/fleet.ts';
 import { HardwareAgent, hardwareKey } from './hardware-agent.ts';
 import { passwordOf, SudoHost, whyNoSudoHost } from '../sudo-host.ts';
+import {
+  proveNewConnection,
+  throughNewConnection,
+  whyNoNewLogin,
+} from '../../../electron/host/fleet/new-connection.ts';
 
 const missing =
   whyNoSudoHost === false
@@ -191,7 +196,7 @@ describe('a login with a second factor', { skip }, () => {
     await logIn(1);
     ids.push(add('gate'));
     await isRoot(ids[2] ?? '');
-    assert.equal(await fleet.host(ids[0] ?? '').whyNoNewLogin(), null);
+    assert.equal(await whyNoNewLogin(fleet.host(ids[0] ?? '')), null);
     assert.equal(connections, 1);
     // The connection breaks while nobody is there, and the login that follows runs out.
     cut();
@@ -209,10 +214,10 @@ describe('a login with a second factor', { skip }, () => {
     await answer(id, 'code', nextCode('gate'));
     await isRoot(id);
     const link = fleet.host(id);
-    await link.proveNewConnection();
+    await proveNewConnection(link);
     assert.equal(connections, 2);
     // This server has no agent, so the call fails after its login.
-    const failure = link.throughNewConnection((client) => client.hello()).then(String, String);
+    const failure = throughNewConnection(link, (client) => client.hello()).then(String, String);
     assert.ok(await until(() => link.newLogin?.kind === 'needs-credentials', 30_000));
     const [{ newLogin, connection } = assert.fail()] = fleet.hosts();
     assert.ok(newLogin?.kind === 'needs-credentials' && connection.kind === 'connected');
@@ -220,7 +225,7 @@ describe('a login with a second factor', { skip }, () => {
     assert.doesNotMatch(await failure, /does not accept new connections/);
     assert.deepEqual([link.newLogin, connections], [null, 3]);
     isShut = true;
-    await assert.rejects(link.proveNewConnection(), /does not accept new connections/);
+    await assert.rejects(proveNewConnection(link), /does not accept new connections/);
   });
 
   for (const [name, key] of Object.entries({ Ed25519: edwards, ECDSA: ecdsa })) {

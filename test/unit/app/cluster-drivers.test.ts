@@ -5,6 +5,7 @@ import { callsOf } from '../../../electron/host/agent/agent-calls.ts';
 import type { BackendApi, ClusterState, ClusterType } from '../../../electron/host/api.ts';
 import type { CallContext } from '../../../electron/host/calls/call.ts';
 import { unguardedApi } from '../../../electron/host/calls/guarded-api.ts';
+import { OpenCaptures } from '../../../electron/host/captures/open-captures.ts';
 import { capabilitiesOf } from '../../../electron/host/drivers/capabilities.ts';
 import type { Features } from '../../../electron/host/drivers/driver.ts';
 import { driverOf } from '../../../electron/host/drivers/pick-driver.ts';
@@ -52,7 +53,7 @@ function apiOf(kind: Kind): BackendApi {
   type Fleet = CallContext['fleet'];
   const cluster = { ...kind, id: 'prod', name: 'prod' } as ReturnType<Fleet['cluster']>;
   const fleet: Partial<Fleet> = { cluster: () => cluster, clusters: () => [cluster], hosts: () => [] };
-  return unguardedApi({ fleet } as CallContext);
+  return unguardedApi({ fleet, captures: new OpenCaptures('', () => undefined) } as CallContext);
 }
 
 for (const [type, kind] of Object.entries(KINDS)) {

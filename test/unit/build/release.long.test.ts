@@ -45,7 +45,7 @@ test('actionlint accepts the workflows, and shellcheck their scripts', { skip: n
     execFileSync('micromamba', ['create', '-q', '-y', '-p', tools, '-c', 'conda-forge', 'actionlint', 'shellcheck']);
   const shellcheck = join(tools, 'bin', 'shellcheck');
   const workflows = globSync('.github/workflows/*.yml', { cwd: project });
-  assert.equal(workflows.length, 2);
+  assert.equal(workflows.length, 3);
   for (const [program, args] of [
     [join(tools, 'bin', 'actionlint'), ['-shellcheck', shellcheck, ...workflows]],
     [shellcheck, ['.github/self-test.sh']],

@@ -6,6 +6,7 @@ import { versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import { Procedure } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import type { ApplyConfRequest, ApplyPlan, ConfFile, NodeConf, OpenedConf } from '../../api.ts';
+import { runReading } from '../../command-scope.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import type { TrialBaseline, TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
@@ -24,7 +25,14 @@ import { applyOf } from './open-trial.ts';
 import { listNodeTimers } from './trial/dependent-timers.ts';
 import { preflightTrial } from './trial/preflight.ts';
 import { OTHER_TRIAL_CHECK } from './trial/trial-host.ts';
-import { ANOTHER_TRIAL_IS_OPEN, awaitConfirmation, HEALTH_STEP, runTrial, trialSteps } from './trial/trial.ts';
+import {
+  ANOTHER_TRIAL_IS_OPEN,
+  awaitConfirmation,
+  HEALTH_STEP,
+  runTrial,
+  trialSteps,
+  type TrialRequest,
+} from './trial/trial.ts';
 
 const ASK_MS = 20_000;
 
@@ -119,14 +127,15 @@ export async function planAdoptedConf(
   };
 }
 
-/** Puts the text on trial. Resolves when every node runs it; from then on each rolls back unless it is confirmed. */
-export async function applyAdopted(
+type SignedRequest = ApplyConfRequest & { readonly author: string };
+
+/** Plans again, and rejects unless that gives the plan which the user has seen. Changes nothing. */
+export async function prepareApply(
   fleet: Fleet,
   history: AdoptedHistory,
   clusterId: string,
-  request: ApplyConfRequest & { readonly author: string },
-  watch: { readonly onStep: (step: PlacedStep) => void; readonly signal: AbortSignal },
-): Promise<void> {
+  request: SignedRequest,
+): Promise<{ survey: Survey; trialRequest: TrialRequest }> {
   // The link test only warns, and the user has seen its result in the plan.
   const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request, { testsLinks: false });
   if (plan.method !== request.method)
@@ -135,19 +144,42 @@ export async function applyAdopted(
     throw new Error('corosync.conf has changed since the plan was created.');
   const renumbered = whyNotAnnounced(plan, request.version);
   if (renumbered !== null) throw new Error(renumbered);
-  const where = survey.nodes[0]?.name ?? survey.view.name;
   const disarm = request.disarmHa === true ? (fencing?.disarm ?? null) : null;
   const staysArmed = survey.manager === 'proxmox' && fencing !== null && disarm === null;
   const reset = staysArmed ? whyNotWhileArmed(survey, stepOf(survey, plan)) : null;
   if (reset !== null) throw new Error(reset);
-  const timers = request.raiseTimers === true ? listNodeTimers(survey, plan.text) : undefined;
+  const { author, confirmWithinMs } = request;
+  const listed = new Set(model(parse(plan.text)).nodelist.map(({ nodeId }) => nodeId));
+  const without = survey.nodes.filter(({ nodeId }) => !listed.has(nodeId)).map(({ nodeId }) => nodeId);
+  const trialRequest = {
+    plan,
+    author,
+    leader: hostname(),
+    confirmWithinMs,
+    without,
+    disarm,
+    staysArmed,
+    timers: request.raiseTimers === true ? listNodeTimers(survey, plan.text) : undefined,
+    comparesHealth: true,
+  };
+  return { survey, trialRequest };
+}
+
+/** Puts the text on trial. Resolves when every node runs it; from then on each rolls back unless it is confirmed. */
+export async function applyAdopted(
+  fleet: Fleet,
+  history: AdoptedHistory,
+  clusterId: string,
+  request: SignedRequest,
+  watch: { readonly onStep: (step: PlacedStep) => void; readonly signal: AbortSignal },
+): Promise<void> {
+  const { survey, trialRequest } = await runReading(() => prepareApply(fleet, history, clusterId, request));
+  const { author, confirmWithinMs, disarm, plan, timers } = trialRequest;
+  const where = survey.nodes[0]?.name ?? survey.view.name;
   const procedure = new Procedure([...trialSteps(survey, plan, disarm, timers), HEALTH_STEP], {
     onStep: (step) => watch.onStep({ ...step, where }),
     signal: watch.signal,
   });
-  const { author, confirmWithinMs } = request;
-  const listed = new Set(model(parse(plan.text)).nodelist.map(({ nodeId }) => nodeId));
-  const without = survey.nodes.filter(({ nodeId }) => !listed.has(nodeId)).map(({ nodeId }) => nodeId);
   const texts = { before: survey.present, after: plan.text };
   const begun: string[] = [];
   const onArmed = (meta: TrialMeta, baseline: TrialBaseline): void => {
@@ -156,23 +188,7 @@ export async function applyAdopted(
   };
   const startedMs = Date.now();
   try {
-    const trial = await runTrial(
-      survey,
-      {
-        plan,
-        author,
-        leader: hostname(),
-        confirmWithinMs,
-        without,
-        disarm,
-        staysArmed,
-        timers,
-        onArmed,
-        comparesHealth: true,
-      },
-      procedure,
-      watch.signal,
-    );
+    const trial = await runTrial(survey, { ...trialRequest, onArmed }, procedure, watch.signal);
     await awaitConfirmation(trial);
     await Promise.all(survey.nodes.map(({ link }) => link.inspect().catch(() => null)));
   } catch (error) {

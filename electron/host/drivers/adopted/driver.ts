@@ -6,7 +6,7 @@ import { author } from '../../author.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { openAdopted } from './apply.ts';
 import { confirmAdopted, readApplyHealth, rollBackAdopted } from './open-trial.ts';
-import { applyConf, planConf } from './operations.ts';
+import { applyConf, planApplyCommands, planConf } from './operations.ts';
 
 export const adoptedDriver: Omit<ClusterDriver, 'askBeforeStop' | 'expectVotes' | 'haState' | 'standby' | 'type'> = {
   traits: {
@@ -25,6 +25,7 @@ export const adoptedDriver: Omit<ClusterDriver, 'askBeforeStop' | 'expectVotes' 
 
   openConf: openAdopted,
   planConf,
+  planApplyCommands,
   applyConf,
   confirmConf: (context, clusterId, acceptedLosses) => confirmAdopted(context, clusterId, author(), acceptedLosses),
   rollBackConf: (context, clusterId) => rollBackAdopted(context, clusterId, author()),

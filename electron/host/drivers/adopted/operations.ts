@@ -1,13 +1,15 @@
 /** The procedures on an adopted cluster, as operations with live steps where they take time. */
 import { quorumRisk } from '../../../../agent/conf/watchdogs/quorum-risk.ts';
-import type { ApplyConfRequest, ConfPlan } from '../../api.ts';
+import type { ApplyConfRequest, ConfPlan, PlannedCommands } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver, DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial } from '../follow-trial.ts';
-import { applyAdopted, planAdoptedConf } from './apply.ts';
+import { applyAdopted, planAdoptedConf, prepareApply } from './apply.ts';
 import { stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { surveyCluster } from './survey.ts';
 import { planTimers } from './trial/dependent-timers.ts';
+import { rehearseTrial } from './trial/rehearsal.ts';
+import { describeRehearsal } from './trial/trial-commands.ts';
 import { until } from './wait.ts';
 
 export async function planConf(
@@ -26,6 +28,15 @@ export async function planConf(
   // A disarmed HA recovers no failed node, so a change that cannot cut the ring is safer without that.
   const needsDisarm = ha.canDisarm && quorumRisk(survey.status, step) !== null;
   return { ...planned, ha: { ...ha, needsDisarm, ...(armed !== null && { refusalWhileArmed: armed }) } };
+}
+
+export async function planApplyCommands(
+  { fleet, history }: DriverContext,
+  clusterId: string,
+  request: ApplyConfRequest,
+): Promise<PlannedCommands> {
+  const { survey, trialRequest } = await prepareApply(fleet, history, clusterId, { ...request, author: author() });
+  return describeRehearsal(survey.view.name, trialRequest.plan.version, await rehearseTrial(survey, trialRequest));
 }
 
 export function applyConf(context: DriverContext, clusterId: string, request: ApplyConfRequest): string {

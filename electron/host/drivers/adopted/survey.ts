@@ -20,6 +20,8 @@ export interface SurveyedNode {
   readonly link: RemoteHost;
   readonly facts: Inspection;
   readonly host: TrialHost;
+  /** Only in a rehearsal (trial/rehearsal.ts), where no change takes place that a wait could see. */
+  readonly rehearseWait?: () => Promise<null>;
 }
 
 export interface Survey {

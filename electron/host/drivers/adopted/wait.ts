@@ -13,12 +13,13 @@ const POLL_MS = 400;
 export const pollDelayMs = (waitedMs: number): number => Math.min(5000, Math.max(POLL_MS, waitedMs / 10));
 
 /** Looks at all nodes at once; null, or the first thing that is missing. */
-export async function firstMissing<Node extends Pick<SurveyedNode, 'link' | 'name'>>(
+export async function firstMissing<Node extends Pick<SurveyedNode, 'link' | 'name' | 'rehearseWait'>>(
   nodes: readonly Node[],
   missing: (node: Node, facts: Inspection, status: EngineStatus) => string | null,
 ): Promise<string | null> {
   const found = await Promise.all(
     nodes.map(async (node) => {
+      if (node.rehearseWait !== undefined) return node.rehearseWait();
       const facts = await node.link.inspect();
       const status = facts?.status ?? null;
       return facts === null || status === null ? `${node.name} is not responding` : missing(node, facts, status);

@@ -9,6 +9,7 @@ import { askForecast } from '../../inspect/ask-forecast.ts';
 import type { ClusterDriver, HostFiles } from '../driver.ts';
 import { hostOfNode } from '../guest-operation.ts';
 import { join, preflightJoin } from './add-nodes.ts';
+import { planApplyCommands } from './apply-commands.ts';
 import { backupJobs, changeBackupJob } from './backup-jobs.ts';
 import { changeGuests } from './change-guests.ts';
 import { applyConf, applyHealth, confirmConf, openConf, planConf, rollBackConf, startEmergencyConf } from './conf.ts';
@@ -45,6 +46,7 @@ export const agentDriver: ClusterDriver = {
 
   openConf,
   planConf,
+  planApplyCommands,
   applyConf,
   confirmConf,
   rollBackConf,

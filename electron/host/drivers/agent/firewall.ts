@@ -7,6 +7,7 @@ import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { DriverContext } from '../driver.ts';
 import { FIREWALL_ON_TRIAL } from '../follow-trial.ts';
 import { cancellable, memberOf } from './members.ts';
+import { proveNewConnection, throughNewConnection } from '../../fleet/new-connection.ts';
 
 /** Nodes to which the app connects at the same time. */
 const AT_ONCE = 8;
@@ -87,10 +88,10 @@ export async function confirmFirewall(context: DriverContext, clusterId: string)
   const { fleet } = context;
   const hosts = fleet.reachableMembers(clusterId);
   for (let from = 0; from < hosts.length; from += AT_ONCE)
-    await Promise.all(hosts.slice(from, from + AT_ONCE).map((host) => host.proveNewConnection()));
+    await Promise.all(hosts.slice(from, from + AT_ONCE).map(proveNewConnection));
   for (const host of hosts) {
     try {
-      return await host.throughNewConnection((agent) => agent.confirmFirewall(author()));
+      return await throughNewConnection(host, (agent) => agent.confirmFirewall(author()));
     } catch (error) {
       // When the app reaches the nodes through one of them, only that node gets a connection from outside.
       const { change } = await firewallOf(context, clusterId);

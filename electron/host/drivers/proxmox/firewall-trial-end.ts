@@ -7,6 +7,7 @@ import { onAll } from '../adopted/on-nodes.ts';
 import { confirmTrial } from '../adopted/trial/trial-end.ts';
 import type { TrialState } from '../../../../agent/health/observation/trial-state.ts';
 import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from '../adopted/trial/trial.ts';
+import { whyNoNewLogin } from '../../fleet/new-connection.ts';
 
 /** Nodes to which the app logs in at the same time. */
 const AT_ONCE = 8;
@@ -17,7 +18,7 @@ const ROLLBACK_WAIT_MS = 90_000;
 export async function logInAnew(nodes: readonly SurveyedNode[]): Promise<void> {
   for (let from = 0; from < nodes.length; from += AT_ONCE) {
     const tried = await Promise.all(
-      nodes.slice(from, from + AT_ONCE).map(async ({ link, name }) => ({ name, why: await link.whyNoNewLogin() })),
+      nodes.slice(from, from + AT_ONCE).map(async ({ link, name }) => ({ name, why: await whyNoNewLogin(link) })),
     );
     const shut = tried.filter(({ why }) => why !== null);
     // Only the first sentence: the advice after it is for a mistyped address.

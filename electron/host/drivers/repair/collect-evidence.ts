@@ -22,9 +22,11 @@ import { isMembershipChanging, matchNodes } from '../../../../agent/repair/membe
 import { SERVER_CERTIFICATES } from '../../../../agent/repair/qdevice-certificates.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';
+import { runReading } from '../../command-scope.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { listSshArguments } from '../../fleet/ssh-command.ts';
 import { dialectOf } from '../../../../agent/health/observation/versions.ts';
 import { readObservation, readSecrets } from '../../../../agent/inspect/observation/read-observation.ts';
 import { DISARM_COMMANDS } from '../adopted/disarm.ts';
@@ -41,14 +43,19 @@ const PROBE_MS = 10_000;
 /** Twice the time that Corosync takes by default to drop a node. */
 const MEMBERSHIP_MS = 15_000;
 
-async function ask({ ssh }: RemoteHost, questions: readonly Question[]): Promise<Answers> {
+async function ask({ capture, ssh }: RemoteHost, questions: readonly Question[]): Promise<Answers> {
+  if (capture !== null) {
+    const cib = questions.some(({ name }) => name === 'whole-cib') && capture.answers('observation').get('cib');
+    return new Map([...capture.answers('repair', questions), ...(cib ? [['whole-cib', cib] as const] : [])]);
+  }
   const mark = `=${randomBytes(12).toString('hex')}=`;
-  const asking = ssh?.exec(askScript(questions, mark, QUESTION_S)).catch(() => null) ?? Promise.resolve(null);
+  const asking = runReading(() => ssh?.exec(askScript(questions, mark, QUESTION_S)).catch(() => null));
   return readSections((await withinOr(asking, ALL_MS, null))?.stdout ?? '', mark);
 }
 
-async function responds({ ssh }: RemoteHost): Promise<boolean> {
-  const probing = ssh?.exec('true').catch(() => null) ?? Promise.resolve(null);
+async function responds({ capture, ssh }: RemoteHost): Promise<boolean> {
+  if (capture !== null) return capture.failure === null;
+  const probing = runReading(() => ssh?.exec('true').catch(() => null) ?? null);
   return (await withinOr(probing, PROBE_MS, null)) !== null;
 }
 
@@ -61,14 +68,7 @@ async function addSharedConf(node: NodeEvidence, { client }: RemoteHost): Promis
 }
 
 function describeLogin({ entry, id, ssh }: RemoteHost): Omit<HostLogin, 'hasSystemd'> {
-  const { address, identityFile, jump = '', port, user } = entry;
-  const sshArguments = [
-    ...(port === 22 ? [] : ['-p', `${port}`]),
-    ...(identityFile === null ? [] : ['-i', identityFile]),
-    ...(jump === '' ? [] : ['-J', jump]),
-    user === '' ? address : `${user}@${address}`,
-  ];
-  return { hostId: id, sshArguments, needsSudo: ssh?.usesSudo === true };
+  return { hostId: id, sshArguments: listSshArguments(entry), needsSudo: ssh?.usesSudo === true };
 }
 
 /** A host whose file is empty or missing belongs to no cluster by its own report, so it is also found by its name. */
@@ -218,7 +218,7 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
       }),
     );
   };
-  await until(isSettled, MEMBERSHIP_MS, 1000);
+  await until(isSettled, hosts[0]?.capture ? 0 : MEMBERSHIP_MS, 1000);
   const stopped = listStoppedLabNodes(fleet, view);
   const isUp = (host: RemoteHost): boolean =>
     !hosts.includes(host) && (probed.flat().includes(host) || isHostUp(host.connection));
@@ -236,6 +236,7 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     ),
     qnetd: null,
     disarming: kind === 'proxmox' ? describeDisarming(hosts) : null,
+    ...(hosts[0]?.capture && { isCaptured: true }),
     hasOpenTrial: view.apply !== null && view.trial?.phase !== 'stalled',
   };
   const texts = listTexts(partial, draft);

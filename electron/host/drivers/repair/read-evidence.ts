@@ -4,7 +4,7 @@ import { readAddresses } from '../../../../agent/health/readers/machine-question
 import { runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
 import { NO_FILE, textOf, type Answers } from '../../../../agent/health/readers/sections.ts';
 import { UNITS } from '../../../../agent/repair/commands.ts';
-import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
+import { HIDDEN_KEY, hideInlineKey } from '../../../../agent/conf/inline-key.ts';
 import { runsDaemonOf } from '../../../../agent/health/baseline/from-observation.ts';
 import type { EngineStatus } from '../../../../agent/health/observation/engine-status.ts';
 import { listGaps, type Inspection } from '../../../../agent/health/observation/inspection.ts';
@@ -140,8 +140,10 @@ function readKey(answers: Answers, { clockMs, runsForS }: Inspection): NodeEvide
 }
 
 /** Gives the same digest as sha256sum of the output of `formatReadKeyCommand`. */
-function digestInlineKey(conf: string): string | null {
-  const key = [...conf.matchAll(/^[ \t]*key[ \t]*:[ \t]*(\S+)/gm)].at(-1)?.[1];
+function digestInlineKey({ conf, keyDigest }: Inspection): string | null {
+  const key = [...(conf ?? '').matchAll(/^[ \t]*key[ \t]*:[ \t]*(\S+)/gm)].at(-1)?.[1];
+  // A capture has only the digest.
+  if (key === HIDDEN_KEY) return keyDigest;
   return key === undefined ? null : hash('sha256', `${key}\n`).slice(0, 12);
 }
 
@@ -230,7 +232,7 @@ export function readEvidence(
     ),
     hostsFile: textOf(answers, 'hosts') ?? '',
     key: readKey(answers, facts),
-    inlineKeyDigest: digestInlineKey(facts.conf ?? ''),
+    inlineKeyDigest: digestInlineKey(facts),
     isLocalMode: pve?.isLocalMode === true,
     mountPointFiles: linesOf(textOf(answers, 'mount-point') ?? '').map(visibleText),
     isCorosyncSilent: report === null && engine.state === 'unreadable',

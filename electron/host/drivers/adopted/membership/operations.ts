@@ -4,6 +4,7 @@ import { hasOrHave } from '../../../../../agent/counted.ts';
 import type { JoinPreflight, OperationKind, PlanAnswers, ProcedurePlan } from '../../../api.ts';
 import type { JoinAddresses, RemovalPlan, WitnessPlan } from '../../../api.ts';
 import { author } from '../../../author.ts';
+import { runReading } from '../../../command-scope.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import type { DriverContext, Method } from '../../driver.ts';
@@ -63,7 +64,7 @@ export function startProcedure(
     async ({ addToResult, signal, step }) => {
       const members = clusterId === undefined ? [] : fleet.adoptedMembers(clusterId);
       const hosts = new Set([...members, ...hostIds.map((id) => fleet.host(id))]);
-      const { run } = await prepare();
+      const { run } = await runReading(prepare);
       try {
         await run({ onStep: step, signal, author: author(), onOutcome: addToResult }, answers);
       } finally {

@@ -24,6 +24,7 @@ import {
 import type { Action } from '../../../../../agent/rolling/steps.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { ClusterMember } from '../../../api.ts';
+import { runReading } from '../../../command-scope.ts';
 import { checkCluster } from '../../../fleet/check-cluster.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../../../fleet/remote-host.ts';
@@ -101,7 +102,7 @@ export class AdoptedEdge implements RollingEdge {
     try {
       const questions = [...nodeQuestions(led), ...this.#workloads.questions(name)];
       const mark = `=${randomBytes(12).toString('hex')}=`;
-      const printed = await this.#run(name, askScript(questions, mark, QUESTION_S), LOOK_MS);
+      const printed = await runReading(() => this.#run(name, askScript(questions, mark, QUESTION_S), LOOK_MS));
       if ((await this.#host(name).inspect()) === null) return err(`Corosync is not installed on ${name}.`);
       return readNode(name, readSections(printed, mark), questions);
     } catch (error) {

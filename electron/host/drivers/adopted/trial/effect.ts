@@ -6,6 +6,7 @@ import type { Say } from '../../../../../agent/procedure.ts';
 import { effectiveTimers, model, parse } from '../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import type { Inspection } from '../../../../../agent/health/observation/inspection.ts';
+import { runReading } from '../../../command-scope.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { SurveyedNode } from '../survey.ts';
 import { firstMissing, RolledBack, until } from '../wait.ts';
@@ -20,7 +21,7 @@ const RESTART_MS = 45_000;
 const PACEMAKER_MS = 120_000;
 const ASK_MS = 20_000;
 
-const DC_SCRIPT = `${STACK_SHELL}\n! is_dc || echo dc`;
+export const DC_SCRIPT = `${STACK_SHELL}\n! is_dc || echo dc`;
 
 const effectMs = ({ baseline, meta }: RunningTrial): number =>
   evidenceTimeouts(baseline.before, baseline.after).membershipMs + (meta.method === 'reload' ? RELOAD_MS : RESTART_MS);
@@ -76,7 +77,7 @@ async function restartTogether(trial: RunningTrial, say: Say): Promise<void> {
 /** The DC stops last, because an election among stopping nodes can stall for two minutes (election-timeout). */
 async function stopPacemaker({ meta, nodes }: RunningTrial, say: Say): Promise<void> {
   const running = nodes.filter(({ facts }) => facts.running.pacemaker);
-  const answers = await Promise.all(running.map(({ host }) => host.shell(DC_SCRIPT, ASK_MS)));
+  const answers = await runReading(() => Promise.all(running.map(({ host }) => host.shell(DC_SCRIPT, ASK_MS))));
   const dcs = running.filter((_, index) => answers[index] === 'dc');
   const others = nodes.filter((node) => !dcs.includes(node));
   for (const group of [others, dcs]) {

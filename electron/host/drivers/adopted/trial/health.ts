@@ -21,6 +21,7 @@ import { lacksTree, type Inspection } from '../../../../../agent/health/observat
 import { guestName } from '../../../../../agent/rolling/facts.ts';
 import { askMembers, type Member } from '../../../inspect/ask-members.ts';
 import { isFinished } from '../../../../../agent/health/observation/trial-state.ts';
+import { runReading } from '../../../command-scope.ts';
 import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { LIST_GUESTS, readResources } from '../../proxmox/guests.ts';
 import type { SurveyedNode } from '../survey.ts';
@@ -47,10 +48,12 @@ const ASK_MS = 30_000;
 
 /** `nodes` have just been inspected. One that fails to answer now is missing from the snapshot. */
 export async function takeSnapshot(nodes: readonly SurveyedNode[], request: HealthRequest): Promise<ClusterSnapshot> {
-  const [answers, workloads] = await Promise.all([
-    Promise.all(nodes.map((node) => askNode(node, nodes, request).catch(() => null))),
-    askWorkloads(nodes),
-  ]);
+  const [answers, workloads] = await runReading(() =>
+    Promise.all([
+      Promise.all(nodes.map((node) => askNode(node, nodes, request).catch(() => null))),
+      askWorkloads(nodes),
+    ]),
+  );
   return { nodes: answers.filter((answer) => answer !== null), ...workloads };
 }
 

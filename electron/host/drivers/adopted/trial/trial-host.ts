@@ -8,6 +8,7 @@ import {
   type TrialBaseline,
   type TrialMeta,
 } from '../../../../../agent/health/observation/trial-state.ts';
+import { runReading } from '../../../command-scope.ts';
 import {
   FIREWALL_SHELL,
   HA_SHELL,
@@ -194,7 +195,8 @@ durable ${dir}/mtime.*`;
 
   /** On Proxmox VE: has pmxcfs put it into /etc/corosync here? */
   async hasLocal(digest: string): Promise<boolean> {
-    return (await this.#run(`${NODE_SHELL}\n[ "$(digest ${LOCAL_CONF})" = ${digest} ]`, STEP_MS)).code === 0;
+    const script = `${NODE_SHELL}\n[ "$(digest ${LOCAL_CONF})" = ${digest} ]`;
+    return (await runReading(() => this.#run(script, STEP_MS))).code === 0;
   }
 
   /** Runs a function of ha.sh with the settings of this change. */
@@ -240,7 +242,7 @@ ${NOT_ROLLED_BACK}`;
 
   /** The time that every wait for a starting Pacemaker must add for SBD_DELAY_START. */
   async sbdStartDelayMs(): Promise<number> {
-    return Number(await this.shell(`${STACK_SHELL}\nsbd_start_delay`, STEP_MS)) * 1000 || 0;
+    return Number(await runReading(() => this.shell(`${STACK_SHELL}\nsbd_start_delay`, STEP_MS))) * 1000 || 0;
   }
 
   /** Waits until the node has the QDevice vote, and Pacemaker has taken it back, where that was so before the trial. */

@@ -50,6 +50,8 @@ export interface TrialRequest {
   readonly timers?: ReadonlyMap<number, NodeTimers> | undefined;
   /** Ends with the step HEALTH_STEP. A join or a removal checks its own result. */
   readonly comparesHealth?: boolean;
+  /** Recorded before, by `takeBaseline`. */
+  readonly baseline?: TrialBaseline;
   /** Every node is armed, and nothing is changed yet. */
   readonly onArmed?: (meta: TrialMeta, baseline: TrialBaseline) => void;
 }
@@ -122,7 +124,7 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
     nodes: nodes.map(({ nodeId }) => nodeId),
     disarmed: disarm !== null,
   };
-  const baseline = await takeBaseline(survey, nodes, plan, disarm !== null);
+  const baseline = request.baseline ?? (await takeBaseline(survey, nodes, plan, disarm !== null));
   const settings = new Map<number, TimerSettings>();
   const trial: RunningTrial = { meta, nodes, settings, baseline, survey, quorumComesLater };
   const results = await Promise.allSettled(
@@ -167,7 +169,7 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
   throw new Error(failed.join('; '));
 }
 
-async function takeBaseline(
+export async function takeBaseline(
   { running: before }: Survey,
   nodes: readonly SurveyedNode[],
   { text: after }: ApplyPlan,

@@ -1,0 +1,116 @@
+/**
+ * Writes the collector as one shell script that an administrator can read and run. It has the questions of the observation, the health
+ * check, the editor's host checks and the repair, unchanged. Only the names and addresses in them are read on the node. Pure.
+ */
+import { machineScript, STORAGE_SCRIPT } from '../../../agent/conf/index.ts';
+import { HIDE_KEY_SED } from '../../../agent/conf/inline-key.ts';
+import type { Question } from '../../../agent/health/readers/sections.ts';
+import { QUESTION_S } from '../../../agent/inspect/checkup/ask-node.ts';
+import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
+import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/inspect/observation/questions.ts';
+import { CAPTURE_HEADER } from '../../../agent/support-report/capture-format.ts';
+import packageFile from '../../../package.json' with { type: 'json' };
+import { listNetworkQuestions } from '../drivers/repair/network-questions.ts';
+import { listLookupQuestions, listStateQuestions } from '../drivers/repair/questions.ts';
+import { CAPTURE_VERSION, type CaptureGroup } from '../inspect/capture-file.ts';
+import { CAPTURE_SHELL } from '../node-scripts/scripts.ts';
+
+const REPAIR_QUESTION_S = 20;
+
+/** The questions are built with these words in place of real values, which are then replaced by the variables of capture.sh. */
+const NAME = 'NODE_NAME';
+const PEER = 'PEER_ADDRESS';
+const LINK = 'LINK_ADDRESSES';
+const QNETD = { host: 'QNETD_HOST', port: 99_999 };
+const KEY_FILE = 'KEY_FILE';
+
+const withVariables = (command: string): string =>
+  command
+    .replace(new RegExp(`^(\\w+) ${NAME} &$`, 'm'), 'for name in $names; do $1 "$name" & done')
+    .replace(`=${PEER}`, '=${first_peer:-localhost}')
+    .replace(
+      `for link in ${LINK}`,
+      'for link in "$link0" "$link1" "$link2" "$link3" "$link4" "$link5" "$link6" "$link7"',
+    )
+    .replace(new RegExp(`\\b${NAME}(?: ${NAME}| ${PEER})*`, 'g'), '$names')
+    .replaceAll(PEER, '$peers')
+    .replaceAll(LINK, '$addresses')
+    .replace(`${QNETD.host} ${QNETD.port}`, '"${qnetd_host:?}" "$qnetd_port"')
+    .replace(KEY_FILE, '"$key_file"')
+    .replace(/"\$RINGMASTER_ROOT"(?=[/"])|\$RINGMASTER_ROOT(?=[/$])/g, '');
+
+function listCheckQuestions(): Question[] {
+  const node = { nodeId: 1, name: NAME, addresses: [] };
+  const peer = { nodeId: 2, name: NAME, addresses: [{ link: 0, address: PEER }] };
+  const questions = questionsFor({ node, members: [node, peer], hasAgent: false, usesCorosync: true });
+  // sshd prints all its settings, and the health check needs those on forwarding only.
+  return questions.map((question) => ({
+    ...question,
+    command: question.command.replace(/^sshd -T .*/m, "$& | grep -E 'forwarding|permitopen'"),
+  }));
+}
+
+function listRepairQuestions(): Question[] {
+  const all = [
+    ...(['proxmox', 'pacemaker'] as const).flatMap((kind) => listStateQuestions({ kind, dialect: 'corosync3' })),
+    ...listLookupQuestions({ keyFile: KEY_FILE, names: [NAME], silentAddresses: [PEER], qnetd: QNETD }),
+    ...listNetworkQuestions([[LINK]]),
+  ];
+  // The whole CIB has passwords, so the repair gets that of the observation.
+  return [...new Map(all.map((question) => [question.name, question])).values()]
+    .filter(({ name }) => name !== 'whole-cib')
+    .map((question) =>
+      question.name === 'check'
+        ? { ...question, command: `corosync -v | grep -q "version '[3-9]" || exit 127\n${question.command}` }
+        : question,
+    );
+}
+
+function formatGroup(group: CaptureGroup, title: string, questions: readonly Question[], defaultS: number): string {
+  const lines = questions.map(({ command, name, seconds = defaultS }) => {
+    const text = withVariables(command);
+    const call = `ask ${group}/${name} ${seconds}`;
+    return /['\n]/.test(text) ? `${call} <<'END'\n${text}\nEND\n` : `${call} '${text}'`;
+  });
+  return `\n#### ${title}\n\n${lines.join('\n')}\n`;
+}
+
+const INTRODUCTION = `#!/bin/sh
+# Collects the state of a cluster node for Ringmaster ${packageFile.version}. Run it as root on each node, at about the same time:
+#
+#     sh ringmaster-capture.sh > "$(uname -n).capture"
+#
+# Then drop the files on the Ringmaster window.
+#
+# It changes nothing. On Proxmox VE it reads config.db from a copy in a temporary directory, which it removes.
+# It sends nothing but name lookups, pings and ARP probes for the addresses in corosync.conf, and TCP probes of SSH and the QDevice.
+# The output is plain text. It has names, addresses, corosync.conf, resource names, firewall rules and the last Corosync log lines.
+# It has no keys and no passwords: see hide_secrets.`;
+
+/** The order is that of the live app, where a question that hangs in /etc/pve must not disturb the observation. */
+// shellcheck skip: It is assembled from scripts that are checked on their own. capture-script.test.ts runs it.
+export function formatCaptureScript(): string {
+  const machine = { name: 'facts', command: `${machineScript([NAME])}\n${STORAGE_SCRIPT}` };
+  const again = [...CLOCK_QUESTIONS, ...pickQuestions('now', 'guests', 'monitor')];
+  return `${INTRODUCTION}
+
+${CAPTURE_SHELL.replace(/^(?:#.*\n)+\n*/, '').replace('HIDE_KEY_SED', () => HIDE_KEY_SED)}
+collect() {
+echo "${CAPTURE_HEADER} ${CAPTURE_VERSION} $mark"
+ask capture/hostname 4 'uname -n'
+ask capture/start 4 'date +%s'
+ask capture/agent 4 '[ ! -e /var/lib/ringmaster/current ] || echo installed'
+${[
+  formatGroup('observation', 'The cluster as this node sees it', [...CLOCK_QUESTIONS, ...QUESTIONS], QUESTION_S),
+  formatGroup('machine', 'Host checks of the editor', [machine], QUESTION_S),
+  formatGroup('check', 'Health check', listCheckQuestions(), QUESTION_S),
+  formatGroup('repair', 'Evidence for a repair', listRepairQuestions(), REPAIR_QUESTION_S),
+  formatGroup('again', 'A second reading, which shows what lasts', again, QUESTION_S),
+].join('')}
+ask capture/end 4 'date +%s'
+echo "$mark done"
+}
+
+collect </dev/null | hide_secrets
+`;
+}

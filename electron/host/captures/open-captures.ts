@@ -1,0 +1,186 @@
+/** The captures that are open. They are kept in memory only. Each has its own fleet, which the code for live clusters reads. */
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { listed } from '../../../agent/conf/named-node.ts';
+import { messageOf } from '../../../agent/result.ts';
+import type { BackendApi, Capabilities, CaptureFile, CaptureView, ClusterView, ProcedureId } from '../api.ts';
+import { capabilitiesOf } from '../drivers/capabilities.ts';
+import { driverOf } from '../drivers/pick-driver.ts';
+import { CapturedHost, NOT_IN_CAPTURE } from '../fleet/captured-host.ts';
+import { checkCluster } from '../fleet/check-cluster.ts';
+import { Checkups } from '../fleet/checkups.ts';
+import { withCheckup } from '../fleet/cluster-view.ts';
+import { Fleet } from '../fleet/fleet.ts';
+import { parseCaptureFiles, type NodeCapture } from '../inspect/capture-file.ts';
+
+const MAX_OPEN = 8;
+const MAX_NODES = 64;
+const READ_ONLY = 'This is a capture, so nothing can be changed.';
+
+/** renderer/routing/address.ts knows this form too. */
+const CAPTURE_ID = /^capture-[0-9a-f]{6}(?=:)/;
+
+/** These calls are answered from the capture. All others on its hosts and clusters are refused. */
+const ANSWERED: ReadonlySet<keyof BackendApi> = new Set(['openConf', 'machines', 'checkUp', 'planRepair'] as const);
+
+interface Capture {
+  readonly id: string;
+  readonly nodes: readonly NodeCapture[];
+  readonly fleet: Fleet;
+  readonly checkups: Checkups;
+}
+
+function restrict(capabilities: Capabilities): Capabilities {
+  const procedures = Object.entries(capabilities.procedures).map(([id, procedure]) => {
+    const isKept = id === 'editConf' || id === 'repair' || procedure.unavailable?.isNeedless === true;
+    return [id, isKept ? procedure : { title: procedure.title, unavailable: { reason: NOT_IN_CAPTURE } }];
+  });
+  return {
+    ...capabilities,
+    procedures: Object.fromEntries(procedures) as Record<ProcedureId, Capabilities['procedures'][ProcedureId]>,
+    shareFiles: false,
+    changeWitness: false,
+    firewall: null,
+    listGuests: false,
+    listStorages: false,
+    rollingBy: null,
+  };
+}
+
+export class OpenCaptures {
+  readonly #open = new Map<string, Capture>();
+  readonly #settingsDirectory: string;
+  readonly #changed: () => void;
+
+  constructor(settingsDirectory: string, changed: () => void) {
+    this.#settingsDirectory = settingsDirectory;
+    this.#changed = changed;
+  }
+
+  /** Resolves to the id of the cluster. Rejects with an Error for the user, and then nothing has changed. */
+  async open(files: readonly CaptureFile[]): Promise<string> {
+    const parsed = parseCaptureFiles(files);
+    const repeated = [...Map.groupBy(parsed, ({ address, hostname }) => address ?? hostname)].filter(
+      ([, same]) => same.length > 1,
+    );
+    if (repeated.length > 0)
+      throw new Error(
+        `The files have more than one capture of ${listed(repeated.map(([name]) => name))}. Open one for each node.`,
+      );
+    let capture = this.#create(`capture-${randomBytes(3).toString('hex')}`, parsed);
+    const incomplete = [...this.#open.values()].findLast((open) => lacksNodes(open, capture));
+    if (incomplete !== undefined) {
+      release(capture);
+      capture = this.#create(incomplete.id, [...incomplete.nodes, ...parsed]);
+    }
+    const clusters = capture.fleet.clusters();
+    const [first] = clusters;
+    if (first === undefined || (incomplete === undefined && this.#open.size >= MAX_OPEN)) {
+      release(capture);
+      throw new Error(
+        first === undefined
+          ? `No cluster is configured on ${listed(parsed.map(({ hostname }) => hostname))}.`
+          : `${MAX_OPEN} captures are open. Close one first.`,
+      );
+    }
+    // A failed health check is shown with the cluster.
+    await Promise.allSettled(clusters.map(({ id }) => capture.checkups.run(id)));
+    this.close(capture.id);
+    this.#open.set(capture.id, capture);
+    this.#changed();
+    return first.id;
+  }
+
+  close(id: string): void {
+    const capture = this.#open.get(id);
+    if (capture === undefined) return;
+    release(capture);
+    this.#open.delete(id);
+    this.#changed();
+  }
+
+  closeAll(): void {
+    for (const capture of this.#open.values()) release(capture);
+    this.#open.clear();
+  }
+
+  views(): CaptureView[] {
+    return [...this.#open.values()].map(({ checkups, fleet, id, nodes }) => {
+      const times = nodes.flatMap(({ failure, startMs }) => (failure === null ? startMs : []));
+      const clusters = fleet.clusters().map((cluster): ClusterView => {
+        const adopted = cluster.adopted && { ...cluster.adopted, readOnly: READ_ONLY, offers: [] };
+        const { trial: _trial, ...checked } = withCheckup(cluster, checkups.stateOf(cluster));
+        // A countdown that ran during the capture cannot be followed or confirmed.
+        return { ...checked, adopted, firewallChange: null };
+      });
+      return { id, firstMs: Math.min(...times), lastMs: Math.max(...times), hosts: fleet.hosts(), clusters };
+    });
+  }
+
+  /** The state that replaces the app's own for a call on a capture; null for any other call. Throws when the capture cannot answer. */
+  scopeOf(call: keyof BackendApi, args: readonly unknown[]): Pick<Capture, 'checkups' | 'fleet'> | null {
+    const [id] = args.flat().flatMap((arg) => (typeof arg === 'string' ? (CAPTURE_ID.exec(arg) ?? []) : []));
+    if (id === undefined) return null;
+    const capture = this.#open.get(id);
+    if (capture === undefined) throw new Error('This capture has been closed.');
+    if (!ANSWERED.has(call)) throw new Error(NOT_IN_CAPTURE);
+    return { fleet: capture.fleet, checkups: capture.checkups };
+  }
+
+  #create(id: string, nodes: readonly NodeCapture[]): Capture {
+    if (nodes.length > MAX_NODES) throw new Error(`A capture can have at most ${MAX_NODES} nodes.`);
+    const hosts = nodes.map((node, index) => {
+      try {
+        return new CapturedHost(`${id}:host:${index + 1}`, node);
+      } catch (error) {
+        throw new Error(`The capture of ${node.hostname} is damaged: ${messageOf(error)}.`, { cause: error });
+      }
+    });
+    const ignore = (): void => undefined;
+    // No call that saves a setting reaches this fleet, so its directory is never created.
+    const paths = { settingsDirectory: join(this.#settingsDirectory, id), knownHostsFile: '', bundleDirectory: '' };
+    const fleet = new Fleet(
+      { ...paths, lab: null, capture: { id, hosts } },
+      {
+        changed: ignore,
+        measured: ignore,
+        event: ignore,
+        step: ignore,
+        treeChanged: ignore,
+        inspected: ignore,
+        isUnwatched: () => true,
+        changing: () => null,
+        capabilities: (cluster) => restrict(capabilitiesOf(driverOf(cluster))),
+      },
+    );
+    const checkups = new Checkups({
+      clusters: () => fleet.clusters(),
+      examine: (clusterId) => checkCluster(fleet, clusterId),
+      changed: this.#changed,
+      operations: () => [],
+      isShown: () => false,
+      haActivity: () => '',
+      haState: async () => null,
+      keep: async () => undefined,
+    });
+    return { id, nodes, fleet, checkups };
+  }
+}
+
+function release({ checkups, fleet }: Capture): void {
+  checkups.close();
+  fleet.close();
+}
+
+/** True when the nodes of `added` are missing from an open capture of their cluster. */
+function lacksNodes(open: Capture, added: Capture): boolean {
+  if (added.nodes.some(({ hostname }) => open.nodes.some((node) => node.hostname === hostname))) return false;
+  const clusters = added.fleet.clusters();
+  return open.fleet.clusters().some(({ members, name }) => {
+    const missing = members.filter(({ hostId }) => hostId === null);
+    // A node that has lost its corosync.conf is in no cluster by its own capture.
+    return clusters.length === 0
+      ? added.nodes.every(({ hostname }) => missing.some((member) => member.name === hostname))
+      : missing.length > 0 && clusters.some((cluster) => cluster.name === name);
+  });
+}

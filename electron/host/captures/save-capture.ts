@@ -1,0 +1,62 @@
+/** Saves a live cluster as a capture, by running the capture script on each of its hosts. */
+import { randomBytes } from 'node:crypto';
+import { within } from '../../../agent/os/wait.ts';
+import { messageOf } from '../../../agent/result.ts';
+import { CAPTURE_HEADER } from '../../../agent/support-report/capture-format.ts';
+import { reportName } from '../../../agent/support-report/collect.ts';
+import { noMemberReachable } from '../fleet/clusters.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { RemoteHost } from '../fleet/remote-host.ts';
+import { CAPTURE_VERSION, formatSections } from '../inspect/capture-file.ts';
+import { formatCaptureScript } from './capture-script.ts';
+
+/** On a node where everything hangs, each question takes its whole time limit. */
+const SCRIPT_MS = 300_000;
+
+async function runScript({ connection, entry, ssh }: RemoteHost): Promise<string> {
+  if (ssh === null) throw new Error('reason' in connection ? connection.reason : 'The app is not connected to it.');
+  const running = ssh.exec('sh -s', Buffer.from(formatCaptureScript()));
+  const { stderr, stdout } = await within(running, SCRIPT_MS, 'The capture script did not finish.');
+  const mark = /^\S+ \d+ (\S+)\n/.exec(stdout)?.[1];
+  const end = `${mark} done\n`;
+  if (mark === undefined || !stdout.endsWith(end)) throw new Error(`The capture script failed. ${stderr.trim()}`);
+  return `${stdout.slice(0, -end.length)}${formatSections(mark, { 'app/address': entry.address })}${end}`;
+}
+
+/** The findings also depend on which hosts the app could not reach. */
+function describeFailure({ connection, entry, nodeName }: RemoteHost, reason: string): string {
+  const mark = `=${randomBytes(12).toString('hex')}=`;
+  const now = String(Math.floor(Date.now() / 1000));
+  const sections = formatSections(mark, {
+    'capture/hostname': (nodeName ?? entry.address).replace(/[^\w.:%-]|^[.%-]/g, '_'),
+    'capture/start': now,
+    'capture/end': now,
+    'app/address': entry.address,
+    [connection.kind === 'unreachable' ? 'app/unreachable' : 'app/not-connected']: reason,
+  });
+  return `${CAPTURE_HEADER} ${CAPTURE_VERSION} ${mark}\n${sections}${mark} done\n`;
+}
+
+export async function saveCapture(fleet: Fleet, clusterId: string): Promise<{ fileName: string; text: string }> {
+  const { adopted, members, name } = fleet.cluster(clusterId);
+  if (adopted === null)
+    throw new Error('Captures cover clusters without the Ringmaster agent. Create a support bundle instead.');
+  const hosts = fleet
+    .hosts()
+    .filter((host) => host.clusterId === clusterId || members.some(({ hostId }) => hostId === host.id))
+    .map(({ id }) => fleet.host(id));
+  let failures = 0;
+  const parts = await Promise.all(
+    hosts.map((host) =>
+      runScript(host).catch((error: unknown) => {
+        failures += 1;
+        return describeFailure(host, messageOf(error));
+      }),
+    ),
+  );
+  if (failures === hosts.length) throw new Error(noMemberReachable(name));
+  return {
+    fileName: `${reportName(name, Date.now()).replace('ringmaster-report-', '')}.capture`,
+    text: parts.join(''),
+  };
+}

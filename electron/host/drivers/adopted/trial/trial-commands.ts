@@ -1,0 +1,152 @@
+/** Turns the rehearsal of an apply into the list of its commands, and into a script that runs them. Pure. */
+import { quote } from '../../../../../agent/shell-word.ts';
+import type { PlannedCommand, PlannedCommands } from '../../../api.ts';
+import { formatSshCommand } from '../../../fleet/ssh-command.ts';
+import { abbreviateLibraries, LIBRARIES, listLibraries } from '../../../node-scripts/scripts.ts';
+import type { RehearsedCommand, Rehearsal, Round } from './rehearsal.ts';
+
+function listCommands(rounds: readonly Round[]): PlannedCommand[] {
+  return rounds.flatMap(({ commands, isWait, step }) =>
+    [...Map.groupBy(isWait ? [] : commands, ({ script }) => script)].map(([script, same]) => ({
+      step,
+      hosts: same.map(({ node }) => node),
+      command: abbreviateLibraries(script),
+      files: Object.keys(same[0]?.files ?? {}),
+    })),
+  );
+}
+
+const comment = (text: string): string => `# ${text.replace(/[^\w .,:/-]/g, ' ')}`;
+
+/** Writes each text once, as a function that prints it. */
+class Texts {
+  readonly #names = new Map<string, string>();
+
+  /** Returns the name of the function. */
+  add(label: string, text: string): string {
+    const base = `text_${label.replace(/\W/g, '_')}`;
+    const isTaken = [...this.#names.values()].includes(base);
+    const name = this.#names.get(text) ?? (isTaken ? `${base}_${this.#names.size + 1}` : base);
+    this.#names.set(text, name);
+    return name;
+  }
+
+  format(): string {
+    return [...this.#names].map(([text, name]) => `${name}() {\n${formatPrint(text)}\n}\n`).join('\n');
+  }
+}
+
+function formatPrint(text: string): string {
+  if (!text.endsWith('\n')) return `printf %s ${quote(text)}`;
+  let end = 'END';
+  while (text.includes(end)) end += '_';
+  return `cat <<'${end}'\n${text}${end}`;
+}
+
+function formatRound({ commands, isWait }: Round, texts: Texts): string {
+  const formatInput = ({ files }: RehearsedCommand): string =>
+    Object.entries(files)
+      .map(([name, text]) => `${name}=${texts.add(name, text)}`)
+      .join(' ');
+  return [...Map.groupBy(commands, ({ script }) => script)]
+    .map(([script, same]) => {
+      const parts = abbreviateLibraries(script)
+        .split(/^(\. [\w-]+\.sh)\n/m)
+        .filter((part) => part.trim() !== '')
+        .map((part) => {
+          const library = LIBRARIES[part.slice(2)];
+          return library === undefined ? formatPrint(`${part.trimEnd()}\n`) : texts.add(part.slice(2), library);
+        });
+      const starts = same.map((command) =>
+        `start ${isWait ? 'wait_for' : 'run'} ${quote(command.node)} ${formatInput(command)}`.trim(),
+      );
+      return `script() {\n${parts.join('\n')}\n}\n${starts.join('\n')}`;
+    })
+    .join('\n')
+    .concat('\nfinish');
+}
+
+function formatRounds(rounds: readonly Round[], texts: Texts, isAnnounced = true): string {
+  return rounds
+    .map((round, index) => {
+      const isFirst = isAnnounced && round.step !== rounds[index - 1]?.step;
+      return `${isFirst ? `echo ${quote(round.step)}\n` : ''}${formatRound(round, texts)}`;
+    })
+    .join('\n\n');
+}
+
+// shellcheck skip: Its functions and case items exist only at run time. test/hosts/security runs the script.
+function formatScript(cluster: string, version: number, rehearsal: Rehearsal): string {
+  const { apply, countdown, keep, nodes, renew, rollBack } = rehearsal;
+  const texts = new Texts();
+  const [arm = { step: '', isWait: false, commands: [] }, ...rest] = apply;
+  const cases = nodes.map(({ link, name }) => `    ${quote(name)}) ${formatSshCommand(link, "sh -c '$quoted'")} ;;`);
+  const steps = `apply() {\n${formatRounds([arm], texts)}
+
+{ while sleep 8; do renew || :; done; } >/dev/null 2>&1 &
+renewer=$!
+
+${formatRounds(rest, texts)}
+
+kill "$renewer"; renewer=
+${formatRounds(countdown, texts)}
+}
+
+keep() {\n${formatRounds(keep, texts, false)}\n}
+
+roll_back() {\n${formatRounds(rollBack, texts, false)}\n}
+
+renew() {\n${formatRounds(renew, texts, false)}\n}`;
+  return `${comment(`Applies corosync.conf version ${version} to the cluster ${cluster}. Run it once, on a machine that can log in to the nodes.`)}
+# It starts the same rollback timers as the app, and refuses a file that has changed since the plan.
+# It checks membership and quorum, but does not compare links and resources. Check those before you keep the change.
+(
+${steps}
+
+on() {
+  quoted=$(script | sed "s/'/'\\\\\\\\''/g")
+  case $1 in
+${cases.join('\n')}
+  esac
+}
+run() {
+  node=$1; shift
+  for file; do printf '%s %s\\n' "\${file%%=*}" "$("\${file#*=}" | base64 | tr -d '\\n')"; done | on "$node"
+}
+wait_for() {
+  tries=0
+  until run "$1"; do [ $((tries += 1)) -lt 120 ] || { echo "Timed out on $1." >&2; return 1; }; sleep 1; done
+}
+start() { "$@" & started="$started $!"; }
+finish() { failed=0; for job in $(echo "$started"); do wait "$job" || failed=1; done; started=; return "$failed"; }
+
+${texts.format()}
+started= renewer= kept=
+end() {
+  [ -z "$renewer" ] || kill "$renewer"
+  [ -z "$kept" ] || return 0
+  echo 'Rolling back.'; started=
+  roll_back || echo 'A node that has a rollback timer rolls back by itself.'
+  exit 1
+}
+trap end EXIT
+trap 'exit 1' INT TERM
+set -e
+apply
+printf 'All nodes run version ${version}. Type yes to keep it: '
+read -r answer
+[ "$answer" = yes ] || exit 1
+keep
+kept=yes
+echo 'The change was kept.'
+)
+`;
+}
+
+export function describeRehearsal(cluster: string, version: number, rehearsal: Rehearsal): PlannedCommands {
+  const { apply, countdown, keep, rollBack } = rehearsal;
+  const commands = listCommands([...apply, ...countdown, ...keep, ...rollBack]);
+  const names = commands.flatMap(({ command, files }) => [...listLibraries(command), ...files]);
+  const libraries = Object.fromEntries(Object.entries(LIBRARIES).filter(([name]) => names.includes(name)));
+  return { commands, libraries, script: formatScript(cluster, version, rehearsal) };
+}

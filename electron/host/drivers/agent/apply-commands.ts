@@ -1,0 +1,26 @@
+/** The commands of an apply on a cluster with our agent. The app sends one request there, which `pvecm conf apply` sends too. */
+import { quote } from '../../../../agent/shell-word.ts';
+import { noMemberReachable } from '../../fleet/clusters.ts';
+import { formatSshCommand } from '../../fleet/ssh-command.ts';
+import type { Answers } from '../driver.ts';
+
+// shellcheck skip: The ssh command exists only at run time.
+export const planApplyCommands: Answers<'planApplyCommands'> = async ({ fleet }, clusterId, request) => {
+  const [host] = fleet.reachableMembers(clusterId);
+  if (host === undefined) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
+  const file = '/root/corosync.conf.new';
+  const command = `pvecm conf apply --confirm-within ${Math.ceil(request.confirmWithinMs / 1000)} ${file}`;
+  const hosts = [host.entry.name];
+  return {
+    commands: [
+      { step: 'Have the agents install and load the file on every node', hosts, command, files: [] },
+      { step: 'If you keep the change', hosts, command: 'pvecm conf confirm', files: [] },
+      { step: 'If you roll back', hosts, command: 'pvecm conf revert', files: [] },
+    ],
+    libraries: {},
+    script: `# Applies a corosync.conf with automatic rollback. Run it in a terminal, on a machine that can log in to the nodes.
+printf %s ${quote(request.text)} | ${formatSshCommand(host, `sh -c 'umask 077; cat > ${file}'`)} &&
+  ${formatSshCommand(host, `sh -c '${command}; code=\\$?; rm ${file}; exit \\$code'`, ' -t')}
+`,
+  };
+};

@@ -1,0 +1,17 @@
+/** Writes the ssh command by which a copied script reaches a host. Pure. */
+import { quoteAll } from '../../../agent/shell-word.ts';
+import type { RemoteHost } from './remote-host.ts';
+
+export function listSshArguments({ address, identityFile, jump = '', port, user }: RemoteHost['entry']): string[] {
+  return [
+    ...(port === 22 ? [] : ['-p', `${port}`]),
+    ...(identityFile === null ? [] : ['-i', identityFile]),
+    ...(jump === '' ? [] : ['-J', jump]),
+    user === '' ? address : `${user}@${address}`,
+  ];
+}
+
+/** `command` stands between double quotes, and runs as root. The variable SSH replaces the program. */
+// shellcheck allow SC2086: The variable may have options too.
+export const formatSshCommand = ({ entry, ssh }: RemoteHost, command: string, options = ''): string =>
+  `\${SSH:-ssh}${options} ${quoteAll(listSshArguments(entry))} "${ssh?.usesSudo === true ? 'sudo ' : ''}${command}"`;

@@ -1,0 +1,109 @@
+/**
+ * The capture file: the answers of nodes to the collector, as plain text. Each node has a header line and then its sections
+ * (agent/health/readers/sections.ts), so the files of several nodes can be concatenated. Its text is untrusted.
+ */
+import { gunzipSync } from 'node:zlib';
+import { readSections, textOf, type Answers, type Question } from '../../../agent/health/readers/sections.ts';
+import { CAPTURE_HEADER, CAPTURE_TOO_LARGE, MAX_CAPTURE_BYTES } from '../../../agent/support-report/capture-format.ts';
+import { visibleLine } from '../../../agent/visible-text.ts';
+import type { CaptureFile } from '../api.ts';
+
+/** Raise it when an answer changes its meaning. A new question needs no new version, because a missing answer is an unknown fact. */
+export const CAPTURE_VERSION = 1;
+
+const MAX_NODES = 64;
+const MAX_SECTIONS = 500;
+
+/** `again` has the second reading of some facts. `app` is written by the app when it saves a live cluster. */
+export type CaptureGroup = 'capture' | 'observation' | 'again' | 'check' | 'machine' | 'repair' | 'app';
+
+export interface NodeCapture {
+  readonly hostname: string;
+  /** The address under which the app that saved it knew the host; null in the output of the script. */
+  readonly address: string | null;
+  /** Why the app that saved it got no answers; null when there are answers. */
+  readonly failure: { readonly isUnreachable: boolean; readonly reason: string } | null;
+  /** The start and the end of the script, by the node's clock. */
+  readonly startMs: number;
+  readonly endMs: number;
+  /** With `questions`, only their answers. */
+  answers(group: CaptureGroup, questions?: readonly Question[]): Answers;
+}
+
+/** Writes sections as the script does. */
+export const formatSections = (mark: string, texts: Readonly<Record<string, string>>): string =>
+  Object.entries(texts)
+    .map(([name, text]) => `${mark} begin ${name}\n${text}\n${mark} end ${name} 0\n`)
+    .join('');
+
+/** Throws an Error for the user. The size limit holds for all files together. */
+export function parseCaptureFiles(files: readonly CaptureFile[]): NodeCapture[] {
+  let remaining = MAX_CAPTURE_BYTES;
+  return files.flatMap((file) => {
+    const text = 'text' in file ? file.text : decompress(file.name, file.gzip, remaining);
+    remaining -= Buffer.byteLength(text);
+    if (remaining < 0) throw new Error(CAPTURE_TOO_LARGE);
+    return parseCapture(visibleLine(file.name), text);
+  });
+}
+
+function decompress(name: string, gzip: string, maxBytes: number): string {
+  try {
+    return gunzipSync(Buffer.from(gzip, 'base64'), { maxOutputLength: maxBytes + 1 }).toString();
+  } catch (error) {
+    throw new Error(error instanceof RangeError ? CAPTURE_TOO_LARGE : `${visibleLine(name)} is damaged.`, {
+      cause: error,
+    });
+  }
+}
+
+function parseCapture(name: string, text: string): NodeCapture[] {
+  // A terminal (ssh -t) and Windows add a carriage return to every line.
+  const plain = new RegExp(`${CAPTURE_HEADER} \\S+ \\S+\\r\\n`).test(text) ? text.replaceAll('\r\n', '\n') : text;
+  const headers = [...plain.matchAll(new RegExp(`^\\uFEFF?${CAPTURE_HEADER} (\\d{1,6}) (=[0-9a-f]{16,32}=)$`, 'gm'))];
+  if (headers.length === 0) throw new Error(`${name} is not a capture. Use the output of the capture script.`);
+  if (headers.length > MAX_NODES) throw new Error(`${name} has more than ${MAX_NODES} nodes.`);
+  const nodes: NodeCapture[] = [];
+  let position = 0;
+  for (const { 1: version, 2: mark = '', index } of headers) {
+    // A file on the node may hold a line that looks like a header.
+    if (index < position) continue;
+    if (Number(version) !== CAPTURE_VERSION)
+      throw new Error(
+        `${name} has capture format ${version}, and this app reads format ${CAPTURE_VERSION}. Update Ringmaster.`,
+      );
+    position = plain.indexOf(`\n${mark} done`, index);
+    if (position < 0) throw new Error(`${name} is incomplete. Run the capture script again, and wait until it ends.`);
+    nodes.push(readNode(name, readSections(plain.slice(index, position + 1), mark)));
+  }
+  return nodes;
+}
+
+function readNode(file: string, all: Answers): NodeCapture {
+  const text = (name: string): string | null => textOf(all, name)?.trim() ?? null;
+  const hostname = text('capture/hostname') ?? '';
+  const address = text('app/address');
+  const [startMs = 0, endMs = 0] = ['start', 'end'].map((name) => Number(text(`capture/${name}`)) * 1000);
+  // The name and the address become arguments of ssh in the commands of a repair.
+  const areNamesValid = [hostname, address ?? hostname].every((name) => /^[\w:][\w.:%-]{0,252}$/.test(name));
+  if (!areNamesValid || !(startMs > 0 && endMs > 0 && Math.max(startMs, endMs) < 1e14) || all.size > MAX_SECTIONS)
+    throw new Error(`${file} is damaged: its host name or its time is missing or invalid.`);
+  if (text('capture/agent') === 'installed')
+    throw new Error(`${hostname} runs the Ringmaster agent, which captures do not cover. Run "pvecm report" there.`);
+  const reason = text('app/unreachable') ?? text('app/not-connected');
+  return {
+    hostname,
+    address,
+    failure: reason === null ? null : { isUnreachable: all.has('app/unreachable'), reason: reason.slice(0, 500) },
+    startMs,
+    endMs: Math.max(startMs, endMs),
+    answers: (group, questions) =>
+      new Map(
+        [...all].flatMap(([path, answer]) => {
+          const name = path.slice(group.length + 1);
+          const isAsked = questions?.some((question) => question.name === name) ?? true;
+          return path.startsWith(`${group}/`) && isAsked ? [[name, answer] as const] : [];
+        }),
+      ),
+  };
+}

@@ -1,0 +1,89 @@
+<script setup lang="ts">
+import { Download, FolderOpen } from '@lucide/vue';
+import { ref } from 'vue';
+import { backend } from '../connection/backend.ts';
+import { useCall } from '../connection/call.ts';
+import Banner from '../ui/Banner.vue';
+import Button from '../ui/Button.vue';
+import CopyButton from '../ui/CopyButton.vue';
+import Dialog from '../ui/Dialog.vue';
+import { saveFile } from '../ui/save-file.ts';
+import { chooseCaptureFiles, isOpening } from './captures.ts';
+import SampleButtons from './SampleButtons.vue';
+
+/** Explains how to review a cluster without giving the app access to it. */
+const emit = defineEmits<{ close: [] }>();
+
+const FILE_NAME = 'ringmaster-capture.sh';
+const COMMAND = `sh ${FILE_NAME} > "$(uname -n).capture"`;
+
+const script = ref<string | null>(null);
+const { error, run } = useCall();
+void run(async () => void (script.value = await backend.captureScript()));
+
+const save = (): void => saveFile(FILE_NAME, new Blob([script.value ?? ''], { type: 'text/x-shellscript' }));
+</script>
+
+<template>
+  <Dialog title="Review without access" :width="640" data-testid="capture-dialog" @close="emit('close')">
+    <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
+    <ol class="steps stack">
+      <li>
+        <div class="stack-2">
+          <div class="row-3 spread">
+            <p>Read the script. It changes nothing, and its output has no keys or passwords.</p>
+            <Button size="s" :icon="Download" :disabled="script === null" data-testid="save-script" @click="save()">
+              Save script
+            </Button>
+          </div>
+          <pre class="code script mono" tabindex="0" role="region" aria-label="Capture script">{{ script }}</pre>
+        </div>
+      </li>
+      <li>
+        <div class="stack-2">
+          <p>Run it as root on each node, at about the same time.</p>
+          <div class="code row-2 spread">
+            <span class="mono breaks">{{ COMMAND }}</span>
+            <CopyButton :text="COMMAND" label="Copy command" />
+          </div>
+        </div>
+      </li>
+      <li>Drop the files on this window. They stay on this computer.</li>
+    </ol>
+    <template #actions>
+      <SampleButtons />
+      <span class="fills"></span>
+      <Button
+        variant="primary"
+        :icon="FolderOpen"
+        :busy="isOpening"
+        data-testid="open-capture"
+        @click="chooseCaptureFiles()"
+      >
+        Open files…
+      </Button>
+    </template>
+  </Dialog>
+</template>
+
+<style scoped>
+.steps {
+  margin: 0;
+  padding: 0;
+}
+
+.code {
+  margin: 0;
+  padding: var(--gap-1) var(--gap-1) var(--gap-1) var(--gap-3);
+  border: 1px solid var(--line);
+  border-radius: var(--radius-2);
+  background: var(--ground);
+}
+
+.script {
+  height: min(220px, 28vh);
+  padding-block: var(--gap-2);
+  overflow: auto;
+  white-space: pre-wrap;
+}
+</style>

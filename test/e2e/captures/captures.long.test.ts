@@ -1,0 +1,90 @@
+/** Reviews recorded clusters in the page, and reads the commands of an apply on the demo. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { openPage, type OpenPage } from '../app.ts';
+import { DemoApp } from '../serve-demo.ts';
+
+let served: DemoApp;
+let view: OpenPage;
+before(async () => {
+  served = await DemoApp.open();
+  view = await openPage(await served.address());
+});
+after(async () => {
+  await view?.close();
+  await served?.close();
+});
+
+test('the first screen has the script, and takes its dropped outputs', async () => {
+  const { page } = view;
+  await page.getByTestId('sample-proxmox').waitFor();
+  await view.screenshot('captures/welcome');
+  await page.getByTestId('review-without-access').click();
+  await page.getByRole('region', { name: 'Capture script' }).getByText('It changes nothing.').waitFor();
+  await view.screenshot('captures/dialog');
+  const download = page.waitForEvent('download');
+  await page.getByTestId('save-script').click();
+  assert.match(readFileSync(await (await download).path(), 'utf8'), /^#!\/bin\/sh\n[^]*hide_secrets\n$/);
+
+  const sample = readFileSync(new URL('../../../renderer/captures/samples/proxmox.capture', import.meta.url), 'utf8');
+  const [first = '', ...others] = sample.split(/^(?=ringmaster-capture )/m);
+  const drop = async (texts: readonly string[], extension: string): Promise<void> => {
+    const dataTransfer = await page.evaluateHandle(`((transfer) => {
+      for (const text of ${JSON.stringify(texts)}) transfer.items.add(new File([text], 'node.${extension}'));
+      return transfer;
+    })(new DataTransfer())`);
+    await page.locator('main').dispatchEvent('drop', { dataTransfer });
+  };
+  await drop([first], 'capture');
+  const bar = page.getByTestId('capture-bar');
+  await bar.getByText('Not captured: hp2 and hp3.').waitFor();
+  await drop(others, 'txt');
+  await bar.getByText('Not captured').waitFor({ state: 'detached' });
+  assert.match(await bar.innerText(), /^Capture of .*\d\d:\d\d/);
+  assert.equal(await page.getByTestId('live-mark').innerText(), 'Capture');
+  await view.screenshot('captures/proxmox');
+});
+
+test('the editor has What if, and cannot apply', async () => {
+  const { page } = view;
+  await page.getByRole('link', { name: 'Configuration' }).click();
+  await page.getByRole('button', { name: 'What if…' }).click();
+  await view.screenshot('captures/editor');
+  assert.equal(await page.getByRole('button', { name: /^Apply/ }).isDisabled(), true);
+  await page.getByTestId('close-capture').click();
+  await page.getByTestId('capture-bar').waitFor({ state: 'detached' });
+});
+
+test('the broken sample shows the commands of its repair', async () => {
+  const { page } = view;
+  await page.getByRole('link', { name: 'Topology' }).click();
+  await page.getByTestId('sample-pacemaker').click();
+  await page.getByTestId('capture-bar').waitFor();
+  await view.screenshot('captures/pacemaker');
+  await page.getByRole('button', { name: 'Repair…' }).first().click();
+  await page.getByTestId('repair-warnings').getByText('based on a capture').waitFor();
+  await view.screenshot('captures/repair');
+  assert.equal(await page.getByTestId('repair-copy').isEnabled(), true);
+  assert.equal(await page.getByTestId('repair-confirm').isDisabled(), true);
+  await page.keyboard.press('Escape');
+  await page.getByTestId('close-capture').click();
+});
+
+test('an apply shows its commands before it starts', async () => {
+  const { page } = view;
+  await served.api.startDemo();
+  await served.ready();
+  await page.getByRole('link', { name: 'Configuration' }).click();
+  await page.getByTestId('drop-area').waitFor();
+  const { file } = await served.api.openConf(served.cluster().id);
+  const dataTransfer = await page.evaluateHandle(`((transfer) => {
+    transfer.items.add(new File([${JSON.stringify(file.text.replace('totem {', 'totem {\n  max_messages: 15'))}], 'corosync.conf'));
+    return transfer;
+  })(new DataTransfer())`);
+  await page.getByTestId('drop-area').dispatchEvent('drop', { dataTransfer });
+  await page.getByRole('button', { name: 'Apply…' }).click();
+  await page.getByRole('button', { name: 'Show commands' }).click();
+  await page.getByTestId('apply-commands').getByText('pvecm conf apply --confirm-within 60').waitFor();
+  await view.screenshot('captures/apply-commands');
+});

@@ -1,0 +1,130 @@
+/** The checks of read-only use and of an apply, which are the same on every type of cluster. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { ApplyConfRequest } from '../../../electron/host/api.ts';
+import type { HostApp } from '../../../electron/host/app.ts';
+import type { HostLab } from '../lab/host-lab.ts';
+import type { Host } from '../lab/host.ts';
+import { checkFootprint } from './footprint.ts';
+
+export interface Setting {
+  readonly app: HostApp;
+  readonly lab: HostLab;
+  readonly nodes: readonly Host[];
+  readonly clusterId: string;
+  finish(started: Promise<{ operation: string }>): Promise<unknown>;
+}
+
+async function planEdit({ app: { api }, clusterId }: Setting, line: string): Promise<ApplyConfRequest> {
+  const { file } = await api.openConf(clusterId);
+  const edited = file.text.replace(/^totem \{$/m, `$&\n  ${line}`);
+  const { baseDigest, ha, method, text, version } = await api.planConf(clusterId, edited, file.digest);
+  return { text, baseDigest, method, version, confirmWithinMs: 300_000, disarmHa: ha?.canDisarm ?? false };
+}
+
+export async function checkReading(setting: Setting): Promise<void> {
+  const { app, clusterId, nodes } = setting;
+  const { api } = app;
+  await api.markCluster(clusterId, { colour: null, readOnly: true });
+  await checkFootprint(nodes, null, async () => {
+    await api.checkUp(clusterId);
+    await api.planRepair(clusterId, {});
+    await api.planApplyCommands(clusterId, await planEdit(setting, 'max_messages: 15'));
+    await api.haState(clusterId);
+    await api.askBeforeStop(clusterId, 2);
+    await api.supportReport(clusterId, Date.now() - 600_000);
+  });
+  assert.deepEqual((await api.commandLog({}, 100)).commands, []);
+  await api.markCluster(clusterId, { colour: null, readOnly: false });
+}
+
+const withoutIds = (command: string): string => command.replace(/[0-9a-f]{8}-[0-9a-f-]{27}/g, 'ID');
+
+/** The renewals of the countdown depend on time. HA is armed by the timers, and by the app only to save a wait. */
+const isTimed = (command: string): boolean =>
+  /echo effect > \S+phase$|^least=|\narm_ha$/m.test(command) && !command.includes('give_up');
+
+export async function checkApply(setting: Setting): Promise<void> {
+  const { app, clusterId, nodes } = setting;
+  const request = await planEdit(setting, 'max_messages: 15');
+  const planned = await app.api.planApplyCommands(clusterId, request);
+  const changed = await checkFootprint(nodes, 'Apply', async () => {
+    await setting.finish(app.api.applyConf(clusterId, request));
+    await app.api.confirmConf(clusterId);
+  });
+  assert.ok(
+    nodes.every(({ name }) => changed.includes(`${name}:/etc/corosync/corosync.conf`)),
+    changed.join(),
+  );
+
+  const logged = (await app.api.commandLog({ clusterId }, 1000)).commands;
+  assert.deepEqual(
+    logged.filter(({ command, exitCode }) => exitCode !== 0 && !isTimed(command)),
+    [],
+  );
+  const sent = logged.flatMap(({ command, host }) => (isTimed(command) ? [] : `${host}: ${withoutIds(command)}`));
+  const shown = planned.commands
+    .filter(({ step }) => !step.startsWith('If you roll back'))
+    .flatMap(({ command, hosts }) => hosts.map((host) => `${host}: ${withoutIds(command).trim()}`));
+  assert.deepEqual(sent.sort(), shown.sort());
+}
+
+/** Runs the copied text as it is. The variable SSH gives it the lab's host keys. */
+async function runCopied({ lab }: Setting, script: string, answer: string): Promise<{ code: unknown; output: string }> {
+  const directory = mkdtempSync(join(tmpdir(), 'ringmaster-copied-'));
+  try {
+    writeFileSync(
+      join(directory, 'ssh'),
+      `#!/bin/sh\nexec ssh -F none -o KexAlgorithms=curve25519-sha256 -o UserKnownHostsFile=${lab.knownHostsFile} "$@"\n`,
+      { mode: 0o755 },
+    );
+    writeFileSync(join(directory, 'apply.sh'), script);
+    const child = spawn('sh', [join(directory, 'apply.sh')], { env: { ...process.env, SSH: join(directory, 'ssh') } });
+    let output = '';
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += String(text)));
+    child.stdin.end(`${answer}\n`);
+    const [code] = (await once(child, 'close')) as unknown[];
+    return { code, output };
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** `key`: a setting of totem that the file does not have. */
+export async function checkCopiedApply(
+  setting: Setting,
+  key: string,
+  value: string,
+  answer: 'yes' | 'no',
+): Promise<void> {
+  const { app, clusterId, nodes } = setting;
+  const { script } = await app.api.planApplyCommands(clusterId, await planEdit(setting, `${key}: ${value}`));
+  await checkFootprint(nodes, 'Apply', async () => {
+    const { code, output } = await runCopied(setting, script, answer);
+    assert.match(output, /Type yes to keep it/);
+    assert.equal(code, answer === 'yes' ? 0 : 1, output);
+  });
+  for (const node of nodes) {
+    const state = await node.run(
+      `corosync-cmapctl totem.${key}; grep '${key}:' /etc/corosync/corosync.conf; corosync-quorumtool -s`,
+    );
+    assert.equal(
+      state.split('\n').filter((line) => line.includes(key) && line.endsWith(` ${value}`)).length,
+      answer === 'yes' ? 2 : 0,
+      state,
+    );
+    assert.match(state, /Nodes: +3\n[^]*Quorate: +Yes/);
+  }
+}
+
+/** Keys have passed through the app in a join. None may be in its command log. */
+export async function checkLogHasNoKeys({ app, nodes: [node] }: Setting, keyCommand: string): Promise<void> {
+  const log = await app.api.exportCommandLog({});
+  const keys = (await node?.run(keyCommand))?.split('\n').filter((line) => line.length >= 12) ?? [];
+  assert.ok(keys.length > 0);
+  for (const key of keys) assert.ok(!log.includes(key), `the command log has ${key}`);
+}
