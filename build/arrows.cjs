@@ -219,7 +219,7 @@ module.exports = {
           // The app runs programs and waits as the agent does.
           '^agent/os/(run-program|wait)\\.ts$',
           // The app reads Pacemaker on hosts without our agent too.
-          '^agent/pacemaker/(cib-copies|configuration|machine-files|monitor|node-references|read-cib|simulate|standby-forecast|transition|xml|fencing/(can-fence|newcomer|quorum-risk|sbd|self-fencing|times))\\.ts$',
+          '^agent/pacemaker/(cib-copies|configuration|machine-files|monitor|node-references|read-cib|simulate|simulate-failure|standby-forecast|transition|xml|fencing/(can-fence|newcomer|quorum-risk|sbd|self-fencing|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
           '^agent/guests/storages/own-storages\\.ts$',
           // The page of a guest of Proxmox VE is read from the same files.

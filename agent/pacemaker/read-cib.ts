@@ -6,7 +6,7 @@ import { ifExists } from '../health/readers/sections.ts';
 import { CONFIGURATION_FILE } from '../os/pacemaker-note.ts';
 import { quote } from '../shell-word.ts';
 import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
-import { configurationIn, fencingOption, isDevice, pairsIn } from './configuration.ts';
+import { configurationIn, fenceDevices, fencingOption, isDevice, pairsIn } from './configuration.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 /** The time limit for a question that reads the CIB, in seconds. */
@@ -36,6 +36,7 @@ interface CibSummary {
   /** The addresses that Pacemaker moves between the nodes. */
   readonly serviceAddresses: readonly string[];
   readonly options: CibOptions;
+  readonly fenceDevices: ReturnType<typeof fenceDevices>;
   /** The nodes in standby. Null when the CIB was read from the disk, because that file lacks temporary standbys. */
   readonly standby: readonly NodeStandby[] | null;
 }
@@ -64,6 +65,7 @@ export function summarizeCib(text: string): CibSummary {
         hasDlm: configuration.primitives.some(({ agent }) => agent.endsWith(':controld')),
       },
     },
+    fenceDevices: fenceDevices(configuration),
     standby: isLive ? listStandby([...nodes, ...allIn(root, 'transient_attributes')]) : null,
   };
 }

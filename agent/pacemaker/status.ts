@@ -14,6 +14,12 @@ export function readPacemakerStatus(text: string): PacemakerStatus {
   );
   return {
     ...summary,
+    failedActions: failures.map(({ failure: { node, operation, reason }, resource }) => ({
+      resource,
+      node,
+      operation,
+      reason,
+    })),
     resources: [...instances].map(([id, elements]) => readResource(id, elements, unmonitored, failed.includes(id))),
   };
 }

@@ -14,6 +14,7 @@ import { armedWatchdog, recentWatchdog } from '../pacemaker/fencing/own-sbd.ts';
 import type { Node } from '../node/node.ts';
 import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
 import { observeSelf } from '../inspect/observation/observe-self.ts';
+import { watchCabling } from '../inspect/observation/watch-cabling.ts';
 import { presentStatus } from '../inspect/present-status.ts';
 import { changeUnderWay } from '../rollout/store.ts';
 import type { InspectNode } from '../inspect/inspect-node.ts';
@@ -103,7 +104,9 @@ export async function composeReport(
     if (!read.ok) throw read.error;
     return read.value;
   };
-  return { ...report, observation: await observeSelf(report, node.files, readSharedConf, report.clockMs) };
+  const observation = await observeSelf(report, node.files, readSharedConf, report.clockMs);
+  const cabling = watchCabling(report.engine, report.clockMs);
+  return { ...report, observation: { ...observation, ...(cabling && { cabling }) } };
 }
 
 /** sbd follows Corosync alone: a /etc/pve that refuses writes for its own reasons resets no node. */

@@ -58,6 +58,7 @@ const NEEDS_OF_LONG_TESTS: readonly Need[] = [
   { file: '/lib/systemd/systemd-journald', debianPackage: 'systemd' },
   ...GUEST_PROGRAMS,
   { command: 'ping', debianPackage: 'iputils-ping' },
+  { file: '/usr/sbin/lldpd', debianPackage: 'lldpd' },
   { command: 'bindfs', debianPackage: 'bindfs' },
   { file: '/usr/sbin/iptables', debianPackage: 'iptables' },
   { command: 'oathtool', debianPackage: 'oathtool' },

@@ -118,7 +118,8 @@ export class Demo implements Lab {
   async replaceKey(name: string): Promise<void> {
     const connected = await this.connect(name);
     if (!connected.ok) throw new Error(`Cannot log in to ${name}.`);
-    const command = `printf %s ${randomBytes(128).toString('hex')} > /etc/corosync/authkey && ${AGENT_PROGRAM} service restart engine`;
+    // The agent writes a new key as a read-only file, for example after a removal.
+    const command = `rm -f /etc/corosync/authkey && printf %s ${randomBytes(128).toString('hex')} > /etc/corosync/authkey && ${AGENT_PROGRAM} service restart engine`;
     const { code, stderr } = await connected.value.exec(command).finally(() => connected.value.close());
     if (code !== 0) throw new Error(`The authkey of ${name} was not replaced: ${stderr.trim()}`);
   }

@@ -59,6 +59,7 @@ import type {
 } from './api/clusters.ts';
 import type { CaptureCalls, CaptureView } from './api/captures.ts';
 import type { CommandCalls, PlannedCommands } from './api/commands.ts';
+import type { TopologyCalls } from './api/topology.ts';
 import type { HaCalls } from './api/ha.ts';
 import type {
   JoinAddresses,
@@ -375,6 +376,7 @@ export interface ConsoleOutput {
 export interface BackendApi
   extends
     LeftoverCalls,
+    TopologyCalls,
     MembershipCalls,
     BridgeCalls,
     CaptureCalls,

@@ -8,7 +8,6 @@ function follow(query: string): Ref<boolean> {
   return matches;
 }
 
-export const reducedMotion = follow('(prefers-reduced-motion: reduce)');
 /** The side bar shows icons without labels. The same width as in Sidebar.vue. */
 export const narrow = follow('(max-width: 1150px)');
 /** A graph of its full height would leave too little of the window for the rest of its page. */

@@ -247,7 +247,7 @@ const RESET_WORDS = {
           class="muted"
         >
           {{ deviceWords(device) }}
-          <span class="bad">is not responding</span>
+          <span class="bad">is stopped</span>
         </p>
         <p v-for="reset in state.fencing.resets.slice(0, 5)" :key="`${reset.node} ${reset.atMs}`">
           {{ RESET_WORDS[reset.state](reset.node, reset.atMs === null ? '' : momentWords(reset.atMs)) }}

@@ -45,7 +45,7 @@ export function haVerdict(
   if (fencing.devices.some(({ runsOn }) => runsOn === null))
     return {
       tone: 'warn',
-      text: 'A fence device is not responding. HA may not recover if a node that depends on this device fails.',
+      text: 'A fence device is stopped, so Pacemaker does not monitor it. HA may not recover if a node that depends on this device fails.',
     };
   const gap = gaps.find(({ id }) => id !== 'ha-paused');
   if (gap !== undefined) return { tone: 'warn', text: gap.message };

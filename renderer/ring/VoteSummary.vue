@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import Badge from '../ui/Badge.vue';
 import type { Tone } from '../words/host-words.ts';
-import type { VoteBar } from './geometry.ts';
+import type { VoteBar } from './vote-bars.ts';
 
 /** The votes in the centre of a ring. */
 defineProps<{

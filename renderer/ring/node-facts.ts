@@ -9,8 +9,7 @@ import { sentence } from '../words/health-words.ts';
 export interface NodeFacts {
   readonly nodeId: number;
   readonly name: string;
-  /** For a card, and for a smaller one. */
-  readonly shortName: string;
+  /** For a wide mark. */
   readonly briefName: string;
   /** For a mark: a few characters. */
   readonly mark: string;

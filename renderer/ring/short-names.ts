@@ -31,18 +31,14 @@ export function shortNames(names: readonly string[], most: number): ReadonlyMap<
   return new Map(all.map((name, index) => [name, fitting?.[index] ?? name]));
 }
 
-const MAX_LENGTH_ON_CARD = 18;
 const MAX_LENGTH_ON_SMALL_CARD = 11;
 const MAX_LENGTH_ON_MARK = 5;
 
 /** Returns a function that gives one of these names in the length for each size of card. */
 export function namesOnCards(names: readonly string[]) {
-  const [short, brief, marks] = [MAX_LENGTH_ON_CARD, MAX_LENGTH_ON_SMALL_CARD, MAX_LENGTH_ON_MARK].map((most) =>
-    shortNames(names, most),
-  );
+  const [brief, marks] = [MAX_LENGTH_ON_SMALL_CARD, MAX_LENGTH_ON_MARK].map((most) => shortNames(names, most));
   return (name: string) => ({
     name,
-    shortName: short?.get(name) ?? name,
     briefName: brief?.get(name) ?? name,
     mark: (marks?.get(name) ?? name).slice(-MAX_LENGTH_ON_MARK),
   });

@@ -3,7 +3,7 @@ import { Check, Minus, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import type { Run } from '../../agent/rolling/run.ts';
 import { chooseMark, nodeWords } from '../../agent/rolling/words.ts';
-import type { Size } from '../ring/geometry.ts';
+import type { Size } from '../../agent/conf/diagram/ring-layout.ts';
 import { arrowBetween, type Card } from './arrows.ts';
 import type { Planning } from './planning.ts';
 

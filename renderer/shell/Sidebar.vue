@@ -274,7 +274,7 @@ const screens = computed(() =>
   .sidebar {
     align-items: center;
     width: 56px;
-    padding: var(--gap-3) 0;
+    padding: var(--gap-3) 7px;
     scrollbar-width: none;
   }
 

@@ -1,12 +1,10 @@
 <script setup lang="ts">
 import { History, SkipBack, Siren, Waypoints, X } from '@lucide/vue';
-import { computed, onBeforeUnmount, onMounted, shallowRef, useTemplateRef, watch } from 'vue';
+import { computed, useTemplateRef, watch } from 'vue';
 import { linksOf } from '../addresses/choices.ts';
 import type { ClusterView, Incident } from '../../electron/host/api.ts';
 import { goTo, route } from '../routing/route.ts';
-import { CARD, layOut, type Size } from '../ring/geometry.ts';
-import NodeCard from '../ring/NodeCard.vue';
-import RingLines from '../ring/RingLines.vue';
+import ClusterDiagram from '../ring/ClusterDiagram.vue';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
@@ -42,25 +40,15 @@ const quorum = computed(() => {
 });
 
 const stage = useTemplateRef<HTMLElement>('stage');
-/** In this size six nodes have cards. A narrower window shows the same drawing smaller. */
-const LEAST: Size = { width: 520, height: 440 };
-const room = shallowRef(LEAST.width);
-const size = computed(() => ({ ...LEAST, width: Math.max(LEAST.width, room.value) }));
-const observer = new ResizeObserver(([entry]) => {
-  if (entry !== undefined) room.value = entry.contentRect.width;
-});
-onMounted(() => stage.value !== null && observer.observe(stage.value));
-onBeforeUnmount(() => observer.disconnect());
 // In a narrow window the ring is above the list.
 watch([stage, () => incident.id], () => stage.value?.parentElement?.scrollIntoView({ block: 'nearest' }), {
   flush: 'post',
 });
 
-const layout = computed(() => layOut(ring.value.nodes.length, size.value, ['compact']));
-function placeOf(index: number): Record<string, string> {
-  const { x, y } = layout.value.places[index] ?? layout.value.centre;
-  const { height, width } = CARD[layout.value.density];
-  return { transform: `translate(${Math.round(x - width / 2)}px, ${Math.round(y - height / 2)}px)` };
+const TOTAL = { width: 124, height: 56 };
+const selected = computed(() => route.value.query['node'] ?? '');
+function toggleNode(key: string): void {
+  if (ring.value.nodes.some((node) => node.key === key)) setFilters({ node: key === selected.value ? '' : key });
 }
 </script>
 
@@ -77,37 +65,21 @@ function placeOf(index: number): Record<string, string> {
       <IconButton label="Close this view" :icon="X" @click="setFilters({ incident: '', ring: '' })" />
     </header>
     <div ref="stage" class="stage">
-      <div class="drawing" :style="{ width: `${size.width}px`, height: `${size.height}px`, zoom: room / size.width }">
-        <RingLines
-          :layout="layout"
-          :node-ids="ring.nodes.map(({ nodeId }) => nodeId)"
-          :live="ring.live"
-          :links="ring.links"
-          :broken="ring.broken"
-          :size="size"
-          tone="quiet"
-          :turning="false"
-          :failing="null"
-        />
-        <p
-          class="place centre"
-          role="status"
-          :style="{ transform: `translate(${layout.text.x}px, ${layout.text.y}px) translate(-50%, -50%)` }"
-        >
-          <Badge :tone="quorum.tone" dot>{{ quorum.words }}</Badge>
-          <span class="title-l">{{ state.members.length }} of {{ count(ring.nodes.length, 'node') }}</span>
-        </p>
-        <div v-for="(node, index) in ring.nodes" :key="node.name" class="place" :style="placeOf(index)">
-          <NodeCard
-            :node="node"
-            :density="layout.density"
-            :selected="route.query['node'] === node.name"
-            :failing="false"
-            past
-            @select="setFilters({ node: route.query['node'] === node.name ? '' : node.name })"
-          />
-        </div>
-      </div>
+      <ClusterDiagram
+        class="drawing"
+        v-bind="ring"
+        :total="TOTAL"
+        :lit="[selected]"
+        :lit-link="null"
+        @pick="toggleNode"
+      >
+        <template #center>
+          <p class="centre" role="status">
+            <Badge :tone="quorum.tone" dot>{{ quorum.words }}</Badge>
+            <span class="title-l">{{ state.members.length }} of {{ count(ring.nodes.length, 'node') }}</span>
+          </p>
+        </template>
+      </ClusterDiagram>
     </div>
     <div class="row-2 spread wraps">
       <Views v-model="when" :views="MOMENTS" label="Point in time" />
@@ -124,7 +96,7 @@ function placeOf(index: number): Record<string, string> {
 }
 
 .drawing {
-  position: relative;
+  height: 420px;
 }
 
 .stage {
@@ -133,12 +105,6 @@ function placeOf(index: number): Record<string, string> {
   border: 1px dashed var(--line-strong);
   border-radius: var(--radius-4);
   background: var(--ground);
-}
-
-.place {
-  position: absolute;
-  top: 0;
-  left: 0;
 }
 
 .centre {

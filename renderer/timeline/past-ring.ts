@@ -1,15 +1,14 @@
-/** Turns the state of a ring in an incident into what the parts of the topology draw. Pure. */
+/** Turns the state of a ring in an incident into the parts of the diagram. Pure. */
 import type { RingState } from '../../electron/host/api.ts';
-import { linkNames, linksToBlame, type BrokenPair } from '../words/member-links.ts';
-import type { NodeFacts } from '../ring/node-facts.ts';
-import { shortNames } from '../ring/short-names.ts';
+import type { LinkState, NodeState } from '../ring/parts.ts';
+import { listSegments, type Segment } from '../ring/segments.ts';
+import { linkNames, linksToBlame } from '../words/member-links.ts';
 
 export interface PastRing {
-  /** In ring order. Their ids are their places, because saved logs may lack the real ones. */
-  readonly nodes: readonly NodeFacts[];
-  readonly live: ReadonlySet<number>;
-  readonly links: readonly number[];
-  readonly broken: readonly BrokenPair[];
+  /** In ring order. Their keys are their names, because saved logs may lack the ids. */
+  readonly nodes: readonly NodeState[];
+  readonly links: readonly LinkState[];
+  readonly segments: readonly Segment[];
 }
 
 /** `order`: the names of all nodes. `knownLinks`: those that the cluster has, also if none of them failed. */
@@ -25,36 +24,40 @@ export function pastRing(state: RingState, order: readonly string[], knownLinks:
     same.slice(0, 1).map(({ nodes }) => ({ nodes, links: [...new Set(same.map(({ link }) => link))].sort() })),
   );
   const blamed = linksToBlame([...live], broken);
-  const brief = shortNames(names, 11);
-  const marks = shortNames(names, 5);
-  const nodes = names.map((name, nodeId): NodeFacts => {
-    const lost = blamed.get(nodeId) ?? [];
-    const isIn = live.has(nodeId);
-    const words = !isIn ? 'Not a member' : lost.length > 0 ? `Lost ${linkNames(lost)}` : 'Member';
+  const nodes = names.map((name, place): NodeState => {
+    const linksDown = blamed.get(place) ?? [];
+    const badge = !live.has(place) ? 'Not a member' : linksDown.length > 0 ? `Lost ${linkNames(linksDown)}` : null;
     return {
-      nodeId,
-      name,
-      shortName: name,
-      briefName: brief.get(name) ?? name,
-      mark: (marks.get(name) ?? name).slice(-5),
-      address: '',
+      key: name,
+      label: name,
+      addresses: [],
+      mark: null,
       votes: 1,
-      state: isIn ? 'member' : 'absent',
-      // Red is for what is wrong now.
-      tone: isIn && lost.length === 0 ? 'good' : 'warn',
-      label: words,
-      words,
-      brief: words,
-      downSinceMs: null,
-      trouble: null,
-      links: null,
-      latencyUs: null,
-      cpu: null,
-      memory: null,
-      guests: null,
-      here: false,
+      votesBefore: null,
+      status: live.has(place) ? 'online' : 'offline',
+      problem: null,
+      linksDown,
+      details: `${name}: ${badge ?? 'Member'}`,
+      badge,
+      attributes: { 'data-testid': `node-${name}` },
     };
   });
-  const links = [...new Set([...knownLinks, ...state.linksDown.map(({ link }) => link)])].sort();
-  return { nodes, live, links, broken };
+  const numbers = [...new Set([...knownLinks, ...state.linksDown.map(({ link }) => link)])].sort();
+  const links = (numbers.length === 0 ? [0] : numbers).map((link): LinkState => ({
+    key: `link ${link}`,
+    link,
+    mark: null,
+    priority: null,
+    role: 'unknown',
+    fault: null,
+    subnet: { text: '', detail: '' },
+  }));
+  // A log names the links that failed. It does not prove that another one worked, unless that is the only one.
+  const stateOf = (a: number, b: number, link: number) =>
+    down.some((pair) => pair.link === link && pair.nodes.includes(a) && pair.nodes.includes(b) && a !== b)
+      ? 'down'
+      : links.length === 1
+        ? 'up'
+        : 'idle';
+  return { nodes, links, segments: listSegments(nodes, links, stateOf, broken) };
 }

@@ -1,33 +1,58 @@
 <script setup lang="ts">
-import { Check, FlaskConical, X } from '@lucide/vue';
+import { Check, CircleQuestionMark, FlaskConical, X } from '@lucide/vue';
 import { computed } from 'vue';
-import { linksOf } from '../addresses/choices.ts';
+import { listNics, listSwitches, nicKey, switchKey } from '../../agent/health/topology/cabling.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { formatGuestNames, runs } from '../words/guest-facts.ts';
-import { useGuests } from '../stores/guests.ts';
+import { linksOf } from '../addresses/choices.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Name from '../ui/Name.vue';
-import { count } from '../words/time.ts';
 import type { BrokenPair } from '../words/member-links.ts';
-import { outcomeOf, survivals } from './outcome.ts';
-import { failLink, toggleFailed, whatIf } from './what-if.ts';
+import { count } from '../words/time.ts';
+import FailureEffects from './FailureEffects.vue';
+import { NO_FAILURE, outcomeOf, QDEVICE_KEY, survivals } from './outcome.ts';
+import { failLink, toggleFailed, togglePart, whatIf } from './what-if.ts';
 
-/** Says which failures the cluster survives, and what would happen if chosen nodes or a link failed. */
+/** Says which failures the cluster survives, and what would happen if the chosen parts failed. */
 const { cluster, broken } = defineProps<{ cluster: ClusterView; broken: readonly BrokenPair[] }>();
+
+const ICONS = { yes: Check, no: X, 'quorum only': X, unknown: CircleQuestionMark };
 
 const links = computed(() => linksOf(cluster));
 const survives = computed(() => survivals(cluster, broken));
 const chosen = computed(() => cluster.members.filter(({ nodeId }) => whatIf.value?.nodeIds.includes(nodeId) === true));
-const guests = useGuests();
-/** The guests that would stop with the chosen nodes. */
-const stopping = computed(() => chosen.value.flatMap(({ name }) => guests.on(name).filter(runs)));
+const cabled = computed(() =>
+  cluster.topology.nodes.map(({ cabling, nodeId }, place) => ({
+    nodeId,
+    name: cluster.members[place]?.name,
+    devices: [...(cabling?.links ?? []), ...(cabling?.qdevice ? [cabling.qdevice] : [])].map(({ device }) => device),
+  })),
+);
+/** All switches and the QDevice are offered. A NIC is chosen in the cabling view, and only listed here. */
+const parts = computed(() => {
+  const nics = cabled.value.flatMap(({ devices, name, nodeId }) =>
+    devices.flatMap(listNics).map((nic) => [nicKey(nodeId, nic), `${nic.name} of ${name}`] as const),
+  );
+  return new Map([
+    ...listSwitches(cabled.value.flatMap(({ devices }) => devices)).map((own) => [switchKey(own), own.name] as const),
+    ...(cluster.quorum.witness === undefined ? [] : [[QDEVICE_KEY, 'QDevice'] as const]),
+    ...nics.filter(([key]) => whatIf.value?.parts.includes(key)),
+  ]);
+});
+const hasUnknownSwitches = computed(
+  () =>
+    whatIf.value?.parts.some((key) => key.startsWith('switch ')) === true &&
+    cabled.value.some(
+      ({ devices }) => devices.length === 0 || devices.flatMap(listNics).some(({ neighbor }) => !neighbor),
+    ),
+);
 const outcome = computed(() => {
   const failure = whatIf.value;
-  if (failure === null || (chosen.value.length === 0 && failure.link === null)) return null;
+  if (failure === null || (chosen.value.length + failure.parts.length === 0 && failure.link === null)) return null;
   return outcomeOf(cluster, broken, failure);
 });
+const failedIds = computed(() => chosen.value.filter(({ down }) => down === null).map(({ nodeId }) => nodeId));
 </script>
 
 <template>
@@ -36,7 +61,7 @@ const outcome = computed(() => {
       <h2 id="what-if-title">Failure simulation</h2>
       <IconButton label="Close" :icon="X" @click="whatIf = null" />
     </header>
-    <p class="muted small-text">Select nodes or a link to simulate their failure. The cluster is not changed.</p>
+    <p class="muted small-text">Select nodes, a link, or hardware in the cabling view. The cluster is not changed.</p>
     <p class="chips">
       <button
         v-for="{ nodeId, name } in chosen"
@@ -59,8 +84,19 @@ const outcome = computed(() => {
       >
         Link {{ link }}
       </button>
+      <button
+        v-for="[key, name] in parts"
+        :key="key"
+        type="button"
+        class="chip"
+        :class="{ on: whatIf.parts.includes(key) }"
+        :aria-pressed="whatIf.parts.includes(key)"
+        @click="togglePart(key)"
+      >
+        <Name :text="name" />
+      </button>
     </p>
-    <div v-if="outcome !== null" class="outcome" role="status" data-testid="what-if-outcome">
+    <div v-if="outcome !== null" class="outcome stack-2" role="status" data-testid="what-if-outcome">
       <p class="line">
         <Badge :tone="outcome.quorate ? 'good' : 'bad'" dot>{{
           outcome.quorate ? 'Stays quorate' : 'No quorum'
@@ -70,36 +106,32 @@ const outcome = computed(() => {
           {{ cluster.quorum.quorum }} needed</span
         >
       </p>
-      <template v-if="outcome.stops.length > 0">
-        <h3>Affected</h3>
-        <ul>
-          <li v-for="words in outcome.stops" :key="words">{{ words }}</li>
-          <li v-if="stopping.length > 0" data-testid="what-if-guests">{{ formatGuestNames(stopping, 10) }}</li>
-        </ul>
-      </template>
+      <p v-for="words in outcome.stops" :key="words" class="muted">{{ words }}</p>
+      <p v-if="hasUnknownSwitches" class="muted">Some NICs have no known switch. They may fail too.</p>
+      <FailureEffects
+        v-if="failedIds.length + outcome.cutOff.length > 0 || !outcome.quorate"
+        :cluster="cluster"
+        :failed="failedIds"
+        :cut-off="outcome.cutOff"
+        :is-quorate="outcome.quorate"
+      />
     </div>
   </section>
   <section v-else-if="survives.length > 0" class="panel" aria-labelledby="survives-title" data-testid="survives">
     <header class="head">
       <h2 id="survives-title">Failure tolerance</h2>
-      <Button
-        size="s"
-        variant="ghost"
-        :icon="FlaskConical"
-        data-testid="ask-what-if"
-        @click="whatIf = { nodeIds: [], link: null }"
+      <Button size="s" variant="ghost" :icon="FlaskConical" data-testid="ask-what-if" @click="whatIf = NO_FAILURE"
+        >What if…</Button
       >
-        What if…
-      </Button>
     </header>
     <dl>
-      <div v-for="{ answer, text } in survives" :key="text" class="row">
+      <div v-for="{ answer, note, text } in survives" :key="text" class="row">
         <dt>
           {{ text }}
-          <span v-if="answer === 'quorum only'" class="note small-text">HA recovery may fail.</span>
+          <span v-if="note" class="note small-text breaks">{{ note }}</span>
         </dt>
-        <dd class="row-1" :class="answer === 'yes' ? 'survives' : 'falls'">
-          {{ answer }}<component :is="answer === 'yes' ? Check : X" class="icon-14" aria-hidden="true" />
+        <dd class="row-1" :class="{ survives: answer === 'yes', falls: answer === 'no' || answer === 'quorum only' }">
+          {{ answer }}<component :is="ICONS[answer]" class="icon-14" aria-hidden="true" />
         </dd>
       </div>
     </dl>
@@ -190,13 +222,5 @@ dd {
   flex-wrap: wrap;
   align-items: center;
   gap: var(--gap-1) var(--gap-2);
-}
-
-h3 {
-  margin-top: var(--gap-3);
-}
-
-li {
-  color: var(--text-muted);
 }
 </style>

@@ -2,7 +2,8 @@
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { nodeFacts } from '../ring/node-facts.ts';
-import RingStage from './RingStage.vue';
+import { listLiveLinks } from './live-parts.ts';
+import LiveDiagram from './LiveDiagram.vue';
 
 /** The ring of a demo that is starting. Its nodes answer no call yet, so nothing on it can be used. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -11,15 +12,15 @@ const nodes = computed(() => nodeFacts(cluster, [], () => null));
 
 <template>
   <div data-testid="first-ring">
-    <RingStage
+    <LiveDiagram
       inert
-      still
       :cluster="cluster"
       :nodes="nodes"
+      :links="listLiveLinks(cluster, [], [], null)"
       :broken="[]"
       :selected="null"
-      :failing="[]"
-      :failing-link="null"
+      :selected-link="null"
+      :failure="null"
       :ghosts="[]"
       :gain="null"
     />

@@ -23,6 +23,8 @@ const links = computed(() =>
   })),
 );
 
+const own = computed(() => cluster.topology.nodes.find(({ nodeId }) => nodeId === member.nodeId));
+
 const DAY_MS = 86_400_000;
 function sinceWords(sinceMs: number): string {
   const since = now.value - sinceMs > DAY_MS ? shortDate(sinceMs) : clockTime(sinceMs);
@@ -67,6 +69,26 @@ const report = computed(() => fleet.reportOf(member.hostId));
           >
         </dd></template
       >
+    </template>
+    <template v-if="own?.role">
+      <dt>Role</dt>
+      <dd>{{ own.role }}</dd>
+    </template>
+    <template v-if="own !== undefined && own.resources.length > 0">
+      <dt>Running</dt>
+      <dd>{{ own.resources.map(({ id, note }) => (note === null ? id : `${id} (${note})`)).join(', ') }}</dd>
+    </template>
+    <template v-if="own !== undefined && own.failures.length > 0">
+      <dt>Failed actions</dt>
+      <dd>
+        <p v-for="({ operation, reason, resource }, index) in own.failures" :key="index">
+          {{ resource }} {{ operation }}: {{ reason }}
+        </p>
+      </dd>
+    </template>
+    <template v-if="own?.fencing">
+      <dt>Fencing</dt>
+      <dd>{{ own.fencing.detail }}</dd>
     </template>
     <template v-if="member.guests !== null">
       <dt>Guests</dt>

@@ -2,7 +2,7 @@
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
-import NodeMark from '../ring/NodeMark.vue';
+import NodeMark from './NodeMark.vue';
 import { partsOf } from './islands.ts';
 import type { NodeFacts } from '../ring/node-facts.ts';
 

@@ -3,27 +3,32 @@ import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import type { Gain } from '../join/gain.ts';
 import type { Ghost } from '../join/ghosts.ts';
-import { voteBars } from '../ring/geometry.ts';
+import { namePartition } from '../ring/parts.ts';
+import QDeviceButton from '../ring/QDeviceButton.vue';
+import { voteBars } from '../ring/vote-bars.ts';
 import VoteSummary from '../ring/VoteSummary.vue';
+import { useFleet } from '../stores/fleet.ts';
+import Badge from '../ui/Badge.vue';
 import { count } from '../words/time.ts';
-import { centreWords, type RingPart } from './islands.ts';
+import { witnessWords } from '../words/witness-words.ts';
+import { centreWords, partsOf } from './islands.ts';
+import { QDEVICE_KEY } from './outcome.ts';
+import { togglePart, whatIf } from './what-if.ts';
 
-const { cluster, part, gain, ghosts } = defineProps<{
+/** The votes of a running cluster or of each of its partitions, and its QDevice. */
+const { cluster, gain, ghosts } = defineProps<{
   cluster: ClusterView;
-  /** The part of a divided cluster that these words are about; null for a whole one. */
-  part: RingPart | null;
   /** It takes the place of the present votes while hosts are proposed. */
   gain: Gain | null;
   ghosts: readonly Ghost[];
+  /** In one line, above the table. */
+  isFlat: boolean;
 }>();
 
-const words = computed(() => centreWords(cluster, part));
-const quorate = computed(() => part?.quorate ?? cluster.quorum.quorate);
-const bars = computed(() =>
-  voteBars(
-    part === null ? cluster.quorum : { totalVotes: part.votes, expectedVotes: part.expected, quorum: part.needed },
-  ),
-);
+const MAX_PARTITIONS = 3;
+
+const fleet = useFleet();
+const parts = computed(() => partsOf(cluster));
 const gained = computed(() => {
   if (gain === null) return null;
   const who = ghosts.length === 1 ? ghosts[0]?.name : count(ghosts.length, 'host');
@@ -32,25 +37,101 @@ const gained = computed(() => {
     bars: voteBars({ totalVotes: gain.present, expectedVotes: gain.expected, quorum: gain.needed }),
   };
 });
+const device = computed(() => witnessWords(cluster, fleet.allHosts));
+const isDeviceFailed = computed(() => whatIf.value?.parts.includes(QDEVICE_KEY) === true);
+const deviceState = computed(() =>
+  isDeviceFailed.value
+    ? 'failed'
+    : device.value?.tone === 'good'
+      ? count(cluster.quorum.witness?.votes ?? 0, 'vote')
+      : (device.value?.label.toLowerCase() ?? ''),
+);
 </script>
 
 <template>
-  <div class="centre">
+  <div class="centre" :class="{ flat: isFlat }">
     <VoteSummary v-if="gained !== null" v-bind="gained" quorate data-testid="ring-gain" />
     <VoteSummary
-      v-else
-      :words="words"
-      :bars="bars"
-      :quorate="quorate"
+      v-else-if="parts.length === 1"
+      :words="centreWords(cluster, null)"
+      :bars="voteBars(cluster.quorum)"
+      :quorate="cluster.quorum.quorate"
       role="status"
-      :data-testid="part === null ? 'quorum-summary' : 'island-summary'"
+      data-testid="quorum-summary"
+    />
+    <template v-else>
+      <div
+        v-for="(words, index) in parts.slice(0, MAX_PARTITIONS).map((part) => centreWords(cluster, part))"
+        :key="index"
+        class="partition"
+        role="status"
+      >
+        <span class="letter"><span class="unseen">Partition </span>{{ namePartition(index) }}</span>
+        <span data-testid="island-summary">
+          <Badge :tone="words.tone" dot>{{ words.state }}</Badge> <strong>{{ words.votes }}</strong>
+          <span class="needed muted small-text">{{ words.needed }}</span>
+        </span>
+      </div>
+      <p v-if="parts.length > MAX_PARTITIONS" class="muted small-text">
+        and {{ count(parts.length - MAX_PARTITIONS, 'more partition') }}
+      </p>
+    </template>
+    <QDeviceButton
+      v-if="device !== null"
+      :host="device.name"
+      :state="deviceState"
+      :is-down="isDeviceFailed || device.tone === 'warn'"
+      :aria-pressed="isDeviceFailed"
+      :title="`${device.sentence} Click to simulate its failure.`"
+      :data-state="device.label"
+      data-testid="witness"
+      @click="togglePart(QDEVICE_KEY)"
     />
   </div>
 </template>
 
 <style scoped>
 .centre {
-  max-width: 220px;
+  display: flex;
+  flex-direction: column;
+  align-items: center;
+  gap: var(--gap-2);
   text-align: center;
+}
+
+.partition {
+  display: flex;
+  align-self: stretch;
+  gap: var(--gap-2);
+  text-align: left;
+  white-space: nowrap;
+}
+
+.letter {
+  flex: none;
+  width: 20px;
+  height: 20px;
+  border: 1px solid var(--line-control);
+  border-radius: 50%;
+  font: var(--type-xs);
+  font-weight: 600;
+  line-height: 18px;
+  text-align: center;
+}
+
+.needed {
+  display: block;
+}
+
+.flat {
+  flex: none;
+  flex-flow: row wrap;
+  gap: var(--gap-4);
+  padding: var(--gap-3) var(--gap-5);
+}
+
+.flat :deep(.summary) {
+  flex-flow: row wrap;
+  gap: var(--gap-3);
 }
 </style>

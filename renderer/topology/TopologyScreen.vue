@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { ChevronRight, EllipsisVertical, List, Plus, RefreshCw, Waypoints } from '@lucide/vue';
+import { Cable, ChevronRight, EllipsisVertical, List, Plus, RefreshCw, Waypoints } from '@lucide/vue';
 import { computed, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import LinksPanel from '../addresses/LinksPanel.vue';
 import { linksOf } from '../addresses/choices.ts';
@@ -45,7 +45,11 @@ import LabMenu from './LabMenu.vue';
 import NodeDetails from './NodeDetails.vue';
 import NodeList from './NodeList.vue';
 import NodeMarks from './NodeMarks.vue';
-import RingStage from './RingStage.vue';
+import CablingView from './CablingView.vue';
+import LinkDetails from './LinkDetails.vue';
+import LiveDiagram from './LiveDiagram.vue';
+import { listLiveLinks } from './live-parts.ts';
+import { steady } from '../ui/steady.ts';
 import TrialPanel from './TrialPanel.vue';
 import { useArrivals } from './arrivals.ts';
 import { addNodeEntries, clusterEntries } from './cluster-menu.ts';
@@ -54,7 +58,7 @@ import { brokenIn } from '../words/member-links.ts';
 import { keepSame, nodeFacts, type NodeFacts } from '../ring/node-facts.ts';
 import { nodeEntries } from './node-menu.ts';
 import { useTopologyView } from './view-choice.ts';
-import { toggleFailed, whatIf } from './what-if.ts';
+import { failLink, toggleFailed, whatIf } from './what-if.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 
 const fleet = useFleet();
@@ -91,6 +95,7 @@ const planned = computed(() =>
 const { view, choose } = useTopologyView(() => cluster.value?.members.length ?? 0);
 const VIEWS = [
   { value: 'ring', text: 'Ring', icon: Waypoints },
+  { value: 'cabling', text: 'Cabling', icon: Cable },
   { value: 'list', text: 'List', icon: List },
 ] as const;
 
@@ -98,6 +103,20 @@ const broken = computed(() => (cluster.value === null ? [] : brokenIn(cluster.va
 const nodes = computed<readonly NodeFacts[]>((former) =>
   cluster.value === null ? [] : keepSame(former ?? [], nodeFacts(cluster.value, broken.value, fleet.reportOf)),
 );
+const linkStates = steady(() =>
+  cluster.value === null ? [] : listLiveLinks(cluster.value, fleet.hosts, broken.value, whatIf.value),
+);
+/** The address names the selected link too: `#/topology?link=1`. */
+const selectedLink = computed(
+  () => linkStates.value.find(({ link }) => `${link}` === route.value.query['link']) ?? null,
+);
+
+function selectLink(link: number | null): void {
+  if (whatIf.value !== null && link !== null) return failLink(whatIf.value.link === link ? null : link);
+  const isNew = link !== null && link !== selectedLink.value?.link;
+  goTo({ screen: 'topology', rest: '', query: isNew ? { link: String(link) } : {} }, true);
+}
+
 const subtitle = computed(() => {
   const shown = titled.value;
   if (shown === null) return '';
@@ -110,14 +129,11 @@ const subtitle = computed(() => {
   ].join(' · ');
 });
 
-const ring = useTemplateRef<{ stage: HTMLElement | null; wordless: readonly NodeFacts[] }>('ring');
+const ring = useTemplateRef<{ wordless: readonly NodeFacts[] }>('ring');
 const left = useTemplateRef<HTMLElement>('left');
-const { drag, press } = useHostDrag(
-  computed(() => ring.value?.stage ?? left.value),
-  (hostIds) => {
-    if (cluster.value !== null) void joining.add(cluster.value.id, hostIds);
-  },
-);
+const { drag, press } = useHostDrag(left, (hostIds) => {
+  if (cluster.value !== null) void joining.add(cluster.value.id, hostIds);
+});
 const { ghosts, gain } = useArrivals(() => drag.value?.ids);
 const proposed = computed(() => (joining.proposed?.clusterId === cluster.value?.id ? joining.proposed : null));
 const joinPanel = useTemplateRef<{ show(): void }>('joinPanel');
@@ -151,7 +167,7 @@ function select(nodeId: number | null): void {
   goTo({ screen: 'topology', rest: member === null || member === selected.value ? '' : member.name }, true);
 }
 
-/** With Ctrl or Shift, or while the user asks what would happen, a click lets the node fail in thought. */
+/** With Ctrl or Shift, or while the user asks what would happen, a click simulates the failure of the node. */
 function click(nodeId: number, event: MouseEvent): void {
   const isMore = event.ctrlKey || event.metaKey || event.shiftKey;
   if (!isMore && whatIf.value === null) return select(nodeId);
@@ -176,9 +192,9 @@ function takeAim({ target }: Event): void {
   const shown = cluster.value;
   if (shown === null || !(target instanceof Element)) return;
   const member = memberAt(target);
+  const link = target.closest('[data-link]')?.getAttribute('data-link');
   if (member !== undefined) aim.value = () => nodeEntries(shown, member);
-  else if (target.closest('[data-links]') !== null)
-    aim.value = () => linksOf(shown).flatMap((link) => linkEntries(shown, link));
+  else if (link) aim.value = () => linkEntries(shown, Number(link));
   else aim.value = () => clusterEntries(shown);
 }
 /** Opens the same menu for a button. */
@@ -207,7 +223,10 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           Update…
         </Button>
         <Menu v-if="fleet.capture === null" :entries="() => (cluster === null ? [] : addNodeEntries(cluster))">
-          <Button :variant="needsRepair(cluster) ? 'secondary' : 'primary'" :icon="Plus" data-testid="add-node"
+          <Button
+            :variant="cluster.health.isSound && !needsRepair(cluster) ? 'primary' : 'secondary'"
+            :icon="Plus"
+            data-testid="add-node"
             >Add a node</Button
           >
         </Menu>
@@ -226,7 +245,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
       <FirstSteps v-if="cluster === null" class="left" />
       <Menu v-else opens="right-click" :entries="() => aim()">
         <div ref="left" class="left" @contextmenu.capture="takeAim" @dblclick="openPage">
-          <RingStage
+          <LiveDiagram
             v-if="view === 'ring'"
             ref="ring"
             :key="cluster.id"
@@ -234,12 +253,14 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             :nodes="nodes"
             :broken="broken"
             :selected="selectedId"
-            :failing="failing"
-            :failing-link="whatIf?.link ?? null"
+            :links="linkStates"
+            :selected-link="selectedLink?.link ?? null"
+            :failure="whatIf"
             :ghosts="ghosts"
             :gain="gain"
             @ghost="showJoin"
             @select="click"
+            @select-link="selectLink"
             @press="pressNode"
             @more="openMenu"
           >
@@ -253,7 +274,8 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
                 :offline="cluster ? listOffline(cluster) : []"
               />
             </template>
-          </RingStage>
+          </LiveDiagram>
+          <CablingView v-else-if="view === 'cabling'" :cluster="cluster" :selected-link="selectedLink?.link ?? null" />
           <NodeList v-else :nodes="listed" :selected="selectedId" :failing="failing" @select="click" @more="openMenu">
             <div v-if="ghosts.length > 0" class="arrivals stack-1">
               <GhostCard v-for="one in ghosts" :key="one.hostId" :ghost="one" shape="row" @click="showJoin(one)" />
@@ -287,6 +309,15 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <UpgradePanel v-else-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
           <FailurePanel v-if="whatIf !== null" :cluster="cluster" :broken="broken" />
           <NodeDetails v-if="selected !== null" :cluster="cluster" :member="selected" @close="select(null)" />
+          <LinkDetails
+            v-else-if="selectedLink !== null"
+            :key="`${cluster.id} ${selectedLink.link}`"
+            :cluster="cluster"
+            :link="selectedLink"
+            :offers-cabling="view !== 'cabling'"
+            @cabling="choose('cabling')"
+            @close="selectLink(null)"
+          />
           <CheckupPanel v-else-if="!trial" :cluster="cluster" />
           <Menu opens="right-click" :entries="() => aim()">
             <div @contextmenu.capture="takeAim">

@@ -1,19 +1,37 @@
-/** Says what would happen if nodes or a network failed now. Pure. */
+/** Says what would happen if nodes, a link or hardware failed now. Pure. */
+import {
+  isCutBy,
+  isTraced,
+  listNics,
+  listSwitches,
+  nicKey,
+  switchKey,
+  type NodeCabling,
+} from '../../agent/health/topology/cabling.ts';
+import type { Votes } from '../../agent/quorum/failures.ts';
 import { partAfter } from '../../agent/quorum/part-after.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { count } from '../words/time.ts';
+import { linksOf } from '../addresses/choices.ts';
 import type { BrokenPair } from '../words/member-links.ts';
+import { count } from '../words/time.ts';
 
 export interface Failure {
   readonly nodeIds: readonly number[];
   /** A link that fails everywhere; null for none. */
   readonly link: number | null;
+  /** The keys of NICs and switches, and QDEVICE_KEY. */
+  readonly parts: readonly string[];
 }
+
+export const NO_FAILURE: Failure = { nodeIds: [], link: null, parts: [] };
+export const QDEVICE_KEY = 'qdevice';
 
 export interface Outcome {
   /** This describes the part that goes on, or else the largest one. */
   readonly votes: number;
   readonly quorate: boolean;
+  /** The ids of the nodes that still run, outside of that part. */
+  readonly cutOff: readonly number[];
   /** A sentence for each thing that stops. */
   readonly stops: readonly string[];
 }
@@ -21,70 +39,143 @@ export interface Outcome {
 interface Survival {
   readonly text: string;
   /** `quorum only`: HA may not recover what the node ran. */
-  readonly answer: 'yes' | 'no' | 'quorum only';
+  readonly answer: 'yes' | 'no' | 'quorum only' | 'unknown';
+  readonly note?: string;
 }
 
-/** The rows of "Survives losing". There are none while the state is old or has no quorum. */
+const findCabling = ({ topology }: ClusterView, wanted: number): NodeCabling | null =>
+  topology.nodes.find(({ nodeId }) => nodeId === wanted)?.cabling ?? null;
+
+/** Tells whether a node would lose a link by the failure of hardware, or because that link shares an interface with the failed one. */
+export function findLostPaths(
+  cluster: ClusterView,
+  failure: Failure | null,
+): (nodeId: number, link: number) => boolean {
+  const { link: failedLink, parts } = failure ?? NO_FAILURE;
+  if (failedLink === null && parts.length === 0) return () => false;
+  const lost = cluster.members.map(({ addresses, nodeId }) => {
+    const shared = addresses.find(({ link }) => link === failedLink)?.interface;
+    const onShared = addresses.filter(
+      (own) => shared !== undefined && own.link !== failedLink && own.interface === shared,
+    );
+    const cut = (findCabling(cluster, nodeId)?.links ?? []).filter(({ device }) => isCutBy(parts, nodeId, device));
+    return [nodeId, [...onShared, ...cut].map(({ link }) => link)] as const;
+  });
+  const byNode = new Map(lost);
+  return (nodeId, link) => byNode.get(nodeId)?.includes(link) === true;
+}
+
+/** A node gets no vote from a QDevice that it cannot reach. */
+function withoutLostVotes(cluster: ClusterView, parts: readonly string[]): Votes {
+  const { quorum } = cluster.facts;
+  if (quorum.witness === undefined || parts.length === 0) return quorum;
+  const members = quorum.witness.members.map(({ nodeId, votes }) => {
+    const route = findCabling(cluster, nodeId)?.qdevice?.device;
+    const isCut = parts.includes(QDEVICE_KEY) || (route !== undefined && isCutBy(parts, nodeId, route));
+    return { nodeId, votes: votes && !isCut };
+  });
+  return { ...quorum, witness: { ...quorum.witness, members } };
+}
+
+export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], failure: Failure): Outcome {
+  const { facts, health, members } = cluster;
+  const { link: failedLink, nodeIds, parts } = failure;
+  const ring = members.filter(({ state, down }) => state === 'member' && down === null);
+  const links = linksOf(cluster).filter((link) => link !== failedLink);
+  const isLost = findLostPaths(cluster, failure);
+  const isJoined = (a: number, b: number): boolean => {
+    const down = broken.find(({ nodes: pair }) => pair.includes(a) && pair.includes(b))?.links ?? [];
+    return links.some((link) => !down.includes(link) && !isLost(a, link) && !isLost(b, link));
+  };
+  const left = partAfter(ring, withoutLostVotes(cluster, parts), facts.deciding, { gone: nodeIds, isJoined });
+  const { quorate, votes } = left;
+  const cutOff = ring.map(({ nodeId }) => nodeId).filter((id) => !nodeIds.includes(id) && !left.nodeIds.includes(id));
+  const names = members.filter(({ nodeId }) => cutOff.includes(nodeId)).map(({ name }) => name);
+  const stops = [
+    ...(quorate && cutOff.length > 0
+      ? [`${names.length > 3 ? count(names.length, 'node') : names.join(', ')} would be cut off from the cluster.`]
+      : []),
+    ...(quorate && nodeIds.length + cutOff.length > 0
+      ? health.haGaps.slice(0, 1).map(({ message }) => `HA may also be affected: ${message}`)
+      : []),
+    ...(quorate
+      ? []
+      : [
+          cluster.capabilities.shareFiles
+            ? '/etc/pve would be read-only, so no guest could start or migrate.'
+            : 'Services that require quorum would stop.',
+        ]),
+  ];
+  return { votes, quorate, cutOff, stops };
+}
+
+/** A node that is cut off loses quorum, and may be fenced. */
+const isTolerated = ({ cutOff, quorate }: Outcome): boolean => quorate && cutOff.length === 0;
+
+/** Two links are redundant only if no single NIC or switch carries both. There are no rows while no node has told of its devices. */
+function rateHardware(cluster: ClusterView, broken: readonly BrokenPair[]): Survival[] {
+  const online = cluster.members.filter(({ down }) => down === null);
+  const nodes = online.map(({ addresses, name, nodeId }) => {
+    const devices = (findCabling(cluster, nodeId)?.links ?? []).map(({ device }) => device);
+    return {
+      name,
+      nodeId,
+      devices,
+      nics: devices.flatMap(listNics),
+      isKnown: devices.length === addresses.length && devices.every(isTraced),
+    };
+  });
+  if (nodes.every(({ devices }) => devices.length === 0)) return [];
+  const isFatal = (key: string): boolean => !isTolerated(outcomeOf(cluster, broken, { ...NO_FAILURE, parts: [key] }));
+  // A NIC cuts a node off only by taking all of its links, or while another path is down already.
+  const weakNic = nodes
+    .flatMap(({ devices, name, nics, nodeId }) =>
+      nics
+        .filter((nic) => broken.length > 0 || devices.every((device) => isCutBy([nicKey(nodeId, nic)], nodeId, device)))
+        .map((nic) => ({ key: nicKey(nodeId, nic), note: `${name} depends on ${nic.name}.` })),
+    )
+    .find(({ key }) => isFatal(key));
+  const weakSwitch = listSwitches(nodes.flatMap(({ devices }) => devices)).find((shared) => isFatal(switchKey(shared)));
+  const rate = (text: string, weakness: string | undefined, unknown: string | undefined): Survival =>
+    weakness !== undefined
+      ? { text, answer: 'no', note: weakness }
+      : unknown === undefined
+        ? { text, answer: 'yes' }
+        : { text, answer: 'unknown', note: unknown };
+  const untraced = nodes.find(({ isKnown }) => !isKnown);
+  const gap = untraced && `The NICs of ${untraced.name} are unknown.`;
+  const hasAllSwitches = nodes.every(({ nics }) =>
+    nics.every(({ hasCarrier, neighbor }) => neighbor !== undefined || !hasCarrier),
+  );
+  // The row of the only link says the same as these would, unless a bond is below it.
+  if (linksOf(cluster).length === 1 && nodes.every(({ nics }) => nics.length < 2)) return [];
+  return [
+    rate('Any one NIC', weakNic?.note, gap),
+    rate(
+      'Any one switch',
+      weakSwitch && `Nodes depend on ${weakSwitch.name}.`,
+      gap ?? (hasAllSwitches ? undefined : 'LLDP does not name every switch.'),
+    ),
+  ];
+}
+
+/** The rows of "Failure tolerance". There are none while the state is old or has no quorum. */
 export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): Survival[] {
   const { asOfMs, health, members, quorum } = cluster;
   if (!quorum.quorate || quorum.quorum === 0 || health.level === 'split-brain' || asOfMs !== null || members.length < 2)
     return [];
   const { haGaps, survives } = health;
-  const links = linksOf(cluster, null);
+  const links = linksOf(cluster);
   const isWhole = members.every(({ down }) => down === null);
-  const nodes = survives > 1 ? `Any ${survives} nodes, one at a time` : isWhole ? 'Any one node' : 'One more node';
+  const text = survives > 1 ? `Any ${survives} nodes, one at a time` : isWhole ? 'Any one node' : 'One more node';
   return [
-    { text: nodes, answer: survives === 0 ? 'no' : haGaps.length > 0 ? 'quorum only' : 'yes' },
+    survives > 0 && haGaps.length > 0
+      ? { text, answer: 'quorum only', note: 'HA recovery may fail.' }
+      : { text, answer: survives === 0 ? 'no' : 'yes' },
     ...links.map((link): Survival => ({
       text: links.length === 1 ? 'The only link' : `Link ${link}`,
-      answer: isTolerated(outcomeOf(cluster, broken, { nodeIds: [], link })) ? 'yes' : 'no',
+      answer: isTolerated(outcomeOf(cluster, broken, { ...NO_FAILURE, link })) ? 'yes' : 'no',
     })),
+    ...rateHardware(cluster, broken),
   ];
 }
-
-/** A node that is cut off loses quorum, and may be fenced. */
-const isTolerated = ({ quorate, stops }: Outcome): boolean => quorate && stops.length === 0;
-
-export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], { nodeIds, link }: Failure): Outcome {
-  const { facts, health, members } = cluster;
-  const ring = members.filter(({ state, down }) => state === 'member' && down === null);
-  const links = linksOf(cluster, link);
-  const isJoined = (a: number, b: number): boolean => {
-    const down = broken.find(({ nodes: pair }) => pair.includes(a) && pair.includes(b))?.links ?? [];
-    return links.some((one) => !down.includes(one) && !failsWith(cluster, one, link, [a, b]));
-  };
-  const left = partAfter(ring, facts.quorum, facts.deciding, {
-    gone: nodeIds,
-    isJoined,
-  });
-  const { quorate, votes } = left;
-  const lost = members.filter(({ nodeId }) => nodeIds.includes(nodeId));
-  const guests = lost.reduce((sum, one) => sum + (one.guests ?? 0), 0);
-  const hasFiles = cluster.capabilities.shareFiles;
-  const cut = ring.filter(({ nodeId }) => !nodeIds.includes(nodeId)).length - left.nodeIds.length;
-  const stops = [
-    ...(guests > 0 ? [`${count(guests, 'guest')} on ${lost.length === 1 ? 'this node' : 'these nodes'}.`] : []),
-    ...(quorate && lost.length > 0
-      ? health.haGaps.slice(0, 1).map(({ message }) => `HA may also be affected: ${message}`)
-      : []),
-    ...(quorate && cut > 0
-      ? [`Configuration changes on ${count(cut, 'node')} isolated from the rest of the cluster.`]
-      : []),
-    ...(quorate
-      ? []
-      : [hasFiles ? 'Changing files in /etc/pve, and starting or migrating guests.' : 'Services that require quorum.']),
-  ];
-  return { votes, quorate, stops };
-}
-
-/** Two links over one interface, and so over one cable, fail together. Without a report of the node that is not known. */
-function failsWith({ members }: ClusterView, one: number, failed: number | null, nodes: readonly number[]): boolean {
-  return members.some(({ addresses, nodeId }) => {
-    const on = (link: number | null): string | undefined => addresses.find((each) => each.link === link)?.interface;
-    return nodes.includes(nodeId) && on(failed) !== undefined && on(one) === on(failed);
-  });
-}
-
-/** The links that remain when one fails. */
-const linksOf = ({ members }: ClusterView, without: number | null): number[] =>
-  [...new Set(members.flatMap(({ addresses }) => addresses.map(({ link }) => link)))].filter((one) => one !== without);

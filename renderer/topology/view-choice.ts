@@ -1,7 +1,7 @@
-/** Ring or list: chosen by the user, for small and for large clusters separately; otherwise by the number of nodes. */
+/** Ring, cabling or list: chosen by the user, for small and for large clusters separately; otherwise by the number of nodes. */
 import { computed, ref, type ComputedRef } from 'vue';
 
-export type TopologyView = 'ring' | 'list';
+type TopologyView = 'ring' | 'cabling' | 'list';
 
 /** With more nodes the cards of a ring no longer say enough. */
 const MAX_ON_RING = 12;
@@ -9,7 +9,7 @@ const keyOf = (isLarge: boolean): string => `ringmaster.topology-view.${isLarge 
 
 const read = (isLarge: boolean): TopologyView => {
   const stored = localStorage.getItem(keyOf(isLarge));
-  return stored === 'ring' || stored === 'list' ? stored : isLarge ? 'list' : 'ring';
+  return stored === 'ring' || stored === 'cabling' || stored === 'list' ? stored : isLarge ? 'list' : 'ring';
 };
 const chosen = ref({ small: read(false), large: read(true) });
 

@@ -1,17 +1,24 @@
-/** The nodes and the network that the user lets fail in thought. */
+/** The failure that the user simulates on the topology. */
 import { shallowRef } from 'vue';
-import type { Failure } from './outcome.ts';
+import { NO_FAILURE, type Failure } from './outcome.ts';
 
-/** Null while nobody asks. */
+/** Null outside of What if. */
 export const whatIf = shallowRef<Failure | null>(null);
 
+const toggle = <T>(all: readonly T[], item: T): T[] =>
+  all.includes(item) ? all.filter((other) => other !== item) : [...all, item];
+
 export function toggleFailed(nodeId: number): void {
-  const { nodeIds, link } = whatIf.value ?? { nodeIds: [], link: null };
-  const next = nodeIds.includes(nodeId) ? nodeIds.filter((one) => one !== nodeId) : [...nodeIds, nodeId];
-  whatIf.value = { nodeIds: next, link };
+  const failure = whatIf.value ?? NO_FAILURE;
+  whatIf.value = { ...failure, nodeIds: toggle(failure.nodeIds, nodeId) };
+}
+
+export function togglePart(key: string): void {
+  const failure = whatIf.value ?? NO_FAILURE;
+  whatIf.value = { ...failure, parts: toggle(failure.parts, key) };
 }
 
 /** `link`: null for none. */
 export function failLink(link: number | null): void {
-  whatIf.value = { nodeIds: whatIf.value?.nodeIds ?? [], link };
+  whatIf.value = { ...(whatIf.value ?? NO_FAILURE), link };
 }

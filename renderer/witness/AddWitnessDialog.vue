@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, ref, shallowRef, watch } from 'vue';
-import type { WitnessPlan } from '../../electron/host/api.ts';
+import type { HostView, WitnessPlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../stores/drawer.ts';
@@ -39,11 +39,14 @@ const otherAddress = computed(() => {
   const address = fleet.host(hostId.value)?.host.address ?? null;
   return typed?.host && address !== typed.host ? address : null;
 });
+/** The first host is preselected: one with corosync-qnetd, or else one that is in no cluster. */
+const rateAsQDevice = (host: HostView): number => (host.hasQnetd ? 2 : Number(host.clusterId === null));
 /** The chosen host stays in the list when its connection is lost. */
 const options = computed(() =>
   fleet.hosts
     .filter((host) => host.clusterId !== clusterId)
     .filter((host) => host.connection.kind === 'connected' || host.id === hostId.value)
+    .toSorted((a, b) => rateAsQDevice(b) - rateAsQDevice(a))
     .map(({ id, host }) => ({ value: id, text: `${host.name} (${host.address})` })),
 );
 watch(

@@ -3,7 +3,7 @@ import { BUNDLED } from '../../agent/conf/engines.ts';
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import type { Tone } from './host-words.ts';
 
-export interface WitnessWords {
+interface WitnessWords {
   readonly name: string;
   readonly tone: Tone;
   /** One or two words. */

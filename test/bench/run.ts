@@ -1,5 +1,6 @@
 /** `npm run bench -- NAME`: measures a part of Ringmaster and a comparable program in the same run. Prints figures only: no figure makes it fail. */
 import { benchApply } from './apply.ts';
+import { benchDrag } from './drag.ts';
 import { benchEditor } from './editor.ts';
 import { benchEngines } from './engines.ts';
 import { benchExplain } from './explain.ts';
@@ -20,6 +21,7 @@ import { benchWindow } from './window.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   apply: benchApply,
+  drag: benchDrag,
   editor: benchEditor,
   engines: benchEngines,
   explain: benchExplain,

@@ -38,7 +38,7 @@ export function viewOfPhase({ frames }: Phase): ClusterView | undefined {
 }
 
 /** A healthy cluster in which the app was connected to all nodes. */
-export const findHealthyPhase = (type: ClusterType): Phase =>
+const findHealthyPhase = (type: ClusterType): Phase =>
   listRecordings(type).find(({ restored }) => restored.frames.at(-1)?.observations.length === 3)?.restored ??
   assert.fail(`no recording of ${type} has three hosts`);
 

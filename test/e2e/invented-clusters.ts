@@ -2,6 +2,10 @@
  * Clusters that do not exist, for pictures of states and sizes that this machine cannot run. The reports of their nodes are
  * invented; everything that the app derives from them is real. serve-invented.ts shows them in the real page.
  */
+import { newConf } from '../../agent/conf/index.ts';
+import { observeAgent } from '../../agent/health/observation/from-agent.ts';
+import { known as knownFact, type Observation } from '../../agent/health/observation/observation.ts';
+import type { Cabling } from '../../agent/health/topology/cabling.ts';
 import type { NodeReport } from '../../agent/rpc/api.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 import type {
@@ -38,6 +42,8 @@ export interface InventedCluster {
   readonly brokenLink?: readonly number[];
   /** Numbers of two nodes that have no link to each other, and of the node that forwards their packets. */
   readonly detour?: { readonly between: readonly [number, number]; readonly through: number };
+  /** The network devices of each node. With them, the nodes also report their corosync.conf. */
+  readonly cabling?: (node: number) => Cabling;
   readonly mark?: ClusterMark;
   readonly engine?: EngineKind;
   /** Every node reports this in addition, for instance an open apply or a rejected corosync.conf. */
@@ -188,6 +194,18 @@ export function inventedReport(cluster: InventedCluster, self: number): NodeRepo
   };
 }
 
+function observe({ cabling, name }: InventedCluster, report: NodeReport, node: number): Observation {
+  const observation = observeAgent(report, report.clockMs);
+  if (cabling === undefined) return observation;
+  const nodes = (report.engine?.members ?? []).map((member) => ({ ...member, name: member.name ?? '' }));
+  const text = newConf({ clusterName: name, transport: 'knet', secauth: 'on', nodes });
+  const diskConf = knownFact(text.replace('config_version: 1', `config_version: ${VERSION}`), report.clockMs);
+  return { ...observation, diskConf, cabling: knownFact(cabling(node), report.clockMs) };
+}
+
+/** The observations of the reachable nodes behind each invented view, for the calls that read them. */
+export const observationsOf = new WeakMap<ClusterState['members'], readonly Observation[]>();
+
 /** All state of the page for these clusters, with `free` hosts that are in none. */
 export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1): Snapshot {
   const entry = (name: string, address: string): HostAddress => ({
@@ -212,7 +230,7 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
         id: `${cluster.name}-${node}`,
         host: entry(name, addressOf(node, 0)),
         connection,
-        report: shown,
+        report: { ...shown, observation: observe(cluster, shown, node) },
         maintenanceMs,
       };
     }),
@@ -230,6 +248,13 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
     hosts.map(({ id, host, connection, maintenanceMs }) => ({ id, address: host.address, connection, maintenanceMs })),
     Date.now(),
   );
+  for (const { id, members } of views) {
+    const reachable = hosts.filter((host) => known.clusterOf(host.id) === id && host.connection.kind === 'connected');
+    observationsOf.set(
+      members,
+      reachable.map(({ report }) => report.observation),
+    );
+  }
   const rest = { leftCluster: false, adopted: null, foreign: null, lab: false };
   return {
     version: '0.1.0',

@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { listLinkPairs } from '../../agent/health/topology/link-pairs.ts';
 import { buildPage } from '../../build/page.ts';
 import type { BackendApi, Snapshot } from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import { serveBrowser } from '../../electron/host/web/server.ts';
 import { project } from './app.ts';
 import { examined, inventedCheckup } from './invented-checkup.ts';
+import { observationsOf } from './invented-clusters.ts';
 import { inventedLinkHistory } from './invented-links.ts';
 import { inventedConfCalls } from './invented-conf.ts';
 import { inventedFiles, type InventedFiles } from './invented-files.ts';
@@ -69,7 +71,13 @@ export async function serveInvented(
           app.shown.clusters.find(({ id }) => id === clusterId) ?? assert.fail(`there is no cluster ${clusterId}`),
         ),
     },
-    { linkHistory: inventedLinkHistory },
+    {
+      linkHistory: inventedLinkHistory,
+      linkPairs: async (clusterId: string, link: number) => {
+        const members = app.shown.clusters.find(({ id }) => id === clusterId)?.members ?? [];
+        return listLinkPairs(observationsOf.get(members) ?? [], link);
+      },
+    },
     inventedConfCalls(() => app.shown.clusters, confs),
     inventedLog(() => app.shown.hosts),
   );

@@ -27,7 +27,7 @@ export function haText(state: HaState): string {
     ...rules.flatMap((rule) => ruleWords(rule, names) ?? []),
     ...fencing.devices.map(({ agent, id, runsOn, targets }) => {
       const resets = targets.length === 0 ? 'fences failed nodes' : `fences ${targets.join(', ')}`;
-      return `${id} (${agent}) ${resets}${runsOn === null ? ', NOT responding' : `, monitored by ${runsOn}`}`;
+      return `${id} (${agent}) ${resets}${runsOn === null ? ', stopped' : `, monitored by ${runsOn}`}`;
     }),
     ...fencing.resets.map(
       ({ atMs, node, state: reset }) => `${node} ${FENCING_WORDS[reset]}${atMs === null ? '' : `, ${time(atMs)}`}`,

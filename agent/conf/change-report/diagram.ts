@@ -1,4 +1,4 @@
-/** The nodes and links of a change as a grid: a row for each node and a column for each link. It stays readable in print. */
+/** The nodes and links of a change with what differs. As text they are a grid, with a row for each node and a column for each link. */
 import { counted } from '../../counted.ts';
 import { pairNodes } from '../difference.ts';
 import type { ChangeMark } from '../line-changes.ts';
@@ -12,7 +12,7 @@ export interface DiagramLabel {
 }
 
 export interface Diagram {
-  readonly links: readonly DiagramLabel[];
+  readonly links: readonly (DiagramLabel & { readonly link: number })[];
   /** `addresses` follows `links`, and has null where the node is not on that link. */
   readonly nodes: readonly (DiagramLabel & { readonly addresses: readonly (DiagramLabel | null)[] })[];
   readonly qdevice: DiagramLabel | null;
@@ -56,7 +56,10 @@ const describeQDevice = ({ quorum: { device } }: CorosyncConf): string | null =>
 export function buildDiagram(before: ConfDocument, after: ConfDocument): Diagram {
   const links = [...new Set([...linksOf(before), ...linksOf(after)])].sort((a, b) => a - b);
   return {
-    links: links.flatMap((link) => describeLink(before, after, link) ?? []),
+    links: links.flatMap((link) => {
+      const label = describeLink(before, after, link);
+      return label === null ? [] : { ...label, link };
+    }),
     nodes: pairNodes(before, after).flatMap((pair) => {
       const label = compare(describeNode(pair.before), describeNode(pair.after));
       const addresses = links.map((link) => compare(addressOf(pair.before, link), addressOf(pair.after, link)));

@@ -1,15 +1,16 @@
 /** Formats a change report as one HTML file that runs no script and loads nothing. */
 import { escapeUTF8 as escape } from 'entities/escape';
+import { LINK_COLORS } from '../diagram/link-colors.ts';
 import type { ChangeReport } from './change-report.ts';
-import { drawAsSvg } from './diagram-svg.ts';
+import { drawDiagram } from './diagram-svg.ts';
 import { outlineReport, type Item, type Section } from './outline.ts';
 
 const STYLE = `
 :root { color-scheme: light dark; --page: #fff; --text: #1b1f27; --muted: #555e6e; --line: #c9ced8; --panel: #f5f6f9;
-  --good: #14692f; --warn: #855600; --bad: #b3261e; --link: #3a5fcd }
+  --good: #14692f; --warn: #855600; --bad: #b3261e }
 @media screen and (prefers-color-scheme: dark) {
   :root { --page: #14171d; --text: #e4e7ee; --muted: #a3abba; --line: #414958; --panel: #1d212a;
-    --good: #6fd58e; --warn: #e9b955; --bad: #ff8c84; --link: #8aa6ff }
+    --good: #6fd58e; --warn: #e9b955; --bad: #ff8c84 }
 }
 body { max-width: 860px; margin: 40px auto; padding: 0 24px; background: var(--page); color: var(--text);
   font: 15px/1.5 system-ui, sans-serif; overflow-wrap: anywhere }
@@ -23,18 +24,25 @@ small { display: block; color: var(--muted); font-size: 13px }
 pre { margin: 0; padding: 12px; border-radius: 6px; background: var(--panel); font: 13px/1.45 ui-monospace, monospace; white-space: pre-wrap }
 figure { margin: 0; overflow-x: auto }
 svg { color: var(--text); font: 12px ui-monospace, monospace }
-svg text, svg circle { fill: currentColor }
+svg { max-width: 100%; height: auto }
+svg text { fill: currentColor }
 svg rect { fill: var(--panel); stroke: var(--line) }
-svg path { fill: none; stroke: var(--line) }
-svg circle, svg .bus { color: var(--link) }
-svg .bus { stroke: currentColor; stroke-width: 2 }
+svg path { fill: none; stroke: currentColor; stroke-width: 2 }
+svg .gone { stroke-dasharray: 2 6 }
+svg .name { font-weight: 600 }
+svg .middle, svg .number { text-anchor: middle }
+svg .number rect { fill: var(--page); stroke: currentColor }
+${LINK_COLORS.map(([light], link) => `.link-${link} { color: ${light} }`).join(' ')}
+@media screen and (prefers-color-scheme: dark) {
+  ${LINK_COLORS.map(([, dark], link) => `.link-${link} { color: ${dark} }`).join(' ')}
+}
+.grid { white-space: pre; width: max-content }
 svg rect.added, svg rect.removed, svg rect.changed { stroke: currentColor }
 svg .removed { stroke-dasharray: 4 3 }
 .good, .added, svg .added { color: var(--good) }
 .warn, svg .changed { color: var(--warn) }
 .bad, .removed, svg .removed { color: var(--bad) }
 .quiet { color: var(--muted) }
-@media print { svg { max-width: 100%; height: auto } }
 `;
 
 const DIFF_CLASSES: Readonly<Record<string, string>> = { '+': 'added', '-': 'removed', '@': 'quiet' };
@@ -49,7 +57,7 @@ function formatDiffLine(line: string): string {
 
 function formatSection(section: Section): string {
   if (section.kind === 'list') return `<ul>\n${section.items.map(formatItem).join('\n')}\n</ul>`;
-  if (section.kind === 'diagram') return `<figure tabindex="0">${drawAsSvg(section.diagram)}</figure>`;
+  if (section.kind === 'diagram') return `<figure tabindex="0">${drawDiagram(section.diagram)}</figure>`;
   return `<pre>${section.lines.map((line) => (section.kind === 'diff' ? formatDiffLine(line) : escape(line))).join('\n')}</pre>`;
 }
 

@@ -1,6 +1,7 @@
 /** The rules for a cluster. A new one goes into the list of its subject; the app and `pvecm` then show its findings. */
 import { applyRules, worstFirst, type Finding } from '../finding.ts';
 import type { NodeFinding } from '../node/fault.ts';
+import { cablingRule } from '../topology/cabling-rules.ts';
 import { CONF_RULES } from './conf-rules.ts';
 import { EVIDENCE_RULES, withoutExpected } from './evidence.ts';
 import type { Facts, HostFacts } from './facts.ts';
@@ -17,6 +18,7 @@ const RULES = [
   ...CONF_RULES,
   ...VERSION_RULES,
   ...LINK_RULES,
+  cablingRule,
   ...EVIDENCE_RULES,
 ];
 

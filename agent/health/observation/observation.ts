@@ -8,6 +8,7 @@ import type { NodeFinding } from '../node/fault.ts';
 import type { InterfaceAddress, LoadCounters, MachineLoad } from '../readers/machine-questions.ts';
 import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
+import type { Cabling } from '../topology/cabling.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { CibFencing, HostSettings, SbdDetails } from './settings.ts';
 import type { TrialState } from './trial-state.ts';
@@ -59,6 +60,8 @@ interface Statistics {
   readonly pauses: readonly Pause[];
   /** The last three readings of the counter, the oldest first. */
   readonly retransmits: readonly RetransmitCount[];
+  /** The links on which knet sent data between the last two readings. Missing when anything changed in between. */
+  readonly linksInUse?: readonly number[];
 }
 
 export interface PacemakerResource {
@@ -75,6 +78,13 @@ export interface PacemakerResource {
   readonly promotedOn: readonly string[];
 }
 
+export interface FailedAction {
+  readonly resource: string;
+  readonly node: string;
+  readonly operation: string;
+  readonly reason: string;
+}
+
 export interface PacemakerStatus {
   readonly dc: string | null;
   readonly isQuorate: boolean;
@@ -83,6 +93,8 @@ export interface PacemakerStatus {
   /** `nodeId` is null for a remote node. */
   readonly nodes: readonly { readonly name: string; readonly nodeId: number | null; readonly state: string }[];
   readonly resources: readonly PacemakerResource[];
+  /** The failed actions, the newest first. Missing in older recordings. */
+  readonly failedActions?: readonly FailedAction[];
 }
 
 export interface CibOptions {
@@ -99,6 +111,8 @@ interface Cib {
   readonly draftedConf: string | null;
   /** Only from a running Pacemaker. */
   readonly options?: CibOptions;
+  /** `targets` is empty where the device itself tells which nodes it can fence. */
+  readonly fenceDevices?: readonly { readonly id: string; readonly targets: readonly string[] }[];
 }
 
 export interface NodeStandby {
@@ -134,6 +148,8 @@ export interface Observation {
   readonly load: Fact<MachineLoad>;
   readonly software: Fact<Software>;
   readonly addresses: Fact<readonly InterfaceAddress[]>;
+  /** Missing in the reports of older agents, and in older recordings. */
+  readonly cabling?: Fact<Cabling> | undefined;
   /** The names of the cluster daemons that run. */
   readonly processes: Fact<readonly string[]>;
   /** The installed services, by their names without `.service`. */

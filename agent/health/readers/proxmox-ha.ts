@@ -42,6 +42,8 @@ export interface HaManager {
   /** Null unless "ha-manager crm-command disarm-ha" is in effect. */
   readonly disarm: 'disarming' | 'disarmed' | null;
   readonly services: readonly HaService[];
+  /** The node whose CRM has written this status. */
+  readonly master?: string;
   /** The nodes that the HA manager has put into maintenance mode. */
   readonly maintained?: readonly string[];
   /** The time of its last round, in seconds since 1970. */
@@ -66,6 +68,7 @@ export interface ProxmoxHa {
 /** flush_master_status and handle_disarm in src/PVE/HA/Manager.pm. */
 const managerStatus = z.looseObject({
   timestamp: z.coerce.number().optional(),
+  master_node: z.string().nullish(),
   disarm: z.looseObject({ state: z.string() }).nullish(),
   node_request: z.record(z.string(), z.looseObject({ maintenance: z.unknown().optional() })).nullish(),
   service_status: z
@@ -86,6 +89,7 @@ export function readManager(text: string): HaManager | null {
         .filter((node) => Boolean(requests?.[node]?.maintenance))
         .sort(),
       ...(timestamp !== undefined && { timestamp }),
+      ...(status.master_node && { master: status.master_node }),
       disarm: disarm ? (disarm.state === 'disarmed' ? 'disarmed' : 'disarming') : null,
       services: Object.entries(services ?? {})
         .map(([sid, { node, running, state }]) => ({

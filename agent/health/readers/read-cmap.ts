@@ -82,6 +82,8 @@ export interface KnetLink {
   /** knet's heartbeats. Those without an answer were lost on the way there or back. */
   readonly pingsSent: number;
   readonly pongsReceived: number;
+  /** The packets of the cluster itself. Missing where the link is not read from knet. */
+  readonly dataSent?: number;
 }
 
 /** Links to every other node, of the map `stats` (Corosync 3 with knet; cmap_keys(7)). */
@@ -108,6 +110,7 @@ export function knetLinks(stats: ReadonlyMap<string, string>, local: number): Kn
       sendErrors: value('tx_total_errors'),
       pingsSent: value('tx_ping_packets'),
       pongsReceived: value('rx_pong_packets'),
+      dataSent: value('tx_data_packets'),
     });
   }
   return found.sort((a, b) => a.peer - b.peer || a.link - b.link);

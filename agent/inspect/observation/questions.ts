@@ -2,6 +2,7 @@
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import { hangScript, KEY_DIGEST, LOAD_COUNTERS } from '../../health/readers/machine-questions.ts';
 import { HA_FILES_SHELL, HA_MANAGER_SHELL, haNodeShell } from '../../health/readers/proxmox-ha.ts';
+import { CABLING_SHELL } from '../../health/readers/read-cabling.ts';
 import { READ_STATS } from '../../health/readers/read-cmap.ts';
 import { NO_FILE, readFile, type Question } from '../../health/readers/sections.ts';
 import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
@@ -116,6 +117,8 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   { name: 'key', command: KEY_DIGEST, after: ['files'] },
   { name: 'trial', command: TRIAL, after: ['files'] },
   { name: 'addresses', command: 'ip -o addr show up scope global', after: ['ring'], everyS: 30 },
+  // A link that fails is a sign, but a bond that loses a member is none.
+  { name: 'cabling', command: CABLING_SHELL, after: ['ring'], everyS: 120, seconds: 8, isExpensive: true },
   { name: 'units', command: UNIT_STATES, after: ['services'], seconds: 15, isExpensive: true },
   { name: 'sbd', command: SBD_SHELL, after: ['services', 'files'] },
   { name: 'sbd-details', command: SBD_DETAILS, after: ['services', 'files'], seconds: 15, isExpensive: true },

@@ -21,6 +21,7 @@ import {
   readLoadCounters,
 } from '../../health/readers/machine-questions.ts';
 import { readProxmoxHa } from '../../health/readers/proxmox-ha.ts';
+import { readCabling } from '../../health/readers/read-cabling.ts';
 import { knetLinks, missedSchedules, readCmap, readObjects, ringStatistics } from '../../health/readers/read-cmap.ts';
 import { NO_FILE, textOf, type Answer } from '../../health/readers/sections.ts';
 import { readSbd } from '../../pacemaker/fencing/sbd.ts';
@@ -28,6 +29,7 @@ import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
 import { messageOf } from '../../result.ts';
+import { findLinksInUse } from './link-traffic.ts';
 import { findLocalNode, readEngine } from './read-engine.ts';
 import { readCfgTool, readQuorumTool } from './read-tools.ts';
 import { readHostSettings, readSbdDetails } from './settings.ts';
@@ -110,6 +112,7 @@ export function readObservation(
   const settings = {
     sbdDetails: read.fact('sbd-details', readSbdDetails),
     hostSettings: read.fact('host-settings', readHostSettings),
+    cabling: read.fact('cabling', readCabling),
   };
   const facts = { ...host, ...files, ...corosync, ...settings, ...readHa(read, { ...host, ...files, ...corosync }) };
   const withAges = Object.entries(facts).map(([name, fact]) => {
@@ -228,7 +231,7 @@ function readFiles(read: Reader, host: Host): Files {
     return {
       hasResources: text.includes('<primitive '),
       draftedConf: hasLeft ? null : draftConfFromCib(text),
-      ...(summary?.standby && { options: summary.options }),
+      ...(summary?.standby && { options: summary.options, fenceDevices: summary.fenceDevices }),
     };
   };
   const cib = read.fact('cib', parseCib, `cib ${hasLeft}`);
@@ -279,6 +282,7 @@ function readCorosync(read: Reader, host: Host, previous: Observation | null): C
   const retransmits = isNew
     ? [...earlier.filter((old) => old.atS < atS).slice(-2), { atS, count: ring.retransmits }]
     : earlier;
+  const linksInUse = findLinksInUse(previous, runningConf.value, knet, stats.atMs);
   const tools = read.fact('links', readCfgTool);
   const toolLinks = valueOf(tools) ?? [];
   const { packages = {} } = valueOf(host.software) ?? {};
@@ -298,7 +302,10 @@ function readCorosync(read: Reader, host: Host, previous: Observation | null): C
     statistics:
       stats.state === 'unreadable' && major !== 1 && major !== 2
         ? stats
-        : known({ links: knet, ring, pauses: missedSchedules(keys), retransmits }, stats.atMs),
+        : known(
+            { links: knet, ring, pauses: missedSchedules(keys), retransmits, ...(linksInUse && { linksInUse }) },
+            stats.atMs,
+          ),
     ringFaults: tools.state === 'unreadable' && knet.length === 0 ? tools : known(faults, tools.atMs),
   };
 }

@@ -14,6 +14,7 @@ import {
 import { SEVERITIES } from '../../../agent/health/finding.ts';
 import { MAX_POINTS, type NodeSeries } from '../../../agent/health/link-history/series.ts';
 import { blankObservation } from '../../../agent/health/observation/from-agent.ts';
+import type { Device } from '../../../agent/health/topology/cabling.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
 import * as z from 'zod';
 import type { GuestNumbers } from '../../../agent/conf/guest-numbers.ts';
@@ -38,7 +39,8 @@ const MAX_TEXT_LENGTH = 100_000;
 const MAX_LIST_LENGTH = 10_000;
 /** The sum of all fields, list entries and characters. */
 const MAX_SIZE = 1_000_000;
-const DEEPEST = 16;
+/** The eight nested network devices that a kernel allows take two levels each. */
+const DEEPEST = 24;
 
 /** A copy with visible control characters. Throws LimitExceeded. */
 export function sanitized<T>(given: T): T {
@@ -180,6 +182,23 @@ const fact = <Value extends z.ZodType>(value: Value) =>
     z.object({ state: z.literal('unreadable'), reason: sentence, atMs: time }),
   ]);
 
+const device: z.ZodType<Device> = z.object({
+  name,
+  kind: z.enum(['bridge', 'vlan', 'bond', 'nic', 'other']),
+  hasCarrier: z.boolean(),
+  vlanId: count.optional(),
+  bond: z.object({ mode: name, lacpRate: name.nullable(), activeMember: name.nullable() }).optional(),
+  speedMbit: z.number().optional(),
+  neighbor: z.object({ id: name, name, port: name }).optional(),
+  below: z.array(z.lazy(() => device)).max(64),
+});
+const cabling = z.object({
+  addresses: z.array(z.object({ address: name, device: name, isDynamic: z.boolean() })),
+  devices: z.array(device),
+  hasLldp: z.boolean(),
+  qdeviceRoute: z.object({ device: name, gateway: name.nullable() }).nullable(),
+});
+
 /** Facts that are not named here count as not collected, so that nothing unchecked reaches the assessment. */
 const observation = z
   .object({
@@ -187,6 +206,7 @@ const observation = z
     atMs: time,
     system: fact(z.object({ hostname: name, os: name, hasSystemd: z.boolean() })),
     addresses: fact(addresses),
+    cabling: fact(cabling).optional().catch(undefined),
     load: fact(load),
     diskConf: fact(z.string()),
     sharedConf: fact(z.string()),

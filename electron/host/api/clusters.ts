@@ -4,6 +4,7 @@ import type { EngineKind } from '../../../agent/conf/engines.ts';
 import type { HealthComparison } from '../../../agent/health/baseline/compare.ts';
 import type { ArmedWatchdog, ReportedFacts } from '../../../agent/health/cluster/facts.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
+import type { Topology } from '../../../agent/health/topology/topology.ts';
 import type { Verdict } from '../../../agent/health/verdict.ts';
 import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/engine/engine.ts';
@@ -163,6 +164,7 @@ export interface ClusterState {
   readonly islands: readonly ClusterIsland[];
   /** The resources and guests that run on the reachable nodes. Missing with our agent, and when no node has told. */
   readonly workloads?: readonly Placement[];
+  readonly topology: Topology;
   readonly writability: 'writable' | 'read-only' | 'unknown';
   /** The apply in progress, by any user; `atMs` is when it was reported, by this computer's clock. */
   readonly apply: (OpenApply & { readonly atMs: number }) | null;

@@ -184,6 +184,8 @@ export interface HostView {
   readonly listedIn?: { readonly clusterId: string; readonly role: StrayRole };
   /** Set when Corosync is installed there without our agent. */
   readonly adopted: AdoptedNode | null;
+  /** corosync-qnetd is installed there. Only a host without our agent tells. */
+  readonly hasQnetd?: true;
   /** Software that manages the host, such as Proxmox VE. Our agent is never installed beside it. */
   readonly foreign: ForeignSoftware | null;
   /** Its /etc/pve is reached over SSH: nobody tells of changes there, and no history is kept. */

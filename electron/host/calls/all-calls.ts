@@ -17,6 +17,7 @@ import { repairCalls } from './repair.ts';
 import { rollingCalls } from './rolling.ts';
 import { operationCalls, stateCalls } from './state.ts';
 import { storageCalls } from './storage.ts';
+import { topologyCalls } from './topology.ts';
 import { updateCalls } from './updates.ts';
 
 export const calls: Calls = {
@@ -37,6 +38,7 @@ export const calls: Calls = {
   ...captureCalls,
   ...commandCalls,
   ...networkCalls,
+  ...topologyCalls,
   ...updateCalls,
   ...rollingCalls,
   ...consoleCalls,

@@ -1,4 +1,5 @@
 /** The interface between the calls of the page and the kinds of cluster. `pick-driver.ts` chooses the driver. */
+import type { FailureForecast, NodeLoss } from '../../../agent/may-stop/failure-forecast.ts';
 import type { ApplyHealth } from '../../../agent/health/baseline/compare.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { AgentClient } from '../agent/client.ts';
@@ -76,6 +77,7 @@ interface DriverCore {
   readonly expectVotes: Method<[hostId: string, votes: number], Promise<void>>;
 
   readonly askBeforeStop: Method<[node: ClusterMember], Promise<StopDetails>>;
+  readonly forecastFailure: Method<[loss: NodeLoss], Promise<FailureForecast>>;
   readonly haState: Answers<'haState'>;
   /** HA migrates what it runs on the node to others, or uses the node again. Resolves when HA shows the result. */
   readonly standby: Method<[node: StandbyNode, begins: boolean], Promise<void>>;

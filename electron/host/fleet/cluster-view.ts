@@ -9,6 +9,7 @@ import { ownFindings } from '../../../agent/health/cluster/rules.ts';
 import { listPlacements } from '../../../agent/health/cluster/workloads.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
 import { valueOf } from '../../../agent/health/observation/observation.ts';
+import { describeTopology } from '../../../agent/health/topology/topology.ts';
 import { verdictOf } from '../../../agent/health/verdict.ts';
 import { partAfter } from '../../../agent/quorum/part-after.ts';
 import type { NodeReport, HealthProblem } from '../../../agent/rpc/api.ts';
@@ -162,6 +163,7 @@ export function clusterView(
     islands:
       partitions.length > 1 ? partitions.map(({ nodeIds, quorate, votes }) => ({ nodeIds, quorate, votes })) : [],
     ...(workloads !== null && { workloads }),
+    topology: describeTopology(assessment),
     // pmxcfs learns of a lost quorum a moment after the engine.
     writability: told === 'writable' && !status.quorum.quorate ? 'unknown' : told,
     apply: openApply(onTrial),

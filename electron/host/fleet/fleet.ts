@@ -29,7 +29,7 @@ import { sameQuestion } from '../ssh/credentials.ts';
 import type { CommandListener, SentCommand } from '../ssh/observed-connection.ts';
 import { SharedSessions } from '../ssh/sessions.ts';
 import { observedHostOf } from './host-report.ts';
-import { connectionOf, findListing, withAdopted } from './host-state.ts';
+import { connectionOf, findRoles, withAdopted } from './host-state.ts';
 import { paceOf } from './pace.ts';
 import { RemoteHost } from './remote-host.ts';
 
@@ -129,7 +129,7 @@ export class Fleet {
       report: host.report === null ? host.summary : shownReport(host.report),
       clusterId: this.#clusters.clusterOf(host.id),
       leftCluster: isRemoved(host.id),
-      ...findListing(host.id, clusters),
+      ...findRoles(host, clusters),
       adopted: host.adopted === null ? null : host.adoptedNode,
       foreign: host.foreign,
       filesOverSsh: host.filesOverSsh,

@@ -12,7 +12,7 @@ export const connectionOf = ({ silent, connection, entry, heardMs }: RemoteHost)
     : connection;
 
 /** A host that is joining is listed before it knows. */
-export function findListing(hostId: string, clusters: readonly ClusterView[]): Pick<HostView, 'listedIn'> {
+function findListing(hostId: string, clusters: readonly ClusterView[]): Pick<HostView, 'listedIn'> {
   for (const { adopted, id: clusterId, members } of clusters) {
     const role = members.find((member) => member.hostId === hostId && member.changing === undefined)?.down?.role;
     if (adopted !== null && role !== undefined && role !== 'unknown') return { listedIn: { clusterId, role } };
@@ -28,4 +28,10 @@ export function withAdopted(view: ClusterState, members: readonly RemoteHost[]):
     adopted === null ? [] : [{ hostId: id, name: adopted.hostname, facts: adopted, live: adoptedLive }],
   );
   return { ...view, adopted: adoptedCluster(asked, view.members) };
+}
+
+export function findRoles(host: RemoteHost, clusters: readonly ClusterView[]): Pick<HostView, 'hasQnetd' | 'listedIn'> {
+  const units = host.hostReport?.observation?.units;
+  const hasQnetd = units?.state === 'known' && 'corosync-qnetd' in units.value;
+  return { ...findListing(host.id, clusters), ...(hasQnetd && { hasQnetd }) };
 }

@@ -1,4 +1,6 @@
 /** Asks Pacemaker what it would do without a node. Changes nothing. */
+import { NO_FORECAST, type FailureForecast, type NodeLoss } from '../../../agent/may-stop/failure-forecast.ts';
+import { failureScript, readFailureForecast } from '../../../agent/pacemaker/simulate-failure.ts';
 import { forecastScript, readForecast } from '../../../agent/pacemaker/simulate.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterMember, StopDetails } from '../api.ts';
@@ -18,4 +20,15 @@ export async function askForecast(
     return isFinal ? { pacemaker } : null;
   });
   return sanitized({ pacemaker: forecast?.pacemaker ?? doubt, free: {}, ownStorages: {} });
+}
+
+/** Asks what Pacemaker would do if nodes failed. `isExpected`: Pacemaker is known to run. */
+export async function askFailureForecast(
+  members: readonly Member[],
+  loss: NodeLoss,
+  isExpected: boolean,
+): Promise<FailureForecast> {
+  const forecast = await askMembers(members, failureScript(loss), readFailureForecast);
+  if (forecast === null && isExpected) throw new Error('Pacemaker is not responding on any connected node.');
+  return sanitized(forecast ?? NO_FORECAST);
 }

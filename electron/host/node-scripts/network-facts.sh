@@ -11,6 +11,8 @@ fi
 
 if grep -qsx corosync /proc/[0-9]*/comm; then echo "corosync $(limited 5 corosync -v 2>/dev/null | head -n 1)"; fi
 
+[ ! -e /usr/share/perl5/PVE/Firewall.pm ] && [ ! -x /usr/bin/pveversion ] || echo proxmox
+
 is_set() { limited 3 grep -Eqsi "^$1:[[:space:]]*([1-9]|on|yes|true)" "$2"; }
 if is_set enable /etc/pve/firewall/cluster.fw; then
   # The agent's firewall has the same files, and no Perl module.

@@ -6,6 +6,7 @@ import { SYSTEM_MOUNT } from '../machine/disk.ts';
 import type { Computer } from '../machine/place.ts';
 import { absolute, optionsOf, readFile, writeFile, type Call, type Program } from './call.ts';
 import { mountImage, unmountImage } from './containers.ts';
+import { listDevices, lldpcli } from './hardware.ts';
 import { printLines } from './text-tools.ts';
 
 export const SSH_PORT = 22;
@@ -94,6 +95,12 @@ const ping: Program = async (call) => {
   return typeof way !== 'string';
 };
 
+function listAsJson({ args, computer }: Call): object[] {
+  if (!args.includes('route')) return listDevices(computer);
+  const source = computer.cabling.sourceFor(computer, args.at(-1) ?? '');
+  return source === null ? [] : [{ dev: computer.cards[computer.addresses.indexOf(source)] ?? 'lo' }];
+}
+
 function ipLines({ computer }: Call, words: readonly string[]): string[] {
   const { addresses, cabling, cards } = computer;
   const [object = '', verb = 'show', target = ''] = words;
@@ -114,6 +121,7 @@ function ipLines({ computer }: Call, words: readonly string[]): string[] {
 }
 
 const ip: Program = async (call) => {
+  if (call.args.includes('-j')) return printLines(call, [JSON.stringify(listAsJson(call))]);
   const commands = call.args.includes('-batch')
     ? ((await call.stdin.all())
         .toString()
@@ -207,6 +215,7 @@ export const NETWORK_TOOLS: Readonly<Record<string, Program>> = {
   findmnt,
   getent,
   ip,
+  lldpcli,
   mount,
   nft,
   ping,

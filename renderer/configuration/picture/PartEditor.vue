@@ -11,7 +11,7 @@ import type { ClusterView } from '../../../electron/host/api.ts';
 import { offersFor, type Machine } from '../../addresses/address-offers.ts';
 import AddressField from '../../addresses/AddressField.vue';
 import Button from '../../ui/Button.vue';
-import { listNames } from './card-styles.ts';
+import { listNames } from '../../ring/card-styles.ts';
 import type { DraftNode, DraftRing } from './draft-ring.ts';
 import EditField from './EditField.vue';
 import NodeActions from './NodeActions.vue';

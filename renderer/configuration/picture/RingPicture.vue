@@ -1,33 +1,19 @@
 <script setup lang="ts">
 import { CircleDashed, Plus, Table2 } from '@lucide/vue';
-import {
-  computed,
-  nextTick,
-  onBeforeUnmount,
-  onDeactivated,
-  onMounted,
-  ref,
-  shallowRef,
-  useTemplateRef,
-  watch,
-} from 'vue';
+import { computed, nextTick, onDeactivated, ref, useTemplateRef, watch } from 'vue';
 import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent/conf/index.ts';
 import { nodeSetting, withSetting } from '../../../agent/conf/setting-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
-import type { Size } from '../../ring/geometry.ts';
 import Button from '../../ui/Button.vue';
-import { steady } from '../../ui/steady.ts';
 import { count } from '../../words/time.ts';
-import AddressTable from './AddressTable.vue';
-import { chooseCards, measureTotal } from './card-styles.ts';
+import ClusterDiagram from '../../ring/ClusterDiagram.vue';
+import { measureTotal } from '../../ring/card-styles.ts';
 import DiagramHeader from './DiagramHeader.vue';
 import type { DraftRing, RingPart } from './draft-ring.ts';
-import LinkLines from './LinkLines.vue';
-import LinkList from './LinkList.vue';
+import LinkList from '../../ring/LinkList.vue';
 import type { LinkFaults } from './live-links.ts';
 import NetworkSplit from './NetworkSplit.vue';
-import NodePlaces from './NodePlaces.vue';
 import PartEditor from './PartEditor.vue';
 import PartPopover from './PartPopover.vue';
 import { useDiagram } from './use-diagram.ts';
@@ -69,30 +55,11 @@ defineSlots<{
   link(shown: { link: number; close(): void }): unknown;
 }>();
 
-const { scenario, down, toggleFailure, nodes, linkNumbers, links, votes, deviceFault } = useDiagram(props);
+const { scenario, down, toggleFailure, nodes, links, segments, votes, deviceFault } = useDiagram(props);
 
 const root = useTemplateRef('root');
-const stage = useTemplateRef('stage');
-const size = shallowRef<Size>({ width: 0, height: 0 });
-const observer = new ResizeObserver(([entry]) => {
-  // A hidden pane has no size, and keeps its layout.
-  if (entry !== undefined && entry.contentRect.width > 0)
-    size.value = { width: entry.contentRect.width, height: entry.contentRect.height };
-});
-onMounted(() => stage.value !== null && observer.observe(stage.value));
-onBeforeUnmount(() => observer.disconnect());
-
-// The layout of a large ring is slow, so its inputs keep their identity while the user types.
-const contents = steady(() => props.ring.nodes.map(({ label, addresses }) => ({ label, addresses })));
-
-const totalSize = steady(() => measureTotal(props.ring.nodes.length, props.ring.witness !== null));
-const fittingCards = computed(() => chooseCards(contents.value, linkNumbers.value, size.value, totalSize.value));
+const diagram = useTemplateRef('diagram');
 const wantsTable = ref(false);
-/** Null while the table is shown. */
-const cards = computed(() => (wantsTable.value ? null : fittingCards.value));
-const running = steady(() =>
-  nodes.value.flatMap(({ key, mark }, place) => (mark === 'removed' || down.value.includes(key) ? [] : place)),
-);
 
 /** The key of the part whose popover is open. */
 const opened = ref<string | null>(null);
@@ -106,7 +73,7 @@ const parts = computed((): RingPart[] => {
 /** The longest address that fits into a field of the popover at its usual width. */
 const MAX_SHORT_ADDRESS = 26;
 const hasLongAddresses = computed(() =>
-  contents.value.some(({ addresses }) => addresses.some(({ address }) => address.length > MAX_SHORT_ADDRESS)),
+  props.ring.nodes.some(({ addresses }) => addresses.some(({ address }) => address.length > MAX_SHORT_ADDRESS)),
 );
 const hint = computed(() => {
   if (scenario.value === 'split') return 'Click a node to move it to the other side.';
@@ -184,65 +151,46 @@ watch(
     >
       <slot name="status" />
     </DiagramHeader>
-    <div ref="stage" class="stage stack-0 fills-down" :class="{ old: syntaxError !== null }">
-      <NetworkSplit
-        v-if="scenario === 'split'"
-        :ring="ring"
-        :reader="facts"
-        :nodes="nodes"
-        :is-device-down="deviceFault !== null"
-      />
-      <template v-else-if="size.width > 0">
-        <LinkLines
-          v-if="cards !== null && nodes.length > 0"
-          :layout="cards.layout"
-          :links="links"
-          :broken="faults.pairs"
-          :running="running"
-          :lit="litLink"
-          @pick="pick"
-        />
+    <div v-if="scenario === 'split'" class="split fills-down">
+      <NetworkSplit :ring="ring" :reader="facts" :nodes="nodes" :is-device-down="deviceFault !== null" />
+    </div>
+    <ClusterDiagram
+      v-else
+      ref="diagram"
+      class="fills-down"
+      :class="{ old: syntaxError !== null }"
+      :nodes="nodes"
+      :links="links"
+      :segments="segments"
+      :total="measureTotal(nodes.length, ring.witness !== null)"
+      :lit="shownLit"
+      :lit-link="litLink"
+      :wants-table="wantsTable"
+      @pick="pick"
+      @votes="setVotes"
+    >
+      <template #center="{ isFlat }">
         <VoteTotal
           v-if="nodes.length > 0 || syntaxError === null"
-          :class="{ center: cards !== null }"
-          :style="cards && { left: `${cards.layout.center.x}px`, top: `${cards.layout.center.y}px` }"
           :ring="ring"
           :votes="votes"
           :has-failures="down.length > 0"
           :is-what-if="scenario !== null"
           :device-fault="deviceFault"
           :lit="shownLit"
-          :is-flat="cards === null"
+          :is-flat="isFlat"
           @pick="pick"
-        />
-        <NodePlaces
-          v-if="cards !== null"
-          :nodes="nodes"
-          :links="links"
-          :cards="cards"
-          :lit="shownLit"
-          :lit-link="litLink"
-          @pick="pick"
-          @votes="setVotes"
-        />
-        <AddressTable
-          v-else-if="nodes.length > 0"
-          :nodes="nodes"
-          :contents="contents"
-          :links="links"
-          :lit="shownLit"
-          :width="size.width"
-          @pick="pick"
-          @votes="setVotes"
         />
       </template>
-    </div>
+    </ClusterDiagram>
+
     <LinkList
       v-if="scenario !== 'split'"
       :class="{ old: syntaxError !== null }"
       :links="links"
       :lit="shownLit"
-      :width="size.width"
+      :width="diagram?.width ?? 0"
+      test-id="draft-link"
       @pick="pick"
       @hover="(key) => (hovered = key)"
     />
@@ -263,7 +211,7 @@ watch(
         <slot name="tools" :disabled="syntaxError !== null || scenario !== null" />
       </div>
       <Button
-        v-if="fittingCards !== null && nodes.length > 0 && scenario !== 'split'"
+        v-if="diagram?.fitsRing && nodes.length > 0"
         class="view"
         size="s"
         variant="ghost"
@@ -307,20 +255,12 @@ watch(
   min-height: 0;
 }
 
-/* A keystroke that changes no node then needs neither a layout nor a repaint of the stage. */
-.stage {
-  position: relative;
+.split {
   contain: strict;
 }
 
 .old {
   filter: grayscale(1);
-}
-
-.center {
-  position: absolute;
-  width: max-content;
-  translate: -50% -50%;
 }
 
 .tools {

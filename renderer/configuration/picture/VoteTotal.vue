@@ -1,11 +1,10 @@
 <script setup lang="ts">
-import { Scale } from '@lucide/vue';
 import { computed } from 'vue';
-import { voteBars } from '../../ring/geometry.ts';
+import { voteBars } from '../../ring/vote-bars.ts';
 import VoteSummary from '../../ring/VoteSummary.vue';
-import Name from '../../ui/Name.vue';
+import QDeviceButton from '../../ring/QDeviceButton.vue';
 import { count } from '../../words/time.ts';
-import ChangeTag from './ChangeTag.vue';
+import ChangeTag from '../../ring/ChangeTag.vue';
 import type { DraftRing } from './draft-ring.ts';
 import type { DraftVotes } from './what-if.ts';
 
@@ -64,18 +63,13 @@ const summary = computed(() => {
       <ChangeTag v-if="ring.quorum.mark !== null" class="tag" :mark="ring.quorum.mark" />
     </button>
     <span v-if="ring.witness !== null" class="device-place" data-testid="witness">
-      <button
-        type="button"
-        class="device"
-        :class="{ down: deviceFault !== null || ring.witness.mark === 'removed' }"
+      <QDeviceButton
+        :host="ring.witness.host"
+        :state="deviceFault ?? count(votes.deviceVotes, 'vote')"
+        :is-down="deviceFault !== null || ring.witness.mark === 'removed'"
         :aria-pressed="lit.includes('witness')"
-        data-part="witness"
         @click="emit('pick', 'witness')"
-      >
-        <Scale class="icon-16" aria-hidden="true" />
-        <span class="stack-0 fills"> <strong>QDevice</strong> <Name class="muted" :text="ring.witness.host" /> </span>
-        <span class="state">{{ deviceFault ?? count(votes.deviceVotes, 'vote') }}</span>
-      </button>
+      />
       <ChangeTag v-if="ring.witness.mark !== null" class="tag" :mark="ring.witness.mark" />
     </span>
   </div>
@@ -111,50 +105,6 @@ const summary = computed(() => {
 
 .device-place {
   position: relative;
-}
-
-.device {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-2);
-  min-width: 164px;
-  max-width: 184px;
-  height: 38px;
-  padding: 0 14px 0 10px;
-  border: 1px solid var(--line-strong);
-  border-radius: var(--radius-full);
-  background: var(--surface-raised);
-  font: 11px/14px var(--font);
-  text-align: left;
-  cursor: pointer;
-}
-
-.device:hover {
-  border-color: var(--line-control);
-}
-
-.device svg {
-  color: var(--accent);
-}
-
-.state {
-  position: absolute;
-  top: 5px;
-  right: 14px;
-  color: var(--text-muted);
-}
-
-.down .state {
-  color: var(--bad);
-}
-
-.device.down {
-  border: 1px dashed var(--bad);
-  background: var(--bad-soft);
-}
-
-.down svg {
-  color: var(--bad);
 }
 
 .total [aria-pressed='true'] {

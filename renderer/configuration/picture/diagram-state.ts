@@ -1,35 +1,10 @@
-/** The state of the parts of a draft, which the ring, the table and the list of links all show. Pure. */
+/** The state of the nodes of a draft, as the diagram shows it. Pure. */
 import type { Diagnostic } from '../../../agent/conf/index.ts';
-import type { ChangeMark } from '../../../agent/conf/line-changes.ts';
+import type { NodeState } from '../../ring/parts.ts';
 import { linksToBlame, type BrokenPair } from '../../words/member-links.ts';
 import { count } from '../../words/time.ts';
 import { problemOf, type DraftRing } from './draft-ring.ts';
-import type { LinkRole } from './link-roles.ts';
 import type { LiveParts } from './live-nodes.ts';
-import type { Subnet } from './subnets.ts';
-
-export interface NodeState {
-  readonly key: string;
-  readonly label: string;
-  readonly mark: ChangeMark | null;
-  readonly votes: number;
-  readonly votesBefore: number | null;
-  /** `failed`: in What if. `unknown`: without a running cluster. */
-  readonly status: 'online' | 'offline' | 'failed' | 'unknown';
-  readonly problem: 'error' | 'warning' | null;
-  /** Its links that are down now. */
-  readonly linksDown: readonly number[];
-  /** The full name, the state and every address, one fact on each line. */
-  readonly details: string;
-}
-
-export interface LinkState extends LinkRole {
-  readonly key: string;
-  readonly mark: ChangeMark | null;
-  readonly subnet: Subnet;
-  /** `failed` in What if, or its fault on the running cluster. */
-  readonly fault: string | null;
-}
 
 /** `failed`: the keys of the parts that fail in What if; null outside of it. */
 export function listNodeStates(
@@ -59,6 +34,7 @@ export function listNodeStates(
     return {
       key,
       label,
+      addresses: node.addresses,
       mark,
       votes,
       votesBefore,
@@ -66,6 +42,7 @@ export function listNodeStates(
       problem: problem === null ? null : problem.severity === 'error' ? 'error' : 'warning',
       linksDown,
       details: lines.join('\n'),
+      attributes: { 'data-testid': `draft-node-${label}` },
     };
   });
 }

@@ -1,5 +1,7 @@
 /** The links of a draft that are down on the running cluster. Pure. */
-import type { ClusterMember } from '../../../electron/host/api.ts';
+import type { ClusterMember, ClusterView } from '../../../electron/host/api.ts';
+import { readPaths } from '../../ring/link-evidence.ts';
+import type { PathState } from '../../ring/segments.ts';
 import { brokenPairs, describeLinkFault, type BrokenPair } from '../../words/member-links.ts';
 import type { DraftRing } from './draft-ring.ts';
 
@@ -28,4 +30,20 @@ export function findLinkFaults(
     return fault === null ? [] : { link, fault };
   });
   return { pairs, links: faults };
+}
+
+/** Tells the state of a link between two places of a draft. The paths of a file without a cluster are drawn as they are designed. */
+export function readDraftPaths(
+  { links, nodes }: Pick<DraftRing, 'links' | 'nodes'>,
+  cluster: ClusterView | null,
+): (a: number, b: number, link: number) => PathState {
+  if (cluster === null) return () => 'up';
+  const stateOf = readPaths(cluster);
+  const added = links.filter(({ mark }) => mark === 'added').map(({ link }) => link);
+  const isNew = (place: number, link: number): boolean =>
+    nodes[place]?.mark === 'added' || nodes[place]?.changedLinks.includes(link) === true;
+  return (a, b, link) =>
+    added.includes(link) || isNew(a, link) || isNew(b, link)
+      ? 'planned'
+      : stateOf(nodes[a]?.nodeId ?? 0, nodes[b]?.nodeId ?? 0, link);
 }

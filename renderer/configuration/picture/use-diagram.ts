@@ -4,12 +4,15 @@ import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
 import { steady } from '../../ui/steady.ts';
-import { listNodeStates, type LinkState, type NodeState } from './diagram-state.ts';
+import { applyEvidence } from '../../ring/link-evidence.ts';
+import type { LinkState, NodeState } from '../../ring/parts.ts';
+import { listSegments } from '../../ring/segments.ts';
+import { listNodeStates } from './diagram-state.ts';
 import type { DraftRing } from './draft-ring.ts';
 import { findLinkRoles } from './link-roles.ts';
-import type { LinkFaults } from './live-links.ts';
+import { readDraftPaths, type LinkFaults } from './live-links.ts';
 import { findLiveParts } from './live-nodes.ts';
-import { describeSubnet } from './subnets.ts';
+import { describeSubnet } from '../../ring/subnets.ts';
 import { votesWithout, type DraftVotes } from './what-if.ts';
 
 export type Scenario = 'failures' | 'split';
@@ -64,13 +67,19 @@ export function useDiagram(props: DiagramProps) {
     linkNumbers.value.map((link) => describeSubnet(link, machines.value, props.hostFacts)),
   );
   const links = steady((): LinkState[] => {
-    const { facts, faults, ring } = props;
-    return findLinkRoles(ring, facts.dialect, down.value, faults.pairs).map((role, index) => {
+    const { cluster, facts, faults, ring } = props;
+    const isRunning = ring.links.every(({ mark }) => mark === null) && scenario.value === null;
+    return findLinkRoles(ring, facts.dialect, down.value, faults.pairs).map((predicted, index) => {
       const { key = '', mark = null } = ring.links[index] ?? {};
+      const role = cluster === null || mark === 'added' ? predicted : applyEvidence(predicted, cluster, isRunning);
       const fault = down.value.includes(key) ? 'failed' : faults.links.find(({ link }) => link === role.link)?.fault;
       return { ...role, key, mark, subnet: subnets.value[index] ?? { text: '', detail: '' }, fault: fault ?? null };
     });
   });
+
+  const segments = steady(() =>
+    listSegments(nodes.value, links.value, readDraftPaths(props.ring, props.cluster), props.faults.pairs),
+  );
 
   const votes = computed((): DraftVotes => {
     const { facts, faults, ring } = props;
@@ -86,5 +95,5 @@ export function useDiagram(props: DiagramProps) {
     down.value.includes('witness') ? (live.value.offline['witness']?.toLowerCase() ?? 'failed') : null,
   );
 
-  return { scenario, down, toggleFailure, nodes, linkNumbers, links, votes, deviceFault };
+  return { scenario, down, toggleFailure, nodes, links, segments, votes, deviceFault };
 }

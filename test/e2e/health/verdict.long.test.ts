@@ -278,7 +278,7 @@ const READ_PAGE = `(() => {
     centres: all('[data-testid=quorum-summary], [data-testid=island-summary]').map(text),
     survives: text(all('[data-testid=survives] dd')[0]) || null,
     cards: all('[data-testid=ring] [data-testid^=node-]').map((node) => ({
-      name: node.dataset.testid.slice(5), tone: tone(node), words: text(node.querySelector('.words')),
+      name: node.dataset.testid.slice(5), tone: node.dataset.tone, words: text(node.querySelector('.words')),
     })),
     mayStop: [],
     guests: [],

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { ensurePackages } from '../../../build/fresh-machine.ts';
 import { artefacts, project } from '../app.ts';
+import type { DemoApp } from '../serve-demo.ts';
 import { waitUntilIdle, withDemoPage } from './demo-page.ts';
 import { GUIDES } from './guides.ts';
 import { FILM_FILE, recordFilm } from './readme-film.ts';
@@ -31,23 +32,38 @@ if (names.some((name) => !all.includes(name))) {
 if ((await ensurePackages('the pictures', [{ command: 'img2webp', debianPackage: 'webp' }])).length > 0)
   process.exit(1);
 
-for (const name of names) {
-  await withDemoPage(async (page, demo) => {
-    const follow = GUIDES[name];
-    if (follow === undefined) return recordFilm(page, demo);
-    await page.setViewportSize(SIZE);
-    await page.emulateMedia({ colorScheme: 'light' });
-    await page.evaluate(`void (document.querySelector('[data-testid="demo-bar"]').style.display = 'none')`);
-    await waitUntilIdle(page, demo);
-    await follow({ page, demo, capture: () => capture(page, name) });
-  }).then(
-    () => console.log(`Generated ${name}.`),
-    (error: unknown) => {
-      console.error(`${name} failed:`, error);
-      process.exitCode = 1;
-    },
-  );
+function report(name: string): (error: unknown) => void {
+  return (error) => {
+    console.error(`${name} failed:`, error);
+    process.exitCode = 1;
+  };
 }
+
+/** Follows the guides on one demo, up to the last one that is named. */
+async function followGuides(page: Page, demo: DemoApp): Promise<void> {
+  const guides = Object.entries(GUIDES);
+  await page.setViewportSize(SIZE);
+  await page.emulateMedia({ colorScheme: 'light' });
+  await page.evaluate(`void (document.querySelector('[data-testid="demo-bar"]').style.display = 'none')`);
+  for (const [name, follow] of guides.slice(0, guides.findLastIndex(([guide]) => names.includes(guide)) + 1)) {
+    await page.evaluate("location.hash = '#/topology'");
+    if (demo.cluster().members.every(({ down }) => down === null)) await waitUntilIdle(page, demo);
+    // The bar would still tell of the previous guide.
+    for (const close of await page.getByTestId('ended-line').getByRole('button', { name: 'Close' }).all())
+      await close.click();
+    try {
+      await follow({ page, demo, capture: async () => (names.includes(name) ? capture(page, name) : undefined) });
+    } catch (error) {
+      await page.screenshot({ path: join(artefacts, `guide-${name}-failed.png`) });
+      return report(name)(error);
+    }
+    console.log(`Followed ${name}.`);
+  }
+}
+
+if (names.includes('readme'))
+  await withDemoPage(recordFilm).then(() => console.log('Generated readme.'), report('readme'));
+if (names.some((name) => name in GUIDES)) await withDemoPage(followGuides).catch(report('The guides'));
 const bytes = [FILM_FILE, ...globSync(join(DIRECTORY, '*.webp'))].reduce((sum, file) => sum + statSync(file).size, 0);
 assert.ok(bytes < MAX_BYTES, `The pictures have ${bytes} bytes, and the limit is ${MAX_BYTES}.`);
 console.log(`All pictures: ${(bytes / 1e6).toFixed(2)} MB.`);

@@ -32,16 +32,16 @@ async function applyAndKeep({ demo, page }: Scene): Promise<string> {
   return (await demo.api.openConf(demo.cluster().id)).file.text;
 }
 
-async function addLink(scene: Scene, capture = async (): Promise<void> => undefined): Promise<void> {
+async function addLink(scene: Scene): Promise<void> {
   await open(scene, 'Configuration');
   await click(scene.page, 'Add link');
   await scene.page.getByTestId('add-link-now').and(scene.page.locator(':enabled')).waitFor();
-  await capture();
+  await scene.capture();
   await scene.page.getByTestId('add-link-now').click();
   assert.deepEqual(linksOf(await applyAndKeep(scene)), [0, 1, 2]);
 }
 
-async function removeDeadNode({ demo, page }: Scene, capture = async (): Promise<void> => undefined): Promise<void> {
+async function removeDeadNode({ capture, demo, page }: Scene): Promise<void> {
   await demo.api.labKill('demo3');
   await page.locator('[data-testid="node-demo3"]:not([data-state="member"])').click({ button: 'right' });
   await page.getByRole('menuitem', { name: /^Remove demo3/ }).click();
@@ -54,12 +54,12 @@ async function removeDeadNode({ demo, page }: Scene, capture = async (): Promise
   await waitUntilIdle(page, demo);
 }
 
-async function joinSpare({ page }: Scene, capture = async (): Promise<void> => undefined): Promise<void> {
-  await click(page, /^Join spare1/);
+async function join({ page }: Scene, name: string, capture = async (): Promise<void> => undefined): Promise<void> {
+  await click(page, new RegExp(`^Join ${name}`));
   await page.getByTestId('join-dialog').getByTestId('checks-passed').waitFor();
   await capture();
   await page.getByTestId('join-confirm').click();
-  await page.locator('[data-testid="node-spare1"][data-state="member"]').waitFor();
+  await page.locator(`[data-testid="node-${name}"][data-state="member"]`).waitFor();
 }
 
 const TWO_NODES = newConf({
@@ -74,7 +74,7 @@ const TWO_NODES = newConf({
   })),
 });
 
-/** By the name of the guide and of its picture. */
+/** By the name of the guide and of its picture, in the order of the manual. Each begins where the one before has ended. */
 export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   // The demo has no SSH. e2e/hosts/one-address follows the other steps on real hosts.
   async connect(scene) {
@@ -82,6 +82,7 @@ export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
     await click(scene.page, /^Add a host/);
     await scene.page.getByLabel('Address', { exact: true }).fill('pve1.example.com');
     await scene.capture();
+    await scene.page.keyboard.press('Escape');
   },
   async 'token-timeout'(scene) {
     const { page } = scene;
@@ -94,35 +95,36 @@ export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
     await scene.capture();
     assert.match(await applyAndKeep(scene), /token: 5000/);
   },
-  'add-link': (scene) => addLink(scene, scene.capture),
+  'add-link': addLink,
   async 'move-network'(scene) {
-    await addLink(scene);
+    await open(scene, 'Configuration');
     await scene.page.getByTestId('draft-link-0').click();
     await click(scene.page, 'Remove link 0');
     await scene.capture();
     assert.deepEqual(linksOf(await applyAndKeep(scene)), [1, 2]);
   },
-  'add-node': (scene) => joinSpare(scene, scene.capture),
+  'add-node': (scene) => join(scene, 'spare1', scene.capture),
   async 'replace-node'(scene) {
-    await removeDeadNode(scene, scene.capture);
-    await joinSpare(scene);
+    await removeDeadNode(scene);
+    // A removed node with our agent leaves its cluster when it starts, so it stands for the new server.
+    await scene.demo.api.labStart('demo3');
+    await join(scene, 'demo3');
   },
   async 'add-qdevice'(scene) {
     const { page } = scene;
-    await removeDeadNode(scene);
     await page.getByTestId('cluster-menu').click();
     await page.getByRole('menuitem', { name: 'Add a QDevice…' }).click();
     await page
       .getByTestId('witness-dialog')
       .getByLabel('Host')
-      .selectOption({ value: scene.demo.hostId('spare1') });
+      .selectOption({ value: scene.demo.hostId('spare2') });
     await page.getByTestId('witness-plan').waitFor();
     await scene.capture();
     await click(page, 'Add');
-    await page.getByTestId('quorum-summary').getByText('3 of 3 votes').waitFor();
+    await page.getByTestId('quorum-summary').getByText('5 of 5 votes').waitFor();
   },
   async 'lost-quorum'({ capture, demo, page }) {
-    for (const name of ['demo2', 'demo3']) await demo.api.labKill(name);
+    for (const name of ['demo2', 'demo3', 'spare1']) await demo.api.labKill(name);
     await demo.waitFor('lost quorum', () => !demo.cluster().quorum.quorate);
     await page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }).click();
     await page.getByTestId('missing-temporary').click();

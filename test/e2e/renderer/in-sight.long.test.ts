@@ -394,7 +394,7 @@ test('a split is told once, and neither operations nor the ring keep the page mo
   const split = inventedSnapshot([{ name: 'prod', nodes: 3, apart: [3] }]);
   served.show(split);
   await page.evaluate("location.hash = '#/topology'");
-  await page.getByTestId('strait').waitFor();
+  await page.getByTestId('partition-border').first().waitFor();
   const timesSaid = async (words: string): Promise<number> =>
     (await page.locator('body').innerText()).split(words).length - 1;
   assert.deepEqual(
@@ -412,7 +412,7 @@ test('a split is told once, and neither operations nor the ring keep the page mo
   await page.evaluate('document.getAnimations().forEach((one) => one.finish())');
   served.show(inventedSnapshot([{ name: 'prod', nodes: 3, apart: [3], round: 1 }]));
   await page.getByTestId('node-pve1').getByText('58 %').waitFor();
-  assert.equal(await page.evaluate("document.querySelector('.bead').getAnimations().length"), 0);
+  assert.equal(await page.evaluate('document.getAnimations().length'), 0);
 
   const places = () => Promise.all(['ring', 'host-spare1'].map((id) => page.getByTestId(id).boundingBox()));
   const before = await places();

@@ -11,7 +11,6 @@ import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 import { haVerdict } from '../../../renderer/ha/ha-verdict.ts';
 import { resourceWords } from '../../../renderer/ha/ha-words.ts';
-import { CARD, chord, layOut } from '../../../renderer/ring/geometry.ts';
 import { withoutSilentNodes } from '../../../renderer/words/cluster-words.ts';
 import { countdownWords } from '../../../renderer/words/health-words.ts';
 import { examined, inventedCheckup } from '../../e2e/invented-checkup.ts';
@@ -157,29 +156,6 @@ test('a pending node and a resource that should run are findings, and the resour
     tone: 'warn',
     text: 'HA is waiting for pve1.',
   });
-});
-
-test('the words on a broken link cover neither the votes nor a card', () => {
-  for (const [nodes, width, height] of [
-    [2, 900, 770],
-    [3, 640, 480],
-    [4, 900, 770],
-    [4, 560, 480],
-    [6, 900, 600],
-  ] as const) {
-    const layout = layOut(nodes, { width, height });
-    const labels = layout.places.flatMap((a, index) =>
-      layout.places.slice(index + 1).flatMap((b) => chord(layout, a, b, []).label ?? []),
-    );
-    if (width === 900) assert.ok(labels.length > 0);
-    const card = CARD[layout.density];
-    for (const { x, y } of labels) {
-      assert.ok(Math.abs(x - layout.text.x) > 120 || Math.abs(y - layout.text.y) > 55, `${nodes} nodes in ${width}`);
-      assert.ok(
-        layout.places.every((at) => Math.abs(x - at.x) > card.width / 2 || Math.abs(y - at.y) > card.height / 2),
-      );
-    }
-  }
 });
 
 function randomScene(chance: Chance, nodes: number): InventedCluster {

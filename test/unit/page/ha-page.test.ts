@@ -93,6 +93,9 @@ test('the verdict on HA is red only for what is wrong now', () => {
   assert.equal(tone([resource('vm:101', 'pve1', { onlyOn: ['pve1'] })]), 'quiet');
   assert.equal(tone(running, { nodes: [{ name: 'pve2', state: 'offline' }] }), 'warn');
   assert.equal(tone(running, { fencing: { kind: 'none', devices: [], resets: [] } }), 'warn');
+  const devices = [{ id: 'ipmi', agent: 'fence_ipmilan', targets: ['pve1'], runsOn: null }];
+  const stopped = haVerdict(inventedHa(running, { fencing: { kind: 'devices', devices, resets: [] } }));
+  assert.match(stopped?.text ?? '', /^A fence device is stopped/);
   assert.equal(tone(running, { nodes: [{ name: 'pve2', state: 'unclean' }] }), 'bad');
   assert.equal(tone(running, { isQuorate: false }), 'bad');
   assert.equal(tone([resource('vm:101', null, { state: 'failed' })], { isPaused: true }), 'bad');

@@ -1,8 +1,7 @@
-/** The drawing of the ring: what is not in the ring is beside it, and failures in thought count like real ones. */
+/** The partitions on the topology, and simulated failures, which count like real ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { CARD, hops, layOut } from '../../../renderer/ring/geometry.ts';
 import { partsOf } from '../../../renderer/topology/islands.ts';
 import { linksToBlame } from '../../../renderer/words/member-links.ts';
 import { outcomeOf, survivals } from '../../../renderer/topology/outcome.ts';
@@ -14,42 +13,13 @@ function shown(cluster: Omit<InventedCluster, 'name'>): ClusterView {
   return view;
 }
 
-test('the ring passes no card of a dead node, and connects the others', () => {
-  for (const [nodes, dead] of [
-    [3, [1]],
-    [4, [2]],
-    [8, [2]],
-    [8, [3, 4]],
-    [12, [1, 2]],
-  ] as const) {
-    const layout = layOut(nodes, { width: 920, height: 780 });
-    const { width, height } = CARD[layout.density];
-    const live = layout.places.map((_, index) => !(dead as readonly number[]).includes(index));
-    const ring = hops(layout, live);
-    assert.equal(ring.length, nodes - dead.length);
-    for (const { x, y } of ring.flatMap((hop) => hop.line(0))) {
-      for (const index of dead) {
-        const place = layout.places[index];
-        assert.ok(place !== undefined);
-        const isOutside = Math.abs(x - place.x) > width / 2 || Math.abs(y - place.y) > height / 2;
-        assert.ok(isOutside, `${nodes} nodes, ${dead.join()} dead: the ring crosses ${index} at ${x}, ${y}`);
-      }
-    }
-  }
-});
-
-test('each part of a divided cluster has its votes, its quorum, and what still works', () => {
+test('each part of a divided cluster has its votes and its quorum', () => {
   const parts = partsOf(shown({ nodes: 5, apart: [4, 5] }));
   assert.deepEqual(
-    parts.map(({ nodeIds, votes, quorate, between }) => ({ nodeIds, votes, quorate, between })),
+    parts.map(({ nodeIds, votes, quorate }) => ({ nodeIds, votes, quorate })),
     [
-      { nodeIds: [1, 2, 3], votes: 3, quorate: true, between: null },
-      {
-        nodeIds: [4, 5],
-        votes: 2,
-        quorate: false,
-        between: 'SSH works, but the other nodes cannot reach it on UDP port 5405',
-      },
+      { nodeIds: [1, 2, 3], votes: 3, quorate: true },
+      { nodeIds: [4, 5], votes: 2, quorate: false },
     ],
   );
 });
@@ -61,14 +31,14 @@ test('a link that is down at one node is that node’s problem only', () => {
 
 test('nodes and links that fail in thought: votes, quorum, and what stops', () => {
   const cluster = shown({ nodes: 4 });
-  const one = outcomeOf(cluster, [], { nodeIds: [1], link: null });
+  const one = outcomeOf(cluster, [], { nodeIds: [1], link: null, parts: [] });
   assert.deepEqual([one.votes, one.quorate], [3, true]);
-  const two = outcomeOf(cluster, [], { nodeIds: [1, 2], link: null });
-  assert.deepEqual([two.votes, two.quorate, two.stops.length], [2, false, 2]);
-  assert.equal(outcomeOf(cluster, [], { nodeIds: [], link: 0 }).quorate, true);
+  const two = outcomeOf(cluster, [], { nodeIds: [1, 2], link: null, parts: [] });
+  assert.deepEqual([two.votes, two.quorate, two.stops.length], [2, false, 1]);
+  assert.equal(outcomeOf(cluster, [], { nodeIds: [], link: 0, parts: [] }).quorate, true);
   // The other link of node 4 is down already.
   const broken = [1, 2, 3].map((other) => ({ nodes: [other, 4] as const, links: [1] }));
-  const cut = outcomeOf(cluster, broken, { nodeIds: [], link: 0 });
+  const cut = outcomeOf(cluster, broken, { nodeIds: [], link: 0, parts: [] });
   assert.deepEqual([cut.votes, cut.quorate], [3, true]);
   // The others keep quorum, but a node would be isolated.
   assert.deepEqual(survivals(cluster, broken).slice(1), [
@@ -86,6 +56,6 @@ test('a second link over the same interface is no redundancy', () => {
       addresses: member.addresses.map((one, at) => ({ ...one, interface: names[at] ?? '' })),
     })),
   });
-  assert.equal(outcomeOf(on(['eth0', 'eth1']), [], { nodeIds: [], link: 0 }).quorate, true);
-  assert.equal(outcomeOf(on(['eth0', 'eth0']), [], { nodeIds: [], link: 0 }).quorate, false);
+  assert.equal(outcomeOf(on(['eth0', 'eth1']), [], { nodeIds: [], link: 0, parts: [] }).quorate, true);
+  assert.equal(outcomeOf(on(['eth0', 'eth0']), [], { nodeIds: [], link: 0, parts: [] }).quorate, false);
 });

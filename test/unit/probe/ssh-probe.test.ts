@@ -185,6 +185,12 @@ describe('the result of a test without the agent', () => {
     assert.deepEqual(run({ ...lossy, lines: ['end 48'] }).summary, ['warning unmeasured']);
   });
 
+  test('names the firewall of Proxmox VE there, and not firewalld or ufw', () => {
+    const { text } = run({ second: `${PERL}\nproxmox`, ...toSecond(({ port }) => port === 5405) });
+    assert.match(text, /In the Proxmox VE firewall, allow UDP port 5405/);
+    assert.doesNotMatch(text, /firewalld|ufw/);
+  });
+
   test('excuses the Proxmox VE firewall only for an address that the running file lacks', () => {
     const blocked = { second: `${PERL}\nfirewall iptables`, ...toSecond(({ port }) => port === 5405) };
     assert.deepEqual(run({ ...blocked, running: createConf(1) }).summary, ['warning not-measured']);

@@ -8,7 +8,10 @@ import { openAdopted } from './apply.ts';
 import { confirmAdopted, readApplyHealth, rollBackAdopted } from './open-trial.ts';
 import { applyConf, planApplyCommands, planConf } from './operations.ts';
 
-export const adoptedDriver: Omit<ClusterDriver, 'askBeforeStop' | 'expectVotes' | 'haState' | 'standby' | 'type'> = {
+export const adoptedDriver: Omit<
+  ClusterDriver,
+  'askBeforeStop' | 'expectVotes' | 'forecastFailure' | 'haState' | 'standby' | 'type'
+> = {
   traits: {
     realMachines: true,
     adjustsQDeviceVotes: false,

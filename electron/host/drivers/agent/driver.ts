@@ -5,7 +5,8 @@ import { sanitized } from '../../agent/received.ts';
 import { author } from '../../author.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { askForecast } from '../../inspect/ask-forecast.ts';
+import type { Member } from '../../inspect/ask-members.ts';
+import { askFailureForecast, askForecast } from '../../inspect/ask-forecast.ts';
 import type { ClusterDriver, HostFiles } from '../driver.ts';
 import { hostOfNode } from '../guest-operation.ts';
 import { join, preflightJoin } from './add-nodes.ts';
@@ -27,6 +28,14 @@ import { createCluster, expectVotesOn } from './single-host.ts';
 import { changeStorage, listStorages, storageAgent } from './storages.ts';
 import { upgradeAgents } from './upgrade-agents.ts';
 import { addWitness, planWitness, removeWitness } from './witness.ts';
+
+function listShells(fleet: Fleet, clusterId: string): Member[] {
+  const members = fleet
+    .reachableMembers(clusterId)
+    .flatMap(({ entry, ssh }) => (ssh === null ? [] : { name: entry.name, ssh }));
+  if (members.length === 0) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
+  return members;
+}
 
 export const agentDriver: ClusterDriver = {
   type: 'agent',
@@ -53,13 +62,14 @@ export const agentDriver: ClusterDriver = {
   applyHealth,
   confHistory: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confHistory(),
   expectVotes: ({ fleet }, _clusterId, hostId, votes) => expectVotesOn(fleet, hostId, votes),
+  forecastFailure: ({ fleet }, clusterId, loss) => askFailureForecast(listShells(fleet, clusterId), loss, false),
   askBeforeStop: async ({ fleet }, clusterId, node) => {
-    const hosts = fleet.reachableMembers(clusterId);
-    const members = hosts.flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]));
-    if (members.length === 0) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
     const [details, rrd] = await Promise.all([
-      askForecast(members, node, false),
-      hosts[0]?.client?.read('.rrd').catch(() => undefined),
+      askForecast(listShells(fleet, clusterId), node, false),
+      fleet
+        .reachableMembers(clusterId)[0]
+        ?.client?.read('.rrd')
+        .catch(() => undefined),
     ]);
     return rrd === undefined
       ? details

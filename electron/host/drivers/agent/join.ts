@@ -158,9 +158,8 @@ export async function newcomersChecks(
 ): Promise<Check[]> {
   const { engine, hostname } = await member.watch();
   if (engine === null) throw new Error(`${hostname} is not a member of a cluster.`);
-  const memberAddresses = engine.members.flatMap((one) =>
-    one.addresses.filter(({ link }) => link === 0).map(({ address }) => address),
-  );
+  // The first link need not be link 0, for example after a move to another network.
+  const memberAddresses = engine.members.flatMap(({ addresses }) => addresses[0]?.address ?? []);
   const found = await Promise.all(
     newcomers.map(async ({ agent, request: { name } }) => {
       const [checks, arrival] = await Promise.all([

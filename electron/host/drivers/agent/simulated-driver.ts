@@ -1,4 +1,5 @@
 /** The demo uses the driver of our agent, without the features that need a kernel, Corosync or Pacemaker. */
+import { NO_FORECAST } from '../../../../agent/may-stop/failure-forecast.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { agentDriver } from './driver.ts';
 
@@ -15,5 +16,6 @@ const {
 export const simulatedDriver: ClusterDriver = {
   ...simulated,
   type: 'demo',
+  forecastFailure: async () => NO_FORECAST,
   traits: { ...agentDriver.traits, realMachines: false },
 };

@@ -1,5 +1,5 @@
 /** The drivers of clusters that run Corosync with Pacemaker, or alone. */
-import { askForecast } from '../../inspect/ask-forecast.ts';
+import { askFailureForecast, askForecast } from '../../inspect/ask-forecast.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { adoptedDriver } from '../adopted/driver.ts';
 import { membersOf } from '../adopted/members.ts';
@@ -20,6 +20,7 @@ export const corosyncAloneDriver: ClusterDriver = {
   type: 'corosync',
   expectVotes: expectVotesThrough('corosync-quorumtool -e'),
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, false),
+  forecastFailure: ({ fleet }, clusterId, loss) => askFailureForecast(membersOf(fleet, clusterId), loss, false),
   haState: async () => NO_HA,
   standby: standbyThrough(requestPacemakerStandby),
 
@@ -34,6 +35,7 @@ export const pacemakerDriver: ClusterDriver = {
   type: 'pacemaker',
   traits: { ...adoptedDriver.traits, standbyBy: 'Pacemaker' },
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, true),
+  forecastFailure: ({ fleet }, clusterId, loss) => askFailureForecast(membersOf(fleet, clusterId), loss, true),
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   haControl: {
     clearHaError,

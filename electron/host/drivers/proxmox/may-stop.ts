@@ -55,7 +55,7 @@ export function limitsOf(
 
 export async function askProxmox(fleet: Fleet, clusterId: string, node: string): Promise<StopDetails> {
   const [printed, state] = await Promise.all([
-    askMembers(membersOf(fleet, clusterId), proxmoxScript(node), (text) => text),
+    askMembers(membersOf(fleet, clusterId), proxmoxScript([node]), (text) => text),
     proxmoxState(fleet, clusterId, true),
   ]);
   const files = filesIn(printed);
@@ -70,9 +70,9 @@ export async function askProxmox(fleet: Fleet, clusterId: string, node: string):
  * Prints the files of the guests and storages. A form feed and its path come before each file, because no line of these files
  * has a form feed.
  */
-const proxmoxScript = (node: string): string =>
+export const proxmoxScript = (nodes: readonly string[]): string =>
   `cd /etc/pve && limited 5 ls nodes >/dev/null || exit 1
-for file in .rrd storage.cfg replication.cfg nodes/${quote(node)}/qemu-server/*.conf nodes/${quote(node)}/lxc/*.conf; do
+for file in .rrd storage.cfg replication.cfg ${nodes.map((node) => `nodes/${quote(node)}/qemu-server/*.conf nodes/${quote(node)}/lxc/*.conf`).join(' ')}; do
   [ -f "$file" ] && printf '\\f%s\\n' "$file" && timeout -k 1 5 cat "$file"
 done; exit 0`;
 

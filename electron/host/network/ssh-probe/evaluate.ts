@@ -152,7 +152,7 @@ function computeResult(plan: PathPlan, seen: Observations): ProbeResult {
 const isServicePort = (port: number): boolean => port >= 5404 && port <= 5412;
 
 /** Names the sender whose own firewall stops the packets, and else adds the commands that open the port. */
-function addFirewallRemedy(found: NetworkFinding, plan: PathPlan, { outputs }: Observations): NetworkFinding {
+function addFirewallRemedy(found: NetworkFinding, plan: PathPlan, { facts, outputs }: Observations): NetworkFinding {
   if (found.id !== 'no-packets' && found.id !== 'engine-port') return found;
   const paths = plan.paths.filter(({ from, to, link }) =>
     found.cells.some((cell) => cell.from === from && cell.to === to && cell.link === link),
@@ -168,7 +168,9 @@ function addFirewallRemedy(found: NetworkFinding, plan: PathPlan, { outputs }: O
       ? []
       : [
           found.remedy?.text ?? '',
-          `With firewalld, run "firewall-cmd ${rule}", and again with --permanent. With ufw, run "ufw allow ${port}/udp".`,
+          paths.every(({ to }) => facts.get(to)?.isProxmox)
+            ? `In the Proxmox VE firewall, allow UDP port ${port} between the nodes, above any rule that drops it. "pve-firewall compile" prints the rules.`
+            : `With firewalld, run "firewall-cmd ${rule}", and again with --permanent. With ufw, run "ufw allow ${port}/udp".`,
         ]),
     ...(denied.length === 0 ? [] : [`Allow outgoing packets to UDP port ${port} in the firewall of ${senders}.`]),
   ];

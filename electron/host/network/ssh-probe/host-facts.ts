@@ -12,6 +12,7 @@ export interface HostFacts {
   readonly runsOldCorosync: boolean;
   /** The kind of firewall that /etc/pve/firewall/cluster.fw enables. */
   readonly clusterFirewall: 'iptables' | 'nftables' | null;
+  readonly isProxmox: boolean;
   readonly addresses: readonly OwnAddress[];
   /** An empty list for a name that does not exist. A name is missing when the resolver did not answer. */
   readonly resolved: ReadonlyMap<string, readonly string[]>;
@@ -28,6 +29,7 @@ export function parseHostFacts(output: string): HostFacts {
     runsOldCorosync: corosync !== undefined && Number(/version '(\d+)\./.exec(corosync)?.[1] ?? 0) < 3,
     clusterFirewall:
       (['iptables', 'nftables'] as const).find((kind) => output.split('\n').includes(`firewall ${kind}`)) ?? null,
+    isProxmox: /^proxmox$/m.test(output),
     addresses: readAddresses(output),
     resolved: new Map(readMachine(output).resolved?.map(({ name, addresses }) => [name, addresses])),
   };

@@ -1,0 +1,214 @@
+/**
+ * Rules for the hardware under the links. Those for bonds follow "Corosync Over Bonds" in the Proxmox VE administration guide. A node
+ * whose devices or switches are unknown gives no finding.
+ */
+import { listed } from '../../conf/named-node.ts';
+import type { Facts } from '../cluster/facts.ts';
+import { applyRules, finding, type Evidence, type Finding, type Rule, type Severity } from '../finding.ts';
+import {
+  flattenDevices,
+  isCutBy,
+  listNics,
+  listSwitches,
+  switchKey,
+  type Device,
+  type NodeCabling,
+} from './cabling.ts';
+import { findCabling } from './node-cabling.ts';
+
+export interface CabledNode extends NodeCabling {
+  readonly nodeId: number;
+  readonly name: string;
+  /** The number of its configured links. `links` has only those whose device is known. */
+  readonly linkCount: number;
+}
+
+type CablingRule = Rule<readonly CabledNode[]>;
+
+const MAX_LISTED = 6;
+
+/** One finding for all nodes on which something was seen. */
+function report(
+  id: string,
+  severity: Severity,
+  seen: readonly Evidence[],
+  describe: (nodes: string) => string,
+  remedy: string,
+): Finding[] {
+  const nodes = [...new Set(seen.map(({ node }) => node))];
+  if (nodes.length === 0) return [];
+  const message = describe(nodes.length > MAX_LISTED ? `${nodes.length} nodes` : listed(nodes));
+  return [finding(id, severity, message, { nodes, evidence: seen.slice(0, MAX_LISTED), remedy })];
+}
+
+/** `describe` returns what is wrong with a bond, or null. */
+const inspectBonds = (nodes: readonly CabledNode[], describe: (bond: Device) => string | null): Evidence[] =>
+  nodes.flatMap(({ links, name: node }) =>
+    links.flatMap(({ device, link }) =>
+      flattenDevices(device).flatMap((lower) => {
+        const text = lower.kind === 'bond' ? describe(lower) : null;
+        return text === null ? [] : { node, text: `Link ${link} uses ${lower.name}, which ${text}.` };
+      }),
+    ),
+  );
+
+const balancingBonds: CablingRule = (nodes) =>
+  report(
+    'bond-mode',
+    'warning',
+    inspectBonds(nodes, ({ bond }) => (bond?.mode.startsWith('balance-') ? `has mode ${bond.mode}` : null)),
+    (names) =>
+      `A link uses a load-balancing bond on ${names}. If one member stops passing packets, only some nodes lose contact, and the whole cluster may be fenced.`,
+    'Use active-backup, or 802.3ad with a fast LACP rate, or give the link a NIC of its own.',
+  );
+
+const slowLacp: CablingRule = (nodes) =>
+  report(
+    'bond-lacp-slow',
+    'warning',
+    inspectBonds(nodes, ({ bond }) => (bond?.lacpRate === 'slow' ? 'has lacp_rate slow' : null)),
+    (names) =>
+      `A link uses an LACP bond with the slow rate on ${names}. The bond needs 90 s to drop a silent member, and nodes may be fenced before that.`,
+    'Set the LACP rate to fast on the nodes (bond-lacp-rate fast) and on the switch. The bond then needs 3 s.',
+  );
+
+const thinBonds: CablingRule = (nodes) =>
+  report(
+    'bond-members',
+    'warning',
+    inspectBonds(nodes, ({ below }) => {
+      const dead = below.filter(({ hasCarrier }) => !hasCarrier).map(({ name }) => name);
+      if (below.length - dead.length >= 2) return null;
+      return dead.length > 0
+        ? `has no carrier on ${listed(dead)}`
+        : `has ${below.length === 0 ? 'no' : 'only one'} member`;
+    }),
+    (names) => `A bond under a link has fewer than two working members on ${names}, so it is not redundant.`,
+    'Check the cable and the switch port of the missing member, or add a second NIC to the bond.',
+  );
+
+const bondInsteadOfLink: CablingRule = (nodes) =>
+  report(
+    'bond-only-link',
+    'info',
+    inspectBonds(
+      nodes.filter(({ linkCount }) => linkCount === 1),
+      () => 'is its only path',
+    ),
+    (names) =>
+      `The only link uses a bond on ${names}. A bond does not replace a second link: a member that keeps its carrier but passes no packets interrupts the cluster.`,
+    'Add a second link on a separate NIC and switch.',
+  );
+
+const dynamicAddresses: CablingRule = (nodes) =>
+  report(
+    'address-dynamic',
+    'warning',
+    nodes.flatMap(({ links, name: node }) =>
+      links.flatMap(({ device, isDynamic, link }) =>
+        isDynamic ? { node, text: `The address of link ${link} on ${device.name} has a limited lifetime.` } : [],
+      ),
+    ),
+    (names) => `A link address comes from DHCP or SLAAC on ${names}. The link fails if the address expires or changes.`,
+    'Configure the address statically.',
+  );
+
+const sharedSwitches: CablingRule = (nodes) =>
+  listSwitches(nodes.flatMap(({ links }) => links.map(({ device }) => device))).flatMap((shared) =>
+    report(
+      'shared-switch',
+      'warning',
+      nodes
+        .filter(({ linkCount, links }) => linkCount > 1 && links.length === linkCount)
+        .filter(({ links, nodeId }) => links.every(({ device }) => isCutBy([switchKey(shared)], nodeId, device)))
+        .map(({ links, name: node }) => {
+          const nics = new Set(
+            links
+              .flatMap(({ device }) => listNics(device))
+              .flatMap(({ name, neighbor }) => (neighbor?.id === shared.id ? `${name} (port ${neighbor.port})` : [])),
+          );
+          return { node, text: `LLDP reports ${shared.name} on ${listed([...nics])}.` };
+        }),
+      (names) => `All links of ${names} depend on the switch ${shared.name}, so they fail together.`,
+      'Connect one of the links to another switch.',
+    ),
+  );
+
+/** A node counts as miswired if it has two links on each other's switches, and no fewer nodes have them the other way around. */
+const swappedCables: CablingRule = (nodes) => {
+  const findSwitch = ({ links }: CabledNode, wanted: number) => {
+    const [only, another] = listSwitches(links.filter(({ link }) => link === wanted).map(({ device }) => device));
+    return another === undefined ? only : undefined;
+  };
+  const numbers = [...new Set(nodes.flatMap(({ links }) => links.map(({ link }) => link)))];
+  const pairs = numbers.flatMap((a) => numbers.filter((b) => a < b).map((b) => [a, b] as const));
+  return pairs.flatMap(([a, b]) => {
+    const wired = nodes.flatMap((node) => {
+      const first = findSwitch(node, a);
+      const second = findSwitch(node, b);
+      return first && second && first.id !== second.id ? { node: node.name, first, second } : [];
+    });
+    const countWith = (first: string, second: string): number =>
+      wired.filter((other) => other.first.id === first && other.second.id === second).length;
+    const odd = wired.filter(({ first, second }) => countWith(second.id, first.id) >= countWith(first.id, second.id));
+    return report(
+      'swapped-cables',
+      'warning',
+      odd.map(({ first, node, second }) => ({
+        node,
+        text: `Link ${a} is on ${first.name} port ${first.port}, and link ${b} on ${second.name} port ${second.port}.`,
+      })),
+      (names) =>
+        odd.length === wired.length
+          ? `The cables of links ${a} and ${b} appear to be swapped on some of ${names}: the nodes use opposite switches.`
+          : `The cables of links ${a} and ${b} appear to be swapped on ${names}: each link is on the switch that the other nodes use for the other link.`,
+      'Connect each link to the same switch on all nodes. Move one cable at a time, and only while the other link works.',
+    );
+  });
+};
+
+const qdeviceOnLink: CablingRule = (nodes) =>
+  report(
+    'qdevice-route',
+    'info',
+    nodes.flatMap(({ links, name: node, qdevice }) => {
+      const nics = qdevice === null ? [] : listNics(qdevice.device).map(({ name }) => name);
+      const shared = links.find(
+        ({ device }) =>
+          device.name === qdevice?.device.name || listNics(device).some(({ name }) => nics.includes(name)),
+      );
+      return shared === undefined
+        ? []
+        : {
+            node,
+            text: `The route to the QDevice uses ${qdevice?.device.name}, and link ${shared.link} uses ${shared.device.name}.`,
+          };
+    }),
+    (names) =>
+      `The route to the QDevice shares an interface with a link on ${names}. One failure can take away both the link and the QDevice vote.`,
+    'Reach the QDevice through a NIC that no link uses.',
+  );
+
+const RULES = [
+  swappedCables,
+  sharedSwitches,
+  balancingBonds,
+  slowLacp,
+  thinBonds,
+  dynamicAddresses,
+  bondInsteadOfLink,
+  qdeviceOnLink,
+];
+
+export const findCablingFaults = (nodes: readonly CabledNode[]): Finding[] => applyRules(RULES, nodes);
+
+/** The links of a single node carry no traffic. */
+export const cablingRule: Rule<Facts> = ({ nodes }) =>
+  findCablingFaults(
+    nodes.flatMap((node) => {
+      const cabling = nodes.length > 1 ? findCabling(node) : null;
+      return cabling === null
+        ? []
+        : { ...cabling, nodeId: node.nodeId, name: node.name, linkCount: node.addresses.length };
+    }),
+  );

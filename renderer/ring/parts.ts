@@ -1,0 +1,42 @@
+/** The nodes and links as the diagram draws them, whether they come from a running cluster, a draft or a log. */
+import type { ChangeMark } from '../../agent/conf/line-changes.ts';
+import type { LinkRole } from './link-roles.ts';
+import type { Subnet } from './subnets.ts';
+
+export interface NodeState {
+  readonly key: string;
+  readonly label: string;
+  readonly addresses: readonly { readonly link: number; readonly address: string }[];
+  readonly mark: ChangeMark | null;
+  readonly votes: number;
+  readonly votesBefore: number | null;
+  /** `failed`: in What if. `joining`: a host that is not a node yet. `unknown`: nothing tells its state. */
+  readonly status: 'online' | 'offline' | 'failed' | 'joining' | 'unknown';
+  readonly problem: 'error' | 'warning' | null;
+  /** Its links that are down now. */
+  readonly linksDown: readonly number[];
+  /** The full name, the state and every address, one fact on each line. */
+  readonly details: string;
+  /** It replaces the votes and the status on the edge of a card. */
+  readonly badge?: string | null;
+  /** It follows the name, such as `DC`. */
+  readonly role?: string | null;
+  /** The index of its partition, while the cluster has several. `isSound`: that partition alone has quorum. */
+  readonly partition?: { readonly index: number; readonly isSound: boolean };
+  /** Attributes of its element. */
+  readonly attributes: Readonly<Record<string, string>>;
+}
+
+export interface LinkState extends LinkRole {
+  readonly key: string;
+  readonly mark: ChangeMark | null;
+  readonly subnet: Subnet;
+  /** `failed` in What if, or its fault on the running cluster. */
+  readonly fault: string | null;
+}
+
+export const isActive = ({ role }: Pick<LinkRole, 'role'>): boolean => role.endsWith('active');
+
+/** `A` for the first partition. */
+export const namePartition = (index: number): string =>
+  index < 26 ? String.fromCharCode(65 + index) : String(index + 1);

@@ -1,0 +1,117 @@
+<script setup lang="ts">
+import { computed, onScopeDispose, shallowRef, watch } from 'vue';
+import type { Effect, FailureForecast } from '../../agent/may-stop/failure-forecast.ts';
+import type { ClusterView } from '../../electron/host/api.ts';
+import { backend } from '../connection/backend.ts';
+import { useCall } from '../connection/call.ts';
+import { useGuests } from '../stores/guests.ts';
+import { steady } from '../ui/steady.ts';
+import { formatGuestNames, isInHa, runs } from '../words/guest-facts.ts';
+
+/** Says which resources and guests would stop or move. The nodes are asked only while this is shown. */
+const { cluster, cutOff, failed, isQuorate } = defineProps<{
+  cluster: ClusterView;
+  /** The ids of the nodes that fail, and of those that lose contact. */
+  failed: readonly number[];
+  cutOff: readonly number[];
+  isQuorate: boolean;
+}>();
+
+/** A user who selects several nodes in a row causes one simulation. */
+const PAUSE_MS = 300;
+const FATES: Readonly<Record<Effect['fate'], string>> = {
+  stops: 'stops',
+  unknown: 'cannot be predicted',
+  demoted: 'is promoted nowhere',
+  moves: 'moves to',
+  promoted: 'is promoted on',
+  restarts: 'restarts on',
+};
+
+const question = steady(() => ({ lost: [...failed, ...cutOff], isQuorate }));
+const placement = steady(() => [cluster.ringId, cluster.workloads, cluster.topology.pause]);
+const forecast = shallowRef<FailureForecast | null>(null);
+const { error, runLatest } = useCall();
+let timer: ReturnType<typeof setTimeout> | undefined;
+let round = 0;
+watch(
+  [question, placement],
+  ([asked]) => {
+    const own = (round += 1);
+    forecast.value = null;
+    error.value = null;
+    clearTimeout(timer);
+    const ask = async (): Promise<void> => {
+      const answer = await backend.forecastFailure(cluster.id, asked.lost, asked.isQuorate);
+      if (own === round) forecast.value = answer;
+    };
+    timer = setTimeout(() => void runLatest(ask), PAUSE_MS);
+  },
+  { immediate: true },
+);
+onScopeDispose(() => clearTimeout(timer));
+
+const order = Object.keys(FATES);
+const effects = computed(() =>
+  (forecast.value?.effects ?? []).toSorted((a, b) => order.indexOf(a.fate) - order.indexOf(b.fate)),
+);
+const formatTargets = (to: readonly string[]): string =>
+  to.length > 3 ? `one of ${to.length} nodes` : to.join(' or ');
+
+const guests = useGuests();
+const listUnmanaged = (nodeIds: readonly number[]) =>
+  cluster.members
+    .filter(({ nodeId }) => nodeIds.includes(nodeId))
+    .flatMap(({ name }) => guests.on(name).filter((guest) => runs(guest) && !isInHa(guest)));
+const stopping = computed(() => listUnmanaged(failed));
+const isolated = computed(() => listUnmanaged(cutOff));
+const hasHaGuests = computed(() =>
+  cluster.members.some(({ name, nodeId }) => question.value.lost.includes(nodeId) && guests.on(name).some(isInHa)),
+);
+const lacksGuests = computed(
+  () => cluster.capabilities.listGuests && (guests.guests === null || guests.missing.length > 0),
+);
+</script>
+
+<template>
+  <div class="stack-1" data-testid="what-if-effects">
+    <ul>
+      <li v-for="{ name, fate, to, reason } in effects" :key="name" class="breaks" :class="fate">
+        <strong>{{ name }}</strong> <span class="fate">{{ FATES[fate] }}</span> {{ formatTargets(to) }}
+        <span v-if="reason" class="reason muted small-text">{{ reason }}</span>
+      </li>
+      <li v-if="stopping.length > 0" class="stops breaks" data-testid="what-if-guests">
+        <span class="fate">These guests stop:</span> {{ formatGuestNames(stopping, 10) }}
+        <span class="reason muted small-text">HA does not manage them.</span>
+      </li>
+      <li v-if="isolated.length > 0" class="breaks">
+        These guests stop only if their node is fenced: {{ formatGuestNames(isolated, 10) }}
+      </li>
+    </ul>
+    <p v-if="lacksGuests" class="muted small-text">The list of guests is incomplete, so more of them may stop.</p>
+    <p v-if="error !== null" class="small-text breaks">Cannot predict what HA would do. {{ error }}</p>
+    <p v-else-if="forecast === null" class="muted small-text">Asking the cluster what HA would do…</p>
+    <p v-else-if="forecast.basis !== ''" class="muted small-text">
+      {{ effects.length === 0 ? 'No resource stops or moves.' : '' }} {{ forecast.basis }}
+    </p>
+    <p v-else-if="hasHaGuests" class="small-text">HA has made no prediction for the guests that it manages there.</p>
+  </div>
+</template>
+
+<style scoped>
+li {
+  padding: 2px 0;
+}
+
+.reason {
+  display: block;
+}
+
+:is(.stops, .demoted) .fate {
+  color: var(--bad);
+}
+
+.unknown .fate {
+  color: var(--warn);
+}
+</style>

@@ -1,0 +1,122 @@
+<script setup lang="ts">
+import { Crown, TriangleAlert, Zap, ZapOff } from '@lucide/vue';
+import { computed } from 'vue';
+import type { NodeServices } from '../../agent/health/topology/services.ts';
+import DownWords from '../ring/DownWords.vue';
+import type { NodeFacts } from '../ring/node-facts.ts';
+import { useGuests } from '../stores/guests.ts';
+import { count } from '../words/time.ts';
+import { fitChips, listChips } from './workload-chips.ts';
+
+/** The lower part of a node's card: what it runs, and in the last line its problem, or else how it is fenced or its load. */
+const { lines, node, services } = defineProps<{ node: NodeFacts; services: NodeServices; lines: number }>();
+
+const guests = useGuests();
+const chips = computed(() => listChips(services, guests.on(node.name)));
+const shown = computed(() => fitChips(chips.value, lines - 1));
+const rest = computed(() => chips.value.slice(shown.value.length));
+const percent = (part: number): string => `${Math.round(part * 100)} %`;
+</script>
+
+<template>
+  <span v-if="lines > 1" class="chips">
+    <span
+      v-for="{ key, name, note, tone, title, vmid } in shown"
+      :key="key"
+      class="workload"
+      :class="tone"
+      :title="title"
+      :data-guest="vmid"
+    >
+      <Crown v-if="note === 'promoted'" class="icon-12" role="img" aria-label="promoted" />
+      <TriangleAlert v-else-if="tone === 'bad' || tone === 'warn'" class="icon-12" aria-hidden="true" />
+      <span class="truncate">{{ name }}</span>
+      <span v-if="note !== null && note !== 'promoted'" class="note">{{ note }}</span>
+    </span>
+    <span v-if="rest.length > 0" class="rest" :title="rest.map(({ name }) => name).join(', ')">+{{ rest.length }}</span>
+  </span>
+  <span class="last row-1">
+    <span v-if="node.tone !== 'good'" class="words truncate" :class="node.tone">
+      <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" :label="node.label" />
+      <template v-else>{{ node.brief }}</template>
+    </span>
+    <span v-else-if="lines === 1 && chips.length > 0" class="truncate">{{
+      count(chips.length, chips[0]?.vmid === undefined ? 'resource' : 'guest')
+    }}</span>
+    <template v-else-if="services.fencing !== null">
+      <component :is="services.fencing.isMissing ? ZapOff : Zap" class="icon-12" role="img" aria-label="Fencing:" />
+      <span class="truncate" :class="{ warn: services.fencing.isMissing }">{{ services.fencing.text }}</span>
+    </template>
+    <template v-else-if="node.cpu !== null && node.memory !== null">
+      <span class="fills">CPU {{ percent(node.cpu) }}</span>
+      <span v-if="lines > 1">Memory {{ percent(node.memory) }}</span>
+    </template>
+    <span v-else>{{ count(node.votes, 'vote') }}</span>
+  </span>
+</template>
+
+<style scoped>
+.chips {
+  display: flex;
+  flex: 1;
+  flex-wrap: wrap;
+  align-content: start;
+  gap: 3px;
+  min-height: 0;
+  margin-top: 5px;
+  overflow: hidden;
+}
+
+.workload {
+  display: flex;
+  align-items: center;
+  gap: 3px;
+  max-width: calc(100% - 28px);
+  height: 18px;
+  padding: 0 5px;
+  border-radius: var(--radius-1);
+  background: var(--surface-active);
+  color: var(--text);
+  white-space: nowrap;
+}
+
+.workload[data-guest] {
+  cursor: grab;
+}
+
+.workload.quiet {
+  background: none;
+  box-shadow: inset 0 0 0 1px var(--line-strong);
+  color: var(--text-muted);
+}
+
+.workload.bad {
+  background: var(--bad-soft);
+}
+
+.workload.warn {
+  background: var(--warn-soft);
+}
+
+.bad {
+  color: var(--bad);
+}
+
+.warn {
+  color: var(--warn);
+}
+
+.note {
+  font-style: italic;
+}
+
+.rest {
+  line-height: 18px;
+}
+
+.last {
+  flex: none;
+  height: 16px;
+  white-space: nowrap;
+}
+</style>

@@ -1,0 +1,79 @@
+/** The facts of the diagram on a real pcs cluster, and its prediction of a failure beside what then happens. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type { Topology } from '../../../agent/health/topology/topology.ts';
+import { until } from '../../../agent/os/wait.ts';
+import type { ClusterView } from '../../../electron/host/api.ts';
+import { whyNoHosts } from '../lab/host-lab.ts';
+import { PcsCluster } from '../pcs-cluster.ts';
+import { PcsApp } from '../pcs-membership.ts';
+
+/** The counters of knet are read every 30 s, and two readings are needed. */
+const SETTLE_MS = 150_000;
+
+describe('the topology of a pcs cluster', { skip: whyNoHosts() }, () => {
+  let cluster: PcsCluster;
+  let ours: PcsApp;
+  let id = '';
+  const view = (): ClusterView =>
+    ours.app.snapshot().clusters.find((shown) => shown.id === id) ?? assert.fail('no cluster');
+  const waitFor = async (holds: (topology: Topology) => boolean): Promise<void> =>
+    assert.ok(await until(() => holds(view().topology), SETTLE_MS, 200), JSON.stringify(view().topology));
+  const findNode = (wanted: string, note: string | null): number | undefined =>
+    view().topology.nodes.find(({ resources }) => resources.some((own) => own.id === wanted && own.note === note))
+      ?.nodeId;
+
+  before(async () => {
+    cluster = await PcsCluster.up();
+    ours = await PcsApp.open(cluster.lab);
+    id = await ours.findCluster(cluster.nodes);
+    await waitFor(
+      ({ nodes, stopped }) => stopped.length === 0 && nodes.every(({ cabling, fencing }) => cabling && fencing),
+    );
+  });
+
+  after(async () => {
+    ours.close();
+    await cluster.down();
+  });
+
+  it('names the DC, the fence device, the NIC under the link, and the link in use', async () => {
+    const dc = /DC: (hp\d)/.exec(await cluster.nodes[0].run('crm_mon -1'))?.[1];
+    const { nodes } = view().topology;
+    assert.deepEqual(
+      nodes.flatMap(({ nodeId, role }) => (role === 'DC' ? `hp${nodeId}` : [])),
+      [dc],
+    );
+    for (const { cabling, fencing } of nodes) {
+      assert.equal(fencing?.detail, 'Fenced by power.');
+      assert.deepEqual(
+        cabling?.links.map(({ device }) => [device.kind, device.hasCarrier]),
+        [['nic', true]],
+      );
+    }
+    await waitFor(({ linksInUse }) => linksInUse?.join() === '0');
+    assert.equal(
+      (await ours.app.api.linkPairs(id, 0)).filter(({ mtu, state }) => state === 'up' && mtu !== null).length,
+      6,
+    );
+  });
+
+  it('predicts that everything stops without quorum', async () => {
+    const { effects } = await ours.app.api.forecastFailure(id, [], false);
+    assert.deepEqual(
+      effects.map(({ fate, name }) => `${name} ${fate}`),
+      ['address stops', 'app stops', 'db stops'],
+    );
+  });
+
+  it('predicts the node to which a group moves when its node loses power', async () => {
+    const lost = findNode('app', null) ?? assert.fail();
+    const { basis, effects } = await ours.app.api.forecastFailure(id, [lost], true);
+    assert.match(basis, new RegExp(`fencing of hp${lost} succeeds`));
+    const moved = effects.find(({ name }) => name === 'app');
+    assert.equal(moved?.fate, 'moves');
+    await cluster.nodes[lost - 1]?.cutPower();
+    await waitFor(() => ![undefined, lost].includes(findNode('app', null)));
+    assert.deepEqual([`hp${findNode('app', null)}`], moved.to);
+  });
+});

@@ -1,0 +1,82 @@
+/** The prediction of what the HA manager of Proxmox VE does when nodes fail. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { predictRecovery, type Ties } from '../../../electron/host/drivers/proxmox/ha-recovery.ts';
+import { readHaRules, type RuledHa } from '../../../electron/host/drivers/proxmox/ha-rules.ts';
+import type { Service } from '../../../electron/host/drivers/proxmox/ha-status.ts';
+
+const services = ['pve1', 'pve2', 'pve3'].map((node, index): Service => ({
+  sid: `vm:10${index}`,
+  vmid: 100 + index,
+  node,
+  state: 'started',
+  verbose: 'started',
+  wanted: 'started',
+  isIgnored: false,
+  group: null,
+  failback: true,
+}));
+
+interface Scenario {
+  readonly rules?: readonly object[];
+  readonly lost?: readonly string[];
+  readonly isQuorate?: boolean;
+  readonly ha?: Partial<RuledHa>;
+  readonly ties?: Partial<Ties>;
+}
+
+function predict({ ha, isQuorate = true, lost = ['pve1'], rules = [], ties }: Scenario): string[] {
+  const nodes = ['pve1', 'pve2', 'pve3'].map((name) => ({ name, state: 'online' as const }));
+  const state = {
+    isQuorate: true,
+    isDisarmed: false,
+    nodes,
+    services,
+    rules: readHaRules(JSON.stringify(rules), '', services),
+    ...ha,
+  };
+  const loss = { isQuorate, lost: lost.map((name, nodeId) => ({ name, nodeId })) };
+  const { effects } = predictRecovery(state, loss, ({ sid }) => ({
+    name: sid,
+    localStorages: [],
+    replicas: [],
+    hasDevices: false,
+    ...ties,
+  }));
+  return effects.map(({ fate, name, to }) => `${name} ${fate} ${to.join()}`.trim());
+}
+
+const onNodes = (nodes: string, strict: number) => ({
+  rule: 'r',
+  type: 'node-affinity',
+  resources: 'vm:100',
+  nodes,
+  strict,
+});
+const apart = (resources: string) => ({ rule: 'r', type: 'resource-affinity', affinity: 'negative', resources });
+
+test('a guest moves to the nodes that its rules allow, and stops without one', () => {
+  assert.deepEqual(predict({}), ['vm:100 moves pve2,pve3']);
+  assert.deepEqual(predict({ rules: [onNodes('pve1:3,pve3:2,pve2:1', 0)] }), ['vm:100 moves pve3']);
+  assert.deepEqual(predict({ rules: [onNodes('pve1', 0)] }), ['vm:100 moves pve2,pve3']);
+  assert.deepEqual(predict({ rules: [onNodes('pve1', 1)] }), ['vm:100 stops']);
+  assert.deepEqual(predict({ rules: [apart('vm:100,vm:101')] }), ['vm:100 moves pve3']);
+});
+
+test('nothing is recovered without quorum, while HA is disarmed, or from local disks', () => {
+  assert.deepEqual(predict({ isQuorate: false }), ['vm:100 stops', 'vm:101 stops', 'vm:102 stops']);
+  assert.deepEqual(predict({ ha: { isDisarmed: true } }), ['vm:100 stops']);
+  assert.deepEqual(predict({ ties: { localStorages: ['local-zfs'] } }), ['vm:100 stops']);
+  assert.deepEqual(predict({ ties: { localStorages: ['local-zfs'], replicas: ['pve2', 'pve3'] } }), [
+    'vm:100 moves pve2,pve3',
+  ]);
+});
+
+test('the prediction says when it cannot know', () => {
+  assert.deepEqual(predict({ rules: [{ rule: 'r', type: 'newer', resources: 'vm:100' }] }), ['vm:100 unknown']);
+  assert.deepEqual(predict({ ties: { replicas: ['pve2'] } }), ['vm:100 unknown']);
+  assert.deepEqual(predict({ lost: ['pve1', 'pve2'], rules: [apart('vm:100,vm:101')] }), [
+    'vm:100 unknown',
+    'vm:101 unknown',
+  ]);
+});

@@ -1,0 +1,119 @@
+/** The diagram draws only what the nodes report: the state of each path, the active link, and what runs where. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { LINK_COLORS } from '../../../agent/conf/diagram/link-colors.ts';
+import { known } from '../../../agent/health/observation/observation.ts';
+import type { KnetLink } from '../../../agent/health/readers/read-cmap.ts';
+import { findLinksInUse } from '../../../agent/inspect/observation/link-traffic.ts';
+import type { ClusterView } from '../../../electron/host/api.ts';
+import { nodeFacts } from '../../../renderer/ring/node-facts.ts';
+import { listLiveLinks, listLiveNodes, listLiveSegments } from '../../../renderer/topology/live-parts.ts';
+import { brokenIn } from '../../../renderer/words/member-links.ts';
+import { findHealthyView, listRecordings, viewOfPhase } from '../../broken-states/recorded-views.ts';
+import { wellCabled } from '../../e2e/invented-cabling.ts';
+import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
+
+const invent = (cluster: Omit<InventedCluster, 'name'>): ClusterView =>
+  inventedSnapshot([{ name: 'prod', cabling: wellCabled, ...cluster }]).clusters[0] ?? assert.fail();
+
+function draw(cluster: ClusterView) {
+  const broken = brokenIn(cluster);
+  const nodes = listLiveNodes(
+    cluster,
+    nodeFacts(cluster, broken, () => null),
+    broken,
+    [],
+    null,
+  );
+  const links = listLiveLinks(cluster, [], broken, null);
+  const segments = listLiveSegments(cluster, nodes, links, broken, null);
+  const list = (...states: string[]): string[] =>
+    segments.filter(({ state }) => states.includes(state)).map(({ from, link, to }) => `${from + 1}-${to + 1}/${link}`);
+  return { nodes, segments, list, roles: links.map(({ role }) => role) };
+}
+
+test('no line is live at a dead node, across a partition, or while no node answers', () => {
+  assert.deepEqual(draw(invent({ nodes: 4, off: [3, 4] })).list('active', 'up'), ['1-2/0', '1-2/1']);
+  assert.deepEqual(draw(invent({ nodes: 5, apart: [4, 5] })).list('active'), ['1-2/0', '2-3/0']);
+  const silent = draw({ ...invent({ nodes: 3 }), reportedBy: null });
+  assert.deepEqual([silent.list('active', 'up'), silent.roles], [[], ['unknown', 'unknown']]);
+});
+
+test('online nodes without a live neighbor are connected inside the ring', () => {
+  assert.deepEqual(draw(invent({ nodes: 4, off: [2, 4] })).list('active'), ['1-3/0']);
+});
+
+test('a broken path is drawn between the two nodes that lost it, also in a large cluster', () => {
+  for (const nodes of [8, 32]) {
+    const cluster = invent({ nodes, engine: 'totem', detour: { between: [2, 6], through: 1 } });
+    assert.deepEqual(draw(cluster).list('down'), ['2-6/0', '2-6/1']);
+    assert.equal(draw(cluster).list('active', 'up').length, 2 * nodes);
+  }
+  assert.deepEqual(draw(invent({ nodes: 5, brokenLink: [2] })).list('down'), ['1-2/1', '2-3/1']);
+});
+
+test('the counters of knet overrule the priorities, and without either no link is called active', () => {
+  const cluster = invent({ nodes: 3 });
+  assert.deepEqual(draw(cluster).roles, ['active', 'standby']);
+  assert.deepEqual(draw({ ...cluster, topology: { ...cluster.topology, linksInUse: [1] } }).roles, [
+    'standby',
+    'active',
+  ]);
+  assert.deepEqual(draw({ ...cluster, topology: { ...cluster.topology, policy: null } }).roles, ['up', 'up']);
+});
+
+test('two readings of the counters tell the active link only if nothing has changed between them', () => {
+  const read = (sent: readonly number[], downs = 0) =>
+    sent.map((dataSent, link) => ({ peer: 2, link, connected: true, downs, dataSent }) as KnetLink);
+  const previous = {
+    runningConf: known({ a: '1' }, 0),
+    statistics: known({ links: read([10, 5]), ring: null, pauses: [], retransmits: [] }, 100),
+  };
+  assert.deepEqual(findLinksInUse(previous, { a: '1' }, read([10, 9]), 200), [1]);
+  assert.equal(findLinksInUse(previous, { a: '1' }, read([12, 9], 1), 200), undefined);
+  assert.equal(findLinksInUse(previous, { a: '2' }, read([12, 9]), 200), undefined);
+  assert.equal(
+    findLinksInUse({ ...previous, runningConf: known({ a: '1' }, 150) }, { a: '1' }, read([12, 9]), 200),
+    undefined,
+  );
+});
+
+test('a real Pacemaker cluster shows its DC, its promoted role and its active link', () => {
+  const cluster = findHealthyView('pcs');
+  const { nodes, stopped } = cluster.topology;
+  assert.equal(nodes.filter(({ role }) => role === 'DC').length, 1);
+  assert.equal(nodes.flatMap(({ resources }) => resources).filter(({ note }) => note === 'promoted').length, 1);
+  assert.deepEqual(stopped, []);
+  assert.equal(draw(cluster).roles[0], 'active');
+});
+
+test('in every recorded broken state, a live line joins two online nodes of one partition', () => {
+  let idle = 0;
+  for (const { broken, description } of [...listRecordings('pcs'), ...listRecordings('proxmox')]) {
+    const cluster = broken && viewOfPhase({ ...broken, frames: broken.frames.slice(-1) });
+    if (!cluster) continue;
+    const { nodes, segments } = draw(cluster);
+    for (const { from, state, to } of segments) {
+      if (state === 'idle') idle += 1;
+      else
+        assert.deepEqual(
+          [nodes[from]?.status, nodes[to]?.status, nodes[from]?.partition],
+          ['online', 'online', nodes[to]?.partition],
+          description,
+        );
+    }
+  }
+  assert.ok(idle > 100);
+});
+
+test('a link has the same color in the app and in an export', () => {
+  const css = readFileSync(join(import.meta.dirname, '../../../renderer/design/tokens.css'), 'utf8');
+  const read = (name: string): string =>
+    (new RegExp(`${name}: (.*);`).exec(css)?.[1] ?? '').replace(/^var\((.*)\)$/, (_, other: string) => read(other));
+  assert.deepEqual(
+    LINK_COLORS.map((_, link) => read(`--link-${link}`)),
+    LINK_COLORS.map(([light, dark]) => `light-dark(${light}, ${dark})`),
+  );
+});
