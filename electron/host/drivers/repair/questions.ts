@@ -72,7 +72,8 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
       dialect !== 'bundled' &&
       `[ -d /run/systemd/system ] && systemctl is-enabled pacemaker && grep -q '<primitive ' ${CIB_FILE}`,
     store: kind === 'proxmox' && PVE_STORE_SCRIPT,
-    'mount-point': kind === 'proxmox' && `${ENTER_MOUNT_POINT} && ls -A | head -n 5`,
+    'mount-point':
+      kind === 'proxmox' && `${ENTER_MOUNT_POINT} && find . -mindepth 1 -maxdepth 1 -printf '%f\\n' | head -n 5`,
     'whole-cib': kind === 'pacemaker' && READ_CIB,
     certificates: kind !== 'agent' && CERTIFICATES_SCRIPT,
     paused: kind !== 'agent' && "ps -eo state=,unit= 2>/dev/null | sed -n 's/^T *//p'",
