@@ -39,7 +39,7 @@ export function pastRing(state: RingState, order: readonly string[], knownLinks:
       linksDown,
       details: `${name}: ${badge ?? 'Member'}`,
       badge,
-      attributes: { 'data-testid': `node-${name}` },
+      attributes: { 'data-testid': `node-${name}`, 'data-state': live.has(place) ? 'member' : 'absent' },
     };
   });
   const numbers = [...new Set([...knownLinks, ...state.linksDown.map(({ link }) => link)])].sort();
