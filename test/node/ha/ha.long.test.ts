@@ -94,7 +94,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
 
   void test('a node with sbd refuses a change that risks quorum, wherever it is applied', () => {
     const before = lab.run('pve1', 'cat /etc/pve/corosync.conf');
-    const risky = Buffer.from(setValue(before, 'totem', 'netmtu', '1400')).toString('base64');
+    const risky = Buffer.from(setValue(before, 'totem', 'token', '800')).toString('base64');
     lab.run('pve2', SEEMING_SBD);
     try {
       assert.match(lab.run('pve2', 'pvecm ha pause && pvecm ha resume'), /sbd .* cannot be disarmed/);
