@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { openPage, type OpenPage } from '../app.ts';
+import { replaceDraft } from '../configuration/replace-draft.ts';
 import { DemoApp } from '../serve-demo.ts';
 
 let served: DemoApp;
@@ -76,13 +77,8 @@ test('an apply shows its commands before it starts', async () => {
   await served.api.startDemo();
   await served.ready();
   await page.getByRole('link', { name: 'Configuration' }).click();
-  await page.getByTestId('drop-area').waitFor();
   const { file } = await served.api.openConf(served.cluster().id);
-  const dataTransfer = await page.evaluateHandle(`((transfer) => {
-    transfer.items.add(new File([${JSON.stringify(file.text.replace('totem {', 'totem {\n  max_messages: 15'))}], 'corosync.conf'));
-    return transfer;
-  })(new DataTransfer())`);
-  await page.getByTestId('drop-area').dispatchEvent('drop', { dataTransfer });
+  await replaceDraft(page, file.text.replace('totem {', 'totem {\n  max_messages: 15'));
   await page.getByRole('button', { name: 'Apply…' }).click();
   await page.getByRole('button', { name: 'Show commands' }).click();
   await page.getByTestId('apply-commands').getByText('pvecm conf apply --confirm-within 60').waitFor();
