@@ -68,7 +68,7 @@ const FORMER_ROOMS: Readonly<Record<string, string>> = {
   members: 'join remove witness changes',
   guests: 'rolling bridge storage',
   ha: 'pacemaker gate container changes',
-  health: 'probe network metrics incidents may-stop ceph link-history',
+  health: 'captures security probe network metrics incidents may-stop ceph link-history',
   adopted: 'pacemaker proxmox',
   app: 'e2e ssh lab web host',
   installation: 'build updates cli test-run os',

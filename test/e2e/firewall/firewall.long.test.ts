@@ -96,6 +96,8 @@ test('SSH that is open although a rule names one address is shown, and one click
   await at('trial-keep').click();
   await at('trial-bar').waitFor({ state: 'detached' });
   assert.match(await stored(), /-source 192\.168\.1\.7\nIN SSH\(DROP\) # from all others\n$/);
+  // The next test replaces the file, which would be a real conflict with a draft that is still open.
+  await at('unsaved-edit').waitFor({ state: 'detached' });
   assert.deepEqual(complaints, []);
 });
 
