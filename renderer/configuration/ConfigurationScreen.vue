@@ -11,7 +11,7 @@ import LocalConf from './LocalConf.vue';
 
 defineOptions({ name: 'ConfigurationScreen' });
 
-/** Each tab keeps its editor, and with it its undo history. Beyond this number, the one that was shown longest ago starts anew. */
+/** Each tab keeps its editor, and with it its undo history. Beyond this number, the one that was shown longest ago loses it. */
 const KEPT_EDITORS = 12;
 
 const fleet = useFleet();

@@ -52,7 +52,7 @@ const serversIn = (text: string): ProxmoxFacts['storages'] =>
       })),
     );
 
-/** The watchdog that resets this node while the ring stands still; null when none does. That of sbd does not. */
+/** The watchdog that resets this node while a new membership forms, or null. The watchdog of sbd does not. */
 export function watchdogOf(proxmox: ProxmoxFacts | null): Watchdog | null {
   return proxmox !== null && proxmox.haResources > 0
     ? { ...PROXMOX_WATCHDOG, mostRingS: RECOVERY_LIMITS_S.most }

@@ -43,7 +43,7 @@ export interface Login {
 interface Draft extends Login {
   readonly chance: Chance;
   readonly store: string;
-  /** The folder .ssh, which is filled anew for each seed. */
+  /** The folder .ssh, which is recreated for each seed. */
   readonly directory: string;
 }
 
