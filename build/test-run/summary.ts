@@ -1,4 +1,4 @@
-/** The last lines of a test run: the dearest files, what failed and why, and what did not run. Pure. */
+/** The last lines of a test run: the slowest files, what did not run, and what failed and why. Pure. */
 import { LEFT_OUT } from './environment.ts';
 import type { TestResult } from './reporter.ts';
 import type { JobResult } from './schedule.ts';
@@ -30,18 +30,19 @@ export function summaryOf({ results, unsteady, seconds, otherFiles }: Run): stri
   ];
   return [
     section(
-      'The dearest',
+      'The slowest',
       dearest.map(({ name, seconds: took }) => `${took.toFixed(1).padStart(7)} s  ${name}`),
     ),
     section('Skipped, because this machine cannot run them', skipped.map(withReason)),
-    section('Failed at first, and passed in the second try', testsOf(unsteady, 'failed').map(withReason)),
-    section('Failed', failed.map(withReason)),
     ...[...Map.groupBy(leftOut, ({ reason }) => reason.slice(LEFT_OUT.length))].map(([reason, tests]) =>
       section(
         `Left out, because ${reason}`,
         tests.map(({ name }) => `  ${name}`),
       ),
     ),
+    // Failures come last, because a CI page may show only the end of the output.
+    section('Failed at first, and passed in the second try', testsOf(unsteady, 'failed').map(withReason)),
+    section('Failed', failed.map(withReason)),
     otherFiles === 0 ? '' : `\nThis command does not run ${otherFiles} other test files: see test/README.md.`,
     `\n${counts.join(', ')} in ${(seconds / 60).toFixed(1)} min`,
   ].join('');

@@ -81,9 +81,14 @@ export function emptyClusters(operationOn: (clusterId: string) => string | null 
   /** As `clusterIds`, but not from groups that a report without members may have merged by name alone. */
   let certainIds = new Map<string, string>();
 
-  const idFor = (group: ReportGroup, taken: ReadonlySet<string>): string => {
-    for (const [id, known] of identities) {
-      if (!taken.has(id) && known.key === group.key && sameCluster(known.nodes, group.nodes)) return id;
+  const idFor = (group: ReportGroup, groups: readonly ReportGroup[], taken: ReadonlySet<string>): string => {
+    const free = [...identities].filter(([id, known]) => !taken.has(id) && known.key === group.key);
+    const [sameNodes] = free.find(([, known]) => sameCluster(known.nodes, group.nodes)) ?? [];
+    if (sameNodes !== undefined) return sameNodes;
+    // The removal of link 0 changes the first address of every node at once. The hosts still identify the cluster.
+    for (const [id, known] of free) {
+      const isClaimed = groups.some((other) => other.key === known.key && sameCluster(known.nodes, other.nodes));
+      if (!isClaimed && group.reports.some((host) => clusterIds.get(host.id) === id)) return id;
     }
     const plain = !taken.has(group.key) && !identities.has(group.key);
     return plain ? group.key : `${group.key}~${[...group.nodes].sort()[0] ?? group.reports[0]?.id}`;
@@ -98,8 +103,9 @@ export function emptyClusters(operationOn: (clusterId: string) => string | null 
       const nextCertainIds = new Map<string, string>();
       const wereTogether = (a: string, b: string): boolean =>
         certainIds.has(a) && certainIds.get(a) === certainIds.get(b);
-      for (const group of groupByCluster(reports, lastName, wereTogether)) {
-        const id = idFor(group, new Set(nextViews.keys()));
+      const groups = groupByCluster(reports, lastName, wereTogether);
+      for (const group of groups) {
+        const id = idFor(group, groups, new Set(nextViews.keys()));
         const before = views.get(id) ?? null;
         const own = group.reports.map(({ source }) => source);
         const others = reports.filter((report) => !own.includes(report) && report.lab === own[0]?.lab);

@@ -56,6 +56,15 @@ describe('a removed node that still runs with the old corosync.conf', () => {
   });
 });
 
+test('a cluster keeps its id when the first address of every node changes at once', () => {
+  const clusters = emptyClusters();
+  const idsOn = (net: string, nowMs: number): string[] => {
+    const reports = [1, 2, 3].map((local) => ({ ...witness({ local, net }), lab: false }));
+    return clusters.update(reports, [], nowMs).map(({ id }) => id);
+  };
+  assert.deepEqual([idsOn('10.0.0', 1000), idsOn('10.7.7', 2000)], [['demo'], ['demo']]);
+});
+
 test('the agent is blamed for an absent node only in a cluster that has one', () => {
   const hosts = ['10.0.0.3', '10.243.114.3'].map(
     (address) => ({ id: address, address, connection: { kind: 'connected' }, agentFailed: true }) as const,
