@@ -178,8 +178,9 @@ function startLab(
   const rootless = asked.rootless ?? false;
   const plan = { directory, nodes: 3, free: 1, engine: BUNDLED, rootless, guests, bundleDirectory } as const;
   const up = page.then(() => during('starting the lab', () => bringUp(plan, say))).then(() => say('The lab is ready.'));
-  const planned = (): Promise<unknown> => until(async () => (await openLab(directory)) !== null, 60_000, 50);
-  return { up, visible: isNew ? Promise.race([planned(), up]) : up };
+  // No timeout: an app that opened before the lab's plan exists would stay without the lab.
+  const planned = (): Promise<unknown> => until(async () => (await openLab(directory)) !== null, Infinity, 50);
+  return { up, visible: isNew ? Promise.race([page.then(planned), up]) : up };
 }
 
 async function writeNotices(page: Promise<string>): Promise<void> {

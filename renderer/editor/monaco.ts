@@ -85,12 +85,12 @@ export function expandCompletions(): void {
 }
 
 /**
- * Monaco 0.57 notices only in a timer that its search field has lost the focus (FocusTracker in dom.js), and a busy page handles keys
- * before timers. Enter in the text would then select the match again, and the next letter would overwrite it.
+ * Monaco 0.57 notices only in a timer that one of its input fields has lost the focus (FocusTracker in dom.js), and a busy page handles
+ * keys before timers. Enter in the text would then select the match again, or be lost after Ctrl+G.
  */
 function keepEnterInText(): void {
   const { KeyCode, KeyMod } = monaco;
-  const when = 'editorTextFocus && (findInputFocussed || replaceInputFocussed)';
+  const when = 'editorTextFocus && (findInputFocussed || replaceInputFocussed || inQuickInput)';
   monaco.editor.addKeybindingRules(
     [KeyCode.Enter, KeyMod.Shift | KeyCode.Enter].map((keybinding) => ({ keybinding, when, command: null })),
   );

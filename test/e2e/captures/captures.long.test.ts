@@ -72,7 +72,7 @@ test('the broken sample shows the commands of its repair', async () => {
   await page.getByTestId('close-capture').click();
 });
 
-test('an apply shows its commands before it starts', async () => {
+test('an apply shows its commands before it starts, and the activity view lists them afterwards', async () => {
   const { page } = view;
   await served.api.startDemo();
   await served.ready();
@@ -83,4 +83,13 @@ test('an apply shows its commands before it starts', async () => {
   await page.getByRole('button', { name: 'Show commands' }).click();
   await page.getByTestId('apply-commands').getByText('pvecm conf apply --confirm-within 60').waitFor();
   await view.screenshot('captures/apply-commands');
+  await page.getByTestId('apply-go').click();
+  await served.waitFor('the result of the apply in the command log', async () =>
+    (await served.api.commandLog({ text: 'applyConf' }, 1)).commands.some(({ exitCode }) => exitCode === 0),
+  );
+  await page.evaluate("location.hash = '#/timeline/activity?show=commands'");
+  await page.getByTestId('logged-command').filter({ hasText: 'applyConf' }).getByText('exit 0').waitFor();
+  await view.screenshot('captures/command-log');
+  const [download] = await Promise.all([page.waitForEvent('download'), page.getByTestId('export-commands').click()]);
+  assert.match(readFileSync(await download.path(), 'utf8'), /demo\d \| exit code 0 .*Apply corosync.conf to demo/);
 });

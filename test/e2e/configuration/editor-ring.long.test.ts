@@ -244,6 +244,33 @@ test('Ctrl+G goes to a line, and a longer token there shows the timeline before 
   await look('timeline');
 });
 
+test('Ctrl+Shift+O goes to a node by its name', async () => {
+  await open(THREE);
+  await at('conf-editor').click();
+  await page.keyboard.press('Control+Shift+o');
+  await page.locator('.quick-input-widget input:focus').waitFor();
+  await page.keyboard.type('pve3');
+  await page.locator('.quick-input-list .focused').filter({ hasText: 'pve3' }).waitFor();
+  await page.keyboard.press('Enter');
+  await isLit(card('pve3'));
+});
+
+test('completing "node" right after Ctrl+G inserts the next name, ID and addresses', async () => {
+  await open(THREE);
+  await goToLine('nodelist {');
+  await page.keyboard.press('Enter');
+  await page.keyboard.type('node');
+  await page.locator('.suggest-widget .focused').filter({ hasText: 'node' }).waitFor();
+  await page.keyboard.press('Tab');
+  await says('draft-node-pve4', '10.0.0.4');
+  await waitFor(async () => (await saved()).includes('pve4'), 30_000, 'the stored draft');
+  assert.match(
+    await saved(),
+    /nodelist \{\n {2}node \{\n {4}name: pve4\n {4}nodeid: 4\n[^}]* {4}ring1_addr: 10\.0\.1\.4\n {2}\}/,
+  );
+  await page.keyboard.press('Escape');
+});
+
 test('the form stands beside the ring, and the choice is remembered', async () => {
   await open(THREE);
   await at('form-tab').click();

@@ -60,8 +60,8 @@ describe('causes from public reports on Proxmox VE', { skip: whyNoHosts() }, () 
     const { app, last } = session();
     await last.runOnConsole(`set -e
 cat /root/.ssh/authorized_keys > /root/keys
-systemctl stop pve-cluster
 cp --remove-destination /root/keys /root/.ssh/authorized_keys
+systemctl stop pve-cluster
 echo kept > /etc/pve/notes
 sed '/hp3/s/^[^ ]*/127.0.1.1/' /etc/hosts > /root/hosts && cat /root/hosts > /etc/hosts`);
     const { backupDirectory, causes } = await app.repair(['name-resolution', 'service-stopped']);

@@ -132,6 +132,7 @@ describe('saving', () => {
     const { at, close, contents, edit, state, user } = startEditor();
     chmodSync(at('a.conf'), 0o444);
     await edit();
+    assert.equal(state.value?.isReadOnly, true, 'the editor says so when it opens the file');
     user.answers = ['save'];
     assert.equal(await close(), false);
     assert.match(user.told.join(), /a\.conf cannot be written: the file is read-only\. Your changes are still/);

@@ -1,6 +1,7 @@
 /** The editor, the plan and the change report show one review. The cases are the faults that only a careful reader used to see. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PLANS } from '../../../agent/changes/edit-conf/ask-nodes.ts';
 import { planApply } from '../../../agent/changes/edit-conf/plan.ts';
 import { buildChangeReport, toReportedFinding } from '../../../agent/conf/change-report/change-report.ts';
 import {
@@ -148,4 +149,35 @@ test('the review makes none of the statements that were once false', () => {
   assert.doesNotMatch(saidOf(slow, { running: THREE, proxmox: true }), /cfgtool -R/);
   const raised = review(setConfigVersion(slow, 5), { running: setConfigVersion(THREE, 4) });
   assert.equal(raised.changes?.length, 1);
+});
+
+test('a line is never called both accepted and rejected', () => {
+  const { problems } = review(THREE.replace('nodeid: 2', 'nodeid: two'), { proxmox: true });
+  assert.match(JSON.stringify(problems), /rejects/);
+  assert.doesNotMatch(JSON.stringify(problems), /accepts/);
+});
+
+test('no quick fix gives two links of a node the same address', () => {
+  const damaged = [
+    TWO_LINKS.replace('ring1_addr: 10.0.1.2', 'ring0_addr: 10.0.0.2'),
+    TWO_LINKS.replace('ring1_addr: 10.0.1.2', 'ring1_adr: 10.0.0.2'),
+    TWO_LINKS.replace(/ring0_addr: 10\.0\.0\.2\n *ring1_addr: .*/, 'ring0_addr: 10.0.1.2'),
+    TWO_LINKS.replace(/ring0_addr: 10\.0\.0\.2\n *ring1_addr: .*/, 'ring1_addr: 10.0.0.2'),
+  ];
+  for (const text of damaged) {
+    const { problems } = review(text);
+    assert.notDeepEqual(problems, []);
+    for (const { fix } of problems)
+      assert.ok(
+        !listRules(applyEdits(text, fix?.edits ?? []))
+          .join()
+          .includes('address-on-two-links'),
+        fix?.title,
+      );
+  }
+});
+
+test('the answer of an agent node keeps its storage servers, so that the plan can warn of them', () => {
+  const machine = { addresses: [], storageServers: [{ address: '10.0.2.99', protocol: 'NFS' }] };
+  assert.deepEqual(PLANS.answer.parse({ refusal: null, machine }).machine, machine);
 });

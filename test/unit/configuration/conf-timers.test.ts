@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { reviewChange, setValue, type ConfFacts } from '../../../agent/conf/index.ts';
 import { computeTimers, listTimerChanges } from '../../../agent/conf/watchdogs/dependent-timers.ts';
 import { buildTimeline, formatSpan } from '../../../agent/conf/watchdogs/failure-timeline.ts';
+import { checkProfile } from '../../../agent/conf/profiles.ts';
 import type { PacemakerFencing, SbdSetup } from '../../../agent/conf/watchdogs/fencing-setup.ts';
 import { confOf, factsOf, lineAt } from './sample-designs.ts';
 
@@ -93,4 +94,21 @@ test('the timeline shows when the watchdog of Proxmox VE would reset healthy nod
   const isAtRisk = (token: number) =>
     buildTimeline(withToken(token), factsOf(THREE, { proxmox: true }))?.watchdog?.isAtRisk;
   assert.deepEqual([isAtRisk(10_000), isAtRisk(30_000)], [false, true]);
+});
+
+test('a platform also checks the fencing values of a running cluster', () => {
+  const listRules = (fencing: PacemakerFencing): string[] =>
+    checkProfile(THREE, 'azure', { fencing }).flatMap(({ rule }) => (/sbd|fenc|stonith/.test(rule) ? rule : []));
+  assert.deepEqual(listRules(DISKLESS), ['profile-sbd-watchdog', 'profile-sbd-startmode', 'profile-stonith-timeout']);
+  const device = { id: 'azure', agent: 'fence_azure_arm', leastDelayS: 0, mostDelayS: 0, options: {} };
+  const timeout = { name: 'stonith-timeout', written: '900', seconds: 900 };
+  const native = { ...DISKLESS, sbd: null, timeout, devices: [device] };
+  assert.deepEqual(listRules(native), ['profile-concurrent-fencing', 'profile-fence-agent']);
+  const options = {
+    pcmk_reboot_timeout: '900',
+    power_timeout: '240',
+    pcmk_monitor_retries: '4',
+    pcmk_action_limit: '3',
+  };
+  assert.deepEqual(listRules({ ...native, isConcurrent: true, devices: [{ ...device, options }] }), []);
 });

@@ -105,6 +105,34 @@ test('a node that differs from the others is found', () => {
     );
 });
 
+test('versions and interface names that differ between the nodes are noted', () => {
+  const installed = (name: string, version: string): string => `${name} ${version} install ok installed\n`;
+  const cases: Readonly<Record<string, (isOdd: boolean, id: number) => Answers>> = {
+    'info mixed-sbd': (isOdd) => ({ packages: installed('sbd', isOdd ? '1.5.1-1' : '1.5.2-1') }),
+    'info mixed-knet': (isOdd) => ({ packages: installed('libknet1', isOdd ? '1.25-1' : '1.31-1') }),
+    'info mixed-distribution': (isOdd, id) => ({ system: `db${id}\n`, os: `Debian GNU/Linux ${isOdd ? 12 : 13}` }),
+    'info nic-names': (isOdd, id) => ({
+      addresses: `2: ${isOdd ? 'eno1' : 'vmbr0'}    inet 10.243.114.${id}/24 scope global`,
+      pacemaker: `${answersOf({})['cib'] as string}\f<pacemaker-result/>`,
+    }),
+  };
+  for (const [id, answer] of Object.entries(cases))
+    for (const odd of [0, 3])
+      assert.equal(listNew((node) => ({ more: answer(node === odd, node) })).includes(id), odd === 3, id);
+});
+
+test('on Proxmox VE, a host name must resolve to an address of its node', () => {
+  const isFound = (address: string): boolean =>
+    ids(
+      checked((id) => ({
+        'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0',
+        packages: 'pve-cluster 9.1.6 install ok installed\n',
+        names: `db${id} ${id === 3 ? address : `10.243.114.${id}`}\n`,
+      })),
+    ).includes('warning host-name-address');
+  assert.deepEqual([isFound('10.243.114.3'), isFound('10.243.114.33')], [false, true]);
+});
+
 test('quorum settings that do not fit the fencing are found', () => {
   const pair = CONF.replace(/ {2}node \{[^}]*db3[^}]*\}\n/, '').replace('votequorum', '$&\n  two_node: 1');
   const ofPair = (setup: Setup): string[] => listNew(() => ({ ...setup, more: { conf: pair } }), listed().slice(0, 2));
