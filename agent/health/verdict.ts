@@ -178,7 +178,9 @@ function ringVerdict(cluster: ReportedFacts, live: readonly Finding[], hasHaGaps
       survives === 0 && nodes.length > 1 ? `All nodes are online. One failure ${halts}.` : 'All nodes are online.';
     return { level: 'good', label: 'Healthy', survives, headline };
   }
-  const more = survives === 1 ? 'one more failure' : `${survives} more failures`;
+  // Beside a link that is down, "one more failure" would also promise that of the last link.
+  const failure = failed > 0 ? 'more failure' : 'node failure';
+  const more = survives === 1 ? `one ${failure}` : `${survives} ${failure}s`;
   const outlook =
     survives === 0 ? `one failure ${halts}` : `the ${hasHaGaps ? 'quorum' : 'cluster'} can tolerate ${more}`;
   const label = failed > 0 ? `${failed} of ${counted(nodes.length, 'node')} down` : fault;

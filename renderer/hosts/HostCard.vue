@@ -143,7 +143,7 @@ const retry = (): Promise<boolean> => connectNow(host);
     </div>
     <div v-else-if="connected && isAdopted(host)" class="next row-3" data-testid="adopted-host">
       <p class="fills breaks">
-        Ringmaster uses the existing Corosync on this host and installs nothing. The Topology page lists the supported
+        Ringmaster uses the existing Corosync on this host and needs no agent. The Topology page lists the supported
         operations.
       </p>
     </div>

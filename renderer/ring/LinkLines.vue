@@ -101,7 +101,7 @@ const areas = computed(() => {
 
 <template>
   <svg class="lines" aria-hidden="true">
-    <g v-for="isSound in [true, false]" :key="`${isSound}`" class="area" :class="{ sound: isSound }">
+    <g v-for="isSound in [true, false]" :key="`${isSound}`" class="partition" :class="{ sound: isSound }">
       <template v-for="({ band, box }, index) in areas.filter((area) => area.isSound === isSound)" :key="index">
         <rect v-bind="box" />
         <path v-if="band !== null" :d="band" :stroke-width="20 + 7 * Math.min(3, links.length)" />
@@ -187,7 +187,7 @@ const areas = computed(() => {
   stroke-linecap: round;
 }
 
-.lit .line {
+.lit > .line {
   stroke: var(--link);
   stroke-width: 2;
 }
@@ -197,7 +197,7 @@ const areas = computed(() => {
   stroke-width: 3;
 }
 
-.dim .line {
+.dim > .line {
   stroke-opacity: 0.35;
 }
 
@@ -217,20 +217,21 @@ const areas = computed(() => {
   stroke-dasharray: 7 5;
 }
 
-.area {
+.partition {
   color: var(--bad);
   opacity: 0.13;
 }
 
-.area.sound {
+.partition.sound {
   color: var(--text-faint);
 }
 
-.area rect {
+.partition > rect {
   fill: currentcolor;
 }
 
-.area path {
+/* A scoped selector also matches ancestors in other components, so each rule names the direct parent. */
+.partition > path {
   stroke: currentcolor;
 }
 
@@ -254,7 +255,7 @@ const areas = computed(() => {
   color: var(--bad);
 }
 
-.lines .removed .line {
+.lines .removed > .line {
   stroke: var(--bad);
   stroke-dasharray: 2 6;
 }
@@ -265,11 +266,11 @@ const areas = computed(() => {
   stroke-opacity: 0.25;
 }
 
-.added .halo {
+.added > .halo {
   stroke: var(--good);
 }
 
-.removed .halo {
+.removed > .halo {
   stroke: var(--bad);
   stroke-opacity: 0.12;
 }

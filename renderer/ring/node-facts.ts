@@ -1,7 +1,7 @@
 /** The facts about a node that cards, rows and marks show. Pure. */
 import type { ClusterMember, ClusterView, LinkStatus, MemberDown, ShownReport } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
-import { linkNames, linksToBlame, type BrokenPair } from '../words/member-links.ts';
+import { linkNames, linksToBlame, wholeBreaks, type BrokenPair } from '../words/member-links.ts';
 import { namesOnCards } from './short-names.ts';
 import { sentence } from '../words/health-words.ts';
 
@@ -48,6 +48,22 @@ export function nodeFacts(
   const latencies = fastest(cluster.links);
   const ring = cluster.members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId);
   const blamed = linksToBlame(ring, broken);
+  const whole = wholeBreaks(ring, broken);
+  /** A link that still reaches other nodes is down only towards some, and the card must not say more. */
+  const describeLinks = (nodeId: number, links: readonly number[]): string | null => {
+    if (links.length === 0) return null;
+    const peers = cluster.members.filter((peer) =>
+      broken.some(
+        (pair) =>
+          peer.nodeId !== nodeId &&
+          [nodeId, peer.nodeId].every((end) => pair.nodes.includes(end)) &&
+          pair.links.some((link) => links.includes(link)),
+      ),
+    );
+    const isWhole = links.every((link) => whole.get(nodeId)?.includes(link));
+    const towards = isWhole ? '' : ` to ${peers.length === 1 ? peers[0]?.name : `${peers.length} nodes`}`;
+    return sentence(`${linkNames(links)}${towards} ${links.length === 1 ? 'is' : 'are'} down`);
+  };
   return cluster.members.map((member) => {
     const { nodeId, name, votes, state, addresses, guests, trouble, down, hostId } = member;
     const { load = null } = reportOf(hostId) ?? {};
@@ -59,7 +75,7 @@ export function nodeFacts(
       state,
       guests,
       address: addresses[0]?.address ?? '',
-      ...stateOf(member, cluster, links),
+      ...stateOf(member, cluster, describeLinks(nodeId, links)),
       downSinceMs: down === null || down.role === 'unknown' ? null : (member.maintenanceMs ?? down.sinceMs),
       trouble: trouble?.part ?? null,
       links: links.length === 0 ? null : linkNames(links),
@@ -96,7 +112,7 @@ function describeDown({ role, ssh }: MemberDown, trouble: ClusterMember['trouble
 function stateOf(
   { changing, down, trouble, machineFault, runningVersion, maintenanceMs }: ClusterMember,
   { configVersion, reportedBy }: ClusterView,
-  links: readonly number[],
+  linkFault: string | null,
 ): Pick<NodeFacts, 'tone' | 'label' | 'words' | 'brief'> {
   const fact = (tone: Tone, label: string, words: string, brief = words) => ({ tone, label, words, brief });
   // Without any connection the last known state says nothing about a node.
@@ -118,11 +134,7 @@ function stateOf(
     const words = `This node is running configuration version ${runningVersion}. The other nodes are running version ${configVersion}.`;
     return fact('warn', 'Version mismatch', words, `Configuration ${runningVersion}, not ${configVersion}`);
   }
-  if (links.length > 0) {
-    const names = linkNames(links);
-    const words = sentence(`${names} ${links.length === 1 ? 'is' : 'are'} down`);
-    return fact('warn', 'Link down', words);
-  }
+  if (linkFault !== null) return fact('warn', 'Link down', linkFault);
   if (machineFault !== undefined)
     return fact('warn', 'Attention', sentence(machineFault), sentence(causeIn(machineFault)));
   if (maintenanceMs !== null) return fact('quiet', 'Standby', 'In standby');

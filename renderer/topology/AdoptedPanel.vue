@@ -2,12 +2,10 @@
 import { Check, Minus } from '@lucide/vue';
 import { computed } from 'vue';
 import type { AdoptedCluster, ClusterView } from '../../electron/host/api.ts';
-import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
-import { adoptedWords } from '../words/cluster-words.ts';
 import Leftovers from './Leftovers.vue';
 
-/** The side panel of a cluster without our agent: its software, and what can be changed from here. */
+/** The side panel of a cluster without our agent: what can be changed from here. */
 const { cluster, adopted } = defineProps<{ cluster: ClusterView; adopted: AdoptedCluster }>();
 const quiet = computed(() => cluster.reportedBy === null);
 const hasLeftovers = computed(() => cluster.capabilities.procedures.leftovers.unavailable === undefined);
@@ -21,13 +19,7 @@ const procedures = computed(() =>
 
 <template>
   <section class="stack-3 side-section" aria-labelledby="adopted-title" data-testid="adopted">
-    <header>
-      <h2 id="adopted-title">Managed over SSH</h2>
-      <p class="badges">
-        <Badge tone="accent" data-testid="adopted-badge">Nothing installed</Badge>
-        <Badge>{{ adoptedWords(adopted) }}</Badge>
-      </p>
-    </header>
+    <h2 id="adopted-title">Managed over SSH, without an agent</h2>
     <Banner v-if="quiet" tone="quiet">No node is reachable. Showing the last known state.</Banner>
     <Leftovers v-else-if="hasLeftovers" :key="cluster.id" :cluster="cluster" />
     <p v-if="cluster.findings.length === 0 && !quiet" class="fine" data-testid="adopted-fine">
@@ -52,13 +44,6 @@ const procedures = computed(() =>
 </template>
 
 <style scoped>
-.badges {
-  display: flex;
-  flex-wrap: wrap;
-  gap: var(--gap-1);
-  margin-top: var(--gap-1);
-}
-
 .fine,
 .words {
   display: flex;

@@ -99,9 +99,11 @@ export function layOutCabling({
     const cabling = topology.nodes[place]?.cabling ?? null;
     const ofLinks = addresses.map(({ address, link }) => {
       const { device, isDynamic } = cabling?.links.find((own) => own.link === link) ?? {};
+      const isDown = blamed.get(nodeId)?.includes(link) === true;
       return {
         name: address,
-        detail: `Link ${link}${blamed.get(nodeId)?.includes(link) ? ', down' : ''}${isDynamic ? ', dynamic' : ''}`,
+        detail: `Link ${link}${isDown ? ', down' : ''}${isDynamic ? ', dynamic' : ''}`,
+        hasCarrier: !isDown,
         links: [link],
         device,
       };
@@ -110,6 +112,7 @@ export function layOutCabling({
     const route = {
       name: quorum.witness?.host ?? '',
       detail: `QDevice${gateway ? ` via ${gateway}` : ''}`,
+      hasCarrier: true,
       links: [],
       device: cabling?.qdevice?.device,
     };
@@ -202,7 +205,6 @@ export function layOutCabling({
         ...start,
         key: `address ${nodeId} ${index}`,
         kind: 'address',
-        hasCarrier: true,
         x: NODE_WIDTH,
         y,
         width: addressWidth,
@@ -215,6 +217,7 @@ export function layOutCabling({
           ...box,
           key: `${box.key} unknown`,
           kind: 'unknown',
+          hasCarrier: true,
           name: 'Unknown',
           detail,
           x: xOf(0),

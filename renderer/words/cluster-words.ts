@@ -113,7 +113,7 @@ const MANAGERS: Readonly<Record<AdoptedManager, string>> = {
 };
 
 /** `Corosync 3.1.7 · Pacemaker`. */
-export const adoptedWords = ({ versions, manager }: AdoptedCluster): string =>
+const adoptedWords = ({ versions, manager }: AdoptedCluster): string =>
   manager === 'plain' ? versions : `${versions} · ${MANAGERS[manager]}`;
 
 /** Names what the cluster runs on. */

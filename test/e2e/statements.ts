@@ -139,7 +139,7 @@ export function contradictions({
     'it survives a node that it cannot fence',
   );
   deny(
-    /can tolerate (one|\d+) more/.test(strip) && survives === 'no',
+    /can tolerate (one|\d+) (more|node)/.test(strip) && survives === 'no',
     'the strip survives a failure, and the panel does not',
   );
   const isFragile = isHalted || /^Degraded|failure makes the cluster read-only/.test(strip);

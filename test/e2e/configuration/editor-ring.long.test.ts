@@ -244,6 +244,13 @@ test('Ctrl+G goes to a line, and a longer token there shows the timeline before 
   await look('timeline');
 });
 
+test('the click targets of the links are invisible', async () => {
+  await open(THREE);
+  const strokes = `[...document.querySelectorAll('path[data-link]')].map((path) => getComputedStyle(path).stroke)`;
+  await says('draft-node-pve3', '10.0.0.3');
+  assert.deepEqual(new Set(await page.evaluate<string[]>(strokes)), new Set(['none']));
+});
+
 test('Ctrl+Shift+O goes to a node by its name', async () => {
   await open(THREE);
   await at('conf-editor').click();

@@ -25,7 +25,8 @@ export function clusterOnRealHosts(engine: EngineKind): void {
     const describeStatus = async (host: Host): Promise<string> => {
       const seen = await status(host);
       if (seen === null) return `${host.name} has no engine that answers`;
-      return `${host.name} counts ${seen.quorum.totalVotes} votes and runs version ${seen.configVersion}`;
+      const files = (await writable(host)) ? 'writable' : 'not writable';
+      return `${host.name} counts ${seen.quorum.totalVotes} votes, runs version ${seen.configVersion}, and /etc/pve is ${files}`;
     };
     const writable = async (host: Host): Promise<boolean> =>
       (await host.attempt('mountpoint -q /etc/pve && touch /etc/pve/writable')).code === 0;

@@ -85,7 +85,7 @@ describe('the health of a cluster', () => {
     assert.equal(health(5, 1), 'notice 1: 1 node down: the cluster can tolerate one more failure.');
     assert.equal(health(5, 2), 'degraded 0: Degraded: one more failure makes the cluster read-only.');
     assert.equal(health(5, 3), 'read-only 0: Read-only until one more node returns.');
-    assert.equal(health(3, 0, true), 'notice 1: A link is down: the cluster can tolerate one more failure.');
+    assert.equal(health(3, 0, true), 'notice 1: A link is down: the cluster can tolerate one node failure.');
   });
   test('advises no fewer votes while this app reaches the absent node', () => {
     const headline = (engine: 'corosync' | 'totem', isOn: boolean): string => {
