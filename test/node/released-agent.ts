@@ -13,6 +13,7 @@ export const RELEASES = [
   '527a71db3dcfca95d7f6932b00aa43c740d6d1ca',
   '655565af5b3d429b3d3da2392d10b4b83524e3b6',
   'd93dd647d713e82a45e819a422b4decedc57f39e',
+  '50290cc0cf8d43c9f60799ccb6529fb838de9174',
 ] as const;
 export const [FIRST_RELEASE] = RELEASES;
 const project = join(import.meta.dirname, '../..');

@@ -172,6 +172,6 @@ describe('a login from the window', { skip: await whyNoPackagedApp() }, () => {
 
   test('says so when the server has no algorithm in common with it', async () => {
     const card = await addHost({ server: 'KexAlgorithms sntrup761x25519-sha512@openssh.com' });
-    await shows(card, /no matching key exchange algorithm/);
+    await shows(card, /KexAlgorithms on .* allows none of the algorithms/);
   });
 });

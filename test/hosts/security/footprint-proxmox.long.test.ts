@@ -1,18 +1,17 @@
 /** What the app leaves on the nodes of Proxmox VE, and what it tells about its commands. */
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../node/lab-nodes.ts';
-import { ProceduresOnPve, WAIT_MS } from '../adopted/proxmox/procedures-on-pve.ts';
+import { agreeTo, ProceduresOnPve, WAIT_MS } from '../adopted/proxmox/procedures-on-pve.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
-import { whyNoRealPrograms } from '../proxmox/programs.ts';
 import { checkFootprint } from './footprint.ts';
 import { checkApply, checkCopiedApply, checkLogHasNoKeys, checkReading, type Setting } from './shared-checks.ts';
 
-describe('the footprint of the app on Proxmox VE', { skip: whyNoRealPrograms() || whyNoHosts() }, () => {
+describe('the footprint of the app on Proxmox VE', { skip: whyNoHosts() }, () => {
   let on: ProceduresOnPve;
   let setting: Setting;
 
   before(async () => {
-    on = await ProceduresOnPve.up({ spareCount: 1 });
+    on = await ProceduresOnPve.up({ spareCount: 1, hasQnetd: true });
     const { lab, nodes } = on.hosts.cluster;
     await on.addHosts(lab.hosts.map(({ name }) => name));
     await until('the cluster', WAIT_MS, () => on.quorate(3));
@@ -28,5 +27,12 @@ describe('the footprint of the app on Proxmox VE', { skip: whyNoRealPrograms() |
   test('a join', async () => {
     await checkFootprint(setting.lab.hosts, 'Join', () => on.join(['hp4']));
     await checkLogHasNoKeys(setting, 'base64 /etc/corosync/authkey; sed -n 3,8p /root/.ssh/id_rsa');
+  });
+
+  test('a QDevice', async () => {
+    const answers = agreeTo(await on.planQDevice());
+    await checkFootprint(setting.lab.hosts, 'QDevice', () =>
+      on.finish(on.app.api.addWitness(setting.clusterId, on.hostOf('qnetd').id, answers), 'done'),
+    );
   });
 });

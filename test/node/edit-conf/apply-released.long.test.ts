@@ -6,8 +6,11 @@ import { until, whyNoLab } from '../lab-nodes.ts';
 import { RELEASES, whyNoRelease } from '../released-agent.ts';
 import { ReleasedLab } from '../released-lab.ts';
 
-describe('an apply beside the agent of the last release', { skip: whyNoLab || whyNoRelease }, () => {
-  const lab = new ReleasedLab(RELEASES.at(-1));
+/** The last release without a health baseline. */
+const RELEASE = RELEASES[5];
+
+describe('an apply beside the agent of release 0.1.0', { skip: whyNoLab || whyNoRelease }, () => {
+  const lab = new ReleasedLab(RELEASE);
   const beginTrial = (node: string): string =>
     lab.run(node, `${edit(`1i # edited on ${node}`)} && ${apply('--confirm-within 120')}`);
 
