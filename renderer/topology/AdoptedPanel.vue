@@ -19,7 +19,7 @@ const procedures = computed(() =>
 
 <template>
   <section class="stack-3 side-section" aria-labelledby="adopted-title" data-testid="adopted">
-    <h2 id="adopted-title">Managed over SSH, without an agent</h2>
+    <h2 id="adopted-title">Managed over SSH</h2>
     <Banner v-if="quiet" tone="quiet">No node is reachable. Showing the last known state.</Banner>
     <Leftovers v-else-if="hasLeftovers" :key="cluster.id" :cluster="cluster" />
     <p v-if="cluster.findings.length === 0 && !quiet" class="fine" data-testid="adopted-fine">

@@ -4,7 +4,7 @@
  */
 import { newConf } from '../../agent/conf/index.ts';
 import { observeAgent } from '../../agent/health/observation/from-agent.ts';
-import { known as knownFact, type Observation } from '../../agent/health/observation/observation.ts';
+import { absent, known as knownFact, type Observation } from '../../agent/health/observation/observation.ts';
 import type { Cabling } from '../../agent/health/topology/cabling.ts';
 import type { NodeReport } from '../../agent/rpc/api.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
@@ -52,6 +52,8 @@ export interface InventedCluster {
   readonly round?: number;
   /** The nodes have an older agent, which reports neither load nor guests. */
   readonly olderAgents?: boolean;
+  /** The nodes have neither our agent nor /etc/pve. */
+  readonly isPlain?: boolean;
 }
 
 const VERSION = 14;
@@ -194,8 +196,8 @@ export function inventedReport(cluster: InventedCluster, self: number): NodeRepo
   };
 }
 
-function observe({ cabling, name }: InventedCluster, report: NodeReport, node: number): Observation {
-  const observation = observeAgent(report, report.clockMs);
+function observe({ cabling, isPlain, name }: InventedCluster, report: NodeReport, node: number): Observation {
+  const observation = { ...observeAgent(report, report.clockMs), ...(isPlain && { agent: absent(report.clockMs) }) };
   if (cabling === undefined) return observation;
   const nodes = (report.engine?.members ?? []).map((member) => ({ ...member, name: member.name ?? '' }));
   const text = newConf({ clusterName: name, transport: 'knet', secauth: 'on', nodes });

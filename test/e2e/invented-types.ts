@@ -15,8 +15,10 @@ const SOFTWARE: Readonly<Record<Exclude<RealType, 'agent'>, Pick<AdoptedCluster,
 export function snapshotOfType(type: RealType, scene: Partial<InventedCluster> = {}): Snapshot {
   const cluster = { name: 'prod', nodes: 3, ...scene };
   if (type === 'agent') return inventedSnapshot([cluster]);
-  // A host without our agent reports neither a version nor a file system (inspect/as-report.ts).
-  const snapshot = inventedSnapshot([{ ...cluster, report: { agentVersion: '', fileSystem: null, services: [] } }]);
+  // A host without our agent reports neither a version nor a file system.
+  const snapshot = inventedSnapshot([
+    { ...cluster, isPlain: type !== 'proxmox', report: { agentVersion: '', fileSystem: null, services: [] } },
+  ]);
   const adopted = { ...SOFTWARE[type], versions: 'Corosync 3.1.9', dialect: 'corosync3', offers: [] } as const;
   const { manager } = adopted;
   const withoutAgent = (host: HostView): HostView => ({

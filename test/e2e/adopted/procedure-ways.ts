@@ -1,6 +1,7 @@
 /** The way through the page to each procedure of the manual's table. */
 import type { Locator, Page } from 'playwright-core';
 import type { ProcedureId, Snapshot } from '../../../electron/host/api.ts';
+import type { Screen } from '../../../renderer/routing/address.ts';
 import { snapshotOfType, type RealType } from '../invented-types.ts';
 
 type Find = (page: Page) => Locator;
@@ -12,8 +13,8 @@ export interface Way {
   readonly entry: (page: Page) => Promise<Locator>;
   /** Visible after a click on the entry. */
   readonly reached: Find;
-  /** Where the procedure is unavailable, the entry is disabled with the reason, or leads to a page that has it. */
-  readonly reasonOn?: 'entry' | 'page';
+  /** Where the procedure is unavailable, the entry is disabled with the reason, or is missing from the sidebar, and its page has the reason. */
+  readonly reasonOn?: 'entry' | { readonly screen: Screen };
 }
 
 const inMenu =
@@ -102,14 +103,18 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   engine: { entry: inNodeMenu(/^Restart cluster engine/), reached: dialog(/^Restart the cluster engine on pve3/) },
   agentUpgrade: { state: withOlderAgents, entry: button('Upgrade all nodes…'), reached: dialog(/^Upgrade/) },
   rolling: action(inClusterMenu(/^Update or reboot all nodes/), testId('rolling-plan')),
-  firewall: { entry: inSidebar('Firewall'), reached: testId('firewall-file'), reasonOn: 'page' },
+  firewall: { entry: inSidebar('Firewall'), reached: testId('firewall-file'), reasonOn: { screen: 'firewall' } },
   bridges: action(inPalette('Create the bridge'), dialog(/^Create the bridge/)),
   guests: { entry: inSidebar('Guests'), reached: testId('guests') },
   guestConsoles: { entry: inPalette('Open guest console'), reached: called },
   guestEditing: action(inPalette('Create a guest'), dialog(/^Create a guest/)),
   backupJobs: action(inPalette('Add a backup job'), dialog(/^Add a backup job/)),
-  files: { entry: inSidebar('Files'), reached: testId('files'), reasonOn: 'page' },
-  storage: { entry: inSidebar('Storage'), reached: (page) => page.getByText('tank').first(), reasonOn: 'page' },
+  files: { entry: inSidebar('Files'), reached: testId('files'), reasonOn: { screen: 'files' } },
+  storage: {
+    entry: inSidebar('Storage'),
+    reached: (page) => page.getByText('tank').first(),
+    reasonOn: { screen: 'storage' },
+  },
   storageEditing: action(inPalette('Add storage'), dialog(/^Add storage/)),
   haControl: action(inPalette('disarm', /Disarm HA|Put HA into maintenance mode/), dialog(/^(Disarm HA|Put HA into)/)),
   haSetup: action(inPalette('Set up fencing'), dialog(/^Set up fencing/)),

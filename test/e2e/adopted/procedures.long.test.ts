@@ -74,8 +74,9 @@ async function walk({ entry, reached, reasonOn }: Way, unavailable: Unavailable 
   if (unavailable === undefined) {
     await found.click();
     await reached(page).waitFor();
-  } else if (reasonOn === 'page') {
-    await found.click();
+  } else if (typeof reasonOn === 'object') {
+    assert.equal(await found.count(), 0);
+    await page.evaluate(`location.hash = '#/${reasonOn.screen}'`);
     assertExplains(await page.getByText(unavailable.reason).textContent(), unavailable);
   } else if (unavailable.isNeedless === true) {
     assert.equal(await found.count(), 0);
