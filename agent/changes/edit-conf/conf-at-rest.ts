@@ -64,6 +64,9 @@ export class ConfAtRest {
       await this.#hasTreeConf(local, seen);
       return false;
     }
+    // The node has dropped its version in order to join (outdated-conf.ts). Until it has, its copy of /etc/pve is as old as its file
+    // was, and Corosync would exit with that version.
+    if (local !== null && versionOf(local) === null && !seen.treeWritable) return false;
     const isMissed =
       isOfConf(rollout) &&
       rollout.outcome?.kind === 'confirmed' &&
