@@ -94,13 +94,18 @@ export function planQDevice(
   const { qnetd } = evidence;
   const startsServer = qnetd !== null && !qnetd.service.isRunning;
   const cutOff = members.filter(({ node }) => node.reachesQnetd === false && node.ring?.hasQDeviceVote !== true);
+  const isBundled = evidence.dialect === 'bundled';
+  // With fewer than half of the nodes, ffsplit withholds its vote on purpose.
+  const isEntitled = device.algorithm !== 'ffsplit' || members.length * 2 >= nodelist.length;
   if (!startsServer && cutOff.length > 0) {
     const detail = `${device.host} does not accept connections on TCP port ${device.port}.`;
-    const advice = `Start corosync-qnetd on ${device.host}, and check the firewall and the route to it.`;
-    const commands = qnetd === null ? [{ where: device.host, command: 'systemctl enable --now corosync-qnetd' }] : [];
+    const server = isBundled ? 'ringmaster-witness' : 'corosync-qnetd';
+    const advice = `Start ${server} on ${device.host}, and check the firewall and the route to it.`;
+    const commands = qnetd === null ? [{ where: device.host, command: `systemctl enable --now ${server}` }] : [];
     return { ...NONE, willVote: isVoting, causes: report(cutOff, detail, advice, commands) };
   }
-  if (evidence.dialect === 'bundled') {
+  if (isBundled) {
+    if (!isEntitled) return NONE;
     const commands = nodeNames(silent.slice(0, 1)).map((where) => ({
       where,
       command: `${quote(evidence.agentProgram)} pvecm qdevice status`,
@@ -126,8 +131,6 @@ export function planQDevice(
     return { ...NONE, willVote: isVoting, isBlocked: true, causes: [certificates] };
   const restarting = silent.filter(({ node }) => isRunning(node, 'qdevice'));
   const oldVotes = model(parse(base)).quorum.device?.votes ?? device.votes;
-  // With fewer than half of the nodes, ffsplit withholds its vote on purpose.
-  const isEntitled = device.algorithm !== 'ffsplit' || members.length * 2 >= nodelist.length;
   const causes = startsServer
     ? report(members, `corosync-qnetd is not running on ${qnetd.hostname}.`, null)
     : oldVotes !== device.votes

@@ -134,6 +134,8 @@ export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
     await capture();
     await click(page, 'Repair');
     await demo.waitFor('a writable /etc/pve', () => demo.cluster().writability === 'writable');
+    for (const name of ['demo2', 'demo3', 'spare1']) await demo.api.labStart(name);
+    await demo.waitFor('a healthy cluster', () => demo.cluster().health.isSound);
   },
   async 'design-file'({ capture, page }) {
     await page.evaluate("location.hash = '#/configuration/file'");

@@ -8,6 +8,7 @@ import { isMembershipChanging, matchNodes } from '../../../agent/repair/members.
 import { findRemainingFaults } from '../../../agent/repair/outcome.ts';
 import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
 import { formatScript } from '../../../agent/repair/script.ts';
+import { readPortProbe } from '../../../electron/host/drivers/repair/read-evidence.ts';
 import { changesOf, FAULTS, SimulatedCluster, withTypo } from './simulated-cluster.ts';
 
 const kindsOf = ({ causes }: RepairPlan): string[] => causes.map(({ kind }) => kind);
@@ -272,6 +273,12 @@ test('a QDevice that does not vote gets its client started, its votes corrected,
     [[], ['192.0.2.9 does not accept connections on TCP port 5403.']],
   );
 });
+
+test('a port that could not be tested is not reported as closed', () =>
+  assert.deepEqual(
+    ['open\n', 'refused\n', 'no answer\n', 'No route to host\n', 'No such file or directory\n', ''].map(readPortProbe),
+    [true, false, false, false, null, null],
+  ));
 
 test('a QDevice that cannot vote is removed to lower the votes, unless the missing node is connected to its server', () => {
   const cluster = new SimulatedCluster('plain', 2);

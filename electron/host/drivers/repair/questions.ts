@@ -110,7 +110,5 @@ for address in ${quoteAll(silentAddresses)}; do
   { { ping -c 1 -W 2 "$address" >/dev/null 2>&1 || probe_tcp "$address" 22 2>/dev/null | grep -qE '^(open|refused)$'; } && echo "$address"; } &
 done; wait`,
   },
-  ...(qnetd === null
-    ? []
-    : [{ name: 'qnetd', command: `${PROBE}\nprobe_tcp ${quote(qnetd.host)} ${qnetd.port} | grep -qx open` }]),
+  ...(qnetd === null ? [] : [{ name: 'qnetd', command: `${PROBE}\nprobe_tcp ${quote(qnetd.host)} ${qnetd.port}` }]),
 ];

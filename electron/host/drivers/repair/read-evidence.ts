@@ -149,6 +149,12 @@ function digestInlineKey({ conf, keyDigest }: Inspection): string | null {
 
 export const readCaDigest = (output: string): string | null => /^ca ([0-9a-f]{12})/m.exec(output)?.[1] ?? null;
 
+/** Reads the result of probe_tcp. A node without Perl and bash cannot test a port, which says nothing about that port. */
+export function readPortProbe(output: string): boolean | null {
+  const result = linesOf(output).at(-1);
+  return result === undefined || /not found|No such file/.test(result) ? null : result === 'open';
+}
+
 function readPcs({ toolSigns, versions }: Inspection): Pick<NodeEvidence, 'pcs'> {
   if (!toolSigns.includes('pcs') || !isAtLeast(versions.packages.get('pcs') ?? null, '0.10.8')) return {};
   return { pcs: toolSigns.includes('pcs-known-hosts') ? 'in-use' : 'installed' };
@@ -203,7 +209,6 @@ export function readEvidence(
   const data = pve ?? readCib(textOf(answers, 'whole-cib') ?? '', valueOf(pacemaker));
   const hide = (text: string | null): string | null => (text === null ? null : hideInlineKey(text));
   const check = answers.get('check');
-  const qnetd = answers.get('qnetd');
   return {
     ...login,
     ...state,
@@ -241,10 +246,7 @@ export function readEvidence(
     ),
     ...readCertificates(answers),
     ...readPcs(facts),
-    reachesQnetd:
-      qnetd === undefined || qnetd.kind === 'missing' || qnetd.kind === 'cut'
-        ? null
-        : qnetd.kind === 'said' && qnetd.code === 0,
+    reachesQnetd: readPortProbe(textOf(answers, 'qnetd') ?? ''),
     respondingAddresses: linesOf(outputOf(answers, 'responding')),
     store: data?.store ?? null,
     ha: data?.ha ?? null,
