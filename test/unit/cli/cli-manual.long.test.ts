@@ -42,6 +42,13 @@ describe('the manual', () => {
     assert.deepEqual(stale, [], `${stale.join(', ')}: run "npm run manual"`);
   });
 
+  test('stays under 30,000 words without its command reference', () => {
+    const text = [...sources].flatMap(([page, markdown]) => (page.startsWith('commands/') ? [] : markdown)).join('\n');
+    // Table borders and list markers are no words.
+    const { length } = text.split(/\s+/).filter((word) => /\w/.test(word));
+    assert.ok(length < 30_000, `${length} words`);
+  });
+
   test('has a section for every command, and for every screen of the app', () => {
     for (const program of programs) {
       const titles = manual.program(program.name()).commands.map(({ title }) => title);
