@@ -48,9 +48,11 @@ async function followGuides(page: Page, demo: DemoApp): Promise<void> {
   for (const [name, follow] of guides.slice(0, guides.findLastIndex(([guide]) => names.includes(guide)) + 1)) {
     await page.evaluate("location.hash = '#/topology'");
     if (demo.cluster().members.every(({ down }) => down === null)) await waitUntilIdle(page, demo);
-    // The bar would still tell of the previous guide.
+    // The bar and the toasts would still tell of the previous guide.
     for (const close of await page.getByTestId('ended-line').getByRole('button', { name: 'Close' }).all())
       await close.click();
+    const toast = page.getByRole('button', { name: 'Dismiss' }).first();
+    while (await toast.isVisible()) await toast.click({ timeout: 1000 }).catch(() => undefined);
     try {
       await follow({ page, demo, capture: async () => (names.includes(name) ? capture(page, name) : undefined) });
     } catch (error) {
