@@ -4,6 +4,7 @@ import { computed, ref } from 'vue';
 import { verdictWords } from '../../agent/health/checkup/checkup.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
+import { captureOf } from '../routing/address.ts';
 import { onAsked } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
@@ -74,7 +75,7 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
         <p class="row-2" data-testid="checkup-verdict">
           <component :is="ICONS[summary.verdict]" class="icon-16 mark" :class="summary.verdict" aria-hidden="true" />
           <span class="fills">{{ summary.words }}</span>
-          <span class="faint small-text">{{ clockTime(checkup.atMs) }}</span>
+          <span v-if="captureOf(cluster.id) === null" class="faint small-text">{{ clockTime(checkup.atMs) }}</span>
         </p>
         <p v-if="checkup.silent.length > 0" class="muted small-text">
           Only {{ checkup.examined.length }} of {{ cluster.members.length }} nodes could be checked.

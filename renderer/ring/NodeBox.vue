@@ -67,7 +67,7 @@ const badge = computed(() => {
           <span v-if="node.status === 'online'" class="dot" role="img" aria-label="online"></span>
           <CircleX v-else-if="node.status === 'offline'" class="icon-14 off" aria-hidden="true" />
           <span class="name truncate">{{ name }}</span>
-          <span v-if="node.role" class="role">{{ node.role }}</span>
+          <span v-if="node.role" class="role truncate" :title="node.role">{{ node.role }}</span>
           <CircleAlert v-if="node.problem === 'error'" class="icon-12 sign" aria-label="has an error" />
           <TriangleAlert v-else-if="node.problem === 'warning'" class="icon-12 sign" aria-label="has a warning" />
         </span>
@@ -165,8 +165,9 @@ const badge = computed(() => {
   font: var(--type-xs);
 }
 
+/* On a narrow card the role gives way, and not the name. */
 .role {
-  flex: none;
+  flex: 0 1000 auto;
   padding: 0 5px;
   border-radius: var(--radius-1);
   background: var(--accent-soft);

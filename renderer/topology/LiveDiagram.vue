@@ -67,9 +67,8 @@ const lit = steady(() =>
   selected !== null ? [nodeKey(selected)] : selectedLink === null ? [] : [linkKey(selectedLink)],
 );
 const total = computed(() => ({ width: 196, height: cluster.quorum.witness === undefined ? 100 : 146 }));
-const hasWorkloads = computed(
-  () => cluster.capabilities.listGuests || !cluster.capabilities.procedures.haControl.unavailable,
-);
+/** The capabilities do not tell, because a capture or a read-only cluster has none. */
+const hasWorkloads = computed(() => cluster.adopted?.manager !== 'plain');
 const mayJoin = computed(() => ghosts.every(({ state }) => state !== 'refused' && state !== 'failed'));
 const stopped = computed(() => {
   const all = cluster.topology.stopped;

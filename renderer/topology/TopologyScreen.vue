@@ -104,7 +104,7 @@ const nodes = computed<readonly NodeFacts[]>((former) =>
   cluster.value === null ? [] : keepSame(former ?? [], nodeFacts(cluster.value, broken.value, fleet.reportOf)),
 );
 const linkStates = steady(() =>
-  cluster.value === null ? [] : listLiveLinks(cluster.value, fleet.hosts, broken.value, whatIf.value),
+  cluster.value === null ? [] : listLiveLinks(cluster.value, fleet.allHosts, broken.value, whatIf.value),
 );
 /** The address names the selected link too: `#/topology?link=1`. */
 const selectedLink = computed(
@@ -285,7 +285,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
         </div>
       </Menu>
       <aside
-        v-if="fleet.hosts.length > 0"
+        v-if="cluster !== null || fleet.hosts.length > 0"
         ref="side"
         class="side side-column"
         :class="{ wide: planned !== null || isRunOpen }"
@@ -341,11 +341,15 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <FindingsPanel v-if="!trial" :cluster="cluster" />
           <FailurePanel v-if="whatIf === null && !trial" :cluster="cluster" :broken="broken" />
           <WitnessPanel v-if="cluster.adopted !== null && cluster.quorum.witness !== undefined" :cluster="cluster" />
-          <AdoptedPanel v-if="cluster.adopted !== null" :cluster="cluster" :adopted="cluster.adopted" />
+          <AdoptedPanel
+            v-if="cluster.adopted !== null && fleet.capture === null"
+            :cluster="cluster"
+            :adopted="cluster.adopted"
+          />
         </template>
         <StartingPanel v-else-if="fleet.startingDemo !== null" />
         <FreeHosts
-          v-if="!trial && (fleet.startingDemo === null || fleet.freeHosts.length > 0)"
+          v-if="!trial && fleet.capture === null && (fleet.startingDemo === null || fleet.freeHosts.length > 0)"
           :cluster="cluster"
           :placed-ids="ghosts.map(({ hostId }) => hostId)"
           @press="pressHosts"

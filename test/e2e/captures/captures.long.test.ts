@@ -47,6 +47,17 @@ test('the first screen has the script, and takes its dropped outputs', async () 
   await view.screenshot('captures/proxmox');
 });
 
+test('without any host, a capture shows its guests, its health check and What if', async () => {
+  const { page } = view;
+  await page.getByTestId('ring').getByText('vm:101').waitFor();
+  await page.getByTestId('checkup-verdict').waitFor();
+  await page.getByTestId('node-hp1').click({ modifiers: ['Control'] });
+  await page.getByTestId('what-if-outcome').getByText('Stays quorate').waitFor();
+  await page.getByText('not available in a capture').waitFor();
+  await view.screenshot('captures/what-if');
+  await page.keyboard.press('Escape');
+});
+
 test('the editor has What if, and cannot apply', async () => {
   const { page } = view;
   await page.getByRole('link', { name: 'Configuration' }).click();
@@ -62,6 +73,7 @@ test('the broken sample shows the commands of its repair', async () => {
   await page.getByRole('link', { name: 'Topology' }).click();
   await page.getByTestId('sample-pacemaker').click();
   await page.getByTestId('capture-bar').waitFor();
+  await page.getByTestId('findings').waitFor();
   await view.screenshot('captures/pacemaker');
   await page.getByRole('button', { name: 'Repair…' }).first().click();
   await page.getByTestId('repair-warnings').getByText('based on a capture').waitFor();

@@ -17,13 +17,14 @@ const WRITTEN_BY_OTHERS = [
   '/var/lib/pacemaker/cib',
   '/var/lib/pve-cluster/config.db*',
   '/var/lib/pve-cluster/.pmxcfs.lockfile',
+  '/var/lib/pmxcfs-stand-in',
   '/var/lib/rrdcached',
   '/var/lib/systemd',
   '/var/lib/watchdog-device',
   '/etc/pve/.*',
-  '/etc/pve/ha/manager_status',
-  '/etc/pve/ha/crm_commands',
-  '/etc/pve/nodes/*/lrm_status',
+  '/etc/pve/ha/manager_status*',
+  '/etc/pve/ha/crm_commands*',
+  '/etc/pve/nodes/*/lrm_status*',
 ];
 
 /** A pattern also covers what is below it. */
