@@ -17,7 +17,7 @@ const WRITTEN_BY_OTHERS = [
   '/var/lib/pacemaker/cib',
   '/var/lib/pve-cluster/config.db*',
   '/var/lib/pve-cluster/.pmxcfs.lockfile',
-  '/var/lib/pmxcfs-stand-in',
+  '/var/lib/pmxcfs-stand-in*',
   '/var/lib/rrdcached',
   '/var/lib/systemd',
   '/var/lib/watchdog-device',

@@ -62,7 +62,10 @@ test(
 
     // An older app has only the other fields, and this app has only those of an agent with a newer format.
     assert.equal(viewOf(report).health.label, 'Healthy');
-    assert.deepEqual(viewOf(fields), viewOf(report));
+    // The link priorities come from corosync.conf, which only the observation has.
+    const view = viewOf(report);
+    assert.deepEqual(view.topology.policy, { mode: 'first', priorities: { 0: 1 } });
+    assert.deepEqual(viewOf(fields), { ...view, topology: { ...view.topology, policy: null } });
     assert.equal(parseReport({ ...report, observation: { ...observation, version: 2 } }).observation, undefined);
   },
 );
