@@ -113,6 +113,8 @@ describe('a login from the window', { skip: await whyNoPackagedApp() }, () => {
   });
 
   /** Starts a server, and adds it in the window's dialog. Resolves to the selector of its card. */
+  const usedPorts = new Set<number>();
+
   async function addHost({ key = '-t ed25519', isLocked, hostKey = '-t ed25519', server: lines = '' }: Login) {
     const name = `host${++count}`;
     const file = join(folder, name);
@@ -120,7 +122,10 @@ describe('a login from the window', { skip: await whyNoPackagedApp() }, () => {
     else key(file);
     if (isRoot) chownSync(file, NOBODY, NOBODY);
     keygen(`${file}-host`, hostKey);
-    const port = await freePort();
+    let port = await freePort();
+    // The earlier hosts stay in the list, and the app refuses a second one with the same address and port.
+    while (usedPorts.has(port)) port = await freePort();
+    usedPorts.add(port);
     const settings = [
       `ListenAddress 127.0.0.1:${port}`,
       `HostKey ${file}-host`,

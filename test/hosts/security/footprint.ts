@@ -12,6 +12,8 @@ list /tmp /etc/pve; list /run -path '*ringmaster*'; list /run/tmp.*; exit 0`;
 
 /** The cluster's daemons, systemd and the test's guests write these by themselves. */
 const WRITTEN_BY_OTHERS = [
+  // pcsd 0.11 keeps the temporary files of its requests: DATE-PID-RANDOM.
+  '/tmp/????????-*-*',
   '/var/lib/corosync',
   '/var/lib/pacemaker/pengine',
   '/var/lib/pacemaker/cib',
