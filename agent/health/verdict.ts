@@ -178,7 +178,7 @@ function ringVerdict(cluster: ReportedFacts, live: readonly Finding[], hasHaGaps
       survives === 0 && nodes.length > 1 ? `All nodes are online. One failure ${halts}.` : 'All nodes are online.';
     return { level: 'good', label: 'Healthy', survives, headline };
   }
-  // Beside a link that is down, "one more failure" would also promise that of the last link.
+  // When only a link is down, say "node failure": the count is of nodes, and the loss of the last link is not tolerated.
   const failure = failed > 0 ? 'more failure' : 'node failure';
   const more = survives === 1 ? `one ${failure}` : `${survives} ${failure}s`;
   const outlook =

@@ -230,7 +230,7 @@ const areas = computed(() => {
   fill: currentcolor;
 }
 
-/* A scoped selector also matches ancestors in other components, so each rule names the direct parent. */
+/* Use ">": Vue scopes only the last part of a selector, so ".partition path" would also match inside another component's .partition. */
 .partition > path {
   stroke: currentcolor;
 }

@@ -165,7 +165,7 @@ const badge = computed(() => {
   font: var(--type-xs);
 }
 
-/* On a narrow card the role gives way, and not the name. */
+/* On a narrow card, truncate the role before the node name. */
 .role {
   flex: 0 1000 auto;
   padding: 0 5px;

@@ -49,7 +49,7 @@ export function nodeFacts(
   const ring = cluster.members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId);
   const blamed = linksToBlame(ring, broken);
   const whole = wholeBreaks(ring, broken);
-  /** A link that still reaches other nodes is down only towards some, and the card must not say more. */
+  /** Says "Link 1 to pve2 is down" while the link still reaches other nodes, and "Link 1 is down" only when it reaches none. */
   const describeLinks = (nodeId: number, links: readonly number[]): string | null => {
     if (links.length === 0) return null;
     const peers = cluster.members.filter((peer) =>

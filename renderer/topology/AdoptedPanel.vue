@@ -5,7 +5,7 @@ import type { AdoptedCluster, ClusterView } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import Leftovers from './Leftovers.vue';
 
-/** The side panel of a cluster without our agent: what can be changed from here. */
+/** Lists the operations that the app supports on a cluster without our agent, and what removed nodes have left behind. */
 const { cluster, adopted } = defineProps<{ cluster: ClusterView; adopted: AdoptedCluster }>();
 const quiet = computed(() => cluster.reportedBy === null);
 const hasLeftovers = computed(() => cluster.capabilities.procedures.leftovers.unavailable === undefined);

@@ -67,7 +67,7 @@ const lit = steady(() =>
   selected !== null ? [nodeKey(selected)] : selectedLink === null ? [] : [linkKey(selectedLink)],
 );
 const total = computed(() => ({ width: 196, height: cluster.quorum.witness === undefined ? 100 : 146 }));
-/** The capabilities do not tell, because a capture or a read-only cluster has none. */
+/** Only plain Corosync runs no guests or resources. Do not use the capabilities here: a capture has workloads, but no capabilities. */
 const hasWorkloads = computed(() => cluster.adopted?.manager !== 'plain');
 const mayJoin = computed(() => ghosts.every(({ state }) => state !== 'refused' && state !== 'failed'));
 const stopped = computed(() => {

@@ -64,8 +64,8 @@ export class ConfAtRest {
       await this.#hasTreeConf(local, seen);
       return false;
     }
-    // The node has dropped its version in order to join (outdated-conf.ts). Until it has, its copy of /etc/pve is as old as its file
-    // was, and Corosync would exit with that version.
+    // config_version was removed so that Corosync can join (outdated-conf.ts). Until the node has joined, its copy of /etc/pve is
+    // outdated too. Installing that file would restore the old version, and Corosync would exit when it joins.
     if (local !== null && versionOf(local) === null && !seen.treeWritable) return false;
     const isMissed =
       isOfConf(rollout) &&

@@ -85,7 +85,7 @@ export function emptyClusters(operationOn: (clusterId: string) => string | null 
     const free = [...identities].filter(([id, known]) => !taken.has(id) && known.key === group.key);
     const [sameNodes] = free.find(([, known]) => sameCluster(known.nodes, group.nodes)) ?? [];
     if (sameNodes !== undefined) return sameNodes;
-    // The removal of link 0 changes the first address of every node at once. The hosts still identify the cluster.
+    // Nodes are matched by their first address, so none matches after link 0 is removed. Keep the id that these hosts had before.
     for (const [id, known] of free) {
       const isClaimed = groups.some((other) => other.key === known.key && sameCluster(known.nodes, other.nodes));
       if (!isClaimed && group.reports.some((host) => clusterIds.get(host.id) === id)) return id;

@@ -6,7 +6,7 @@ import { until, whyNoLab } from '../lab-nodes.ts';
 import { RELEASES, whyNoRelease } from '../released-agent.ts';
 import { ReleasedLab } from '../released-lab.ts';
 
-/** The last release without a health baseline. */
+/** d93dd647, the last release whose apply records no health baseline. These tests check how today's agent copes with that. */
 const RELEASE = RELEASES[5];
 
 describe('an apply beside the agent of release 0.1.0', { skip: whyNoLab || whyNoRelease }, () => {

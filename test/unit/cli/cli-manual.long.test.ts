@@ -44,7 +44,7 @@ describe('the manual', () => {
 
   test('stays under 30,000 words without its command reference', () => {
     const text = [...sources].flatMap(([page, markdown]) => (page.startsWith('commands/') ? [] : markdown)).join('\n');
-    // Table borders and list markers are no words.
+    // Do not count Markdown syntax such as "|" and "-".
     const { length } = text.split(/\s+/).filter((word) => /\w/.test(word));
     assert.ok(length < 30_000, `${length} words`);
   });
