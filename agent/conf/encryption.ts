@@ -15,6 +15,9 @@ export function encryptionOf(
   return { cipher: cryptoCipher ?? (on ? 'aes256' : 'none'), hash: cryptoHash ?? (on ? hash : 'none') };
 }
 
+/** KNET_MIN_KEY_LEN, in bytes. Corosync does not start with a shorter key. */
+export const MIN_KEY_LENGTH = 128;
+
 export type Protection = 'encrypted' | 'signed' | 'none';
 
 export function protectionOf(text: string): Protection {

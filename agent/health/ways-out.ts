@@ -9,8 +9,10 @@ const WAYS_OUT = {
   drift: 'repair',
   'forked-nodelist': 'repair',
   'invalid-conf': 'repair',
+  'key-invalid': 'repair',
   'keys-differ': 'repair',
   'link-down': 'repair',
+  masked: 'repair',
   'no-quorum': 'repair',
   'no-quorum-provider': 'repair',
   'not-a-member': 'repair',
@@ -41,7 +43,11 @@ export type IdWithCommands = { [Key in Id]: (typeof WAYS_OUT)[Key] extends 'comm
 
 export const findWayOut = (id: string): (typeof WAYS_OUT)[Id] | undefined => new Map(Object.entries(WAYS_OUT)).get(id);
 
+/** The health check reports these as errors only for the names that corosync.conf uses as addresses. */
+const NAME_FAULTS = new Set(['unresolvable', 'local-address-loopback', 'name-differs']);
+
 /** Maintenance mode and a disarmed HA may be on purpose, so only errors lead to the commands. Two have their own buttons. */
 export const isRepairable = ({ id, severity }: Finding): boolean =>
   findWayOut(id) === 'repair' ||
-  (findWayOut(id) === 'commands' && severity === 'error' && id !== 'no-fencing' && id !== 'ha-frozen');
+  (severity === 'error' &&
+    (NAME_FAULTS.has(id) || (findWayOut(id) === 'commands' && id !== 'no-fencing' && id !== 'ha-frozen')));

@@ -26,11 +26,12 @@ export function readSummary(text: string) {
     /** Nothing is monitored on these nodes, so crm_mon shows what ran there last. */
     unmonitored: nodes.flatMap(({ name, state }) => (state === 'pending' || state === 'unclean' ? name : [])),
     failures: failuresIn(childOf(root, 'failures')),
+    resets: fencingEventsIn(childOf(root, 'fence_history')),
   };
 }
 
 export function readMonitor(text: string, configuration: Configuration): SeenState {
-  const { failures, isPaused, isQuorate, nodes, root, unmonitored } = readSummary(text);
+  const { failures, isPaused, isQuorate, nodes, resets, root, unmonitored } = readSummary(text);
   const seen = seenResources(childOf(root, 'resources'));
   const devices = fenceDevices(configuration).map((device) => ({
     ...device,
@@ -66,7 +67,7 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
         };
       }),
     rules: configuration.rules,
-    fencing: { kind: fencingKind(configuration), devices, resets: fencingEventsIn(childOf(root, 'fence_history')) },
+    fencing: { kind: fencingKind(configuration), devices, resets },
   };
 }
 

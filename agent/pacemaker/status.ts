@@ -6,7 +6,7 @@ import { allIn, childOf, valueOf } from './xml.ts';
 
 /** Throws when the text is not XML. */
 export function readPacemakerStatus(text: string): PacemakerStatus {
-  const { failures, root, unmonitored, ...summary } = readSummary(text);
+  const { failures, resets, root, unmonitored, ...summary } = readSummary(text);
   const failed = failures.map(({ resource }) => resource);
   const list = childOf(root, 'resources');
   const instances = Map.groupBy(list === null ? [] : allIn(list, 'resource'), (element) =>
@@ -20,6 +20,9 @@ export function readPacemakerStatus(text: string): PacemakerStatus {
       operation,
       reason,
     })),
+    unfenced: summary.nodes.flatMap(({ name }) =>
+      resets.find(({ node }) => node === name)?.state === 'failed' ? name : [],
+    ),
     resources: [...instances].map(([id, elements]) => readResource(id, elements, unmonitored, failed.includes(id))),
   };
 }

@@ -1,13 +1,11 @@
 /** Finds nodes whose authkey is missing, too short or different, and the node to copy it from. */
+import { MIN_KEY_LENGTH } from '../conf/encryption.ts';
 import { model, parse, protectionOf } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { listed } from '../conf/named-node.ts';
 import { splitAtHiddenKey } from './conf-files.ts';
 import { nodeNames, type Member, type Partition } from './members.ts';
 import type { Findings } from './plan-types.ts';
-
-/** KNET_MIN_KEY_LEN. */
-const MIN_KEY_BYTES = 128;
 
 export interface KeyRepair extends Findings {
   /** Null when no key has to be read from a node. */
@@ -29,7 +27,7 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
   if (protectionOf(text) === 'none' || (totem.key !== null && totem.keyFile === null))
     return { source: null, isNew: false, receivers: [] };
   const digestOf = ({ node: { key } }: Member): string | null =>
-    key !== null && key.bytes >= MIN_KEY_BYTES ? key.digest : null;
+    key !== null && key.bytes >= MIN_KEY_LENGTH ? key.digest : null;
   const count = (member: Member, among: readonly Member[]): number =>
     among.filter((other) => digestOf(other) === digestOf(member)).length;
   // The key that a quorate partition has loaded must stay, or its nodes would have to restart.
@@ -54,7 +52,7 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
   const file = findKeyFile(text);
   const describeFault = ({ node: { key } }: Member): string => {
     if (key === null) return 'does not exist';
-    if (key.bytes < MIN_KEY_BYTES) return `has ${key.bytes} bytes, but needs ${MIN_KEY_BYTES}`;
+    if (key.bytes < MIN_KEY_LENGTH) return `has ${key.bytes} bytes, but needs ${MIN_KEY_LENGTH}`;
     return `differs from the one on ${source?.name}`;
   };
   const details = [...Map.groupBy(faulty, describeFault)].map(

@@ -1,6 +1,7 @@
 /** Composes a node's report from its services, its engine and its file system. */
 import { createHash } from 'node:crypto';
 import { BUNDLED } from '../conf/engines.ts';
+import { watchdogOfSbd } from '../conf/watchdogs/self-fencing.ts';
 import { openApply } from '../changes/edit-conf/apply.ts';
 import type { FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
@@ -10,11 +11,12 @@ import { readStandby } from '../node/standby.ts';
 import { nodeLayout } from '../os/layout.ts';
 import { networkAddresses } from '../os/network-addresses.ts';
 import { agentVersion } from '../os/program.ts';
-import { armedWatchdog, recentWatchdog } from '../pacemaker/fencing/own-sbd.ts';
+import { armedWatchdog, recentSbd } from '../pacemaker/fencing/own-sbd.ts';
 import type { Node } from '../node/node.ts';
 import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
+import { knownOrAbsent } from '../health/observation/observation.ts';
 import { observeSelf } from '../inspect/observation/observe-self.ts';
-import { watchCabling } from '../inspect/observation/watch-cabling.ts';
+import { watchNode } from '../inspect/observation/watch-node.ts';
 import { presentStatus } from '../inspect/present-status.ts';
 import { changeUnderWay } from '../rollout/store.ts';
 import type { InspectNode } from '../inspect/inspect-node.ts';
@@ -73,8 +75,10 @@ export async function composeReport(
   // Do not report the last status of a process that does not answer now.
   const fileSystem = isOfPmxcfs(trouble, status, told) ? null : told;
   const watchdog = status !== null && lacksVotes(status) ? await withDeadline(node.clock, armedWatchdog()) : null;
-  const armed =
-    status?.engine === 'corosync' ? await withDeadline(node.clock, recentWatchdog(node.clock.monotonic())) : null;
+  const recent =
+    status?.engine === 'corosync' ? await withDeadline(node.clock, recentSbd(node.clock.monotonic())) : null;
+  const sbd = recent === null || recent === 'late' || !recent.ok ? undefined : recent.value;
+  const armed = watchdogOfSbd(sbd ?? null);
   const report: NodeReport = {
     hostname: nodeLayout().hostname,
     agentVersion: agentVersion(),
@@ -95,7 +99,7 @@ export async function composeReport(
     underWay: underWay === 'late' ? null : underWay,
     ...(Array.isArray(standby) && { standby }),
     ...(watchdog !== null && watchdog !== 'late' && { watchdog }),
-    ...(armed !== null && armed !== 'late' && { armedWatchdog: armed }),
+    ...(armed !== null && { armedWatchdog: armed }),
     ...measured,
   };
   const readSharedConf = async (): Promise<string | null> => {
@@ -104,9 +108,12 @@ export async function composeReport(
     if (!read.ok) throw read.error;
     return read.value;
   };
-  const observation = await observeSelf(report, node.files, readSharedConf, report.clockMs);
-  const cabling = watchCabling(report.engine, report.clockMs);
-  return { ...report, observation: { ...observation, ...(cabling && { cabling }) } };
+  const observation = {
+    ...(await observeSelf(report, node.files, readSharedConf, report.clockMs)),
+    ...watchNode(report.engine, report.clockMs),
+    ...(sbd !== undefined && { sbd: knownOrAbsent(sbd, report.clockMs) }),
+  };
+  return { ...report, observation };
 }
 
 /** sbd follows Corosync alone: a /etc/pve that refuses writes for its own reasons resets no node. */

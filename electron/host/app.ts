@@ -4,7 +4,6 @@
  */
 import type { FetchRuntime } from './agent/bootstrap.ts';
 import { worstFirst } from '../../agent/health/finding.ts';
-import { valueOf } from '../../agent/health/observation/observation.ts';
 import type { EventEntry } from '../../agent/rpc/api.ts';
 import { within } from '../../agent/os/wait.ts';
 import type { Lab } from '../lab/lab.ts';
@@ -104,12 +103,6 @@ export class HostApp {
       operations: () => this.#operations.views(),
       // The desktop shell gives its alarms without a window too.
       isShown: () => this.#renderers.count > 0 || this.#shell !== 'browser',
-      haActivity: ({ id }) =>
-        this.#fleet
-          .adoptedMembers(id)
-          .flatMap(({ adopted }) => JSON.stringify(adopted && valueOf(adopted.observation.pacemaker)?.resources))
-          .sort()
-          .join(),
       examine: (id) => runReading(() => checkCluster(this.#fleet, id)),
       haState: async (id) =>
         this.#fleet.cluster(id).engine === 'corosync' && this.#fleet.cluster(id).adopted === null

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/result.ts';
 import type { ReviewedRepair } from '../../electron/host/api.ts';
+import { findContradiction } from '../node/repair/status-agrees.ts';
 import { GUESTS, NODES, type ClusterType } from './cluster.ts';
 import { readTools, runStep, type Log } from './drive-cluster.ts';
 import type { FreshApp } from './fresh-app.ts';
@@ -17,6 +18,8 @@ export const REPAIR_RESULTS = ['repaired', 'manual', 'unknown', 'harmed'] as con
 export interface RepairReport {
   readonly result: (typeof REPAIR_RESULTS)[number];
   readonly details: readonly string[];
+  /** Between the status and the first plan. */
+  readonly contradiction: string | null;
 }
 
 const MAX_ACTIONS = 8;
@@ -133,6 +136,8 @@ export async function repairState(
   const isMarked = (await hosts[writer]?.attemptOnConsole(DATA[type].write))?.code === 0;
   await session.addHosts(NODES.filter((name) => !state.hosts.includes(name)));
   await session.waitForHosts();
+  const first = await planRepair(session).catch(() => null);
+  const contradiction = first && (await findContradiction(session.app, first.clusterId, first.plan));
   const { isDone, isManual, last } = await repairUntilHealthy(target, state, session, log);
   let { nodes } = await readTools(target);
   const harm = hasSplitBrain(nodes) && !hasSplitBrain(before) ? ['a new split brain'] : [];
@@ -153,8 +158,8 @@ export async function repairState(
   if (isMarked && !(await holds(DATA[type].hasMarker))) harm.push("the majority's last change is lost");
   if (!(await holds(DATA[type].hasResources))) harm.push('resources are lost');
   const problems = findProblems(type, nodes);
-  if (harm.length > 0) return { result: 'harmed', details: [...harm, ...problems] };
+  if (harm.length > 0) return { result: 'harmed', details: [...harm, ...problems], contradiction };
   return isDone
-    ? { result: isManual ? 'manual' : 'repaired', details: [] }
-    : { result: 'unknown', details: [last, ...problems] };
+    ? { result: isManual ? 'manual' : 'repaired', details: [], contradiction }
+    : { result: 'unknown', details: [last, ...problems], contradiction };
 }

@@ -135,7 +135,11 @@ export async function runState(target: Target, state: BrokenState, repairs: bool
       repair,
       problems: findProblems(type, reading.nodes),
       headlines: broken?.view.clusters.map(({ health }) => health.headline) ?? [],
-      mistakes: [...(broken?.mistakes ?? []), ...restored.mistakes.map((mistake) => `after the fault: ${mistake}`)],
+      mistakes: [
+        ...(broken?.mistakes ?? []),
+        ...(repair?.contradiction ? [repair.contradiction] : []),
+        ...restored.mistakes.map((mistake) => `after the fault: ${mistake}`),
+      ],
     };
   } finally {
     session.close();

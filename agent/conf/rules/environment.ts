@@ -3,6 +3,7 @@
  * before it installs a file whether it could start with it and join the ring.
  */
 import { broadcastOf, familyOf, plainAddress, specialOf } from '../address.ts';
+import { MIN_KEY_LENGTH } from '../encryption.ts';
 import { type ConfNode, linkOfKey, model } from '../model.ts';
 import { type StoredNode, storedEntries, storedNodes } from '../cmap.ts';
 import { type ConfDocument, type Entry, type Range, entryAt, nameRange, sectionsAt, valueRange } from '../syntax.ts';
@@ -168,7 +169,6 @@ function checkNetworkEdges(nodes: readonly StoredNode[], { ips }: Environment, r
 }
 
 /** Bytes of a cluster key (totemconfig.c). Corosync reads the beginning of a longer file; the bundled engine refuses it. */
-const MIN_KEY_LENGTH = 128;
 const MAX_KEY_LENGTH = 4096;
 const AUTHKEY = '/etc/corosync/authkey';
 

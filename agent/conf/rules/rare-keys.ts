@@ -14,10 +14,10 @@ import {
 } from '../syntax.ts';
 import { type Report, type Subject, removingLine } from './report.ts';
 import { transportOf } from '../defaults.ts';
+import { MIN_KEY_LENGTH } from '../encryption.ts';
 import { keyFact } from '../keys.ts';
 
-/** The length of a cluster key in corosync.conf itself, in characters. */
-const MIN_KEY_LENGTH = 128;
+/** The greatest length of a cluster key in corosync.conf itself, in characters. */
 const MAX_KEY_LENGTH = 4096;
 
 export function checkRareKeys(subject: Subject, report: Report): void {

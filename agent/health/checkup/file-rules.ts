@@ -2,7 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
 import { differingFiles, firstLineNotIn } from '../cluster/conf-rules.ts';
-import { differingKeys } from '../cluster/keys.ts';
+import { checkKeys } from '../cluster/keys.ts';
 import { finding } from '../finding.ts';
 import { isKnown, verbFor, type CheckupFacts, type CheckupRule, type Examination } from './facts.ts';
 
@@ -14,7 +14,7 @@ const settled = ({ cluster, examined }: CheckupFacts): readonly Examination[] =>
 
 const ours = (facts: CheckupFacts): Examination[] => settled(facts).filter(({ hasAgent }) => hasAgent);
 
-const keysDiffer: CheckupRule = (facts) => differingKeys(ours(facts));
+const keys: CheckupRule = (facts) => checkKeys(ours(facts));
 
 const filesDiffer: CheckupRule = (facts) => {
   const nodes = ours(facts);
@@ -77,4 +77,4 @@ const unreadable: CheckupRule = ({ examined }) => {
   );
 };
 
-export const FILE_RULES = [keysDiffer, filesDiffer, notRunning, unreadable];
+export const FILE_RULES = [keys, filesDiffer, notRunning, unreadable];

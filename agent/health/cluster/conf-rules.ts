@@ -14,7 +14,7 @@ import {
 } from './conf-faults.ts';
 import type { Facts, HostFacts } from './facts.ts';
 import { answering, clusterConf, inspected, versionOf, type InspectedHost } from './inspected.ts';
-import { differingKeys } from './keys.ts';
+import { checkKeys } from './keys.ts';
 import { listUnloadedKeys, whyRestartFails } from './next-restart.ts';
 import { strandedOf } from './stranded.ts';
 
@@ -117,8 +117,7 @@ export function differingFiles(files: readonly { readonly name: string; readonly
 }
 
 /** A node that cannot be reached may have got the right key meanwhile. */
-const keysDiffer: Rule<Facts> = (facts) =>
-  differingKeys(answering(facts).map(({ name, facts: { conf, keyDigest } }) => ({ name, conf, keyDigest })));
+const keys: Rule<Facts> = (facts) => checkKeys(answering(facts).map(({ name, facts: own }) => ({ ...own, name })));
 
 export function firstLineNotIn(text: string, other: string): string {
   const lines = text.split('\n');
@@ -215,7 +214,7 @@ const oldDialect: Rule<Facts> = (facts) => {
 export const CONF_RULES = [
   invalidFile,
   restartFails,
-  keysDiffer,
+  keys,
   localCopyDiffers,
   filesDiffer,
   notLoaded,

@@ -78,6 +78,8 @@ const DIFFERENCES = new Set([
   'stale',
   'restart-risk',
   'keys-differ',
+  'key-invalid',
+  'masked',
   'forced-quorum',
   'forked-nodelist',
   'not-a-member',

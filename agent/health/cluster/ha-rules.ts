@@ -1,4 +1,4 @@
-/** Rules for what Pacemaker or Proxmox VE HA does now, on a cluster without our agent. */
+/** Rules for what Pacemaker or Proxmox VE HA does now. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { haFindings, reportFailed } from '../checkup/ha-rules.ts';
@@ -7,7 +7,7 @@ import { valueOf } from '../observation/observation.ts';
 import { frozenOn, type HaManager, type ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { Facts, NodeFacts } from './facts.ts';
 import { pacemakerStopped } from './host-rules.ts';
-import { answering } from './inspected.ts';
+import { answering, inspected } from './inspected.ts';
 import { findLrmReports, isHaDisarmed } from './proxmox-ha.ts';
 import { findDoubleStarts, findPacemakerStatus } from './workloads.ts';
 
@@ -53,9 +53,15 @@ const frozenGuests: Rule<Facts> = (facts) => {
   });
 };
 
+/** Our agent stops, holds and migrates guests beside Pacemaker. Its HA is evaluated by the health check, which waits for that to end. */
+const hasOnlyAgents = (facts: Facts): boolean => inspected(facts).length === 0;
+
+const listDoubleStarts = (facts: Facts) =>
+  hasOnlyAgents(facts) && facts.partitions.length < 2 ? [] : findDoubleStarts(facts);
+
 const runningTwice: Rule<Facts> = (facts) =>
   [
-    ...Map.groupBy(findDoubleStarts(facts), ({ isPromotion, nodes }) => `${isPromotion} ${nodes.join()}`).values(),
+    ...Map.groupBy(listDoubleStarts(facts), ({ isPromotion, nodes }) => `${isPromotion} ${nodes.join()}`).values(),
   ].flatMap((same) => {
     const [first] = same;
     if (first === undefined) return [];
@@ -73,7 +79,7 @@ const CRM_MON = 'crm_mon --one-shot --inactive';
 const pacemaker: Rule<Facts> = (facts) => {
   const [main] = facts.partitions;
   const status = main?.quorate === true ? findPacemakerStatus(main) : null;
-  if (status === null) return [];
+  if (status === null || hasOnlyAgents(facts)) return [];
   const { dc, isPaused, isQuorate } = status.value;
   if (dc === null || !isQuorate) {
     const summary = dc === null ? 'Pacemaker has no DC' : 'Pacemaker has no quorum';

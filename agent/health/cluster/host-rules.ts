@@ -114,6 +114,29 @@ const qdeviceLeftover: Rule<Facts> = (facts) => {
   return [finding('qdevice-leftover', 'warning', message, { nodes, remedy })];
 };
 
+/** A masked service keeps running, so nothing else shows that it cannot start again. */
+const maskedServices: Rule<Facts> = (facts) => {
+  const masked = answering(facts).flatMap(({ facts: { conf, manager, observation, running }, name }) => {
+    const isNeeded = {
+      corosync: true,
+      'corosync-qdevice': conf !== null && deviceOf(conf) !== null,
+      pacemaker: running.pacemaker || (manager === 'pacemaker' && valueOf(observation.cib)?.hasResources === true),
+      'pve-cluster': manager === 'proxmox',
+    };
+    const units = valueOf(observation.units) ?? {};
+    return Object.entries(isNeeded).flatMap(([unit, is]) =>
+      is && units[unit]?.boot.startsWith('masked') === true ? { name, unit } : [],
+    );
+  });
+  return [...Map.groupBy(masked, ({ unit }) => unit)].map(([unit, some]) => {
+    const nodes = some.map(({ name }) => name);
+    return finding('masked', 'warning', `${unit}.service is masked on ${listed(nodes)}, so systemd cannot start it.`, {
+      nodes,
+      remedy: `${USE_REPAIR} By hand: run "systemctl unmask ${unit}" and "systemctl unmask --runtime ${unit}" there.`,
+    });
+  });
+};
+
 const gaps: Rule<Facts> = (facts) =>
   inspected(facts).flatMap(({ name, isLive, facts: own }) => {
     const nodes = [name];
@@ -140,6 +163,7 @@ export const HOST_RULES = [
   treeNotMounted,
   treeNotSeen,
   qdeviceLeftover,
+  maskedServices,
   gaps,
   notCompared,
 ];

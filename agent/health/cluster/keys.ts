@@ -1,16 +1,37 @@
-/** Compares the keys of the nodes by their digests. */
-import { protectionOf } from '../../conf/index.ts';
+/** Finds cluster keys that differ between the nodes, or with which Corosync cannot start. */
+import { MIN_KEY_LENGTH, protectionOf } from '../../conf/encryption.ts';
 import { listed } from '../../conf/named-node.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { finding, type Finding } from '../finding.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
 import { NO_KEY } from '../readers/machine-questions.ts';
 
 export interface KeyHolder {
   readonly name: string;
   readonly conf: string | null;
   readonly keyDigest?: string | null;
+  readonly observation: Pick<Observation, 'keyBytes'>;
 }
 
-export function differingKeys(nodes: readonly KeyHolder[]): Finding[] {
+/** A key that is lost on all nodes alike is no difference, and shows only at the next start. */
+export function checkKeys(nodes: readonly KeyHolder[]): Finding[] {
+  const differing = findDifferingKeys(nodes);
+  const evidence = nodes.flatMap(({ conf, keyDigest, name: node, observation }) => {
+    if (conf === null || protectionOf(conf) === 'none') return [];
+    if (keyDigest === NO_KEY) return { node, text: 'The key file does not exist.' };
+    const bytes = valueOf(observation.keyBytes) ?? MIN_KEY_LENGTH;
+    return bytes < MIN_KEY_LENGTH
+      ? { node, text: `The key file has ${bytes} bytes, but needs ${MIN_KEY_LENGTH}.` }
+      : [];
+  });
+  if (differing.length > 0 || evidence.length === 0) return differing;
+  const names = evidence.map(({ node }) => node);
+  const message = `The authkey is missing or too short on ${listed(names)}. Corosync cannot start without a valid key.`;
+  const remedy = `Do not restart Corosync or reboot yet. ${USE_REPAIR} By hand: restore the authkey from a backup, or from a node that still has it.`;
+  return [finding('key-invalid', 'error', message, { nodes: names, evidence, remedy })];
+}
+
+function findDifferingKeys(nodes: readonly KeyHolder[]): Finding[] {
   const byDigest = Map.groupBy(nodes, ({ keyDigest }) => keyDigest ?? null);
   const groups = [...byDigest]
     .flatMap(([digest, some]) => (digest === null ? [] : { digest, names: some.map(({ name }) => name) }))

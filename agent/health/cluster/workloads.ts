@@ -1,4 +1,4 @@
-/** Says which resources and guests run where, over all partitions of a cluster without our agent. Pure. */
+/** Says which resources and guests run where, over all partitions of a cluster. Pure. */
 import { hostnameOf, valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
 import type { Facts } from './facts.ts';
 import type { Partition } from './partitions.ts';

@@ -32,6 +32,10 @@ function readDelays({ options }: Pick<FenceDeviceSetup, 'options'>) {
   return { leastDelayS: base.includes(':') ? 0 : Math.min(...delays, mostDelayS), mostDelayS };
 }
 
+/** In seconds: 0 without watchdog fencing, and negative when each node computes it. */
+export const readWatchdogWait = (properties: Readonly<Record<string, string>>): number =>
+  secondsOf(properties['fencing-watchdog-timeout'] ?? properties['stonith-watchdog-timeout']) ?? 0;
+
 const DEFAULT_FENCING_TIMEOUT_S = 60;
 
 /** Undefined while that is unknown, and for a cluster without HA software. */
@@ -50,7 +54,7 @@ export function fencingSetupOf(observation: Observation): FencingSetup | undefin
     manager: 'pacemaker',
     isEnabled: options.isFencingEnabled,
     timeout: { name, written, seconds: secondsOf(written) ?? DEFAULT_FENCING_TIMEOUT_S },
-    watchdogWaitS: secondsOf(properties['fencing-watchdog-timeout'] ?? properties['stonith-watchdog-timeout']) ?? 0,
+    watchdogWaitS: readWatchdogWait(properties),
     priorityDelayS: secondsOf(properties['priority-fencing-delay']) ?? 0,
     isConcurrent: concurrent === undefined ? null : isTrue(concurrent, false),
     devices: devices.map((device) => ({ ...device, ...readDelays(device) })),

@@ -95,6 +95,8 @@ export interface PacemakerStatus {
   readonly resources: readonly PacemakerResource[];
   /** The failed actions, the newest first. Missing in older recordings. */
   readonly failedActions?: readonly FailedAction[];
+  /** The nodes whose last fencing has failed. Missing in older recordings. */
+  readonly unfenced?: readonly string[];
 }
 
 export interface CibOptions {
@@ -160,6 +162,8 @@ export interface Observation {
   readonly sharedConf: Fact<string>;
   /** The beginning of the SHA-256 of the cluster key. */
   readonly keyDigest: Fact<string>;
+  /** The size of the key file. Only a shell collects it. */
+  readonly keyBytes?: Fact<number>;
   /** The CIB of the running Pacemaker, or else the file on the disk. */
   readonly cib: Fact<Cib>;
   /** The cluster that the files describe, even if they are damaged. Absent on a standalone host. */

@@ -1,5 +1,6 @@
 /** Shell commands that both the live view and the check-up put to a node, and the readers of their answers. */
 import { plainAddress } from '../../conf/address.ts';
+import { quoteAll } from '../../shell-word.ts';
 
 /**
  * pmxcfs reads from memory, but a write waits for all members, and may hang while reads work. The kernel counts the requests that
@@ -13,19 +14,41 @@ for _ in $(seq 20); do
 done 2>/dev/null
 echo yes`;
 
-/** Prints the digest of the key that corosync.conf names or holds, or "missing". The key itself stays on the node. */
+/** Prints the digest of the key that corosync.conf names or holds, and the size of a key file, or "missing". The key itself stays on the node. */
 export const KEY_DIGEST = `conf=$RINGMASTER_ROOT/etc/corosync/corosync.conf
 value() { sed -n "s/^[[:space:]]*$1[[:space:]]*:[[:space:]]*//p" "$conf" | tail -n 1 | sed 's/[[:space:]]*$//'; }
 file=$(value keyfile)
 if [ -z "$file" ] && [ -n "$(value key)" ]; then value key | sha256sum; exit; fi
 file=$RINGMASTER_ROOT\${file:-/etc/corosync/authkey}
-if [ -e "$file" ]; then sha256sum < "$file"; else echo missing; fi`;
+if [ -e "$file" ]; then sha256sum < "$file" && stat -L -c 'bytes %s' "$file"; else echo missing; fi`;
 
 export const NO_KEY = 'missing';
 
 /** Twelve digits tell two keys apart. Null when the node could not read its key. */
 export const readKeyDigest = (output: string | null): string | null =>
   /^(?:[0-9a-f]{12}|missing)/m.exec(output ?? '')?.[0] ?? null;
+
+/** Null for an inline key, and for an older capture. */
+export function readKeyBytes(output: string): number | null {
+  const bytes = /^bytes (\d+)$/m.exec(output)?.[1];
+  return bytes === undefined ? null : Number(bytes);
+}
+
+// shellcheck allow SC2046: The splitting puts all addresses on one line.
+export const formatLookups = (names: readonly string[]): string => `command -v getent >/dev/null || exit 127
+for name in ${quoteAll(names)}; do
+  echo "$name" $(timeout 5 getent ahosts -- "$name" | awk '$2 == "STREAM" { print $1 }') &
+done
+wait`;
+
+/** Reads the output of `formatLookups`. A name that does not resolve has no addresses. Corosync uses the first one. */
+export const readLookups = (output: string): ReadonlyMap<string, readonly string[]> =>
+  new Map(
+    output.split('\n').flatMap((line) => {
+      const [name = '', ...addresses] = line.trim().split(/\s+/);
+      return name === '' ? [] : [[name, addresses]];
+    }),
+  );
 
 export interface InterfaceAddress {
   readonly interface: string;

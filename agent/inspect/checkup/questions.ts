@@ -6,14 +6,13 @@ import { leftFlagsScript } from '../../ceph/noout.ts';
 import { familyOf } from '../../conf/address.ts';
 import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
 import type { ListedNode } from '../../health/checkup/facts.ts';
-import { hangScript } from '../../health/readers/machine-questions.ts';
+import { formatLookups, hangScript } from '../../health/readers/machine-questions.ts';
 import type { Question } from '../../health/readers/sections.ts';
 import { forwardingScript } from '../../health/readers/ssh-forwarding.ts';
 import { VM_SUPPORT_SCRIPT } from '../../health/readers/vm-support.ts';
-import { READ_PUBLIC_CIB } from '../../pacemaker/read-cib.ts';
 import { quoteAll } from '../../shell-word.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
-import { CRM_MON, pickQuestions } from '../observation/questions.ts';
+import { pickQuestions } from '../observation/questions.ts';
 import { BACKUPS_SCRIPT, REPLICATION_SCRIPT } from './proxmox-jobs.ts';
 
 export interface Subject {
@@ -65,13 +64,6 @@ for _ in 1 2 3; do
   [ "$took" -ge 500 ] || break
 done`;
 
-// shellcheck allow SC2046: The splitting puts all addresses on one line.
-const resolving = (names: readonly string[]): string => `command -v getent >/dev/null || exit 127
-for name in ${quoteAll(names)}; do
-  echo "$name" $(timeout 3 getent ahosts -- "$name" | awk '$2 == "STREAM" { print $1 }') &
-done
-wait`;
-
 /** A router that refuses a packet as too large says so, and the engines then send smaller ones. Only silence does harm. */
 const pinging = (addresses: readonly string[]): string => `command -v ping >/dev/null || exit 127
 try() {
@@ -121,11 +113,6 @@ grep -asH '' "$@" | sed -E 's/^([^:]*:[[:space:]]*(cipassword|password|http_prox
 grep -asH '^[[:space:]]*pool:' user.cfg
 exit 0`;
 
-const PACEMAKER = `pidof pacemakerd >/dev/null || exit 0
-${READ_PUBLIC_CIB}
-printf '\\f'
-${CRM_MON}`;
-
 const PAUSES = `cat "$RINGMASTER_ROOT"/var/log/ringmaster/events.jsonl* 2>/dev/null |
   grep -E '(this node|pmxcfs) stalled for|this node stood still for|pmxcfs did nothing for' | tail -n 200`;
 
@@ -144,7 +131,7 @@ export function questionsFor(subject: Subject): Question[] {
     retransmits: usesCorosync ? RETRANSMITS : ':',
     'pmxcfs-runs-for': usesCorosync ? ':' : 'ps -o etimes= -C pmxcfs',
     pauses: hasAgent && !usesCorosync ? PAUSES : ':',
-    names: resolving(names),
+    names: formatLookups(names),
     interfaces: 'ip -o link show && for one in /sys/class/net/*/lower_*; do echo "$one"; done',
     // Only established connections, which are in state 01.
     connections: `cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "01" { print $1, $2, $3, $4 }' | head -n 20000`,
@@ -154,7 +141,6 @@ export function questionsFor(subject: Subject): Question[] {
     'disk-times': diskTimes(hasAgent),
     'disk-after': DISK_COUNTERS,
     versions: VERSIONS_SCRIPT,
-    pacemaker: PACEMAKER,
     'vm-support': hasAgent ? VM_SUPPORT_SCRIPT : ':',
     ceph: leftFlagsScript(CEPH_S),
     // These come last, and in this order: a question that hangs in /etc/pve is a request that waits there.
@@ -169,7 +155,7 @@ export function questionsFor(subject: Subject): Question[] {
   );
   if (!hasAgent) return own;
   // A node with our agent is not watched through a shell, so that part of its observation is collected here.
-  const ofEngine = usesCorosync ? ['running', 'cmap', 'stats', 'runs-for'] : [];
+  const ofEngine = usesCorosync ? ['running', 'cmap', 'stats', 'runs-for', 'cib', 'monitor'] : [];
   return [
     ...pickQuestions('conf', 'key', 'addresses', 'sbd', 'host-settings', ...ofEngine),
     ...own,

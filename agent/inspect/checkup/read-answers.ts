@@ -11,6 +11,7 @@ import { needsOfFile, vmSettings } from '../../guests/conf/vm-settings.ts';
 import type { Examination, Unchecked } from '../../health/checkup/facts.ts';
 import { inspectionOf, type Inspection } from '../../health/observation/inspection.ts';
 import { valueOf } from '../../health/observation/observation.ts';
+import { readLookups } from '../../health/readers/machine-questions.ts';
 import { textOf, type Answer } from '../../health/readers/sections.ts';
 import { forbiddingSetting } from '../../health/readers/ssh-forwarding.ts';
 import { readVmSupport } from '../../health/readers/vm-support.ts';
@@ -20,8 +21,8 @@ import { readObservation } from '../observation/read-observation.ts';
 import { QUESTION_S, type NodeAnswers } from './ask-node.ts';
 import { readBackups, readReplication } from './proxmox-jobs.ts';
 import { pingedAddresses, questionsFor, type Subject } from './questions.ts';
-import { readPacemaker, readProxmox, watchdogOf } from './read-ha.ts';
-import { readDisks, readDiskWait, readInterfaces, readLoggedPauses, readPings, readResolved } from './read-machine.ts';
+import { readProxmox, summarizeFencing, watchdogOf } from './read-ha.ts';
+import { readDisks, readDiskWait, readInterfaces, readLoggedPauses, readPings } from './read-machine.ts';
 
 /** The check that needs each question, and the program that it runs. */
 const CHECKS: Readonly<Record<string, readonly [check: string, program: string]>> = {
@@ -31,7 +32,6 @@ const CHECKS: Readonly<Record<string, readonly [check: string, program: string]>
   disks: ['free space', 'stat'],
   'disk-times': ['disk speed', 'sync'],
   versions: ['versions', 'sh'],
-  pacemaker: ['fencing', 'cibadmin'],
   tree: ['the files in /etc/pve', 'stat'],
   files: ['errors in files in /etc/pve', 'grep'],
   'vm-support': ['machine types, processors and firmware', 'sh'],
@@ -95,12 +95,8 @@ export function readExamination(
   );
   if (textOf(answers, 'pings') !== null && unanswered.length > 0)
     note('large packets', `pings to ${unanswered.join(', ')} returned no result`);
-  let pacemaker: Examination['pacemaker'] = null;
-  try {
-    pacemaker = readPacemaker(text('pacemaker'));
-  } catch (error) {
-    note('fencing', messageOf(error));
-  }
+  const pacemaker = summarizeFencing(observation);
+  if (facts.running.pacemaker && pacemaker === null) note('fencing', 'Pacemaker is not responding');
   let failedReplication: Examination['failedReplication'] = [];
   try {
     failedReplication = readReplication(text('proxmox-replication'));
@@ -136,7 +132,7 @@ export function readExamination(
     notRunning: conf === null ? [] : notRunning(conf, cmap, status),
     timers: timersOf(conf ?? '', cmap, usesCorosync),
     runsForS,
-    resolved: readResolved(text('names')),
+    resolved: readLookups(text('names')),
     interfaces: readInterfaces(facts.addresses, text('interfaces'), text('connections')),
     paths,
     links: usesCorosync

@@ -1,31 +1,29 @@
-/** Reads the answers of a check-up about Pacemaker, Proxmox VE and their watchdogs. Pure. */
+/** The facts of a health check about Pacemaker, Proxmox VE and their watchdogs. Pure. */
 import { readCephConf } from '../../conf/ceph.ts';
 import { storageServers } from '../../firewall/rules/service-flows.ts';
 import { readStorages } from '../../guests/conf/storage-conf.ts';
 import type { PacemakerFacts, ProxmoxFacts, Watchdog } from '../../health/checkup/facts.ts';
-import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
-import { fencingOption, readConfiguration, watchdogWaitOf } from '../../pacemaker/configuration.ts';
 import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from '../../conf/watchdogs/proxmox-limits.ts';
 import { runsDaemonOf } from '../../health/baseline/from-observation.ts';
 import type { Inspection } from '../../health/observation/inspection.ts';
-import { readMonitor, readSummary } from '../../pacemaker/monitor.ts';
+import { readWatchdogWait } from '../../health/observation/fencing.ts';
+import { valueOf, type Observation } from '../../health/observation/observation.ts';
 
-/** Null where Pacemaker does not run. Throws when the answer is no XML. */
-export function readPacemaker(text: string): PacemakerFacts | null {
-  const [cib = '', monitor = ''] = text.split('\f');
-  if (cib.trim() === '') return null;
-  const configuration = readConfiguration(cib);
-  const { fencing, isPaused, isQuorate, nodes, resources } = readMonitor(monitor, configuration);
-  const names = nodes.map(({ name }) => name);
+/** Null where Pacemaker does not run, or has not responded. */
+export function summarizeFencing(observation: Observation): PacemakerFacts | null {
+  const status = valueOf(observation.pacemaker);
+  const { fenceDevices = [], options } = valueOf(observation.cib) ?? {};
+  if (status === null || options === undefined) return null;
+  const runs = (id: string): boolean => status.resources.some((found) => found.id === id && found.nodes.length > 0);
   return {
-    resources: resources.length,
-    isFencingEnabled: isTrue(fencingOption(configuration, 'enabled'), true),
-    usesWatchdog: watchdogWaitOf(configuration) !== 0,
-    isActing: isQuorate && !isPaused,
-    devices: fencing.devices.map(({ id, runsOn, targets }) => ({ id, targets, runs: runsOn !== null })),
+    resources: status.resources.filter(({ isFenceDevice }) => !isFenceDevice).length,
+    isFencingEnabled: options.isFencingEnabled,
+    usesWatchdog: readWatchdogWait(options.fencing?.properties ?? {}) !== 0,
+    isActing: status.isQuorate && !status.isPaused,
+    devices: fenceDevices.map(({ id, targets }) => ({ id, targets, runs: runs(id) })),
     // Pacemaker fences a guest node by stopping its resource.
-    nodes: readSummary(monitor).nodes.flatMap(({ name, nodeId }) => (nodeId === null ? [] : name)),
-    unfenced: names.filter((name) => fencing.resets.find(({ node }) => node === name)?.state === 'failed'),
+    nodes: status.nodes.flatMap(({ name, nodeId }) => (nodeId === null ? [] : name)),
+    unfenced: status.unfenced ?? [],
   };
 }
 

@@ -7,9 +7,6 @@ import { storageTraffic } from '../../probe/storage-traffic.ts';
 const rowsOf = (text: string): string[][] =>
   text.split('\n').flatMap((line) => (line.trim() === '' ? [] : [line.trim().split(/\s+/)]));
 
-export const readResolved = (text: string): Examination['resolved'] =>
-  new Map(rowsOf(text).map(([name = '', ...addresses]) => [name, addresses]));
-
 export const readPings = (text: string): PingedPath[] =>
   rowsOf(text).flatMap(([address = '', bytes, passes]) =>
     passes === 'all' || passes === 'small' || passes === 'none' ? { address, bytes: Number(bytes), passes } : [],

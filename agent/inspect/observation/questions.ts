@@ -84,7 +84,7 @@ done
 [ ! -e /var/log/pve/tasks/active ] || sed -n 's/^[^ ]*:qmigrate:\\([0-9]*\\):[^ ]* [01]$/leaving vm:\\1/p' /var/log/pve/tasks/active`;
 
 /** Older versions know only --as-xml. */
-export const CRM_MON = 'crm_mon --one-shot --inactive --output-as=xml 2>/dev/null || crm_mon --inactive --as-xml';
+const CRM_MON = 'crm_mon --one-shot --inactive --output-as=xml 2>/dev/null || crm_mon --inactive --as-xml';
 
 /** These cost no process, and are asked at every contact. */
 export const CLOCK_QUESTIONS: readonly Question[] = [

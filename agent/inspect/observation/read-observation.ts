@@ -17,6 +17,7 @@ import {
   loadBetween,
   NO_KEY,
   readAddresses,
+  readKeyBytes,
   readKeyDigest,
   readLoadCounters,
 } from '../../health/readers/machine-questions.ts';
@@ -110,6 +111,7 @@ export function readObservation(
   const files = readFiles(read, host);
   const corosync = readCorosync(read, host, previous);
   const settings = {
+    keyBytes: read.fact('key', readKeyBytes, 'key-bytes'),
     sbdDetails: read.fact('sbd-details', readSbdDetails),
     hostSettings: read.fact('host-settings', readHostSettings),
     cabling: read.fact('cabling', readCabling),

@@ -13,6 +13,9 @@ import { CLOCK_QUESTIONS, QUESTIONS, TREE_CONF, UNITS } from './questions.ts';
 import type { Change, ObservationQuestion } from './questions.ts';
 import type { TimedAnswers } from './read-observation.ts';
 
+/** Pacemaker logs every change of the CIB on every node. */
+export const PACEMAKER_LOG = '/var/log/pacemaker/pacemaker.log';
+
 /** A change of one of these files, or of a file in one of these folders, is a sign. */
 const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
   software: ['/var/lib/dpkg/status', '/usr/bin', '/usr/sbin', '/var/lib/ringmaster/current'],
@@ -36,8 +39,7 @@ const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
     '/run/corosync.pid',
   ],
   ring: ['/var/log/corosync/corosync.log', '/var/log/cluster/corosync.log', '/run/corosync.pid'],
-  // Pacemaker logs every change of the CIB on every node.
-  pacemaker: ['/var/log/pacemaker/pacemaker.log'],
+  pacemaker: [PACEMAKER_LOG],
   guests: ['/run/qemu-server', '/sys/fs/cgroup/lxc'],
 };
 

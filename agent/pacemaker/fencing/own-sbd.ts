@@ -1,6 +1,7 @@
 /** Looks at sbd on this node. */
 import { existsSync } from 'node:fs';
 import type { ArmedWatchdog } from '../../health/cluster/facts.ts';
+import { err, ok, type Result } from '../../result.ts';
 import { runToolWell } from '../run-command.ts';
 import { readSbd, SBD_FILES, SBD_SHELL, type Sbd } from './sbd.ts';
 import { watchdogOfSbd } from '../../conf/watchdogs/self-fencing.ts';
@@ -13,10 +14,10 @@ export const armedWatchdog = (): Promise<ArmedWatchdog | null> => ownSbd().then(
 
 /** A look starts a shell, and the node reports every second. */
 const LOOK_EVERY_MS = 10_000;
-let last: { readonly atMs: number; readonly watchdog: Promise<ArmedWatchdog | null> } | null = null;
+let last: { readonly atMs: number; readonly sbd: Promise<Result<Sbd | null, unknown>> } | null = null;
 
-/** Like `armedWatchdog`, but the answer may be some seconds old. `nowMs` is of a monotonic clock. */
-export function recentWatchdog(nowMs: number): Promise<ArmedWatchdog | null> {
-  if (last === null || Math.abs(nowMs - last.atMs) > LOOK_EVERY_MS) last = { atMs: nowMs, watchdog: armedWatchdog() };
-  return last.watchdog;
+/** Like `ownSbd`, but the answer may be some seconds old. `nowMs` is of a monotonic clock. */
+export function recentSbd(nowMs: number): Promise<Result<Sbd | null, unknown>> {
+  if (last === null || Math.abs(nowMs - last.atMs) > LOOK_EVERY_MS) last = { atMs: nowMs, sbd: ownSbd().then(ok, err) };
+  return last.sbd;
 }

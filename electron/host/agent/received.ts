@@ -14,6 +14,7 @@ import {
 import { SEVERITIES } from '../../../agent/health/finding.ts';
 import { MAX_POINTS, type NodeSeries } from '../../../agent/health/link-history/series.ts';
 import { blankObservation } from '../../../agent/health/observation/from-agent.ts';
+import { unreadable } from '../../../agent/health/observation/observation.ts';
 import type { Device } from '../../../agent/health/topology/cabling.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
 import * as z from 'zod';
@@ -199,6 +200,44 @@ const cabling = z.object({
   qdeviceRoute: z.object({ device: name, gateway: name.nullable() }).nullable(),
 });
 
+const names = z.array(name);
+const pacemaker = z.object({
+  dc: name.nullable(),
+  isQuorate: z.boolean(),
+  isPaused: z.boolean(),
+  nodes: z.array(z.object({ name, nodeId: z.number().nullable(), state: name })),
+  resources: z.array(
+    z.object({
+      id: name,
+      isFenceDevice: z.boolean(),
+      isClone: z.boolean(),
+      needsPromotion: z.boolean(),
+      isWanted: z.boolean(),
+      isManaged: z.boolean(),
+      state: z.enum(['running', 'starting', 'stopping', 'moving', 'stopped', 'failed', 'blocked']),
+      nodes: names,
+      promotedOn: names,
+    }),
+  ),
+  failedActions: z.array(z.object({ resource: name, node: name, operation: name, reason: z.string() })),
+});
+const cib = z.object({
+  hasResources: z.boolean(),
+  draftedConf: z.string().nullable(),
+  options: z.object({ maintenanceMode: name, isFencingEnabled: z.boolean() }).exactOptional(),
+  fenceDevices: z.array(z.object({ id: name, targets: names })).exactOptional(),
+});
+const sbd = z.object({
+  runs: z.boolean(),
+  isEnabled: z.boolean(),
+  hasDisk: z.boolean(),
+  timeoutS: z.number(),
+  hasTimeoutOption: z.boolean(),
+  isStale: z.boolean(),
+});
+/** Pacemaker's names and numbers are the administrator's, and one that does not fit must not cost the other facts. */
+const UNCHECKED = unreadable('the agent has sent it in an unknown form', 0);
+
 /** Facts that are not named here count as not collected, so that nothing unchecked reaches the assessment. */
 const observation = z
   .object({
@@ -212,6 +251,9 @@ const observation = z
     sharedConf: fact(z.string()),
     keyDigest: fact(name),
     engine: fact(engine),
+    pacemaker: fact(pacemaker).catch(UNCHECKED),
+    cib: fact(cib).catch(UNCHECKED),
+    sbd: fact(sbd).catch(UNCHECKED),
     standby: fact(standby),
     agent: fact(
       z.object({

@@ -159,7 +159,6 @@ export class OpenCaptures {
       changed: this.#changed,
       operations: () => [],
       isShown: () => false,
-      haActivity: () => '',
       haState: async () => null,
       keep: async () => undefined,
     });

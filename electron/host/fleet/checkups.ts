@@ -25,8 +25,6 @@ export interface CheckupPorts {
   operations(): readonly Pick<OperationView, 'clusterId' | 'endedMs' | 'guests' | 'kind' | 'state'>[];
   /** A page or the tray shows the verdict. */
   isShown(): boolean;
-  /** A text that changes when Pacemaker starts or stops a resource, or one fails. */
-  haActivity(cluster: ClusterState): string;
   examine(clusterId: string): Promise<ClusterCheckup>;
   /** Null for a cluster that cannot have HA, and for one without our agent, whose assessment has its HA. */
   haState(clusterId: string): Promise<HaView | null>;
@@ -49,6 +47,12 @@ interface Entry {
   /** The number of check-ups in a row that found a fault in the same state. */
   faults: number;
 }
+
+/** Changes when Pacemaker starts or stops a resource, or one fails. The guests of Proxmox VE come and go too often for that. */
+const listHaActivity = ({ adopted, topology: { nodes, pause, stopped } }: ClusterState): unknown[] =>
+  adopted?.manager === 'proxmox'
+    ? []
+    : [pause, stopped, nodes.map(({ failures, mode, resources }) => [mode, resources, failures])];
 
 export class Checkups {
   readonly #ports: CheckupPorts;
@@ -115,8 +119,14 @@ export class Checkups {
     );
     const ended = this.#ports.operations().map((one) => (one.clusterId === id ? (one.endedMs ?? 0) : 0));
     const ring = [ringId, configVersion, facts.quorum.quorate, facts.witnessAway, facts.underWay.length];
-    const ha = this.#ports.haActivity(cluster);
-    return JSON.stringify([ring, nodes, findings.map((one) => one.id), Math.max(0, ...ended), writes, ha]);
+    return JSON.stringify([
+      ring,
+      nodes,
+      findings.map((one) => one.id),
+      Math.max(0, ...ended),
+      writes,
+      listHaActivity(cluster),
+    ]);
   }
 
   /** In the middle of a change the nodes differ on purpose. */

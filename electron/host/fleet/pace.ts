@@ -92,10 +92,10 @@ export class AgentPulse {
  * Tells the news in a report from its measurements, which differ every time. Two reports give the same text when only
  * clock, load, round trips and the counters of /etc/pve differ.
  */
-export function newsIn({ clockMs: _, load: __, observation: ___, engine, fileSystem, ...rest }: NodeReport): string {
+export function newsIn({ clockMs: _, load: __, observation, engine, fileSystem, ...rest }: NodeReport): string {
   const links = engine?.links.map(({ connected, link, peer, state }) => [link, peer, state, connected]);
   const files = fileSystem && [fileSystem.mode, fileSystem.mount, fileSystem.writability, fileSystem.synced];
-  return JSON.stringify([rest, engine && { ...engine, links }, files]);
+  return JSON.stringify([rest, engine && { ...engine, links }, files, valueOf(observation?.pacemaker)]);
 }
 
 const STEADY_FACTS = [

@@ -11,6 +11,7 @@ import ClusterDiagram from '../../ring/ClusterDiagram.vue';
 import { measureTotal } from '../../ring/card-styles.ts';
 import DiagramHeader from './DiagramHeader.vue';
 import type { DraftRing, RingPart } from './draft-ring.ts';
+import DraftEffects from './DraftEffects.vue';
 import LinkList from '../../ring/LinkList.vue';
 import type { LinkFaults } from './live-links.ts';
 import NetworkSplit from './NetworkSplit.vue';
@@ -78,8 +79,8 @@ const hasLongAddresses = computed(() =>
 const hint = computed(() => {
   if (scenario.value === 'split') return 'Click a node to move it to the other side.';
   const { cutOff } = votes.value;
-  return cutOff > 0
-    ? `The largest partition cannot reach ${count(cutOff, 'other node')}.`
+  return cutOff.length > 0
+    ? `The largest partition cannot reach ${count(cutOff.length, 'other node')}.`
     : 'Click nodes or links to simulate their failure.';
 });
 
@@ -195,6 +196,13 @@ watch(
       @hover="(key) => (hovered = key)"
     />
     <slot v-if="scenario === null" name="hosts" />
+    <DraftEffects
+      v-else-if="scenario === 'failures' && cluster !== null && cluster.adopted?.manager !== 'plain'"
+      :cluster="cluster"
+      :ring="ring"
+      :down="down"
+      :votes="votes"
+    />
     <footer class="tools row-1">
       <p v-if="scenario !== null" class="hint truncate muted small-text" role="status">{{ hint }}</p>
       <div v-show="scenario === null" class="row-1">

@@ -78,8 +78,8 @@ export interface DraftVotes extends Pick<Outcome, 'expectedVotes' | 'quorum' | '
   readonly quorate: boolean;
   /** The votes that the QDevice can cast: 0 if corosync-qdevice rejects the file. */
   readonly deviceVotes: number;
-  /** The number of running nodes outside this partition. */
-  readonly cutOff: number;
+  /** The ids of the running nodes outside this partition. */
+  readonly cutOff: readonly number[];
 }
 
 /** `failed`: the keys of nodes, links and the QDevice. `broken`: links that are down already, by the places in `ring.nodes`. */
@@ -111,7 +111,7 @@ export function votesWithout(
     isCounted: outcome.isCounted,
     isSplitBrain: outcome.isSplitBrain,
     deviceVotes,
-    cutOff: running.length - (best?.nodeIds.length ?? 0),
+    cutOff: running.flatMap(({ nodeId }) => (best?.nodeIds.includes(nodeId) === true ? [] : nodeId)),
   };
 }
 

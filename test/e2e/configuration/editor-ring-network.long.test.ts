@@ -24,6 +24,12 @@ async function review(name: string): Promise<void> {
 
 before(async () => {
   served = await serveInvented(inventedSnapshot([{ name: 'prod', nodes: 5, off: [4], brokenLink: [2] }]));
+  served.api.forecastFailure = async (_, nodeIds, isQuorate) => ({
+    effects: [
+      { name: `service of ${nodeIds.join()}`, fate: isQuorate ? 'moves' : 'stops', to: isQuorate ? ['pve3'] : [] },
+    ],
+    basis: 'Predicted by the test.',
+  });
   view = await openPage(served.address());
   page = view.page;
   await page.getByRole('navigation').getByRole('link', { name: 'Configuration' }).click();
@@ -72,13 +78,18 @@ test('every control can be reached in a small window, and at 200 % zoom', async 
   }
 });
 
-test('What if starts from the live state', async () => {
+test('What if starts from the live state, and says what would move or stop', async () => {
   await at('draft-what-if').click();
   await at('draft-link-0').click();
   // pve4 is offline, and pve2 has no other link.
   await shows('draft-quorum', /Stays quorate\s*3 of 5/);
+  await shows('draft-effects', 'service of 2 moves to pve3');
+  const before = await boxOf(node('pve1'));
   await node('pve1').click();
   await shows('draft-quorum', /No quorum\s*2 of 5/);
+  await shows('draft-effects', 'service of 1,2 stops');
+  assert.deepEqual(await boxOf(node('pve1')), before);
+  await review('what-if');
 });
 
 test('the network is split by mouse and keyboard', async () => {

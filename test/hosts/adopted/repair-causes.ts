@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { until } from '../../../agent/os/wait.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { waitFor } from '../../broken-states/fault.ts';
 import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
@@ -79,6 +80,8 @@ export function testRepairCauses(open: () => Promise<RepairedCluster>): () => Se
   });
 
   test('a rebuilt node cannot join a second time, and comes back with its identity', () => rebuildNode(session()));
+  test('faults that would show only at the next start are in the status, and are repaired', () =>
+    plantFaults(session()));
   test('an edit on one node is completed on all', () => completeEdit(session()));
   test('each network fault is named, and its command ends it', () => breakNetwork(session()));
   test('a node with a new address rejoins while the others keep running', () => moveNode(session()));
@@ -97,6 +100,21 @@ async function rebuildNode(session: Session): Promise<void> {
   const { checks } = await backend.api.preflightJoin(clusterId, [hostId]);
   assert.match(checks.find(({ state }) => state === 'fail')?.detail ?? '', /still listed as a node/);
   await keepsRunning(session, () => app.repairInPage(['not-a-member']));
+}
+
+async function plantFaults({ app, backend, cluster, last }: Session): Promise<void> {
+  const listFindings = (): string[] =>
+    backend.snapshot().clusters.flatMap(({ findings }) => findings.map(({ id }) => id));
+  for (const [id, cause, hosts, script] of [
+    ['masked', 'service-masked', [last], 'systemctl mask --runtime corosync'],
+    ['key-invalid', 'authkey', cluster.nodes, 'truncate -s 20 /etc/corosync/authkey'],
+  ] as const) {
+    await runOn(hosts, script);
+    assert.ok(await until(() => listFindings().includes(id), 30_000, 250), `no ${id} in ${listFindings().join()}`);
+    await app.repair([cause]);
+    await expectHealthy(cluster);
+    assert.ok(await until(() => !listFindings().includes(id), 30_000, 250), `${id} has remained`);
+  }
 }
 
 async function completeEdit(session: Session): Promise<void> {

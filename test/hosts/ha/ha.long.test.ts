@@ -3,11 +3,14 @@
  * and a virtual machine on a local disk stops and starts with its host.
  */
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
 import type { HaState } from '../../../agent/pacemaker/ha-state.ts';
 import { diskOf, readPulse, vmScript } from '../../../electron/lab/guests/tiny-guests.ts';
-import { installAgentOn } from '../app-on-host.ts';
+import { appOn, installAgentOn } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
 
@@ -96,6 +99,41 @@ describe('services and guests that HA manages on hosts with systemd', { skip: wh
     const place = (await placeOf(hp1, 'service:ticker')) ?? '';
     const { stdout } = await hp1.attempt(`pvecm may-stop ${place}`);
     assert.match(stdout, /^Yes[^]*Pacemaker moves .*service-ticker/);
+  });
+
+  test('the app shows the DC, the fence devices and the service, and its status follows Pacemaker', async (t) => {
+    const settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
+    const app = await appOn(lab, settings);
+    t.after(() => {
+      app.close();
+      rmSync(settings, { recursive: true });
+    });
+    const cluster = () => app.snapshot().clusters[0];
+    const describeCards = (): string[] =>
+      (cluster()?.topology.nodes ?? []).map(({ fencing, resources, role }) =>
+        [fencing?.text, role ?? [], resources.map(({ id }) => id)].flat().join(' '),
+      );
+    const dc = (await hosts[0].run('crmadmin --dc_lookup --quiet')).trim();
+    const place = await placeOf(hosts[0], 'service:ticker');
+    const cards = hosts.map(({ name }) =>
+      [`fence-${name}`, name === dc ? 'DC' : [], name === place ? 'service-ticker' : []].flat().join(' '),
+    );
+    await until(() => describeCards().join() === cards.join(), 60_000, 250);
+    assert.deepEqual(describeCards(), cards);
+
+    const id = cluster()?.id ?? '';
+    const isCurrent = async (): Promise<boolean> => (await app.api.checkUp(id)) && cluster()?.checkup.isOld === false;
+    assert.ok(await until(isCurrent, 60_000, 500));
+    await hosts[0].run('crm_attribute --name maintenance-mode --update true');
+    await until(() => cluster()?.topology.pause !== null, 30_000, 250);
+    const seen = [cluster()?.topology.pause, cluster()?.checkup.isOld];
+    const { findings } = await app.api.checkUp(id);
+    await hosts[0].run('crm_attribute --name maintenance-mode --delete');
+    assert.deepEqual(seen, ['Maintenance mode', true]);
+    assert.deepEqual(
+      findings.flatMap((found) => (/^(ha-|no-fencing)/.test(found.id) ? found.id : [])),
+      ['ha-paused'],
+    );
   });
 
   test('it moves when its host reboots, and when that loses its power', async () => {

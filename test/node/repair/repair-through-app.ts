@@ -9,6 +9,7 @@ import { serveBrowser } from '../../../electron/host/web/server.ts';
 import { fragmentOf } from '../../../renderer/routing/address.ts';
 import { openPage, project, type OpenPage } from '../../e2e/app.ts';
 import { repairByClicks } from '../../e2e/repair/repair-by-clicks.ts';
+import { findContradiction } from './status-agrees.ts';
 
 const POLL_MS = 250;
 const PLAN_MS = 60_000;
@@ -67,6 +68,7 @@ export class RepairThroughApp {
     const isDone = await until(isFound, PLAN_MS, 1000);
     assert.ok(last.plan, String(last.error));
     assert.ok(isDone, `expected the causes ${causes.join()}: ${describePlan(last.plan)}`);
+    assert.equal(await findContradiction(this.#app, this.#clusterId, last.plan), null);
     return last.plan;
   }
 

@@ -20,13 +20,11 @@ function open({ mock }: TestContext) {
     runs: 0,
     kept: 0,
     fails: false,
-    haActivity: '',
   };
   const checkups: Checkups = new Checkups({
     clusters: () => [world.cluster],
     operations: () => [],
     isShown: () => world.isShown,
-    haActivity: () => world.haActivity,
     examine: async () => {
       world.runs += 1;
       if (world.fails) throw new Error('it broke');
@@ -66,7 +64,7 @@ test('it runs by itself, is old after a change of the ring or of a file, and run
 test('it runs again within seconds when Pacemaker has started or stopped a resource', async (context) => {
   const { pass, world } = open(context);
   await pass(60);
-  world.haActivity = 'another checksum';
+  world.cluster = { ...world.cluster, topology: { ...world.cluster.topology, stopped: ['web'] } };
   await pass(5);
   assert.equal(world.runs, 2);
 });

@@ -1,10 +1,12 @@
 /** The assessment of states that once showed wrongly. The answers are edits of those that a real Corosync gave (test/fixtures/adopt). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { protect } from '../../../agent/conf/encryption.ts';
 import { removeNode, setValue } from '../../../agent/conf/index.ts';
 import { finding } from '../../../agent/health/finding.ts';
 import type { Inspection } from '../../../agent/health/observation/inspection.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
+import { isRepairable } from '../../../agent/health/ways-out.ts';
 import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
@@ -50,6 +52,35 @@ test('Healthy needs a DC, and every resource in its requested state', () => {
     assert.equal(isSound, false, headline);
     assert.match(headline, words);
   }
+});
+
+test('a key that is lost or cut on all nodes alike is an error, and so Repair is offered', () => {
+  const digest = `${'a'.repeat(64)}  -\n`;
+  const encrypted = said(setValue(conf, 'totem', 'crypto_hash', 'sha256'));
+  const findKeyFaults = (key: string, text = encrypted) =>
+    assess(all({ ...pacemaker(), conf: text, key: said(key) })).findings.filter(({ id }) => id.startsWith('key'));
+  assert.deepEqual(findKeyFaults(`${digest}bytes 128\n`), []);
+  for (const [key, evidence] of [
+    ['missing\n', /does not exist/],
+    [`${digest}bytes 20\n`, /has 20 bytes, but needs 128/],
+  ] as const) {
+    const [found = assert.fail(key), ...more] = findKeyFaults(key);
+    assert.deepEqual([found.severity, found.nodes, isRepairable(found), more], ['error', NAMES, true, []]);
+    assert.match(found.evidence[0]?.text ?? '', evidence);
+  }
+  assert.deepEqual(findKeyFaults('missing\n', said(protect(conf, 'none'))), []);
+});
+
+test('a masked service that the cluster needs is a warning while it still runs', () => {
+  const findMasked = (unit: string, boot: string) => {
+    const units = said(`Id=${unit}.service\nLoadState=masked\nActiveState=active\nUnitFileState=${boot}\n`);
+    const { findings } = assess(NAMES.map((name) => facts(name, { ...pacemaker(), ...(name === 'db2' && { units }) })));
+    return findings.flatMap(({ id, nodes }) => (id === 'masked' ? nodes : []));
+  };
+  assert.deepEqual(findMasked('corosync', 'masked'), ['db2']);
+  assert.deepEqual(findMasked('pacemaker', 'masked-runtime'), ['db2']);
+  assert.deepEqual(findMasked('corosync-qdevice', 'masked'), []);
+  assert.deepEqual(findMasked('corosync', 'disabled'), []);
 });
 
 test('Corosync without a quorum provider is not quorate, and the repair names that', () => {

@@ -163,7 +163,7 @@ test('HA of Proxmox VE without a watchdog, or with a token timeout that outlasts
 test('Pacemaker without fencing, with a device that does not run, and with a node that no device names', () => {
   const cib = recorded('pacemaker/mixed-cib.xml');
   const monitor = recorded('pacemaker/mixed-monitor.xml');
-  const withCib = (text: string): Checkup => checked(() => ({ pacemaker: `${text}\f${monitor}` }));
+  const withCib = (text: string): Checkup => checked(() => ({ running: 'corosync\npacemakerd\n', cib: text, monitor }));
   assert.match(foundIn(withCib(cib), 'no-fencing', 'error'), /stonith-enabled is false/);
   const enabled = cib.replace('name="stonith-enabled" value="false"', 'name="stonith-enabled" value="true"');
   assert.match(foundIn(withCib(enabled), 'no-fencing', 'warning'), /The fence device f1 is not working/);

@@ -113,7 +113,7 @@ test('versions and interface names that differ between the nodes are noted', () 
     'info mixed-distribution': (isOdd, id) => ({ system: `db${id}\n`, os: `Debian GNU/Linux ${isOdd ? 12 : 13}` }),
     'info nic-names': (isOdd, id) => ({
       addresses: `2: ${isOdd ? 'eno1' : 'vmbr0'}    inet 10.243.114.${id}/24 scope global`,
-      pacemaker: `${answersOf({})['cib'] as string}\f<pacemaker-result/>`,
+      monitor: '<pacemaker-result/>',
     }),
   };
   for (const [id, answer] of Object.entries(cases))

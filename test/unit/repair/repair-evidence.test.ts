@@ -80,12 +80,11 @@ test('the HA resources of Proxmox VE are read with their nodes', () => {
   const file = (path: string, content: string): string => `text ${path} ${Buffer.from(content).toString('base64')}\n`;
   const status = JSON.stringify({ service_status: { 'vm:100': { node: 'n2', state: 'started' } } });
   const output = `counter 940\n${file('ha/resources.cfg', 'vm: 100\n\tstate started\n\nct: 101\n\tstate disabled\n')}${file('ha/manager_status', status)}`;
-  assert.deepEqual(readPveStore(`${output}\nwatchdog armed`)?.ha, {
+  assert.deepEqual(readPveStore(output, true)?.ha, {
     resources: [{ id: 'vm:100', nodes: ['n2'] }],
     hasFencing: true,
     isWatchdogArmed: true,
   });
-  assert.equal(readPveStore(`${output}\nwatchdog closed`)?.ha.isWatchdogArmed, false);
 });
 
 test('the simulated shell of the demo answers the questions, and runs the steps that replace files', async () => {

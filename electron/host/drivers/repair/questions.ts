@@ -1,6 +1,6 @@
 /** The commands that collect the evidence for a repair. They change nothing, and need neither Corosync nor /etc/pve. Pure. */
 import { HIDDEN_KEY, HIDE_KEY_SED } from '../../../../agent/conf/inline-key.ts';
-import { WATCHDOG_SHELL } from '../../../../agent/health/readers/proxmox-ha.ts';
+import { formatLookups } from '../../../../agent/health/readers/machine-questions.ts';
 import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/health/readers/sections.ts';
 import { pickQuestions } from '../../../../agent/inspect/observation/questions.ts';
 import { READ_CIB } from '../../../../agent/pacemaker/read-cib.ts';
@@ -28,7 +28,6 @@ else
     SELECT tree.inode, path || '/' || name FROM tree JOIN paths ON parent = paths.inode WHERE tree.inode != 0)
     SELECT writefile(path, coalesce(data, ''), 33152, mtime) FROM tree JOIN paths USING (inode) WHERE type = 8 AND inode != 0" >/dev/null || exit 1
 fi
-${WATCHDOG_SHELL}
 [ "$state" != T ] || mkdir -p files
 cd files 2>/dev/null || cd /etc/pve || exit 1
 find . -type f ! -path './.*' -printf 'time %T@ %p\\n' -exec sha256sum {} + 2>/dev/null
@@ -96,12 +95,7 @@ const PROBE = `limited() { shift; timeout 3 "$@"; }\n${PROBE_TCP_SHELL}`;
 /** These depend on what the files of all nodes say. */
 export const listLookupQuestions = ({ keyFile, names, qnetd, silentAddresses }: Lookups): Question[] => [
   { name: 'key-file', command: ifExists(keyFile, `stat -L -c '%s %Y' "$file" && sha256sum < "$file"`) },
-  {
-    name: 'names',
-    command: `for name in ${quoteAll(names)}; do
-  echo "$name $(timeout 5 getent ahosts "$name" | head -n 1)" &
-done; wait`,
-  },
+  { name: 'names', command: formatLookups(names) },
   {
     // A refused connection also comes from a running host.
     name: 'responding',

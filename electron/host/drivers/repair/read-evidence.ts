@@ -1,6 +1,6 @@
 /** Turns a host's answers into the evidence for a repair. An answer that did not come is a gap, never a "no". Pure. */
 import { hash } from 'node:crypto';
-import { readAddresses } from '../../../../agent/health/readers/machine-questions.ts';
+import { readAddresses, readLookups } from '../../../../agent/health/readers/machine-questions.ts';
 import { runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
 import { NO_FILE, textOf, type Answers } from '../../../../agent/health/readers/sections.ts';
 import { UNITS } from '../../../../agent/repair/commands.ts';
@@ -205,7 +205,7 @@ export function readEvidence(
   const hostname = report?.hostname ?? facts.hostname;
   const cmap = new Map(Object.entries(valueOf(runningConf) ?? {}));
   const state = report === null ? readState(facts, answers, cmap) : readAgentState(report, facts, answers, cmap);
-  const pve = readPveStore(textOf(answers, 'store') ?? '');
+  const pve = readPveStore(textOf(answers, 'store') ?? '', valueOf(proxmoxHa)?.isWatchdogArmed !== false);
   const data = pve ?? readCib(textOf(answers, 'whole-cib') ?? '', valueOf(pacemaker));
   const hide = (text: string | null): string | null => (text === null ? null : hideInlineKey(text));
   const check = answers.get('check');
@@ -230,10 +230,9 @@ export function readEvidence(
         : null,
     corosyncPackage: facts.versions.packages.get('corosync') ?? null,
     resolved: new Map(
-      linesOf(outputOf(answers, 'names')).flatMap((line) => {
-        const [name = '', address = ''] = line.split(/\s+/);
-        return address === '' ? [] : [[name, address] as const];
-      }),
+      [...readLookups(outputOf(answers, 'names'))].flatMap(([name, [first]]) =>
+        first ? [[name, first] as const] : [],
+      ),
     ),
     hostsFile: textOf(answers, 'hosts') ?? '',
     key: readKey(answers, facts),

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
 import type { PacemakerStatus } from '../../../../agent/health/observation/observation.ts';
-import { readManager, readWatchdog } from '../../../../agent/health/readers/proxmox-ha.ts';
+import { readManager } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { isTrue } from '../../../../agent/conf/watchdogs/pacemaker-values.ts';
 import { configurationIn, fencingOption } from '../../../../agent/pacemaker/configuration.ts';
 import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/pacemaker/xml.ts';
@@ -15,6 +15,7 @@ interface ReadStore {
 
 export function readPveStore(
   output: string,
+  isWatchdogArmed: boolean,
 ): (ReadStore & { readonly sharedConf: string | null; readonly isLocalMode: boolean }) | null {
   const counter = /^counter (\d+)$/m.exec(output)?.[1];
   if (counter === undefined) return null;
@@ -37,7 +38,7 @@ export function readPveStore(
   });
   return {
     store: { generation: 0, counter: Number(counter), entries: new Map(entries) },
-    ha: { resources, hasFencing: true, isWatchdogArmed: readWatchdog(output) !== false },
+    ha: { resources, hasFencing: true, isWatchdogArmed },
     sharedConf: texts.get('corosync.conf') ?? null,
     isLocalMode: /^local-mode$/m.test(output),
   };

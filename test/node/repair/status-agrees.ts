@@ -1,0 +1,28 @@
+/** Checks that the status of a cluster and the plan of its repair do not contradict each other. */
+import { isRepairable } from '../../../agent/health/ways-out.ts';
+import { until } from '../../../agent/os/wait.ts';
+import type { ReviewedRepair } from '../../../electron/host/api.ts';
+import type { HostApp } from '../../../electron/host/app.ts';
+
+/** A failed redundant link is polled, and the health check runs after it. */
+const CATCH_UP_MS = 30_000;
+
+function compare(app: HostApp, clusterId: string, { blockers, causes }: ReviewedRepair): string | null {
+  const { findings = [], health } = app.snapshot().clusters.find(({ id }) => id === clusterId) ?? {};
+  const [cause] = causes;
+  if (cause !== undefined) return health?.level === 'good' ? `Healthy, but the repair says: ${cause.title}` : null;
+  const error = findings.find((found) => found.severity === 'error' && isRepairable(found));
+  return error === undefined || blockers.length > 0 ? null : `Nothing to repair, but: ${error.message}`;
+}
+
+/** Returns a contradiction that lasts through a health check and further plans, or null. */
+export async function findContradiction(app: HostApp, clusterId: string, plan: ReviewedRepair): Promise<string | null> {
+  let found = compare(app, clusterId, plan);
+  const hasEnded = async (): Promise<boolean> => {
+    await app.api.checkUp(clusterId);
+    found = compare(app, clusterId, await app.api.planRepair(clusterId, {}));
+    return found === null;
+  };
+  if (found !== null) await until(hasEnded, CATCH_UP_MS, 2000);
+  return found;
+}
