@@ -27,6 +27,7 @@ import EditorPanes from './EditorPanes.vue';
 import FormPane from './form/FormPane.vue';
 import DiagramTools from './picture/DiagramTools.vue';
 import { partsAt, type RingPart } from './picture/draft-ring.ts';
+import DraftEffects from './picture/DraftEffects.vue';
 import HostDropZone from './picture/HostDropZone.vue';
 import { findLinkFaults } from './picture/live-links.ts';
 import RingPicture from './picture/RingPicture.vue';
@@ -322,6 +323,14 @@ function press(event: KeyboardEvent): void {
       </RingPicture>
     </template>
     <template #consequences>
+      <div
+        v-if="picture?.failure && cluster !== null && cluster.adopted?.manager !== 'plain'"
+        class="column wide leading stack-1"
+        data-testid="draft-effects"
+      >
+        <h2>What stops or moves</h2>
+        <DraftEffects v-bind="picture.failure" :cluster="cluster" :ring="ring" />
+      </div>
       <div class="column stack-1">
         <h2>
           Consequences

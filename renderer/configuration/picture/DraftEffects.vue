@@ -24,28 +24,7 @@ const hasEffects = computed(() => failed.value.length + votes.cutOff.length > 0 
 </script>
 
 <template>
-  <section class="effects small-text" tabindex="0" aria-label="Effects of the failure" data-testid="draft-effects">
-    <p v-if="hasOtherNodes" class="muted">
-      Cannot predict what would stop or move, because the draft has other nodes than the running cluster.
-    </p>
-    <FailureEffects
-      v-else-if="hasEffects"
-      :cluster="cluster"
-      :failed="failed"
-      :cut-off="votes.cutOff"
-      :is-quorate="votes.quorate"
-    />
-    <p v-else class="muted">Resources and guests that would stop or move are listed here.</p>
-  </section>
+  <p v-if="!hasEffects" class="muted">Nothing, because no further node is lost.</p>
+  <p v-else-if="hasOtherNodes" class="muted">This cannot be predicted, because the draft adds or removes nodes.</p>
+  <FailureEffects v-else :cluster="cluster" :failed="failed" :cut-off="votes.cutOff" :is-quorate="votes.quorate" />
 </template>
-
-<style scoped>
-/* A fixed height, so that the nodes do not move under the pointer. */
-.effects {
-  flex: none;
-  height: 76px;
-  padding: var(--gap-2) 20px;
-  border-top: 1px solid var(--line);
-  overflow-y: auto;
-}
-</style>

@@ -11,7 +11,6 @@ import ClusterDiagram from '../../ring/ClusterDiagram.vue';
 import { measureTotal } from '../../ring/card-styles.ts';
 import DiagramHeader from './DiagramHeader.vue';
 import type { DraftRing, RingPart } from './draft-ring.ts';
-import DraftEffects from './DraftEffects.vue';
 import LinkList from '../../ring/LinkList.vue';
 import type { LinkFaults } from './live-links.ts';
 import NetworkSplit from './NetworkSplit.vue';
@@ -126,7 +125,8 @@ function setVotes(key: string, wanted: number): void {
 
 /** Focuses the highlighted part, or else the first node. */
 const focus = (): void => (findButton(props.lit[0] ?? '') ?? findButton(props.ring.nodes[0]?.key ?? 'quorum'))?.focus();
-defineExpose({ focus });
+const failure = computed(() => (scenario.value === 'failures' ? { down: down.value, votes: votes.value } : null));
+defineExpose({ focus, failure });
 
 // test/bench/editor.ts measures the time from a key to this mark. The browser would keep every mark forever.
 watch(
@@ -196,13 +196,6 @@ watch(
       @hover="(key) => (hovered = key)"
     />
     <slot v-if="scenario === null" name="hosts" />
-    <DraftEffects
-      v-else-if="scenario === 'failures' && cluster !== null && cluster.adopted?.manager !== 'plain'"
-      :cluster="cluster"
-      :ring="ring"
-      :down="down"
-      :votes="votes"
-    />
     <footer class="tools row-1">
       <p v-if="scenario !== null" class="hint truncate muted small-text" role="status">{{ hint }}</p>
       <div v-show="scenario === null" class="row-1">
