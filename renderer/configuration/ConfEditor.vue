@@ -81,6 +81,8 @@ const toasts = useToasts();
 const editor = useTemplateRef('editor');
 const form = useTemplateRef('form');
 const picture = useTemplateRef('picture');
+// The browser would keep the rows below in place, and so insert the effects out of sight.
+watch(useTemplateRef('effects'), (effects) => effects?.parentElement?.scrollTo({ top: 0 }), { flush: 'post' });
 
 const problems = computed(() => review.problems);
 const { undrawable, ring, consequences, timeline, advice, hasWeaknesses, differences } = useDraftAnalysis({
@@ -325,6 +327,7 @@ function press(event: KeyboardEvent): void {
     <template #consequences>
       <div
         v-if="picture?.failure && cluster !== null && cluster.adopted?.manager !== 'plain'"
+        ref="effects"
         class="column wide leading stack-1"
         data-testid="draft-effects"
       >

@@ -38,7 +38,7 @@ const summary = computed((): { verdict: keyof typeof ICONS; words: string } | nu
   if (checkup.value === null) return null;
   const { verdict } = checkup.value;
   if (verdict === 'healthy' || verdict === 'incomplete') return { verdict, words: verdictWords(checkup.value) };
-  if (added.value.length === 0) return { verdict: 'incomplete', words: 'Only the findings shown' };
+  if (added.value.length === 0) return { verdict: 'incomplete', words: 'No other findings' };
   const hasError = added.value.some(({ severity }) => severity === 'error');
   return { verdict: hasError ? 'error' : 'warning', words: verdictWords({ findings: added.value }) };
 });

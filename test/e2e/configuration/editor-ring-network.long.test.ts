@@ -89,6 +89,8 @@ test('What if starts from the live state, and says what would move or stop', asy
   await shows('draft-quorum', /No quorum\s*2 of 5/);
   await shows('draft-effects', 'service of 1,2 stops');
   assert.deepEqual(await boxOf(node('pve1')), before);
+  const pane = await boxOf(page.getByRole('region', { name: 'Consequences' }));
+  assert.ok((await boxOf(at('draft-effects'))).y >= pane.y, 'the effects are scrolled out of sight');
   await review('what-if');
 });
 

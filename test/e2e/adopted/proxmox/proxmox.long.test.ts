@@ -111,7 +111,7 @@ test('a stranded node has a button that opens the repair', { timeout: 60_000 }, 
 
 test('the check-up has run by itself, and a second one shows its evidence, commands and gaps', async () => {
   const { page } = view;
-  await page.getByTestId('checkup-verdict').getByText('Only the findings shown').waitFor();
+  await page.getByTestId('checkup-verdict').getByText('No other findings').waitFor();
   hasMoreFaults = true;
   await page.getByRole('button', { name: 'Check again' }).click();
   await page.getByTestId('checkup').getByText(clock.message).waitFor();
