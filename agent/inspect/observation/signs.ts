@@ -161,12 +161,15 @@ function isUseless({ name, needs }: ObservationQuestion, last: Inspection, chang
   return needs !== undefined && last.manager !== 'proxmox';
 }
 
-/** Neither a reload nor the vote of a QDevice gives a sign. */
+/** A reload, the vote of a QDevice and `systemctl reset-failed` give no sign. */
 function isAwaited(
   { name }: Question,
   contact: Contact,
-  { cmap, conf, observation: { guests, standby }, running, status }: Inspection,
+  { cmap, conf, observation: { guests, standby, units }, running, status }: Inspection,
+  isThorough: boolean,
 ): boolean {
+  const hasFailedUnit = Object.values(valueOf(units) ?? {}).some(({ state }) => state === 'failed');
+  if (name === 'units') return hasFailedUnit && (isThorough || isOlder(contact, name, 60));
   // A guest runs twice only if two readings overlap in time, so a new list is soon confirmed.
   if (name === 'guests')
     return guests.state === 'known' && guests.value.running.length > 0 && guests.atMs - guests.sinceMs < 10_000;
@@ -191,7 +194,9 @@ export function listDueQuestions(contact: Contact, changes: ReadonlySet<Change>,
     const hasFailed = answers.get(name)?.kind === 'late' || answers.get(name)?.kind === 'cut';
     const isChanged = after.some((change) => (isExpensive ? changes : assumed).has(change));
     return (
-      isChanged || isOlder(contact, name, hasFailed ? SIGNS_EVERY_S : everyS) || isAwaited(question, contact, last)
+      isChanged ||
+      isOlder(contact, name, hasFailed ? SIGNS_EVERY_S : everyS) ||
+      isAwaited(question, contact, last, isThorough)
     );
   });
 }

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
+import { valueOf } from '../../../agent/health/observation/observation.ts';
 import { NO_FILE } from '../../../agent/health/readers/sections.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { HostWatcher } from '../../../electron/host/inspect/host-watcher.ts';
@@ -87,6 +88,23 @@ test('HA that was armed again is seen with the next sign of /etc/pve', async (t)
   Object.assign(host.answers, status('{}'));
   t.mock.timers.tick(6000);
   assert.equal((await watcher.poll()).ha?.manager?.disarm, null);
+});
+
+test('a failed service that was reset gives no sign, and is seen by a procedure at once and by a poll within a minute', async (t) => {
+  const units = (state: string): string => `Id=corosync-qdevice.service\nLoadState=loaded\nActiveState=${state}\n`;
+  t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
+  for (const [contact, afterMs] of [
+    ['inspect', 0],
+    ['poll', 60_000],
+  ] as const) {
+    const { host, watcher } = watchedHost({ ...member(), units: units('failed') });
+    t.after(() => watcher.close());
+    for (const _ of [1, 2, 3]) await watcher.poll();
+    Object.assign(host.answers, { units: units('inactive') });
+    t.mock.timers.tick(afterMs);
+    const { observation } = await watcher[contact]();
+    assert.equal(valueOf(observation.units)?.['corosync-qdevice']?.state, 'inactive', contact);
+  }
 });
 
 test('a notification of Corosync reads the membership without a poll', async (t) => {
