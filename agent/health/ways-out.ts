@@ -18,6 +18,7 @@ const WAYS_OUT = {
   'not-a-member': 'repair',
   'pacemaker-stopped': 'repair',
   'qdevice-leftover': 'repair',
+  'repair-cause': 'repair',
   'restart-risk': 'repair',
   'split-brain': 'repair',
   stale: 'repair',

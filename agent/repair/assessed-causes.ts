@@ -1,8 +1,9 @@
-/** Puts the findings of the assessment among the causes of a plan, with the commands for those that the repair has no steps for. */
+/** Keeps the causes of a plan and the findings of the assessment in agreement, and has the commands for findings without steps. */
+import { listed } from '../conf/named-node.ts';
 import { USE_REPAIR } from '../conf/repair-advice.ts';
-import type { Finding } from '../health/finding.ts';
+import { finding as createFinding, type Finding } from '../health/finding.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
-import type { IdWithCommands } from '../health/ways-out.ts';
+import { isRepairable, type IdWithCommands } from '../health/ways-out.ts';
 import { quote } from '../shell-word.ts';
 import { UNITS } from './commands.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
@@ -160,4 +161,18 @@ export function withAssessedCauses(
   });
   const hasRootCause = findings.some(({ id }) => id === 'no-quorum-provider' || id === 'forked-nodelist');
   return { ...plan, causes: [...causes, ...plan.causes.filter(({ kind }) => kind !== 'unknown' || !hasRootCause)] };
+}
+
+/** Returns the causes as findings, if the status would otherwise say that the cluster works and needs no repair. */
+export function listUnassessedCauses(
+  { causes }: Pick<RepairPlan, 'causes'>,
+  isSound: boolean,
+  findings: readonly Finding[],
+): Finding[] {
+  if (!isSound || findings.some(isRepairable)) return [];
+  return causes.flatMap(({ details, kind, nodes, title }) => {
+    const evidence = details.map((text) => ({ node: listed(nodes), text }));
+    const found = createFinding('repair-cause', 'warning', `${title}.`, { nodes, evidence, remedy: USE_REPAIR });
+    return kind === 'finding' ? [] : found;
+  });
 }

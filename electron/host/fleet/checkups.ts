@@ -1,7 +1,8 @@
 /** Keeps the last check-up of each cluster, and makes a new one after each change of the cluster. All times are milliseconds. */
 import { withFindings } from '../../../agent/health/checkup/checkup.ts';
+import type { Unchecked } from '../../../agent/health/checkup/facts.ts';
 import { haFindings } from '../../../agent/health/checkup/ha-rules.ts';
-import { worstFirst } from '../../../agent/health/finding.ts';
+import { worstFirst, type Finding } from '../../../agent/health/finding.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { CheckupState, ClusterCheckup, ClusterState, HaView, OperationView } from '../api.ts';
 import { changesNodes } from '../operations.ts';
@@ -33,6 +34,9 @@ export interface CheckupPorts {
   changed(): void;
 }
 
+/** Gets the findings of a health check, and resolves to further ones. */
+type Check = (known: readonly Finding[]) => Promise<readonly Finding[]>;
+
 interface Entry {
   last: ClusterCheckup | null;
   error: string | null;
@@ -46,6 +50,7 @@ interface Entry {
   repeatAtMs: number;
   /** The number of check-ups in a row that found a fault in the same state. */
   faults: number;
+  diagnose?: Check;
 }
 
 /** Changes when Pacemaker starts or stops a resource, or one fails. The guests of Proxmox VE come and go too often for that. */
@@ -89,6 +94,18 @@ export class Checkups {
     const entry = this.#entryOf(clusterId);
     await entry.running?.catch(() => null);
     return entry.running ?? this.#start(this.#cluster(clusterId), entry, true);
+  }
+
+  /** Starts a health check with the diagnosis of the repair. That is expensive, so it is repeated only while it finds something. */
+  addDiagnosis(clusterId: string, diagnose: Check): void {
+    const entry = this.#entryOf(clusterId);
+    if (entry.diagnose !== undefined) return;
+    entry.diagnose = async (known) => {
+      const found = await diagnose(known);
+      if (found.length === 0) delete entry.diagnose;
+      return found;
+    };
+    this.run(clusterId).catch(() => undefined);
   }
 
   close(): void {
@@ -203,13 +220,21 @@ export class Checkups {
     const { facts, name } = this.#cluster(clusterId);
     // A /etc/pve that hangs or has no quorum would hold the question up, and HA does nothing then.
     if (!facts.quorum.quorate || checkup.findings.some(({ id }) => id === 'tree-hangs')) return checkup;
-    try {
+    const checkHa: Check = async (known) => {
       const ha = await this.#ports.haState(clusterId);
-      const found = ha === null ? [] : haFindings(ha, facts, checkup.findings);
-      return { ...withFindings(checkup, found), news: worstFirst([...checkup.news, ...found]) };
-    } catch (error) {
-      const unchecked = { check: 'the HA state', node: name, reason: messageOf(error) };
-      return { ...checkup, unchecked: [...checkup.unchecked, unchecked] };
-    }
+      return ha === null ? [] : haFindings(ha, facts, known);
+    };
+    const withHa = await addCheck(checkup, checkHa, { check: 'the HA state', node: name });
+    const { diagnose } = this.#entryOf(clusterId);
+    return diagnose ? addCheck(withHa, diagnose, { check: 'the causes that Repair found', node: name }) : withHa;
+  }
+}
+
+async function addCheck(checkup: ClusterCheckup, check: Check, subject: Omit<Unchecked, 'reason'>) {
+  try {
+    const found = await check(checkup.findings);
+    return { ...withFindings(checkup, found), news: worstFirst([...checkup.news, ...found]) };
+  } catch (error) {
+    return { ...checkup, unchecked: [...checkup.unchecked, { ...subject, reason: messageOf(error) }] };
   }
 }

@@ -5,7 +5,7 @@ import { until } from '../../../agent/os/wait.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
 import { PASSWORD, PcsCluster } from '../pcs-cluster.ts';
-import { replaceQnetdCa, testRepairCauses } from './repair-causes.ts';
+import { NODE_CERTIFICATES, replaceQnetdCa, testRepairCauses } from './repair-causes.ts';
 
 const wipe = (host: Host): Promise<string> =>
   host.runOnConsole(`systemctl stop pacemaker corosync-qdevice corosync
@@ -28,6 +28,21 @@ describe('causes from public reports on pcs', { skip: whyNoHosts() }, () => {
     for (const host of [first, last])
       await host.run(`pcs status pcsd && pcs host auth hp2 -u hacluster -p ${PASSWORD}`);
     assert.deepEqual(pcs.power.fenced, []);
+  });
+
+  test('a cause that only the repair can see is in the status until it is repaired', async () => {
+    const { app, backend, last } = session();
+    const cluster = () => backend.snapshot().clusters.find(({ name }) => name === 'web') ?? assert.fail();
+    const findCause = () => cluster().checkup.last?.news.find(({ id }) => id === 'repair-cause')?.message;
+    assert.ok(await until(() => cluster().health.isSound, 90_000, 250), cluster().health.headline);
+    await last.runOnConsole(`mkdir -p ${NODE_CERTIFICATES} && certutil -N -d ${NODE_CERTIFICATES} --empty-password &&
+SYSTEMCTL_SKIP_SYSV=1 systemctl enable corosync-qdevice`);
+    const plan = await app.plan(['qdevice']);
+    await until(() => findCause() !== undefined, 60_000, 250);
+    assert.match(findCause() ?? '', /^The QDevice is only half removed on .*hp3\.$/);
+    await app.run(plan);
+    await backend.api.checkUp(cluster().id);
+    assert.equal(findCause(), undefined);
   });
 
   test('the QDevice server has a new CA, and then one node loses its certificates', async () => {

@@ -36,7 +36,7 @@ export interface Session {
 }
 
 const CONF = '/etc/corosync/corosync.conf';
-const NODE_CERTIFICATES = '/etc/corosync/qdevice/net/nssdb';
+export const NODE_CERTIFICATES = '/etc/corosync/qdevice/net/nssdb';
 const LINKS_UP = '! corosync-cfgtool -s | grep -q disconnected';
 
 const runOn = (hosts: readonly Host[], script: string): Promise<string[]> =>
