@@ -10,7 +10,7 @@ import IconButton from '../ui/IconButton.vue';
 import Name from '../ui/Name.vue';
 import type { BrokenPair } from '../words/member-links.ts';
 import { count } from '../words/time.ts';
-import FailureEffects from './FailureEffects.vue';
+import FailureEffects from '../may-stop/FailureEffects.vue';
 import { NO_FAILURE, outcomeOf, QDEVICE_KEY, survivals } from './outcome.ts';
 import { failLink, toggleFailed, togglePart, whatIf } from './what-if.ts';
 

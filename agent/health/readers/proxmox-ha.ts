@@ -9,7 +9,7 @@ export const WATCHDOG_SHELL =
   "if [ -d /run/watchdog-mux.active ]; then echo 'watchdog armed'; else echo 'watchdog closed'; fi";
 
 /** Null when the node has not answered. */
-export function readWatchdog(printed: string): boolean | null {
+function readWatchdog(printed: string): boolean | null {
   const state = /^watchdog (armed|closed)$/m.exec(printed)?.[1];
   return state === undefined ? null : state === 'armed';
 }

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import FailureEffects from '../../topology/FailureEffects.vue';
+import FailureEffects from '../../may-stop/FailureEffects.vue';
 import type { DraftRing } from './draft-ring.ts';
 import type { DraftVotes } from './what-if.ts';
 

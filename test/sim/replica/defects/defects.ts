@@ -17,8 +17,8 @@ export const defects: readonly ReplicaDefect[] = [
   {
     name: 'a half that the engine counts as quorate needs a majority of all votes to write',
     file: 'agent/quorum/tree-votes.ts',
-    find: 'Math.min(here, Math.floor(expected / 2) + 1)',
-    replace: 'Math.floor(expected / 2) + 1',
+    find: 'Math.min(here, majorityOf(expected))',
+    replace: 'majorityOf(expected)',
     caughtBy: 'quorate-writes',
     nodes: 2,
     rules: true,
@@ -26,7 +26,7 @@ export const defects: readonly ReplicaDefect[] = [
   {
     name: 'one disk of a half is enough',
     file: 'agent/quorum/tree-votes.ts',
-    find: 'Math.min(here, Math.floor(expected / 2) + 1)',
+    find: 'Math.min(here, majorityOf(expected))',
     replace: '1',
     caughtBy: 'stored-by-majority',
     nodes: 4,
