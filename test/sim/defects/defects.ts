@@ -182,8 +182,8 @@ export const defects: readonly Defect[] = [
   {
     name: 'half of the votes is a majority',
     file: 'agent/quorum/quorum.ts',
-    find: 'rules.lowersExpected ? complete : members) * 2 > full',
-    replace: 'rules.lowersExpected ? complete : members) * 2 >= full',
+    find: 'isMajority(votesOf(rules, rules.lowersExpected ? complete : members), full)',
+    replace: 'votesOf(rules, rules.lowersExpected ? complete : members) * 2 >= full',
     caughtBy: 'quorum-unique',
     nodes: 2,
   },

@@ -159,7 +159,7 @@ test('what if: nodes, links and the witness fail together', () => {
       { dialect: 'corosync3', hasTree: false },
       failed,
     );
-    return `${totalVotes} ${quorate} ${cutOff}`;
+    return `${totalVotes} ${quorate} ${cutOff.length}`;
   };
   assert.equal(after(THREE, 'node 0', 'link 1'), '2 true 0');
   assert.equal(after(THREE, 'node 0', 'node 2'), '1 false 0');
