@@ -46,10 +46,10 @@ function findPacemakerFencing(
     const targets = cib.fenceDevices?.find((device) => device.id === id)?.targets ?? [];
     return targets.length === 0 || targets.includes(name) ? { id, isListed: targets.length > 0 } : [];
   });
-  const sbd = host?.isLive === true ? host.observation.sbd.state : 'unreadable';
-  const names = [...devices.map(({ id }) => id), ...(sbd === 'known' ? ['sbd'] : [])];
+  const sbd = host?.isLive === true ? host.observation.sbd : undefined;
+  const names = [...devices.map(({ id }) => id), ...(valueOf(sbd)?.runs === true ? ['sbd'] : [])];
   if (names.length === 0)
-    return sbd === 'absent'
+    return sbd !== undefined && sbd.state !== 'unreadable'
       ? {
           text: 'No fence device',
           detail: 'No enabled fence device lists this node, and it does not run sbd.',

@@ -97,6 +97,8 @@ export function readExamination(
     note('large packets', `pings to ${unanswered.join(', ')} returned no result`);
   const pacemaker = summarizeFencing(observation);
   if (facts.running.pacemaker && pacemaker === null) note('fencing', 'Pacemaker is not responding');
+  else if (usesCorosync && facts.isRunningUnknown && pacemaker === null && facts.manager !== 'proxmox')
+    note('fencing', 'it is not known whether Pacemaker is running');
   let failedReplication: Examination['failedReplication'] = [];
   try {
     failedReplication = readReplication(text('proxmox-replication'));

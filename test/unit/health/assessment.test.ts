@@ -71,6 +71,16 @@ test('a key that is lost or cut on all nodes alike is an error, and so Repair is
   assert.deepEqual(findKeyFaults('missing\n', said(protect(conf, 'none'))), []);
 });
 
+test('a card says that sbd fences its node only while sbd is running', () => {
+  const cib = said('<cib><configuration><crm_config/><nodes/><resources/></configuration><status/></cib>');
+  const findFencing = (sbd: Answer) => assess(all({ ...pacemaker(), cib, sbd })).topology.nodes[0]?.fencing?.text;
+  assert.deepEqual([said('sbd-runs\nsbd-file\n'), said('sbd-file\n'), { kind: 'late' } as const].map(findFencing), [
+    'sbd',
+    'No fence device',
+    undefined,
+  ]);
+});
+
 test('a masked service that the cluster needs is a warning while it still runs', () => {
   const findMasked = (unit: string, boot: string) => {
     const units = said(`Id=${unit}.service\nLoadState=masked\nActiveState=active\nUnitFileState=${boot}\n`);

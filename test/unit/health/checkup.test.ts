@@ -178,6 +178,11 @@ test('Pacemaker without fencing, with a device that does not run, and with a nod
   assert.match(foundIn(withCib(enabled.replace(device, templated)), 'no-fencing', 'error'), /cannot fence \w+/);
 });
 
+test('fencing counts as not checked when the process list is missing', () => {
+  const lacksFencing = ({ unchecked }: Checkup): boolean => unchecked.some(({ check }) => check === 'fencing');
+  assert.deepEqual([checked(), checked(() => ({ running: { kind: 'late' } }))].map(lacksFencing), [false, true]);
+});
+
 test('a pause is a warning for a day, retransmits while they last, and a disk before it is full', () => {
   const paused = (agoMs: number): Checkup =>
     checked(() => ({
