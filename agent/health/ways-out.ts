@@ -44,7 +44,7 @@ export type IdWithCommands = { [Key in Id]: (typeof WAYS_OUT)[Key] extends 'comm
 
 export const findWayOut = (id: string): (typeof WAYS_OUT)[Id] | undefined => new Map(Object.entries(WAYS_OUT)).get(id);
 
-/** The health check reports these as errors only for the names that corosync.conf uses as addresses. */
+/** Name resolution findings. Repair is offered only when they are errors, which means that corosync.conf uses the name as an address. */
 const NAME_FAULTS = new Set(['unresolvable', 'local-address-loopback', 'name-differs']);
 
 /** Maintenance mode and a disarmed HA may be on purpose, so only errors lead to the commands. Two have their own buttons. */

@@ -163,7 +163,7 @@ export function withAssessedCauses(
   return { ...plan, causes: [...causes, ...plan.causes.filter(({ kind }) => kind !== 'unknown' || !hasRootCause)] };
 }
 
-/** Returns the causes as findings, if the status would otherwise say that the cluster works and needs no repair. */
+/** Converts a plan's causes to warnings when the cluster status shows no fault, so that the status cannot say Healthy beside them. */
 export function listUnassessedCauses(
   { causes }: Pick<RepairPlan, 'causes'>,
   isSound: boolean,

@@ -81,7 +81,7 @@ const toasts = useToasts();
 const editor = useTemplateRef('editor');
 const form = useTemplateRef('form');
 const picture = useTemplateRef('picture');
-// The browser would keep the rows below in place, and so insert the effects out of sight.
+// Scroll to the What if effects when they appear. Otherwise the browser's scroll anchoring leaves them above the visible rows.
 watch(useTemplateRef('effects'), (effects) => effects?.parentElement?.scrollTo({ top: 0 }), { flush: 'post' });
 
 const problems = computed(() => review.problems);

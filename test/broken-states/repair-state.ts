@@ -18,7 +18,7 @@ export const REPAIR_RESULTS = ['repaired', 'manual', 'unknown', 'harmed'] as con
 export interface RepairReport {
   readonly result: (typeof REPAIR_RESULTS)[number];
   readonly details: readonly string[];
-  /** Between the status and the first plan. */
+  /** How the cluster status and the first repair plan contradict each other; null if they agree. */
   readonly contradiction: string | null;
 }
 

@@ -53,7 +53,10 @@ const frozenGuests: Rule<Facts> = (facts) => {
   });
 };
 
-/** Our agent stops, holds and migrates guests beside Pacemaker. Its HA is evaluated by the health check, which waits for that to end. */
+/**
+ * During a backup or migration our agent makes a guest unmanaged, which these rules would report as a fault. So on its clusters the health
+ * check evaluates HA instead, once no operation is running.
+ */
 const hasOnlyAgents = (facts: Facts): boolean => inspected(facts).length === 0;
 
 const listDoubleStarts = (facts: Facts) =>

@@ -13,7 +13,7 @@ export interface KeyHolder {
   readonly observation: Pick<Observation, 'keyBytes'>;
 }
 
-/** A key that is lost on all nodes alike is no difference, and shows only at the next start. */
+/** Also checks each key by itself: if it is missing on every node, no keys differ, but Corosync will fail at its next start. */
 export function checkKeys(nodes: readonly KeyHolder[]): Finding[] {
   const differing = findDifferingKeys(nodes);
   const evidence = nodes.flatMap(({ conf, keyDigest, name: node, observation }) => {

@@ -32,7 +32,7 @@ function readDelays({ options }: Pick<FenceDeviceSetup, 'options'>) {
   return { leastDelayS: base.includes(':') ? 0 : Math.min(...delays, mostDelayS), mostDelayS };
 }
 
-/** In seconds: 0 without watchdog fencing, and negative when each node computes it. */
+/** Returns stonith-watchdog-timeout in seconds: 0 without watchdog fencing, and negative when each node computes it. */
 export const readWatchdogWait = (properties: Readonly<Record<string, string>>): number =>
   secondsOf(properties['fencing-watchdog-timeout'] ?? properties['stonith-watchdog-timeout']) ?? 0;
 

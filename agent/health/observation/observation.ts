@@ -162,7 +162,7 @@ export interface Observation {
   readonly sharedConf: Fact<string>;
   /** The beginning of the SHA-256 of the cluster key. */
   readonly keyDigest: Fact<string>;
-  /** The size of the key file. Only a shell collects it. */
+  /** The size of the authkey file. The reports of our agent do not include it. */
   readonly keyBytes?: Fact<number>;
   /** The CIB of the running Pacemaker, or else the file on the disk. */
   readonly cib: Fact<Cib>;

@@ -14,7 +14,7 @@ for _ in $(seq 20); do
 done 2>/dev/null
 echo yes`;
 
-/** Prints the digest of the key that corosync.conf names or holds, and the size of a key file, or "missing". The key itself stays on the node. */
+/** Prints the SHA-256 of the cluster key and, for a key file, its size. Prints "missing" if there is no key. The key never leaves the node. */
 export const KEY_DIGEST = `conf=$RINGMASTER_ROOT/etc/corosync/corosync.conf
 value() { sed -n "s/^[[:space:]]*$1[[:space:]]*:[[:space:]]*//p" "$conf" | tail -n 1 | sed 's/[[:space:]]*$//'; }
 file=$(value keyfile)
@@ -28,7 +28,7 @@ export const NO_KEY = 'missing';
 export const readKeyDigest = (output: string | null): string | null =>
   /^(?:[0-9a-f]{12}|missing)/m.exec(output ?? '')?.[0] ?? null;
 
-/** Null for an inline key, and for an older capture. */
+/** Reads the key file's size from the output of KEY_DIGEST. Null if the key is inside corosync.conf, or an older capture lacks the size. */
 export function readKeyBytes(output: string): number | null {
   const bytes = /^bytes (\d+)$/m.exec(output)?.[1];
   return bytes === undefined ? null : Number(bytes);

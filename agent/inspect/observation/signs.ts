@@ -161,7 +161,7 @@ function isUseless({ name, needs }: ObservationQuestion, last: Inspection, chang
   return needs !== undefined && last.manager !== 'proxmox';
 }
 
-/** A reload, the vote of a QDevice and `systemctl reset-failed` give no sign. */
+/** True if a question must be repeated because its answer can change unnoticed: after a reload, a QDevice vote or `systemctl reset-failed`. */
 function isAwaited(
   { name }: Question,
   contact: Contact,

@@ -1,4 +1,4 @@
-/** Asks the agent's own node the collector's questions that need a program. It keeps the answers, so that no report waits for them. */
+/** Collects the cabling and Pacemaker's state on the agent's node in the background, so that a report never waits for these commands. */
 import { randomBytes } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type { EngineStatus } from '../../health/observation/engine-status.ts';
@@ -15,7 +15,7 @@ const TIMEOUT_MS = 30_000;
 
 interface Subject {
   readonly questions: readonly string[];
-  /** The questions are repeated after this time in any case, and never before `minMs`. */
+  /** The longest and the shortest time between two readings. */
   readonly maxMs: number;
   readonly minMs: number;
 }
@@ -30,7 +30,7 @@ class Watch {
     this.#subject = subject;
   }
 
-  /** Returns the last reading, and begins another one if that is old or the sign has changed. */
+  /** Returns the last reading. Starts a new one if it is too old, or if `sign`, a cheap indicator of changes, differs from last time. */
   poll(sign: string, nowMs: number): Observation | null {
     const { maxMs, minMs } = this.#subject;
     const ageMs = Math.abs(nowMs - (this.#asked?.atMs ?? Infinity));
@@ -56,7 +56,7 @@ class Watch {
 }
 
 const network = new Watch({ questions: ['cabling'], maxMs: 120_000, minMs: 0 });
-/** Pacemaker logs all the time during a failover, when the node has more urgent work. */
+/** A write to Pacemaker's log triggers a reading. During a failover it writes constantly, so `minMs` limits the extra load. */
 const ha = new Watch({ questions: ['running', 'cib', 'monitor'], maxMs: 30_000, minMs: 3_000 });
 
 function readChangeTime(path: string): number | null {
@@ -67,7 +67,7 @@ function readChangeTime(path: string): number | null {
   }
 }
 
-/** pacemaker/written.ts calls the resource of a guest `vm-100`, and an observation `vm:100`. */
+/** Converts the Pacemaker resource id of a guest (`vm-100`) to the name that the app uses (`vm:100`). */
 const toGuestName = (id: string): string => id.replace(/^(vm|ct)-(\d+)$/, '$1:$2');
 
 const withGuestNames = ({ failedActions = [], resources, ...status }: PacemakerStatus): PacemakerStatus => ({

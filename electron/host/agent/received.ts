@@ -235,7 +235,7 @@ const sbd = z.object({
   hasTimeoutOption: z.boolean(),
   isStale: z.boolean(),
 });
-/** Pacemaker's names and numbers are the administrator's, and one that does not fit must not cost the other facts. */
+/** Replaces a Pacemaker or sbd fact that fails validation, such as one with an overlong name, so that the other facts are still used. */
 const UNCHECKED = unreadable('the agent has sent it in an unknown form', 0);
 
 /** Facts that are not named here count as not collected, so that nothing unchecked reaches the assessment. */

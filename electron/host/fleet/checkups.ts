@@ -34,7 +34,7 @@ export interface CheckupPorts {
   changed(): void;
 }
 
-/** Gets the findings of a health check, and resolves to further ones. */
+/** An additional check. It receives the findings so far, and returns new ones. */
 type Check = (known: readonly Finding[]) => Promise<readonly Finding[]>;
 
 interface Entry {
@@ -53,7 +53,7 @@ interface Entry {
   diagnose?: Check;
 }
 
-/** Changes when Pacemaker starts or stops a resource, or one fails. The guests of Proxmox VE come and go too often for that. */
+/** Pacemaker's resource states; a change triggers a new health check. Empty on Proxmox VE, where every guest start would trigger one. */
 const listHaActivity = ({ adopted, topology: { nodes, pause, stopped } }: ClusterState): unknown[] =>
   adopted?.manager === 'proxmox'
     ? []
@@ -96,7 +96,7 @@ export class Checkups {
     return entry.running ?? this.#start(this.#cluster(clusterId), entry, true);
   }
 
-  /** Starts a health check with the diagnosis of the repair. That is expensive, so it is repeated only while it finds something. */
+  /** Adds the repair planner's diagnosis to this cluster's health checks, and runs one now. It is slow, so it is dropped once it finds nothing. */
   addDiagnosis(clusterId: string, diagnose: Check): void {
     const entry = this.#entryOf(clusterId);
     if (entry.diagnose !== undefined) return;

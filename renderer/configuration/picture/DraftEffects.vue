@@ -5,7 +5,7 @@ import FailureEffects from '../../may-stop/FailureEffects.vue';
 import type { DraftRing } from './draft-ring.ts';
 import type { DraftVotes } from './what-if.ts';
 
-/** Says what the failures of What if would stop or move. The votes are those of the draft, and the rest is the running cluster. */
+/** Lists the resources and guests that a simulated failure would stop or move. Quorum is computed from the draft, placement from the live cluster. */
 const { cluster, down, ring, votes } = defineProps<{
   cluster: ClusterView;
   ring: DraftRing;

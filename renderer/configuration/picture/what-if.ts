@@ -78,7 +78,7 @@ export interface DraftVotes extends Pick<Outcome, 'expectedVotes' | 'quorum' | '
   readonly quorate: boolean;
   /** The votes that the QDevice can cast: 0 if corosync-qdevice rejects the file. */
   readonly deviceVotes: number;
-  /** The ids of the running nodes outside this partition. */
+  /** The ids of the nodes that still run, but cannot reach the partition counted in `totalVotes`. */
   readonly cutOff: readonly number[];
 }
 

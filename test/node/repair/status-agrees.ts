@@ -4,7 +4,7 @@ import { until } from '../../../agent/os/wait.ts';
 import type { ReviewedRepair } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 
-/** A failed redundant link is polled, and the health check runs after it. */
+/** The status may lag behind a plan: the app notices a failed redundant link only at its next poll. */
 const CATCH_UP_MS = 30_000;
 
 function compare(app: HostApp, clusterId: string, { blockers, causes }: ReviewedRepair): string | null {
