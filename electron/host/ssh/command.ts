@@ -3,6 +3,7 @@ import type { Client } from 'ssh2';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
 import { withinOr } from '../../../agent/os/wait.ts';
+import { watchClose } from './watch-close.ts';
 
 export interface Executed {
   readonly code: number;
@@ -41,9 +42,10 @@ export function start(
   env: Readonly<Record<string, string>> = {},
 ): Promise<OpenedCommand> {
   return new Promise((resolve, reject) => {
-    void closed.then((reason) => reject(new Error(reason)));
+    const stopWatching = watchClose(closed, (reason) => reject(new Error(reason)));
     try {
       client.exec(command, { env: { ...env } }, (error, channel) => {
+        stopWatching();
         if (error !== undefined) {
           reject(describeRefusal(error, 'The host refuses to run commands'));
           return;
@@ -53,7 +55,10 @@ export function start(
           // lib/utils.js). The readers of stderr get that data before the next turn of the event loop.
           channel.on('close', (code: number | null | undefined) => setImmediate(done, code ?? null));
           // The loss of the connection is delayed too. Otherwise it could replace an exit code that arrived just before it.
-          void closed.then(() => setImmediate(done, null));
+          channel.once(
+            'close',
+            watchClose(closed, () => setImmediate(done, null)),
+          );
         });
         channel.on('error', () => channel.destroy());
         resolve({
@@ -77,12 +82,14 @@ export async function finish(
   stdin?: Buffer | Readable,
   onProgress?: (bytes: number) => void,
 ): Promise<Executed> {
+  const output = { isTooLarge: false };
   const collect = (stream: Readable): (() => string) => {
     const chunks: Buffer[] = [];
     let size = 0;
     stream.on('data', (chunk: Buffer) => {
       size += chunk.length;
-      if (size > MAX_OUTPUT) running.close();
+      output.isTooLarge ||= size > MAX_OUTPUT;
+      if (output.isTooLarge) running.close();
       else chunks.push(chunk);
     });
     return () => Buffer.concat(chunks).toString('utf8');
@@ -93,6 +100,8 @@ export async function finish(
   const sent = send(stdin, running.stdin, onProgress).catch(() => undefined);
   const code = await running.closed;
   await Promise.race([sent, running.closed]);
+  // The command may have exited with 0 before its channel was closed, and a part of its output must not pass for all of it.
+  if (output.isTooLarge) throw new Error('The output of the command is larger than 32 MiB.');
   if (code === null) {
     throw new Error((await lossOf(closed)) ?? 'The command was terminated by a signal.');
   }

@@ -3,7 +3,8 @@ import type { Client, ClientChannel } from 'ssh2';
 import type { Readable } from 'node:stream';
 import { forAnyShell } from '../../../agent/os/sudo.ts';
 import type { TerminalSize } from '../api.ts';
-import { describeRefusal, finish, start } from './command.ts';
+import { describeRefusal, finish, lossOf, start } from './command.ts';
+import { watchClose } from './watch-close.ts';
 
 // Chooses the language and character set of a shell on a host. Without UTF-8, its programs would garble umlauts and
 // line-drawing characters.
@@ -92,8 +93,9 @@ export async function openTerminal(
   const command = asRoot || program !== null || inCommand !== null ? forAnyShell(`${language}${shell}`) : null;
   const pty = { term: 'xterm-256color', cols: size.columns, rows: size.rows };
   return new Promise((resolve, reject) => {
-    void connectionClosed.then((reason) => reject(new Error(reason)));
+    const stopWatching = watchClose(connectionClosed, (reason) => reject(new Error(reason)));
     const opened = (error: Error | undefined, channel: ClientChannel): void => {
+      stopWatching();
       if (error === undefined) resolve(terminalOf(channel, connectionClosed));
       else reject(describeRefusal(error, 'The host could not open a terminal'));
     };
@@ -106,15 +108,9 @@ export async function openTerminal(
   });
 }
 
-/** A lost connection ends its channels a moment before it is reported, in milliseconds. */
-const LOSS_REPORTED_WITHIN_MS = 50;
-
 function terminalOf(channel: ClientChannel, connectionClosed: Promise<string>): Terminal {
   const ended = new Promise<string | null>((done) => {
-    const end = (): void => {
-      void connectionClosed.then(done);
-      setTimeout(() => done(null), LOSS_REPORTED_WITHIN_MS);
-    };
+    const end = (): void => done(lossOf(connectionClosed));
     channel.once('end', end).once('error', end);
   });
   channel.on('error', () => channel.destroy());

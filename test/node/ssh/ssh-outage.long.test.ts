@@ -6,6 +6,8 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { until } from '../../../agent/os/wait.ts';
 import { RemoteHost } from '../../../electron/host/fleet/remote-host.ts';
 import { openConnection, type SshConnection, type SshTarget } from '../../../electron/host/ssh/connection.ts';
@@ -155,6 +157,32 @@ describe('an SSH connection under strain', { skip: whyNoOpenSsh, concurrency: tr
     for (const [index, { stdin }] of commands.entries()) stdin.end(String(index));
     const outputs = await Promise.all(commands.map(async ({ stdout }) => (await stdout.toArray()).join('')));
     assert.deepEqual(outputs, Object.keys(commands));
+  });
+
+  test('an open connection keeps no ended command or terminal in memory', async (context) => {
+    setFlagsFromString('--expose-gc');
+    const collectGarbage = runInNewContext('gc') as () => void;
+    const connection = await connect(context, await serve(context));
+    const useChannels = async (): Promise<WeakRef<object>[]> => {
+      const { closed, stdout } = await connection.open('echo text');
+      const { ended, output } = await connection.terminal({ columns: 80, rows: 24 }, false, 'true');
+      const references = [stdout, output].map((stream) => new WeakRef(stream.resume()));
+      await Promise.all([closed, ended]);
+      return references;
+    };
+    const channels = await useChannels();
+    const listKept = (): boolean[] => {
+      collectGarbage();
+      return channels.map((channel) => channel.deref() !== undefined);
+    };
+    await until(() => !listKept().includes(true), 15_000, 1000);
+    assert.deepEqual(listKept(), [false, false]);
+  });
+
+  test('output beyond the limit is an error, and the connection goes on', async (context) => {
+    const connection = await connect(context, await serve(context));
+    await assert.rejects(connection.exec(`head -c ${32 * 2 ** 20 + 1} /dev/zero`), /larger than 32 MiB/);
+    assert.equal((await connection.exec('echo again')).stdout, 'again\n');
   });
 
   test('commands survive frequent rekeying', async (context) => {
