@@ -74,26 +74,22 @@ interface AgentChoice {
   readonly certificates: readonly Certificate[];
   /** Public keys of the agent that are tried first. */
   readonly chosen: readonly Buffer[];
-  /** The login has already tried these public keys from files. */
-  readonly tried: readonly Buffer[];
   /** Try no other keys, because servers allow few attempts. */
   readonly onlyChosen: boolean;
 }
 
-export function inOrder(
-  keys: readonly AgentKey[],
-  { certificates, chosen, tried, onlyChosen }: AgentChoice,
-): AgentKey[] {
-  const fromFiles = keys.flatMap((one) =>
-    certificates.filter(({ key }) => key.equals(one.held)).map(({ blob }) => ({ ...one, shown: blob })),
+/** Pairs certificates from files with the keys of the SSH agent that can sign for them. */
+export const withCertificates = (keys: readonly AgentKey[], certificates: readonly Certificate[]): AgentKey[] =>
+  keys.flatMap((agentKey) =>
+    certificates.filter(({ key }) => key.equals(agentKey.held)).map(({ blob }) => ({ ...agentKey, shown: blob })),
   );
+
+export function inOrder(keys: readonly AgentKey[], { certificates, chosen, onlyChosen }: AgentChoice): AgentKey[] {
   const isChosen = ({ key }: AgentKey): boolean => chosen.some((one) => one.equals(key));
-  const isNew = ({ shown }: AgentKey): boolean => !tried.some((one) => one.equals(shown));
-  const others = keys.filter(isNew);
   return [
-    ...fromFiles.filter(isNew),
-    ...others.filter(isChosen),
-    ...(onlyChosen ? [] : others.filter((one) => !isChosen(one))),
+    ...withCertificates(keys, certificates),
+    ...keys.filter(isChosen),
+    ...(onlyChosen ? [] : keys.filter((one) => !isChosen(one))),
   ];
 }
 

@@ -8,9 +8,17 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { AnyAuthMethod, ParsedKey } from 'ssh2';
 import { quote } from '../../../agent/shell-word.ts';
-import { type AgentKey, agentMethod, inOrder, listAgentKeys, type SigningListener } from './agent-keys.ts';
+import {
+  type AgentKey,
+  agentMethod,
+  inOrder,
+  listAgentKeys,
+  type SigningListener,
+  withCertificates,
+} from './agent-keys.ts';
 import { type Certificate, isValid, publicPartOf, readCertificate } from './certificates.ts';
 import { parseKeyFile } from './key-file.ts';
+import { findExcludingSetting } from './key-policy.ts';
 import { hostLabel } from './known-hosts.ts';
 import type { ResolvedTarget } from './target.ts';
 import { certified, isHardwareKey, plainTypeOf, withSha512 } from './wire.ts';
@@ -83,18 +91,30 @@ export function gatherCredentials(
   };
   const certificates = target.certificateFiles.flatMap(certificatesFor);
 
+  /** The certificates next to key files. The SSH agent may hold the key of a file that is encrypted or missing. */
+  const adjacent: Certificate[] = [];
+
+  const isAllowed = ({ shown }: FileKey | AgentKey): boolean => {
+    const setting = findExcludingSetting(target, shown);
+    if (setting === null) return true;
+    const problem = `Your SSH setting ${setting} excludes a key of type ${plainTypeOf(shown)}.`;
+    if (!problems.includes(problem)) problems.push(problem);
+    return false;
+  };
   const offer = ({ key }: FileKey): AnyAuthMethod => {
     if (key.type === 'ssh-rsa') rsaAgain.push({ type: 'publickey', username, key: withSha512(key) });
     return { type: 'publickey', username, key };
   };
   const addKey = (file: string, named: boolean): void => {
     const publicKey = publicKeyOf(file);
+    const ownCertificates = certificatesFor(`${file}-cert.pub`);
     // The file of a hardware key has only a handle for the device, which the SSH agent talks to.
     if (publicKey !== null && isHardwareKey(publicKey)) {
       hardwareKeys.push({ file, key: publicKey });
-      certificates.push(...certificatesFor(`${file}-cert.pub`));
+      certificates.push(...ownCertificates);
       return;
     }
+    adjacent.push(...ownCertificates);
     let text: Buffer;
     try {
       text = readFileSync(file);
@@ -117,7 +137,7 @@ export function gatherCredentials(
       };
       addCertificates(certificates, true);
       fromFiles.push({ key: parsed, shown, isFirst: target.isKeyEntered });
-      addCertificates(certificatesFor(`${file}-cert.pub`), target.isKeyEntered);
+      addCertificates(ownCertificates, target.isKeyEntered);
       offered.push(`the key ${file}`);
     } else if (/passphrase|integrity|decrypt/i.test(parsed.message)) {
       locked.push(file);
@@ -141,7 +161,8 @@ export function gatherCredentials(
     }
   };
   async function* keys(): AsyncGenerator<AnyAuthMethod, void> {
-    const first = fromFiles.filter(({ isFirst }) => isFirst);
+    const allowed = fromFiles.filter(isAllowed);
+    const first = allowed.filter(({ isFirst }) => isFirst);
     for (const key of first) yield offer(key);
     const held = await heldByAgent();
     for (const { file } of hardwareKeys.filter(({ key }) => !held.some((one) => one.key.equals(key)))) {
@@ -153,8 +174,10 @@ export function gatherCredentials(
     const tried = first.map(({ shown }) => shown);
     if (socket !== null) {
       const chosen = (target.identityFiles ?? defaultKeys).map(publicKeyOf).filter((key) => key !== null);
-      const choice = { certificates, chosen, tried, onlyChosen: target.identitiesOnly };
-      for (const key of inOrder(held, choice)) {
+      const choice = { certificates, chosen, onlyChosen: target.identitiesOnly };
+      const withoutFile = adjacent.filter(({ blob }) => !fromFiles.some(({ shown }) => shown.equals(blob)));
+      for (const key of [...inOrder(held, choice), ...withCertificates(held, withoutFile)].filter(isAllowed)) {
+        if (tried.some((shown) => shown.equals(key.shown))) continue;
         yield agentMethod(username, socket, key, listener);
         // The file of a key is still tried when the SSH agent has refused to sign with it.
         if (unsigned.length === 0) tried.push(key.shown);
@@ -162,7 +185,7 @@ export function gatherCredentials(
           rsaAgain.push(agentMethod(username, socket, { ...key, usesSha512: true }, listener));
       }
     }
-    for (const key of fromFiles) if (!tried.some((shown) => shown.equals(key.shown))) yield offer(key);
+    for (const key of allowed) if (!tried.some((shown) => shown.equals(key.shown))) yield offer(key);
   }
   return { keys: keys(), rsaAgain, locked, problems, unsigned, offered };
 }

@@ -1,7 +1,9 @@
 /** Verifies the certificate of a server as ssh(1) does (PROTOCOL.certkeys of OpenSSH). */
 import { createPublicKey, verify, type JsonWebKey } from 'node:crypto';
 import { type Certificate, isValid } from './certificates.ts';
+import { allowsSignature } from './key-policy.ts';
 import { matchesList } from './patterns.ts';
+import type { ResolvedTarget } from './target.ts';
 import { fieldsOf } from './wire.ts';
 
 const CURVES: Readonly<Record<string, { readonly crv: string; readonly bytes: number; readonly hash: string }>> = {
@@ -42,9 +44,12 @@ function isSignedByAuthority({ authority, signature, signed }: Certificate): boo
   return check(hash, jwk, Buffer.concat([withLength(numbers.string(), bytes), withLength(numbers.string(), bytes)]));
 }
 
-/** Returns why a certificate does not identify the server `name`, or null when it does. The caller decides whether its authority is trusted. */
-export function findCertificateProblem(certificate: Certificate, name: string, nowMs: number): string | null {
+/** Returns why a certificate does not identify the server, or null when it does. The caller decides whether its authority is trusted. */
+export function findCertificateProblem(certificate: Certificate, target: ResolvedTarget, nowMs: number): string | null {
+  const name = target.hostKeyAlias ?? target.address.toLowerCase();
   try {
+    if (!allowsSignature(target, 'CASignatureAlgorithms', fieldsOf(certificate.signature).string().toString()))
+      return 'is signed with an algorithm that your SSH setting CASignatureAlgorithms excludes';
     const isSigned = isSignedByAuthority(certificate);
     if (isSigned === null) return 'is signed with an algorithm that the app does not support (CASignatureAlgorithms)';
     if (!isSigned) return 'has an invalid signature';

@@ -17,7 +17,7 @@ import { runProxyCommand } from './proxy-command.ts';
 import type { Session, SharedSessions } from './sessions.ts';
 import { keepaliveOptions, watchSilence } from './silence.ts';
 import { resolveWithSsh } from './ssh-program.ts';
-import { nameUnsafeForShells, type ResolvedTarget, type SshTarget } from './target.ts';
+import { nameUnsafeForShells, ownAccount, type ResolvedTarget, type SshTarget } from './target.ts';
 import { resolveTarget } from './user-config.ts';
 import { listRecordedTypes, verifyHost } from './verify-host.ts';
 import { acceptHostCertificates, extendLogin, readGreeting } from './wire.ts';
@@ -79,10 +79,29 @@ const CLOSED = CONNECTION_CLOSED;
 const MAX_JUMPS = 8;
 
 /** The target with the user's SSH settings, or a sentence that says why it cannot be reached. */
-export async function settingsOf(target: SshTarget, { userConfig }: ConnectOptions): Promise<ResolvedTarget | string> {
+export async function settingsOf(target: SshTarget, options: ConnectOptions): Promise<ResolvedTarget | string> {
+  const resolved = await applySettings(target, options, 'root');
+  const { username } = ownAccount();
+  if (typeof resolved === 'string' || target.jump !== undefined || username === 'root') return resolved;
+  // A jump host needs no root, so one from ProxyJump gets the default user of ssh(1), unless it is under Hosts.
+  const withUser = async (jump: SshTarget): Promise<SshTarget> => {
+    if (options.listed?.(jump) !== undefined) return jump;
+    const found = await applySettings(jump, options, '');
+    return typeof found !== 'string' && found.user === '' ? { ...jump, user: username } : jump;
+  };
+  return { ...resolved, jumps: await Promise.all(resolved.jumps.map(withUser)) };
+}
+
+async function applySettings(
+  target: SshTarget,
+  { userConfig }: ConnectOptions,
+  defaultUser: string,
+): Promise<ResolvedTarget | string> {
   const unsafe = nameUnsafeForShells(target);
   if (unsafe !== null) return `"${unsafe}" contains characters that SSH does not allow in a host name or user name.`;
-  return userConfig === undefined ? resolveWithSsh(target) : resolveTarget(target, parseConfig(userConfig));
+  return userConfig === undefined
+    ? resolveWithSsh(target, defaultUser)
+    : resolveTarget(target, parseConfig(userConfig), defaultUser);
 }
 
 /** `depth` is the number of jump hosts behind which this one lies in the recursion. */

@@ -36,7 +36,7 @@ let known: Known | null = null;
  * Resolves the settings of a host. The app's own reader takes over when there is no ssh program, or when ssh refuses the
  * configuration; `notes` then say so.
  */
-export async function resolveWithSsh(target: SshTarget): Promise<ResolvedTarget | string> {
+export async function resolveWithSsh(target: SshTarget, defaultUser: string): Promise<ResolvedTarget | string> {
   const { config, dependsOnSurroundings, answers } = knownNow();
   const key = JSON.stringify([target.address, target.port, target.user]);
   const asked = answers.get(key) ?? ask(target);
@@ -44,15 +44,15 @@ export async function resolveWithSsh(target: SshTarget): Promise<ResolvedTarget 
   const settings = await asked;
   if (typeof settings === 'string' || dependsOnSurroundings) answers.delete(key);
   if (typeof settings === 'string') {
-    const found = resolveTarget(target, config, 'root', settings);
+    const found = resolveTarget(target, config, defaultUser, settings);
     if (typeof found === 'string' || found.knownHostsFiles.length > 0) return found;
     return { ...found, knownHostsFiles: systemKnownHosts() };
   }
-  // ssh does not tell whether the account's own name is configured. Without a configured name the app logs in as root.
+  // ssh does not tell whether the account's own name is configured.
   const isOwnName = settings.get('user')?.[0] === ownAccount().username;
-  if (!isOwnName) return resolvedTarget(target, settings, 'root');
-  const user = settingsFor(target, config).settings.get('user') ?? ['root'];
-  return resolvedTarget(target, new Map([...settings, ['user', user]]), 'root');
+  if (!isOwnName) return resolvedTarget(target, settings, defaultUser);
+  const user = settingsFor(target, config).settings.get('user') ?? [defaultUser];
+  return resolvedTarget(target, new Map([...settings, ['user', user]]), defaultUser);
 }
 
 function knownNow(): Known {

@@ -15,6 +15,7 @@ export interface SshTarget {
 export type Settings = ReadonlyMap<string, readonly string[]>;
 
 export type AlgorithmSetting = 'KexAlgorithms' | 'HostKeyAlgorithms' | 'Ciphers' | 'MACs';
+export type SignatureSetting = 'PubkeyAcceptedAlgorithms' | 'CASignatureAlgorithms';
 
 /** The target after applying the SSH settings. */
 export interface ResolvedTarget {
@@ -41,7 +42,9 @@ export interface ResolvedTarget {
   /** Sentences on the settings by which ssh(1) may trust a key that the app does not. */
   readonly hostKeyNotes: readonly string[];
   /** The lists as they are configured; null for the defaults. */
-  readonly algorithms: Readonly<Record<AlgorithmSetting, string | null>>;
+  readonly algorithms: Readonly<Record<AlgorithmSetting | SignatureSetting, string | null>>;
+  /** RequiredRSASize. */
+  readonly minRsaBits: number;
   /** The login methods that the settings switch off, each with the name of its setting. */
   readonly disabledMethods: ReadonlyMap<string, string>;
   /** The connection ends when the server is silent for this time; null without ServerAliveInterval. */
@@ -160,7 +163,11 @@ export function resolvedTarget(
       HostKeyAlgorithms: one('hostkeyalgorithms'),
       Ciphers: one('ciphers'),
       MACs: one('macs'),
+      // The second name is that of OpenSSH before 8.5.
+      PubkeyAcceptedAlgorithms: one('pubkeyacceptedalgorithms') ?? one('pubkeyacceptedkeytypes'),
+      CASignatureAlgorithms: one('casignaturealgorithms'),
     },
+    minRsaBits: Number(one('requiredrsasize') ?? 1024),
     disabledMethods: findDisabledMethods(one),
     silenceTimeoutMs: silenceS > 0 ? silenceS * 1000 : null,
     jumps: jumps.filter((jump) => jump !== null),

@@ -5,6 +5,7 @@ import { ANY_CERTIFICATE } from './algorithms.ts';
 import { decodeCertificate } from './certificates.ts';
 import { routeLabel, serverLabel } from './credentials.ts';
 import { findCertificateProblem } from './host-certificates.ts';
+import { isRsaKeyTooShort } from './key-policy.ts';
 import {
   fingerprintOf,
   judgeKey,
@@ -43,6 +44,10 @@ export async function verifyHost(
   const shown = { server: label, keyType: keyTypeOf(key), fingerprint: fingerprintOf(key) };
   const revokedIn = (where: string): ConnectFailure => ({ kind: 'changed-key', ...shown, knownHostsLine: where });
 
+  if (isRsaKeyTooShort(target, key)) {
+    const reason = `The RSA host key of ${label} is too short: your SSH setting RequiredRSASize requires ${target.minRsaBits} bits.`;
+    return { kind: 'login-refused', reason };
+  }
   const { revokedKeysFile } = target;
   try {
     const keys = certificate === null ? [] : [key, certificate.authority];
@@ -63,11 +68,7 @@ export async function verifyHost(
     const revoked = records.find((line) => line.revoked && line.key === authority);
     if (revoked !== undefined) return revokedIn(`${revoked.where} (revoked certificate authority)`);
     if (listAuthorities(files, label).some((line) => line.key === authority)) {
-      const problem = findCertificateProblem(
-        certificate,
-        target.hostKeyAlias ?? target.address.toLowerCase(),
-        Date.now(),
-      );
+      const problem = findCertificateProblem(certificate, target, Date.now());
       if (problem === null) return null;
       notes.push(`The host certificate ${problem}.`);
     }

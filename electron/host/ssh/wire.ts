@@ -137,7 +137,7 @@ export function extendLogin(client: Client, listener: LoginListener): void {
       Buffer.from([USERAUTH_REQUEST]),
       ...[user, 'ssh-connection', 'publickey'].map(asField),
       Buffer.from([sign === undefined ? 0 : 1]),
-      asField(isCertificate(own.blob) ? `${algorithm.replace(OF_OPENSSH, '')}${OF_CERTIFICATE}` : algorithm),
+      asField(isCertificate(own.blob) ? certificateAlgorithm(algorithm) : algorithm),
       asField(own.blob),
     ]);
     if (sign === undefined) return send(request);
@@ -164,7 +164,8 @@ function ecdsaSignature(signature: Buffer): Buffer {
 }
 
 /** `rsa-sha2-512` becomes `rsa-sha2-512-cert-v01@openssh.com`. */
-export const certificateAlgorithm = (algorithm: string): string => `${algorithm}${OF_CERTIFICATE}`;
+export const certificateAlgorithm = (algorithm: string): string =>
+  `${algorithm.replace(OF_OPENSSH, '')}${OF_CERTIFICATE}`;
 
 /** The parts of ssh2's key exchange that concern the host key (its kex.js). */
 interface KeyExchange {

@@ -1,6 +1,6 @@
 /** Generates the settings of an SSH client and server from a seed. Most combinations are meant to work. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { type Chance, seeded } from '../../../electron/simulator/chance.ts';
@@ -65,6 +65,15 @@ function copyKey({ directory, store }: Draft, name: string): string {
   return join(directory, name);
 }
 
+/** Only the SSH agent can sign with the key afterwards. Its public key and its certificate stay in the directory. */
+function moveToAgent({ agentKeys, chance, directory, notes, store }: Draft, name: string): void {
+  const isEncrypted = chance.happens(0.6);
+  notes.push(`${name} is ${isEncrypted ? 'encrypted' : 'deleted'}`);
+  if (isEncrypted) keygen('-p', '-a', '1', '-P', '', '-N', 'passphrase', '-f', join(directory, name));
+  else rmSync(join(directory, name));
+  agentKeys.push(join(store, name));
+}
+
 function addIdentities(draft: Draft): void {
   const { agentKeys, chance, client, directory, notes, server, store } = draft;
   const files = pickSome(draft, Object.keys(USER_KEYS), 0.7);
@@ -86,6 +95,13 @@ function addIdentities(draft: Draft): void {
     server.push(`TrustedUserCAKeys ${authority}.pub`);
     if (chance.happens(0.3)) client.push(`CertificateFile ~/.ssh/${accepted}-cert.pub`);
   }
+  const second = usable.find((name) => name !== accepted);
+  if (second !== undefined && chance.happens(0.12)) {
+    notes.push(`second key: ${second}`);
+    appendFileSync(join(directory, 'allowed'), `\n${publicKey(draft, second)}`);
+    server.push('AuthenticationMethods publickey,publickey');
+  }
+  if (files.includes(accepted) && chance.happens(0.3)) moveToAgent(draft, accepted);
   if (chance.happens(0.25)) server.push(`MaxAuthTries ${2 + chance.below(4)}`);
   if (chance.happens(0.06))
     client.push(
@@ -105,7 +121,9 @@ function addHostKeys(draft: Draft, port: number): void {
   const alias = chance.happens(0.3) ? 'barn.example' : null;
   if (alias !== null) client.push(`HostKeyAlias ${alias}`);
   const name = alias ?? '127.0.0.1';
-  const label = alias ?? pick(draft, [`[${name}]:${port}`, `[${name}]:${port}`, name]);
+  // ssh(1) does not ask for the key type of a record without the port, so it finds one among several keys only by luck.
+  const withPort = `[${name}]:${port}`;
+  const label = alias ?? pick(draft, [withPort, withPort, types.length === 1 ? name : withPort]);
   const pattern = pick(draft, [label, label, '*']);
   const known: string[] = [];
   const revocable = [`host_${first}`, 'stranger'];
@@ -115,7 +133,7 @@ function addHostKeys(draft: Draft, port: number): void {
     const valid = ['-h', '-n', `other,${name}`];
     const terms = pick(draft, [
       ...Array.from({ length: 10 }, () => valid),
-      ['-h', '-n', `${name.slice(0, 3)}*`],
+      ['-h', '-n', name],
       ['-h', '-n', 'other'],
       [...valid, '-V', '-2d:-1d'],
       [...valid, '-V', '+1d:+2d'],
@@ -187,6 +205,19 @@ function addTransport(draft: Draft): void {
   if (chance.happens(0.2)) server.push('ClientAliveInterval 1');
 }
 
+/** The settings of hardening guides and of the crypto policies of RHEL. */
+function addKeyPolicy(draft: Draft): void {
+  const { chance, client, server } = draft;
+  const lists = ['ssh-ed25519*', 'rsa-sha2-512*,ssh-ed25519*', '-ecdsa*', '-rsa*', '-*cert*', '+ssh-rsa'];
+  for (const side of [client, server]) {
+    if (chance.happens(0.12)) side.push(`PubkeyAcceptedAlgorithms ${pick(draft, lists)}`);
+    // These keep the default order, so that ssh(1) and the app are shown the same key.
+    if (chance.happens(0.06)) side.push(`HostKeyAlgorithms ${pick(draft, lists.slice(2))}`);
+  }
+  if (chance.happens(0.12)) client.push(`CASignatureAlgorithms ${pick(draft, ['ssh-ed25519', '-rsa*', '+ssh-rsa'])}`);
+  if (chance.happens(0.12)) client.push(`RequiredRSASize ${pick(draft, [2048, 3072])}`);
+}
+
 export function generateLogin(seed: number, store: string, directory: string, port: number): Login {
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { mode: 0o700 });
@@ -196,5 +227,6 @@ export function generateLogin(seed: number, store: string, directory: string, po
   addIdentities(draft);
   addHostKeys(draft, port);
   addTransport(draft);
+  addKeyPolicy(draft);
   return login;
 }

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { syncBuiltinESMExports } from 'node:module';
+import os, { tmpdir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { parseConfig } from '../../../electron/host/ssh/config-file.ts';
+import { settingsOf } from '../../../electron/host/ssh/log-in.ts';
 import { parseSettings } from '../../../electron/host/ssh/ssh-program.ts';
 import { nameUnsafeForShells, type ResolvedTarget, type SshTarget } from '../../../electron/host/ssh/target.ts';
 import { configuredHosts, readUserConfig, resolveTarget, settingsFor } from '../../../electron/host/ssh/user-config.ts';
@@ -54,6 +56,27 @@ describe('~/.ssh/config', () => {
       assert.deepEqual([typed.jumps.map(({ address }) => address), typed.proxyCommand], [['other'], null]);
     }
     assert.equal(typeof resolveTarget(target, parseConfig('Host *\n  ProxyJump a,,b')), 'string');
+  });
+  test('a jump host of ProxyJump gets the local user name, as with ssh', async (context) => {
+    const account = { ...userInfo(), username: 'operator' };
+    const replaced = context.mock.method(os, 'userInfo', () => account);
+    syncBuiltinESMExports();
+    context.after(() => {
+      replaced.mock.restore();
+      syncBuiltinESMExports();
+    });
+    const listUsers = async (entered: SshTarget): Promise<string[]> => {
+      const found = await settingsOf(entered, {
+        knownHostsFiles: [],
+        timeoutMs: 0,
+        userConfig: 'Host pve1\n  ProxyJump listed,gate,admin@named,configured\nHost configured\n  User guest',
+        listed: (jump) => (jump.address === 'listed' ? { target: jump, secrets: () => null } : undefined),
+      });
+      assert.ok(typeof found !== 'string');
+      return [found, ...found.jumps].map(({ user }) => user);
+    };
+    assert.deepEqual(await listUsers(target), ['root', '', 'operator', 'admin', '']);
+    assert.deepEqual(await listUsers({ ...target, jump: 'gate' }), ['root', '']);
   });
   test('the form of a host takes the same jump hosts', () => {
     const form = { address: 'pve1', port: '22', user: '', identityFile: '', name: '' };
