@@ -14,7 +14,7 @@ const pureFloors = [
   'totem',
 ];
 const pure = `^agent/(${pureFloors.join('|')})/`;
-const pureAndShared = `${pure}|^agent/(counted|lookup-table|result|secret-path|shell-word|visible-text)\\.ts$`;
+const pureAndShared = `${pure}|^agent/(counted|lookup-table|result|secret-path|shell-word|text-encoding|visible-text)\\.ts$`;
 
 /** The folders of the agent that do I/O. Each may import those after it. */
 const floors = [
@@ -242,7 +242,7 @@ module.exports = {
           '^agent/os/(engine-preference|foreign-software|json-lines|process-state|sudo|witness-host)\\.ts$',
           // The app reboots a node without systemd by the same program as the agent.
           '^agent/os/reboot-program\\.ts$',
-          '^agent/(counted|inferred|lookup-table|procedure|result|shell-word|visible-text)\\.ts$',
+          '^agent/(counted|inferred|lookup-table|procedure|result|shell-word|text-encoding|visible-text)\\.ts$',
         ],
       },
     ),
@@ -271,7 +271,7 @@ module.exports = {
           // The help follows the links of the manual.
           '^agent/cli/manual/links\\.ts$',
           '^agent/(conf|firewall|health|incidents|may-stop|quorum|repair|rolling|support-report|updates)/',
-          '^agent/(counted|lookup-table|result|secret-path|shell-word|visible-text)\\.ts$',
+          '^agent/(counted|lookup-table|result|secret-path|shell-word|text-encoding|visible-text)\\.ts$',
         ],
       },
     ),

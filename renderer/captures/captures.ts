@@ -2,6 +2,7 @@
 import { Camera } from '@lucide/vue';
 import { ref } from 'vue';
 import { CAPTURE_TOO_LARGE, looksLikeCapture, MAX_CAPTURE_BYTES } from '../../agent/support-report/capture-format.ts';
+import { decodeText } from '../../agent/text-encoding.ts';
 import type { CaptureFile, ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { base64Of } from '../connection/decode.ts';
@@ -27,7 +28,8 @@ export const isCapture = async (file: File): Promise<boolean> =>
   looksLikeCapture(
     await file
       .slice(0, HEADER_WITHIN_BYTES)
-      .text()
+      .arrayBuffer()
+      .then((start) => decodeText(new Uint8Array(start)))
       .catch(() => ''),
   );
 

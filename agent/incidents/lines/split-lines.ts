@@ -1,4 +1,5 @@
 /** Cuts the bytes of a file into lines as they come, whatever editor or terminal has saved it. */
+import { detectEncoding } from '../../text-encoding.ts';
 
 /** The rest of a longer line is dropped, so that a file without line ends cannot fill the memory. */
 const MAX_LINE = 64 * 1024;
@@ -21,12 +22,6 @@ const beginning = BYTES.subarray(0, 512);
 /** Copies the first 512 bytes of a text into `BYTES` as UTF-8, and marks their end with a zero byte. */
 export const loadBytes = (text: string): void => void (BYTES[encoder.encodeInto(text, beginning).written] = 0);
 
-function encodingOf([first, second, third, fourth]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0 && fourth === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && third === 0)) return 'utf-16be';
-  return 'utf-8';
-}
-
 export class LineSplitter {
   /** The number of lines that were cut. */
   longLines = 0;
@@ -43,7 +38,7 @@ export class LineSplitter {
     const decoded =
       typeof chunk === 'string'
         ? chunk
-        : (this.#decoder ??= new TextDecoder(encodingOf(chunk))).decode(chunk, { stream: true });
+        : (this.#decoder ??= new TextDecoder(detectEncoding(chunk))).decode(chunk, { stream: true });
     // Text that is copied from a web page has no-break spaces.
     const text = decoded.includes('\u00a0') ? decoded.replaceAll('\u00a0', ' ') : decoded;
     const lines = text.split(text.includes('\r') ? /\r+\n?|\n/ : '\n');

@@ -2,6 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { decodeText } from '../../../agent/text-encoding.ts';
 import type { PublicKey } from '../api.ts';
 
 const KEY = /^(?:ssh|ecdsa|sk)-[\w@.-]+ AAAA[A-Za-z0-9+/]+={0,2}(?: [^\p{Cc}]*)?$/u;
@@ -13,8 +14,7 @@ export async function publicKeys(folder = join(homedir(), '.ssh')): Promise<Publ
   const found = await Promise.all(
     files.map(async (file) => {
       const bytes = await readFile(join(folder, file)).catch(() => Buffer.alloc(0));
-      // PowerShell's `>` writes UTF-16.
-      const key = new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : 'utf-8').decode(bytes).trim();
+      const key = decodeText(bytes).trim();
       return KEY.test(key) ? [{ file, key }] : [];
     }),
   );

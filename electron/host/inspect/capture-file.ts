@@ -5,6 +5,7 @@
 import { gunzipSync } from 'node:zlib';
 import { readSections, textOf, type Answers, type Question } from '../../../agent/health/readers/sections.ts';
 import { CAPTURE_HEADER, CAPTURE_TOO_LARGE, MAX_CAPTURE_BYTES } from '../../../agent/support-report/capture-format.ts';
+import { decodeText } from '../../../agent/text-encoding.ts';
 import { visibleLine } from '../../../agent/visible-text.ts';
 import type { CaptureFile } from '../api.ts';
 
@@ -49,7 +50,7 @@ export function parseCaptureFiles(files: readonly CaptureFile[]): NodeCapture[] 
 
 function decompress(name: string, gzip: string, maxBytes: number): string {
   try {
-    return gunzipSync(Buffer.from(gzip, 'base64'), { maxOutputLength: maxBytes + 1 }).toString();
+    return decodeText(gunzipSync(Buffer.from(gzip, 'base64'), { maxOutputLength: maxBytes + 1 }));
   } catch (error) {
     throw new Error(error instanceof RangeError ? CAPTURE_TOO_LARGE : `${visibleLine(name)} is damaged.`, {
       cause: error,

@@ -30,9 +30,10 @@ test('the first screen has the script, and takes its dropped outputs', async () 
 
   const sample = readFileSync(new URL('../../../renderer/captures/samples/proxmox.capture', import.meta.url), 'utf8');
   const [first = '', ...others] = sample.split(/^(?=ringmaster-capture )/m);
-  const drop = async (texts: readonly string[], extension: string): Promise<void> => {
+  const drop = async (texts: readonly string[], extension: string, isUtf16 = false): Promise<void> => {
     const dataTransfer = await page.evaluateHandle(`((transfer) => {
-      for (const text of ${JSON.stringify(texts)}) transfer.items.add(new File([text], 'node.${extension}'));
+      const encode = (text) => ${isUtf16} ? Uint16Array.from('\\uFEFF' + text, (char) => char.charCodeAt(0)) : text;
+      for (const text of ${JSON.stringify(texts)}) transfer.items.add(new File([encode(text)], 'node.${extension}'));
       return transfer;
     })(new DataTransfer())`);
     await page.locator('main').dispatchEvent('drop', { dataTransfer });
@@ -40,7 +41,7 @@ test('the first screen has the script, and takes its dropped outputs', async () 
   await drop([first], 'capture');
   const bar = page.getByTestId('capture-bar');
   await bar.getByText('Not captured: hp2 and hp3.').waitFor();
-  await drop(others, 'txt');
+  await drop(others, 'txt', true);
   await bar.getByText('Not captured').waitFor({ state: 'detached' });
   assert.match(await bar.innerText(), /^Capture of .*\d\d:\d\d/);
   assert.equal(await page.getByTestId('live-mark').innerText(), 'Capture');

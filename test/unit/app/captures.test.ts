@@ -80,6 +80,15 @@ describe('a capture', () => {
     assert.deepEqual(missing(), [0, 2]);
   });
 
+  test('that PowerShell has saved as UTF-16 has the same corosync.conf', async (context) => {
+    const { app, open } = openApp(context);
+    const [node = ''] = splitNodes(readSample('proxmox'));
+    const saved = Buffer.from(`\uFEFF${node.replaceAll('\n', '\r\n')}`, 'utf16le');
+    const { clusterId } = await app.api.openCapture([{ name: 'a', gzip: gzipSync(saved).toString('base64') }]);
+    const { file } = await app.api.openConf(clusterId);
+    assert.equal(file.text, (await app.api.openConf(await open(node))).file.text);
+  });
+
   test('that is wrong is refused with the reason', async (context) => {
     const { app, open } = openApp(context);
     const [node = ''] = splitNodes(readSample('proxmox'));
