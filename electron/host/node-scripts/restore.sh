@@ -120,8 +120,12 @@ reload_old_file() {
 }
 
 # qnetd refuses a client whose settings differ from those of the others, so all stop before restore_stack starts one.
+# While quorum depends on the vote, as after a node failure, a stop would take all services down. restore_stack then tries again.
 restart_qdevice() {
   [ "$qdevice_changed" = yes ] && [ -e "$dir/loaded" ] || return 0
+  qdevice_pending=yes
+  can_stop_qdevice || return 0
+  qdevice_pending=''
   stop_service corosync-qdevice
   sleep "$skew"
 }
@@ -248,6 +252,10 @@ restore_stack() {
       leave_incomplete "The cluster has a newer corosync.conf. Copy it from another node to $local before you start Corosync here."
       report "$result."; break
     fi
+    if [ -n "$qdevice_pending" ]; then
+      restart_qdevice
+      [ -n "$qdevice_pending" ] || begun=$(now)
+    fi
     start_missing
     elapsed=$(( $(now) - begun ))
     if [ -n "$shared_pending" ]; then
@@ -255,6 +263,7 @@ restore_stack() {
       [ $? = 1 ] || shared_pending=''
     fi
     missing=$(find_missing)
+    [ -z "$qdevice_pending" ] || missing="${missing:+$missing }The QDevice client keeps the new settings while quorum depends on its vote."
     if [ -n "$shared_pending" ]; then
       # A state, not a message: every release reads the prefix "waits " as an unfinished rollback.
       echo 'waits until /etc/pve can be written' > "$dir/outcome"
@@ -282,7 +291,11 @@ restore_stack() {
       if [ "$elapsed" -ge $(( grace * 3 )) ]; then
         [ "$reported" = "$missing" ] || report "$result. $missing"
         reported=$missing
-        [ "$elapsed" -lt $(( grace * 3 + 300 )) ] || break
+        if [ -z "$qdevice_pending" ]; then [ "$elapsed" -lt $(( grace * 3 + 300 )) ] || break
+        elif [ "$elapsed" -ge "$linger" ]; then
+          leave_incomplete "$result, but the QDevice client still has the new settings. When all nodes are online, stop corosync-qdevice on all of them, and then start it."
+          report "$result."; break
+        fi
       fi
     fi
     sleep 1

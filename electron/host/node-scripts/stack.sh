@@ -151,6 +151,14 @@ has_joined_pacemaker() {
 
 has_qdevice_vote() { limited 5 corosync-quorumtool -s -i 2>/dev/null | grep -q ' A,V,.*(local)'; }
 
+# The members have quorum by their own votes, or there is no quorum to lose. Fails while Corosync does not respond.
+can_stop_qdevice() {
+  has_process corosync && has_process corosync-qdevice || return 0
+  limited 5 corosync-quorumtool -s -i 2>/dev/null | awk '
+    /^Quorate:/ { quorate = $2 } /^Quorum:/ { needed = $2 } $1 ~ /^[1-9][0-9]*$/ { votes += $2 }
+    END { exit (quorate == "" || (quorate == "Yes" && votes < needed)) }'
+}
+
 # can_leave VOTES: the other members keep quorum without this node's votes, or there is no quorum to lose.
 can_leave() {
   limited 5 corosync-quorumtool -s -i 2>/dev/null | awk -v own="$1" '

@@ -131,6 +131,28 @@ test('the DC stops Pacemaker after the other nodes', () => {
   assert.deepEqual([firstStop(false), firstStop(true)], ['stop pacemaker at 0', 'stop pacemaker at 7']);
 });
 
+test('the QDevice client is not stopped while quorum depends on its vote, or while that is unknown', () => {
+  // Node 3 returns at the given second. The lines are those of corosync-quorumtool 3.1, shortened.
+  const withReturnAt = (second: number, quorate: string) =>
+    rollBack({
+      files: { stack: 'corosync\ncorosync-qdevice\n', 'corosync-qdevice': '' },
+      settings: `method=reload qdevice_changed=yes linger=12
+limited() {
+  [ "$2" = corosync-quorumtool ] || { load; return; }
+  if [ "$(now)" -lt ${second} ]; then echo '${quorate}'; else printf '%s\\n' 'Quorate: Yes' '  3  1  NR n3'; fi
+  printf '%s\\n' 'Quorum: 3' '  1  1  A,V,NMW n1 (local)' '  2  1  A,V,NMW n2' '  0  2  Qdevice'
+}`,
+    });
+  for (const quorate of ['Quorate: Yes', '']) {
+    const { events, incomplete } = withReturnAt(10, quorate);
+    assert.deepEqual([events, incomplete], [['stop corosync-qdevice at 10'], '']);
+  }
+  assert.deepEqual(withReturnAt(10, 'Quorate: No').events, ['stop corosync-qdevice at 3']);
+  const { events, file, incomplete } = withReturnAt(99, 'Quorate: Yes');
+  assert.deepEqual([events, file], [[], OLD]);
+  assert.match(incomplete, /the QDevice client still has the new settings/);
+});
+
 test('the start of Pacemaker allows for SBD_DELAY_START', () => {
   // The line of "sbd dump" is that of dump_headers in sbd's src/sbd-md.c.
   const limitWith = (settings: string, timeout = '1min 30s'): number => {
