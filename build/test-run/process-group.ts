@@ -4,6 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { endProcessTree } from '../../agent/os/run-program.ts';
 
+/** The time in which a program that is past its deadline may remove its lab. */
+const CLEANUP_MS = 60_000;
+
 export interface GroupOptions {
   readonly deadlineMs: number;
   /** It gets only the processor time that other programs leave. */
@@ -48,10 +51,11 @@ export async function runInGroup([program = '', ...args]: readonly string[], opt
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text: string) => (output += text));
   let isLate = false;
-  const clock = setTimeout(() => {
+  let clock = setTimeout(() => {
     isLate = true;
-    // SIGKILL also ends stopped processes. Nodes of a lab have process groups of their own and are not reached.
-    signal('SIGKILL');
+    // The nodes of a lab have their own process groups. After a SIGKILL they would stay, and slow down the rest of the run.
+    signal('SIGTERM');
+    clock = setTimeout(() => signal('SIGKILL'), CLEANUP_MS);
   }, options.deadlineMs);
   const status = await new Promise<number | null>((resolve) => {
     child.once('error', (error) => {
@@ -68,6 +72,7 @@ export async function runInGroup([program = '', ...args]: readonly string[], opt
     });
   });
   clearTimeout(clock);
+  if (isLate) signal('SIGKILL');
   process.off('exit', endWithUs);
   return { status, output, isLate };
 }
