@@ -103,14 +103,23 @@ async function readNode({ factsScript, sharedConf }: Target, node: TargetNode): 
 export const readNodes = (target: Target): Promise<NodeState[]> =>
   Promise.all(target.nodes.map((node) => readNode(target, node)));
 
-/** Corosync exits when it starts with an older config_version than the cluster has, and may leave a ghost member behind. */
-export async function findOutdatedStarts(nodes: readonly TargetNode[], sinceMs: number): Promise<string[]> {
-  const script = `journalctl --quiet --output=cat --unit=corosync --since=@${Math.floor(sinceMs / 1000)} |
-    grep -m 1 'is different than my config version'`;
+/** Resolves to one violation for each node whose Corosync has logged `text`. */
+async function findInLog(
+  nodes: readonly TargetNode[],
+  sinceMs: number,
+  text: string,
+  violation: string,
+): Promise<string[]> {
+  const script = `journalctl --quiet --output=cat --unit=corosync --since=@${Math.floor(sinceMs / 1000)} | grep -m 1 '${text}'`;
   const logs = await Promise.all(
     nodes.map(async (node) => ({ node, line: (await node.attempt(script)).stdout.trim() })),
   );
-  return logs.flatMap(({ line, node }) =>
-    line === '' ? [] : `${node.name} started with an older config_version: ${line}`,
-  );
+  return logs.flatMap(({ line, node }) => (line === '' ? [] : `${node.name} ${violation}: ${line}`));
 }
+
+/** Corosync exits when it starts with an older config_version than the cluster has, and may leave a ghost member behind. */
+export const findOutdatedStarts = (nodes: readonly TargetNode[], sinceMs: number): Promise<string[]> =>
+  findInLog(nodes, sinceMs, 'is different than my config version', 'started with an older config_version');
+
+export const findQuorumLosses = (nodes: readonly TargetNode[], sinceMs: number): Promise<string[]> =>
+  findInLog(nodes, sinceMs, 'within the non-primary component', 'lost quorum');

@@ -6,7 +6,7 @@ import { AppSession, disarmsByDefault } from './app-session.ts';
 import { AvailabilityMonitor } from './availability-monitor.ts';
 import type { Combination } from './combinations.ts';
 import { findLeftovers, findRestarts, findViolations, type Outcome, type Report } from './invariant.ts';
-import { findOutdatedStarts, LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
+import { findOutdatedStarts, findQuorumLosses, LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
 import { waitUntilClean } from './wait-until-clean.ts';
 import { chooseVictim, losePower } from './power-loss.ts';
 import { blockPorts, breakFile, resetTarget, unblockPorts } from './prepare.ts';
@@ -186,6 +186,11 @@ async function checkInvariant(run: Run, before: readonly NodeState[], outcome: O
   const reset = (await monitor.evaluate()).resets.map(({ node }) => node);
   violations.push(...findRestarts(await readNodes(target), before, [...mayRestart, ...reset]));
   violations.push(...(await findOutdatedStarts(target.nodes, monitor.startMs)));
+  // Two of three nodes need the QDevice vote. A short loss of quorum stops no guest, so only the log shows it.
+  if (combination.change === 'tie-breaker' && ['node-rebooted', 'node-loses-power'].includes(combination.fault)) {
+    const others = target.nodes.filter(({ name }) => !mayRestart.includes(name));
+    violations.push(...(await findQuorumLosses(others, monitor.startMs)));
+  }
 }
 
 /** `version`: the config_version to start from. Rejects when the starting state cannot be reached. */

@@ -203,6 +203,7 @@ export class ConfLoading {
   async #restoreClient({ after, before }: ConfChange, wasLoaded: boolean): Promise<void> {
     const { clock, engine, monotonic, witness } = this.#ports;
     if (!wasLoaded || engine.kind() !== 'corosync' || !changesQDevice(before, after)) return witness.follow(before);
+    witness.protectQuorum(before);
     const end = monotonic() + evidenceTimeouts(before, after).settleMs;
     while ((await witness.take({ before: after, after: before })).length > 0 && monotonic() < end) {
       await clock.sleep(POLL_MS);

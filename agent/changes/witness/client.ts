@@ -5,6 +5,7 @@
 import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { cmapOf, deviceOf, restingHost, type QuorumDevice } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
+import { needsQDeviceVote } from '../../health/baseline/preflight.ts';
 import { knockInWords } from '../../os/knock.ts';
 import type { Services } from '../../os/services.ts';
 import { messageOf } from '../../result.ts';
@@ -27,6 +28,8 @@ export interface WitnessClient {
   take(change: ConfTexts): Promise<readonly string[]>;
   /** Uses the witness of this file from now on, and no other. Never rejects. */
   follow(text: string): Promise<void>;
+  /** For a rollback to this file: the client is not restarted while quorum depends on its vote. `keep` restarts it later. */
+  protectQuorum(text: string): void;
   /** Repairs what `follow` has begun, also after a restart or on a new node. Called now and then. Never rejects. */
   keep(text: string): Promise<void>;
 }
@@ -58,11 +61,16 @@ const CLIENT_START_MS = 15_000;
 const CONNECT_MS = 3_000;
 /** qnetd turns a client away while another node is still connected with the old algorithm or tie_breaker. */
 const TURNED_AWAY_MS = 4_000;
+/** A node that returns may restart Corosync for its own rollback, so its vote counts only after this time. */
+const REJOIN_MS = 30_000;
 
 export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   const { engine, log, monotonic, packages, putKey, services, tree } = ports;
   /** The witness settings with which the client was started; null until this process knows them. */
   let followed: string | null = null;
+  /** The settings of `protectQuorum`, until the client follows them or others. */
+  let restored: string | null = null;
+  let voteNeededAt = -Infinity;
   let repairAt: number | null = null;
   let startedAt = -Infinity;
   let said = '';
@@ -75,6 +83,12 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   const contact = () => {
     const { localNode, quorum } = engine.status();
     return quorum.witness?.members.find(({ nodeId }) => nodeId === localNode);
+  };
+  const isVoteNeeded = (): boolean => {
+    const status = engine.status();
+    if (!status.quorum.quorate) return false;
+    if (contact()?.votes === true && needsQDeviceVote(status)) voteNeededAt = monotonic();
+    return monotonic() - voteNeededAt < REJOIN_MS;
   };
   const say = (severity: 'notice' | 'warning', message: string): void => {
     if (message !== said) log(severity, message);
@@ -110,6 +124,9 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   const follow = async (text: string): Promise<void> => {
     const device = deviceOf(text);
     const wanted = settingsOf(text);
+    if (wanted === restored && wanted !== followed && isVoteNeeded())
+      return say('warning', 'the QDevice client keeps the new settings while quorum depends on its vote');
+    restored = null;
     if (wanted === followed) return;
     const isFirstLook = followed === null;
     followed = wanted;
@@ -158,6 +175,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
       return contact()?.votes === true ? [] : [`the QDevice ${device.host} is not voting for this node`];
     },
     follow,
+    protectQuorum: (text) => void (restored = settingsOf(text)),
     keep: async (text) => {
       await follow(text);
       const device = deviceOf(text);

@@ -65,6 +65,7 @@ export function runPmxcfs(machine: Machine, process: { readonly alive: boolean }
     ...confPorts(machine, change),
     // These files name none.
     witness: {
+      protectQuorum: () => undefined,
       prepare: async () => null,
       take: async () => [],
       follow: async () => undefined,
