@@ -102,6 +102,11 @@ export class Procedure {
     return this.#run(id, work);
   }
 
+  /** Runs a planned step even after a cancellation. A change that may be final already must not be reported as canceled. */
+  async finish<T>(id: string, work: (say: Say) => Promise<T> | T): Promise<T> {
+    return this.#run(id, work);
+  }
+
   /** Adds and runs a step of the rollback: it runs although the procedure failed or was cancelled. */
   async rollBack<T>(planned: PlannedStep, work: (say: Say) => Promise<T> | T): Promise<T> {
     this.#put({ ...planned, state: 'waiting', output: [] });

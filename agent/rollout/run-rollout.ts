@@ -8,7 +8,7 @@ import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
 import type { Login } from '../os/login.ts';
 import { messageOf } from '../result.ts';
 import type { Node } from '../node/node.ts';
-import { Cancelled, throwIfCancelled, type PlannedStep, type Procedure, type Say } from '../procedure.ts';
+import { Cancelled, throwIfCancelled, UNWATCHED, type PlannedStep, type Procedure, type Say } from '../procedure.ts';
 import { steered } from './decide.ts';
 import { isOpen, loadTimeOf, stageOf, type Outcome, wordsOf, type Rollout, type Stage } from './record.ts';
 import { allFacts, beginRollout, changeRecord, findRollout, readRecord } from './store.ts';
@@ -82,24 +82,29 @@ export async function runRollout(
   back: PlannedStep,
 ): Promise<void> {
   await beginRollout(node.tree, rollout);
+  let cancellation = signal;
+  const followStage = async (index: number, say: Say): Promise<void> => {
+    try {
+      await untilPast(node, rollout, index, cancellation, say);
+    } catch (error) {
+      const request = { by: rollout.author, reason: 'it was canceled' };
+      if (!(error instanceof Cancelled) || (await requestRollback(node, rollout.id, request))) throw error;
+      say('it is too late to cancel: waiting for the result of the change');
+      cancellation = UNWATCHED.signal;
+      await untilPast(node, rollout, index, cancellation, say);
+    }
+  };
   try {
     const shown = rollout.stages.filter(({ name }) => name !== 'confirm');
     for (const step of new Set(shown.map(stepOf))) {
-      await procedure.step(step, async (say) => {
-        for (const [index, stage] of shown.entries())
-          if (stepOf(stage) === step) await untilPast(node, rollout, index, signal, say);
+      await procedure.finish(step, async (say) => {
+        for (const [index, stage] of shown.entries()) if (stepOf(stage) === step) await followStage(index, say);
       });
     }
   } catch (error) {
     procedure.end();
-    const isCancelled = error instanceof Cancelled;
-    if (isCancelled) await requestRollback(node, rollout.id, { by: rollout.author, reason: 'it was canceled' });
     const { undo } = (await findRollout(node.tree, rollout.id).catch(() => null)) ?? rollout;
-    if (undo === null) {
-      throw isCancelled
-        ? new Error('it is too late to cancel: the nodes are completing the change', { cause: error })
-        : error;
-    }
+    if (undo === null) throw error;
     const reason = messageOf(error).replace(/[.!?]?$/, '.');
     const words = await procedure.rollBack(back, async (say) => {
       const recorded = await untilRolledBack(node, rollout.id);

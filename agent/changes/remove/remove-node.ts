@@ -14,7 +14,7 @@ import { answerLines } from '../dependents/answer-words.ts';
 import { askDependents, askInEmergency, consentOfDependents, refusalIn } from '../dependents/ask.ts';
 import type { DependentAnswer, ShapeChange } from '../dependents/change.ts';
 import { afterRollback, forgetInHa, leaveHa } from '../ha/follow-members.ts';
-import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
+import { Procedure, UNWATCHED, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Stage } from '../../rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { allFacts, beginRollout, lastRollout } from '../../rollout/store.ts';
@@ -116,16 +116,15 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
     // The other nodes go on without this one, so it cannot follow the rollout to its end.
     await beginRollout(self.tree, rollout).catch(stays);
     await procedure.step('check', () => untilOwnEnd(self, rollout.id, watcher.signal)).catch(stays);
-    for (const step of ['depart', 'install', 'load', 'tidy']) await procedure.step(step, () => undefined);
+    for (const step of ['depart', 'install', 'load', 'tidy']) await procedure.finish(step, () => undefined);
     return [`${plan.name} is now standalone. Its previous files are kept in ${self.paths.tree}.`];
   }
   const back = { id: 'back', title: `Keep ${listed(names)} in the cluster`, command: null };
   await runRollout(self, rollout, { procedure, signal: watcher.signal }, back).catch(stays);
-  return procedure.step('tidy', async (say) => {
+  return procedure.finish('tidy', async (say) => {
     const traces = await untilTidy(
       self,
       plan.nodes.map(({ nodeId }) => nodeId),
-      watcher.signal,
     );
     traces.forEach(say);
     for (const name of names)
@@ -159,8 +158,8 @@ export function removalSteps(
   ];
 }
 
-async function untilTidy(self: Node, nodes: readonly number[], signal: AbortSignal): Promise<readonly string[]> {
-  return waitFor(self, signal, TIDY_MS, 'the cleanup after the node removal is incomplete', async () => {
+async function untilTidy(self: Node, nodes: readonly number[]): Promise<readonly string[]> {
+  return waitFor(self, UNWATCHED.signal, TIDY_MS, 'the cleanup after the node removal is incomplete', async () => {
     const records = await Promise.all(nodes.map((nodeId) => readRemoved(self.tree, nodeId).catch(() => null)));
     const removed = records.flatMap((one) => (one?.traces ? [{ ...one, traces: one.traces }] : []));
     if (removed.length < nodes.length) return { missing: 'the cleanup has not been started for all removed nodes yet' };

@@ -10,7 +10,7 @@ import { isEncrypted } from '../../node/conf-write.ts';
 import { proofOf } from '../../rollout/news/exchange.ts';
 import { keepProof } from '../../rollout/news/former-keys.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
-import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
+import { Procedure, type Watcher } from '../../procedure.ts';
 import { digestOfKey, fingerprint } from '../../node/key-files.ts';
 import { FACTS, isOpen, type Rollout, type Stage } from '../../rollout/record.ts';
 import { KEY_FOLDER, keyFile } from '../../rollout/kinds/key-change.ts';
@@ -89,8 +89,8 @@ export async function replaceKey(self: Node, request: RekeyRequest, watcher: Wat
     if (error instanceof RolloutOpen) await self.tree.remove(keyFile(digest)).catch(() => undefined);
     throw error;
   }
-  await procedure.step('forget', async (say) => {
-    const away = await untilForgotten(self, digest, watcher.signal);
+  await procedure.finish('forget', async (say) => {
+    const away = await untilForgotten(self, digest);
     if (away.length > 0) say(`the old key is still accepted until ${away.join(', ')} has the new one`);
   });
   return { outcome: 'replaced', fingerprint: fingerprint(digest), without };
@@ -155,9 +155,8 @@ async function untilOneKey({ clock, engine, tree }: Node, signal: AbortSignal): 
 }
 
 /** Resolves to the names of nodes that still need the old key. */
-async function untilForgotten({ clock, engine, tree }: Node, digest: string, signal: AbortSignal): Promise<string[]> {
-  for (const end = clock.monotonic() + FORGET_MS; ; await clock.sleep(POLL_MS, signal)) {
-    throwIfCancelled(signal);
+async function untilForgotten({ clock, engine, tree }: Node, digest: string): Promise<string[]> {
+  for (const end = clock.monotonic() + FORGET_MS; ; await clock.sleep(POLL_MS)) {
     const facts = await allFacts(tree);
     const late = (engine.status()?.members ?? []).filter(({ nodeId }) => {
       const keys = facts.get(nodeId)?.keys ?? [];

@@ -17,6 +17,15 @@ describe('a rollout', () => {
     });
   }
 
+  test('that is canceled too late is reported as done, and otherwise is rolled back', async () => {
+    const cancelAt = async (cancelsAt: string): Promise<unknown[]> => {
+      const { hasSucceeded, rollout } = await carryOut({ change: 'key', ends: 'confirmed', cancelsAt }, 1, null);
+      return [hasSucceeded, rollout?.outcome?.kind === 'confirmed'];
+    };
+    assert.deepEqual(await cancelAt('accept'), [false, false]);
+    assert.deepEqual(await cancelAt('seal'), [true, true]);
+  });
+
   test('of other addresses also reaches a node that loses its power before it hears of the end', async () => {
     const moving = SCENARIOS['other addresses'] ?? assert.fail();
     const { changes } = await carryOut(moving, 1, null);

@@ -11,7 +11,7 @@ import { planNames } from '../../../agent/changes/addresses-and-names/names.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { Node } from '../../../agent/node/node.ts';
 import { DEPART } from '../../../agent/changes/remove/remove-node.ts';
-import { Procedure } from '../../../agent/procedure.ts';
+import { Procedure, type Watcher } from '../../../agent/procedure.ts';
 import { isOfConf, type Rollout } from '../../../agent/rollout/record.ts';
 import type { ApplyMethod, ConfChange } from '../../../agent/rollout/kinds/conf-change.ts';
 import { keyFile, KEY_FOLDER } from '../../../agent/rollout/kinds/key-change.ts';
@@ -73,6 +73,8 @@ export interface Scenario extends Partial<WatchedOptions> {
   readonly slow?: { readonly ms: number; readonly heardBy: readonly number[] };
   /** Nodes that a person adds to the file and starts. Where the file is rolled back, they are in no cluster. */
   readonly byPerson?: readonly number[];
+  /** The user cancels the command when this step begins. */
+  readonly cancelsAt?: string;
   /** The end of the rollout when nothing fails. `none`: there is no rollout. */
   readonly ends: 'confirmed' | 'reverted' | 'refused' | 'none';
   /** Everything must be in order again after this time. Milliseconds. */
@@ -133,6 +135,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 export interface Ended {
+  /** The command has ended without an error. */
+  readonly hasSucceeded: boolean;
   readonly rollout: Rollout | null;
   /** How many changes each node has made of its machine and of the tree. */
   readonly changes: readonly number[];
@@ -144,7 +148,16 @@ export interface Ended {
 const MAX_MS = 420_000;
 
 export async function carryOut(scenario: Scenario, seed: number, fault: Fault | null): Promise<Ended> {
-  const { change, isConfirmed = false, neverCome = [], longestMs = MAX_MS, byPerson, slow, ...options } = scenario;
+  const {
+    change,
+    isConfirmed = false,
+    neverCome = [],
+    longestMs = MAX_MS,
+    byPerson,
+    slow,
+    cancelsAt,
+    ...options
+  } = scenario;
   const byHand = typeof change === 'object' && change.kind === 'by-hand' ? change : null;
   const conf = options.conf ?? (typeof change === 'object' && options.engine === 'corosync' ? KNET : CONF);
   const cluster = new RolloutCluster({ ...options, seed, conf, fault });
@@ -165,7 +178,11 @@ export async function carryOut(scenario: Scenario, seed: number, fault: Fault | 
     clock: { now: () => schedule.now, monotonic: () => schedule.now, sleep: (ms: number) => schedule.sleep(ms) },
   } as unknown as Node;
   const engine = options.engine ?? 'totem';
-  const watcher = { onStep: () => undefined, signal: new AbortController().signal };
+  const cancel = new AbortController();
+  const watcher: Watcher = {
+    onStep: ({ id, state }) => void (id === cancelsAt && state === 'running' && cancel.abort()),
+    signal: cancel.signal,
+  };
   const begin = async (): Promise<void> => {
     const started = { node: ports, status: first.status(), author: 'root@n1' };
     let rollout: Rollout;
@@ -249,7 +266,9 @@ export async function carryOut(scenario: Scenario, seed: number, fault: Fault | 
     if (isConfirmed) await confirmApply(ports, 'root@n1');
   };
   let isMade = false;
+  let hasSucceeded = false;
   void begin()
+    .then(() => (hasSucceeded = true))
     .catch(() => undefined)
     .finally(() => (isMade = true));
   const end = schedule.now + longestMs;
@@ -260,7 +279,7 @@ export async function carryOut(scenario: Scenario, seed: number, fault: Fault | 
     fault = byHand !== null && !isMade ? 'its person is not done' : whatIsAstray(cluster, rollout, byHand, byPerson);
     if (schedule.now > end) assert.fail(`${fault}\n${storyOf(cluster, rollout)}`);
   }
-  return { rollout, changes: nodes.map((node) => node.changes), cluster };
+  return { hasSucceeded, rollout, changes: nodes.map((node) => node.changes), cluster };
 }
 
 /** Empty where it is done on every node, or rolled back on every node. */
