@@ -79,7 +79,11 @@ export class HeldNodes extends FencedNodes {
     if (guest.text.includes('[met]')) this.run(guest.node, `qm delsnapshot ${GUEST} met`);
     this.run(guest.node, `rm -rf ${OUTPUTS}/* && chmod -R a+rwX ${SHARED}`);
     const boots = this.runsOn().length === 0 ? (this.diskOf(GUEST)?.boots ?? 0) : -1;
-    if (boots >= 0) this.run(guest.node, `qm start ${GUEST}`);
+    if (boots >= 0) {
+      // A node that the last case has rebooted starts the guest by itself (onboot), and may be first.
+      const { code, err, out } = this.on(guest.node, `qm start ${GUEST}`);
+      assert.ok(code === 0 || err.includes('already running'), out + err);
+    }
     await until('the boot of the guest', 60_000, () => (this.diskOf(GUEST)?.boots ?? 0) > Math.max(0, boots));
     if (hasHa && !this.#hasHa) this.run('pve1', `pvecm ha add ${GUEST}`);
     this.#hasHa = hasHa;

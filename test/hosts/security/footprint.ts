@@ -14,6 +14,9 @@ list /tmp /etc/pve; list /run -path '*ringmaster*'; list /run/tmp.*; exit 0`;
 const WRITTEN_BY_OTHERS = [
   // pcsd 0.11 keeps the temporary files of its requests: DATE-PID-RANDOM.
   '/tmp/????????-*-*',
+  // dpkg-db-backup.timer runs at midnight.
+  '/var/backups/dpkg.*',
+  '/var/backups/alternatives.tar.*',
   '/var/lib/corosync',
   '/var/lib/pacemaker/pengine',
   '/var/lib/pacemaker/cib',
