@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { endProcessTree } from '../../agent/os/run-program.ts';
 
-/** The time in which a program that is past its deadline may remove its lab. */
+/** The delay between SIGTERM and SIGKILL, so that a test that has timed out can shut down its nodes. */
 const CLEANUP_MS = 60_000;
 
 export interface GroupOptions {

@@ -68,7 +68,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   const { engine, log, monotonic, packages, putKey, services, tree } = ports;
   /** The witness settings with which the client was started; null until this process knows them. */
   let followed: string | null = null;
-  /** The settings of `protectQuorum`, until the client follows them or others. */
+  /** The QDevice settings that a rollback has restored, while the client still has to restart to use them; otherwise null. */
   let restored: string | null = null;
   let voteNeededAt = -Infinity;
   let repairAt: number | null = null;

@@ -91,7 +91,7 @@ export function gatherCredentials(
   };
   const certificates = target.certificateFiles.flatMap(certificatesFor);
 
-  /** The certificates next to key files. The SSH agent may hold the key of a file that is encrypted or missing. */
+  /** The KEY-cert.pub files. They are usable even if the file KEY is encrypted or missing, as long as the SSH agent has that key. */
   const adjacent: Certificate[] = [];
 
   const isAllowed = ({ shown }: FileKey | AgentKey): boolean => {

@@ -11,7 +11,7 @@ export function allowsSignature({ algorithms }: ResolvedTarget, setting: Signatu
   return matchesList(list.replace(/^-/, '').split(','), algorithm) !== list.startsWith('-');
 }
 
-/** `blob` is a public key or a certificate. */
+/** Checks a public key or certificate, in SSH wire format, against RequiredRSASize. Returns false for other key types. */
 export function isRsaKeyTooShort({ minRsaBits }: ResolvedTarget, blob: Buffer): boolean {
   const fields = fieldsOf(decodeCertificate(blob)?.key ?? blob);
   if (fields.string().toString() !== 'ssh-rsa') return false;

@@ -205,7 +205,7 @@ function addTransport(draft: Draft): void {
   if (chance.happens(0.2)) server.push('ClientAliveInterval 1');
 }
 
-/** The settings of hardening guides and of the crypto policies of RHEL. */
+/** Adds random restrictions on key types and RSA key size, as hardened clients and servers have them. */
 function addKeyPolicy(draft: Draft): void {
   const { chance, client, server } = draft;
   const lists = ['ssh-ed25519*', 'rsa-sha2-512*,ssh-ed25519*', '-ecdsa*', '-rsa*', '-*cert*', '+ssh-rsa'];

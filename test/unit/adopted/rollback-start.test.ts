@@ -132,7 +132,7 @@ test('the DC stops Pacemaker after the other nodes', () => {
 });
 
 test('the QDevice client is not stopped while quorum depends on its vote, or while that is unknown', () => {
-  // Node 3 returns at the given second. The lines are those of corosync-quorumtool 3.1, shortened.
+  // Imitates the output of corosync-quorumtool: node 3 is offline until `second`, so nodes 1 and 2 need the QDevice for quorum.
   const withReturnAt = (second: number, quorate: string) =>
     rollBack({
       files: { stack: 'corosync\ncorosync-qdevice\n', 'corosync-qdevice': '' },
