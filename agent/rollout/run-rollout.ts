@@ -87,9 +87,8 @@ export async function runRollout(
     try {
       await untilPast(node, rollout, index, cancellation, say);
     } catch (error) {
-      const request = { by: rollout.author, reason: 'it was canceled' };
-      if (!(error instanceof Cancelled) || (await requestRollback(node, rollout.id, request))) throw error;
-      say('it is too late to cancel: waiting for the result of the change');
+      if (!(error instanceof Cancelled) || (await cancelRollout(node, rollout))) throw error;
+      say(TOO_LATE_TO_CANCEL);
       cancellation = UNWATCHED.signal;
       await untilPast(node, rollout, index, cancellation, say);
     }
@@ -189,6 +188,12 @@ export async function requestRollback(
     if (await changeRecord(tree, record, next)) return true;
   }
 }
+
+/** Requests a rollback on behalf of the author. Returns false when it is too late. */
+export const cancelRollout = (node: Pick<Ports, 'tree'>, { author, id }: Rollout): Promise<boolean> =>
+  requestRollback(node, id, { by: author, reason: 'it was canceled' });
+
+export const TOO_LATE_TO_CANCEL = 'it is too late to cancel: waiting for the result of the change';
 
 /**
  * Waits until every node is back. Resolves to a sentence; where the nodes cannot be asked, on when they roll back by

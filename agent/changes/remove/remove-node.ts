@@ -19,6 +19,7 @@ import type { Stage } from '../../rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { allFacts, beginRollout, lastRollout } from '../../rollout/store.ts';
 import { waitFor } from '../../node/wait-for.ts';
+import { followLocalRemoval, waitUntilStandalone } from './local-removal.ts';
 import { planRemoval, withAnswers, type PlannedRemoval, type RemovalPlan } from './plan.ts';
 import { regainQuorum, withoutQuorum } from './regain-quorum.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
@@ -41,7 +42,6 @@ const OLD_KEY_STAYS =
   'the cluster keeps its key, because sbd is armed and a new key could cause a loss of quorum: "pvecm rekey" explains how to replace it';
 /** The follower of one node removes the traces, and then all nodes replace the key. */
 const TIDY_MS = 90_000;
-const OWN_END_MS = 60_000;
 
 /** Rejects with a sentence that says why it cannot be done. Changes nothing. */
 export async function planRemovalOf(node: Node, wanted: readonly string[]): Promise<RemovalPlan> {
@@ -115,7 +115,7 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
   if (plan.isLocal) {
     // The other nodes go on without this one, so it cannot follow the rollout to its end.
     await beginRollout(self.tree, rollout).catch(stays);
-    await procedure.step('check', () => untilOwnEnd(self, rollout.id, watcher.signal)).catch(stays);
+    await procedure.finish('check', (say) => followLocalRemoval(self, rollout, watcher.signal, say)).catch(stays);
     for (const step of ['depart', 'install', 'load', 'tidy']) await procedure.finish(step, () => undefined);
     return [`${plan.name} is now standalone. Its previous files are kept in ${self.paths.tree}.`];
   }
@@ -180,17 +180,6 @@ async function untilTidy(self: Node, nodes: readonly number[]): Promise<readonly
   });
 }
 
-/** This node leaves: pmxcfs starts anew in local mode. */
-async function untilOwnEnd(self: Node, id: string, signal: AbortSignal): Promise<void> {
-  await waitFor(self, signal, OWN_END_MS, 'this node did not become standalone', async () => {
-    const tree = await self.tree.status();
-    if (self.files.readConf() === null && tree?.mode === 'local' && self.leftCluster() === null) return { found: null };
-    const rollout = await lastRollout(self.tree).catch(() => null);
-    if (rollout?.id === id && rollout.undo !== null) throw new Error(rollout.undo.reason);
-    return { missing: tree === null ? 'pmxcfs is starting' : 'the other nodes have not completed the removal yet' };
-  });
-}
-
 /** Rejects with the sentences of the dependents that refuse. Changes nothing. */
 export async function planLeavingAlone(self: Node, as: ShapeChange<'leave-alone'>['as']): Promise<DependentAnswer[]> {
   // A removed node runs no engine, and still has the cluster's corosync.conf.
@@ -231,7 +220,7 @@ async function separate(self: Node, watcher: Watcher): Promise<void> {
     try {
       files.separateAtStart();
       await services.restart('pmxcfs');
-      await untilOwnEnd(self, '', watcher.signal);
+      await waitUntilStandalone(self, null, UNWATCHED.signal);
       const shared = wasAway ? (await storagesOf(self.tree)).filter(({ isShared }) => isShared) : [];
       for (const { id } of shared)
         say(
@@ -276,5 +265,5 @@ export async function dissolveCluster(self: Node, author: string, watcher: Watch
     return newRollout({ node: self, status, author, change: { kind: 'dissolution', leaving }, stages });
   });
   await beginRollout(self.tree, rollout);
-  await procedure.step('own', () => untilOwnEnd(self, rollout.id, watcher.signal));
+  await procedure.finish('own', (say) => followLocalRemoval(self, rollout, watcher.signal, say));
 }

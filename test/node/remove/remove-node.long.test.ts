@@ -8,6 +8,10 @@ import type { RemovedNode } from '../../../agent/rollout/news/removed-nodes.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 
 const ALONE = 'test ! -e /etc/corosync/corosync.conf && touch /etc/pve/own';
+/** Sends SIGTERM as soon as the node has recorded that it leaves. */
+const INTERRUPTED_LEAVE = `pvecm leave --yes & pid=$!
+while kill -0 $pid && [ ! -e /var/lib/ringmaster/left-cluster.json ]; do sleep 0.05; done
+kill $pid; wait $pid`;
 
 function removal(engine: EngineKind): void {
   const lab = new LabNodes();
@@ -116,6 +120,22 @@ function removal(engine: EngineKind): void {
     assert.deepEqual(lab.status('pve1')?.ringId, ring);
     lab.run('pve1', '! grep disable /etc/pve/storage.cfg && rm /etc/pve/nodes/pve1/qemu-server/109.conf');
     assert.match(lab.on('pve1', 'pvecm leave --alone --yes').err, /this node has quorum/);
+  });
+
+  test('"pvecm leave" reports success when it is interrupted after the node has left', async () => {
+    lab.run('pve3', `pvecm add ${address} --with-guests`);
+    const { code, err, out } = await lab.begin('pve3', INTERRUPTED_LEAVE).ended;
+    assert.equal(code, 0, err);
+    assert.match(
+      out + err,
+      /too late to cancel[^]*pve3 is now standalone|pve3 is now standalone[^]*too late to cancel/,
+    );
+    lab.run('pve3', ALONE);
+    await until(
+      'the key to be replaced',
+      90_000,
+      () => lab.on('pve2', 'pvecm dissolve lab --dry-run --yes').code === 0,
+    );
   });
 
   test('"pvecm dissolve" makes every node a host of its own', async () => {
