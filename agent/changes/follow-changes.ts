@@ -1,7 +1,7 @@
 /** Opens the follower of rollouts on a real node, with everything else that watches the node's corosync.conf. */
 import { createHash } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { EngineKind } from '../conf/engines.ts';
 import { messageOf } from '../result.ts';
 import { taskFolder } from '../node/task-log/task-files.ts';
@@ -124,6 +124,8 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       },
       () => engine.reload(),
     );
+  // In /run, because the client starts with the restored settings after a reboot.
+  const pendingQDeviceFile = join(layout.run, 'qdevice-pending-settings');
   const witness = openWitnessClient({
     services,
     tree,
@@ -134,6 +136,13 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       const file = witnessKeyFile(layout);
       if (key === null) rmSync(file, { force: true });
       else if (readFileOrNull(file)?.toString() !== key) replaceFile(file, key, 0o400);
+    },
+    pendingSettings: {
+      read: () => readFileOrNull(pendingQDeviceFile)?.toString() ?? null,
+      write: (settings) => {
+        if (settings === null) rmSync(pendingQDeviceFile, { force: true });
+        else replaceFile(pendingQDeviceFile, settings, 0o600);
+      },
     },
     engine: { kind, status: () => engine.status() },
   });

@@ -46,6 +46,8 @@ export interface WitnessClientPorts {
   readonly tree: Pick<TreeAccess, 'read'>;
   /** The key for the witness of the bundled engine, in base64; null removes it. */
   putKey(key: string | null): void;
+  /** Stores the settings of `protectQuorum`, so that a postponed restart of the client survives a restart of this process. */
+  readonly pendingSettings: { read(): string | null; write(settings: string | null): void };
   monotonic(): number;
   log(severity: 'notice' | 'warning', message: string): void;
 }
@@ -65,11 +67,11 @@ const TURNED_AWAY_MS = 4_000;
 const REJOIN_MS = 30_000;
 
 export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
-  const { engine, log, monotonic, packages, putKey, services, tree } = ports;
+  const { engine, log, monotonic, packages, pendingSettings, putKey, services, tree } = ports;
   /** The witness settings with which the client was started; null until this process knows them. */
   let followed: string | null = null;
   /** The QDevice settings that a rollback has restored, while the client still has to restart to use them; otherwise null. */
-  let restored: string | null = null;
+  let restored = pendingSettings.read();
   let voteNeededAt = -Infinity;
   let repairAt: number | null = null;
   let startedAt = -Infinity;
@@ -86,9 +88,15 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   };
   const isVoteNeeded = (): boolean => {
     const status = engine.status();
+    // The votes are unknown until this process has connected to the engine.
+    if (status.state.kind === 'down') return true;
     if (!status.quorum.quorate) return false;
     if (contact()?.votes === true && needsQDeviceVote(status)) voteNeededAt = monotonic();
     return monotonic() - voteNeededAt < REJOIN_MS;
+  };
+  const setRestored = (settings: string | null): void => {
+    restored = settings;
+    pendingSettings.write(settings);
   };
   const say = (severity: 'notice' | 'warning', message: string): void => {
     if (message !== said) log(severity, message);
@@ -126,9 +134,10 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
     const wanted = settingsOf(text);
     if (wanted === restored && wanted !== followed && isVoteNeeded())
       return say('warning', 'the QDevice client keeps the new settings while quorum depends on its vote');
-    restored = null;
+    // A postponed restart is still due after a restart of this process, although the client runs.
+    const isFirstLook = followed === null && wanted !== restored;
+    if (restored !== null) setRestored(null);
     if (wanted === followed) return;
-    const isFirstLook = followed === null;
     followed = wanted;
     repairAt = null;
     try {
@@ -175,7 +184,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
       return contact()?.votes === true ? [] : [`the QDevice ${device.host} is not voting for this node`];
     },
     follow,
-    protectQuorum: (text) => void (restored = settingsOf(text)),
+    protectQuorum: (text) => setRestored(settingsOf(text)),
     keep: async (text) => {
       await follow(text);
       const device = deviceOf(text);

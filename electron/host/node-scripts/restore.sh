@@ -263,7 +263,7 @@ restore_stack() {
       [ $? = 1 ] || shared_pending=''
     fi
     missing=$(find_missing)
-    [ -z "$qdevice_pending" ] || missing="${missing:+$missing }The QDevice client keeps the new settings while quorum depends on its vote."
+    [ -z "$qdevice_pending" ] || missing="${missing:+$missing }The QDevice client keeps the new settings until Corosync reports quorum without its vote."
     if [ -n "$shared_pending" ]; then
       # A state, not a message: every release reads the prefix "waits " as an unfinished rollback.
       echo 'waits until /etc/pve can be written' > "$dir/outcome"

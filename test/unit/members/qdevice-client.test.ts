@@ -1,0 +1,87 @@
+/** A rollback of QDevice settings must not restart the client while quorum depends on its vote, and must restart it afterwards. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { openWitnessClient, type WitnessClient } from '../../../agent/changes/witness/client.ts';
+import { newConf, withDevice } from '../../../agent/conf/index.ts';
+import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import { nodeId } from '../../../agent/totem/ids.ts';
+import { memoryNode } from './memory-node.ts';
+
+const nodes = [1, 2].map((id) => ({
+  nodeId: id,
+  name: `pve${id}`,
+  votes: 1,
+  addresses: [{ link: 0, address: `10.0.0.${id}` }],
+}));
+const BASE = newConf({ clusterName: 'lab', transport: 'knet', secauth: 'on', nodes });
+const OLD = withDevice(BASE, 'old.example');
+const NEW = withDevice(BASE, 'new.example');
+
+/** Node 1 of two, whose client runs with the new settings. */
+async function startNode() {
+  const state = { isPeerOnline: false, isConnected: true, now: 0, starts: 0, pending: null as string | null };
+  const status = (): EngineStatus => ({
+    engine: 'corosync',
+    state: state.isConnected ? { kind: 'operational' } : { kind: 'down', reason: 'not connected yet' },
+    clusterName: 'lab',
+    configVersion: 1,
+    transport: 'knet',
+    localNode: nodeId(1),
+    ringId: null,
+    links: [],
+    members: nodes.map((node) => ({
+      ...node,
+      nodeId: nodeId(node.nodeId),
+      local: node.nodeId === 1,
+      state: node.nodeId === 1 || state.isPeerOnline ? 'member' : 'absent',
+    })),
+    quorum: {
+      quorate: state.isConnected,
+      expectedVotes: 3,
+      highestExpected: 3,
+      totalVotes: state.isPeerOnline ? 3 : 2,
+      quorum: 2,
+      flags: ['Qdevice'],
+      witness: { host: 'new.example', votes: 1, members: [{ nodeId: nodeId(1), client: 'answers', votes: true }] },
+    },
+  });
+  const open = (): WitnessClient =>
+    openWitnessClient({
+      engine: { kind: () => 'corosync', status },
+      services: { restart: () => assert.fail('no credentials'), stop: () => assert.fail('the QDevice stays') },
+      packages: memoryNode('pve1').ports.packages,
+      // Each start of the client reads the credentials first. Without them it ends there, and touches no file of this machine.
+      tree: { read: () => Promise.reject(new Error(`start ${(state.starts += 1)}`)) },
+      putKey: () => undefined,
+      pendingSettings: { read: () => state.pending, write: (settings) => void (state.pending = settings) },
+      monotonic: () => state.now,
+      log: () => undefined,
+    });
+  const client = open();
+  await client.keep(NEW);
+  return { client, open, state };
+}
+
+describe('the QDevice client after a rollback', () => {
+  for (const restartsAgent of [false, true]) {
+    test(`restarts once the other node is back${restartsAgent ? ', also if the agent has restarted' : ''}`, async () => {
+      const { client: first, open, state } = await startNode();
+      first.protectQuorum(OLD);
+      await first.keep(OLD);
+      const client = restartsAgent ? open() : first;
+      for (const isConnected of [false, true]) {
+        state.isConnected = isConnected;
+        await client.keep(OLD);
+      }
+      state.isPeerOnline = true;
+      await client.keep(OLD);
+      assert.equal(state.starts, 0);
+
+      state.now += 60_000;
+      await client.keep(OLD);
+      assert.deepEqual([state.starts, state.pending], [1, null]);
+      await open().keep(OLD);
+      assert.equal(state.starts, 1);
+    });
+  }
+});
