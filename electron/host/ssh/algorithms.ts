@@ -64,8 +64,16 @@ function listAllowed(setting: AlgorithmSetting, { algorithms }: Pick<ResolvedTar
   return all.filter((algorithm) => isNamed(algorithm) || (sign !== '' && defaults.includes(algorithm)));
 }
 
-/** `recorded`: the key types in known_hosts. They come first, because a server with several keys may otherwise present one without a record. */
-function orderHostKeys(allowed: readonly string[], recorded: readonly string[]): string[] {
+/**
+ * `recorded`: the key types in known_hosts. They come first, because a server with several keys may otherwise present one without a record.
+ * Within both groups, the order is that of HostKeyAlgorithms.
+ */
+function orderHostKeys(target: ResolvedTarget, recorded: readonly string[]): string[] {
+  const supported = listAllowed('HostKeyAlgorithms', target);
+  // A list that begins with `+` or `-` keeps the default order.
+  const patterns = /^\^?([^-+].*)/.exec(target.algorithms.HostKeyAlgorithms ?? '')?.[1]?.split(',') ?? [];
+  const preferred = patterns.flatMap((pattern) => supported.filter((algorithm) => matchesList([pattern], algorithm)));
+  const allowed = [...new Set([...preferred, ...supported])];
   const isRecorded = (algorithm: string): boolean =>
     (recorded.includes(ANY_CERTIFICATE) && isForCertificate(algorithm)) ||
     recorded.includes(algorithm.startsWith('rsa-') ? 'ssh-rsa' : algorithm.replace(/-cert-.*/, ''));
@@ -89,7 +97,7 @@ export function chooseAlgorithms(target: ResolvedTarget, recordedTypes: readonly
   // The types of ssh2 list its own names only.
   return {
     kex: listAllowed('KexAlgorithms', target),
-    serverHostKey: orderHostKeys(listAllowed('HostKeyAlgorithms', target), recordedTypes),
+    serverHostKey: orderHostKeys(target, recordedTypes),
     cipher: ciphers,
     ...(macs.length > 0 && { hmac: macs }),
   } as Algorithms;

@@ -16,6 +16,9 @@ const USER_KEYS = {
 };
 const AGENT_KEYS = ['token1', 'token2', 'token3'];
 
+const WILDCARD_PRINCIPALS = '*.example,127.*';
+const UNVERIFIED = 'Host key verification failed';
+
 const keygen = (...args: string[]): void => void execFileSync('ssh-keygen', ['-q', ...args], { stdio: 'pipe' });
 
 /** Creates all keys once, in `store`. */
@@ -36,6 +39,8 @@ export interface Login {
   readonly agentKeys: string[];
   /** The app may fail where ssh(1) logs in, if its message names one of these settings. */
   readonly unsupported: string[];
+  /** The app may log in where ssh(1) fails with one of these messages. agent/manual/hosts.md lists these differences. */
+  readonly stricterInSsh: string[];
   /** The choices that the settings do not show. */
   readonly notes: string[];
 }
@@ -114,16 +119,17 @@ function addIdentities(draft: Draft): void {
 }
 
 function addHostKeys(draft: Draft, port: number): void {
-  const { chance, client, directory, notes, server, store, unsupported } = draft;
+  const { chance, client, directory, notes, server, store, stricterInSsh, unsupported } = draft;
   const types = [...new Set([pick(draft, TYPES), ...pickSome(draft, TYPES, 0.3)])];
   const [first] = types;
   server.push(...types.map((type) => `HostKey ${copyKey(draft, `host_${type}`)}`));
   const alias = chance.happens(0.3) ? 'barn.example' : null;
   if (alias !== null) client.push(`HostKeyAlias ${alias}`);
   const name = alias ?? '127.0.0.1';
-  // ssh(1) does not ask for the key type of a record without the port, so it finds one among several keys only by luck.
   const withPort = `[${name}]:${port}`;
-  const label = alias ?? pick(draft, [withPort, withPort, types.length === 1 ? name : withPort]);
+  const label = alias ?? pick(draft, [withPort, withPort, name]);
+  // ssh(1) does not ask for the key type of a record without the port, so it finds one among several keys only by luck.
+  if (alias === null && label === name && types.length > 1) stricterInSsh.push(UNVERIFIED);
   const pattern = pick(draft, [label, label, '*']);
   const known: string[] = [];
   const revocable = [`host_${first}`, 'stranger'];
@@ -135,10 +141,13 @@ function addHostKeys(draft: Draft, port: number): void {
       ...Array.from({ length: 10 }, () => valid),
       ['-h', '-n', name],
       ['-h', '-n', 'other'],
+      ['-h', '-n', WILDCARD_PRINCIPALS],
       [...valid, '-V', '-2d:-1d'],
       [...valid, '-V', '+1d:+2d'],
       [...valid, '-O', 'critical:unknown@example.org'],
     ]);
+    // OpenSSH 9.2 takes a principal literally.
+    if (terms.includes(WILDCARD_PRINCIPALS)) stricterInSsh.push('name is not a listed principal');
     notes.push(`host certificates of ${authority}: ${terms.join(' ')}`);
     for (const type of types) {
       keygen('-s', join(store, authority), '-I', 'host', '-z', '7', ...terms, join(directory, `host_${type}.pub`));
@@ -207,13 +216,15 @@ function addTransport(draft: Draft): void {
 
 /** Adds random restrictions on key types and RSA key size, as hardened clients and servers have them. */
 function addKeyPolicy(draft: Draft): void {
-  const { chance, client, server } = draft;
+  const { chance, client, server, stricterInSsh } = draft;
   const lists = ['ssh-ed25519*', 'rsa-sha2-512*,ssh-ed25519*', '-ecdsa*', '-rsa*', '-*cert*', '+ssh-rsa'];
   for (const side of [client, server]) {
     if (chance.happens(0.12)) side.push(`PubkeyAcceptedAlgorithms ${pick(draft, lists)}`);
-    // These keep the default order, so that ssh(1) and the app are shown the same key.
-    if (chance.happens(0.06)) side.push(`HostKeyAlgorithms ${pick(draft, lists.slice(2))}`);
+    if (chance.happens(0.12)) side.push(`HostKeyAlgorithms ${pick(draft, [...lists, '^rsa*', 'ecdsa*,rsa*,ssh-ed*'])}`);
   }
+  // With an order of its own, ssh(1) does not ask for the key type that it has on record.
+  const hasOrder = client.some((line) => /^HostKeyAlgorithms [^-+]/.test(line));
+  if (hasOrder && server.filter((line) => line.startsWith('HostKey ')).length > 1) stricterInSsh.push(UNVERIFIED);
   if (chance.happens(0.12)) client.push(`CASignatureAlgorithms ${pick(draft, ['ssh-ed25519', '-rsa*', '+ssh-rsa'])}`);
   if (chance.happens(0.12)) client.push(`RequiredRSASize ${pick(draft, [2048, 3072])}`);
 }
@@ -222,7 +233,7 @@ export function generateLogin(seed: number, store: string, directory: string, po
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { mode: 0o700 });
   const client = ['HostName 127.0.0.1', `Port ${port}`, `User ${userInfo().username}`];
-  const login: Login = { client, server: [], agentKeys: [], unsupported: [], notes: [] };
+  const login: Login = { client, server: [], agentKeys: [], unsupported: [], stricterInSsh: [], notes: [] };
   const draft = { ...login, chance: seeded(seed), store, directory };
   addIdentities(draft);
   addHostKeys(draft, port);

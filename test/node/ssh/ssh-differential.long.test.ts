@@ -27,7 +27,7 @@ describe('the app logs in where ssh does', { skip: whyNoOpenSsh }, () => {
   const home = mkdtempSync(join(tmpdir(), 'ringmaster-differential-'));
   const directory = join(home, '.ssh');
   const environment = { ...process.env };
-  const counts = { both: 0, neither: 0, named: 0 };
+  const counts = { both: 0, neither: 0, named: 0, onlyApp: 0 };
   let server: PipedSshd;
   let agent: ChildProcess;
   let defaultKeys: string[] = [];
@@ -106,11 +106,15 @@ describe('the app logs in where ssh does', { skip: whyNoOpenSsh }, () => {
           named.some((setting) => app.message.includes(setting)),
           report,
         );
-      else assert.equal(app.works, ssh.works, report);
+      if (app.works && !ssh.works)
+        assert.ok(
+          login.stricterInSsh.some((message) => ssh.message.includes(message)),
+          report,
+        );
       if (login.server.includes('MaxSessions 0') && ssh.message.includes('open failed'))
         assert.match(app.message, new RegExp(['MaxSessions', ...named].join('|')));
       if (!ssh.works) context.diagnostic(ssh.message.trim().split('\n').at(-1) ?? '');
-      counts[app.works ? 'both' : ssh.works ? 'named' : 'neither'] += 1;
+      counts[app.works ? (ssh.works ? 'both' : 'onlyApp') : ssh.works ? 'named' : 'neither'] += 1;
     });
   }
 
