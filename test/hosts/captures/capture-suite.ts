@@ -70,12 +70,7 @@ async function listAdvice({ api }: HostApp, clusterId: string): Promise<unknown>
   };
 }
 
-export function describeCaptures(
-  type: ClusterType,
-  open: () => Promise<Target>,
-  defaultStates: string,
-  skip: string | false = false,
-): void {
+export function describeCaptures(type: ClusterType, open: () => Promise<Target>, defaultStates: string): void {
   const states = (process.env['CAPTURE_STATES'] ?? defaultStates).split(',').filter((id) => id !== '');
   const record = (name: string, text: string): void => {
     const directory = process.env['CAPTURE_RECORD'];
@@ -84,7 +79,7 @@ export function describeCaptures(
     writeFileSync(join(directory, `${type}-${name}.capture`), text);
   };
 
-  describe(`captures of ${type}`, { skip: skip || whyNoHosts() }, () => {
+  describe(`captures of ${type}`, { skip: whyNoHosts() }, () => {
     let target: Target;
     let isBroken = false;
     before(async () => {

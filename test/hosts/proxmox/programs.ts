@@ -5,9 +5,6 @@ import { debianOfRun, type Debian } from '../lab/base-root.ts';
 
 const VARIABLE = 'RINGMASTER_TEST_PROXMOX';
 
-export const whyNoRealPrograms = (): string | false =>
-  (process.env[VARIABLE] ?? '') === '' && `it needs the real programs of Proxmox VE (${VARIABLE})`;
-
 /** The major release of Proxmox VE. Only the HA manager and the reported versions differ. */
 export type Release = 8 | 9;
 
