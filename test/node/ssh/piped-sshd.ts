@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
+import { dirname } from 'node:path';
 
 const SSHD = '/usr/sbin/sshd';
 const missing = [SSHD, '/usr/bin/ssh'].filter((file) => !existsSync(file));
@@ -52,7 +53,9 @@ export async function startPipedSshd(configFile: string): Promise<PipedSshd> {
     port: (server.address() as AddressInfo).port,
     configure: (lines) => {
       log = '';
-      writeFileSync(configFile, `${[...lines, ...DEFAULTS].join('\n')}\n`);
+      // The login shell must not read the real ~/.bashrc, which may be slow or wait for a lock.
+      const home = `SetEnv "HOME=${dirname(configFile)}"`;
+      writeFileSync(configFile, `${[...lines, ...DEFAULTS, home].join('\n')}\n`);
     },
     hold: () => {
       const streams = [...open].flatMap(([socket, child]) => [socket, child.stdout]);
