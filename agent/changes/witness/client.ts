@@ -96,7 +96,12 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   };
   const setRestored = (settings: string | null): void => {
     restored = settings;
-    pendingSettings.write(settings);
+    try {
+      pendingSettings.write(settings);
+    } catch (error) {
+      // A full /run must not abort the rollback. The stored copy is needed only if this process restarts.
+      log('warning', `the pending restart of the QDevice client could not be recorded: ${messageOf(error)}`);
+    }
   };
   const say = (severity: 'notice' | 'warning', message: string): void => {
     if (message !== said) log(severity, message);
@@ -133,7 +138,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
     const device = deviceOf(text);
     const wanted = settingsOf(text);
     if (wanted === restored && wanted !== followed && isVoteNeeded())
-      return say('warning', 'the QDevice client keeps the new settings while quorum depends on its vote');
+      return say('warning', 'the QDevice client keeps the new settings until Corosync reports quorum without its vote');
     // A postponed restart is still due after a restart of this process, although the client runs.
     const isFirstLook = followed === null && wanted !== restored;
     if (restored !== null) setRestored(null);

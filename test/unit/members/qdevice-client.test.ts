@@ -18,7 +18,7 @@ const OLD = withDevice(BASE, 'old.example');
 const NEW = withDevice(BASE, 'new.example');
 
 /** Node 1 of two, whose client runs with the new settings. */
-async function startNode() {
+async function startNode({ isDiskFull = false } = {}) {
   const state = { isPeerOnline: false, isConnected: true, now: 0, starts: 0, pending: null as string | null };
   const status = (): EngineStatus => ({
     engine: 'corosync',
@@ -53,7 +53,13 @@ async function startNode() {
       // Each start of the client reads the credentials first. Without them it ends there, and touches no file of this machine.
       tree: { read: () => Promise.reject(new Error(`start ${(state.starts += 1)}`)) },
       putKey: () => undefined,
-      pendingSettings: { read: () => state.pending, write: (settings) => void (state.pending = settings) },
+      pendingSettings: {
+        read: () => state.pending,
+        write: (settings) => {
+          if (isDiskFull) throw new Error('ENOSPC');
+          state.pending = settings;
+        },
+      },
       monotonic: () => state.now,
       log: () => undefined,
     });
@@ -63,6 +69,16 @@ async function startNode() {
 }
 
 describe('the QDevice client after a rollback', () => {
+  test('restarts once the other node is back, also if /run is full', async () => {
+    const { client, state } = await startNode({ isDiskFull: true });
+    client.protectQuorum(OLD);
+    await client.keep(OLD);
+    assert.equal(state.starts, 0);
+    Object.assign(state, { isPeerOnline: true, now: 60_000 });
+    await client.keep(OLD);
+    assert.equal(state.starts, 1);
+  });
+
   for (const restartsAgent of [false, true]) {
     test(`restarts once the other node is back${restartsAgent ? ', also if the agent has restarted' : ''}`, async () => {
       const { client: first, open, state } = await startNode();
