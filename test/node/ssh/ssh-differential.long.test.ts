@@ -108,7 +108,7 @@ describe('the app logs in where ssh does', { skip: whyNoOpenSsh }, () => {
         );
       if (app.works && !ssh.works)
         assert.ok(
-          login.stricterInSsh.some((message) => ssh.message.includes(message)),
+          !/revoked/i.test(ssh.message) && login.stricterInSsh.some((message) => ssh.message.includes(message)),
           report,
         );
       if (login.server.includes('MaxSessions 0') && ssh.message.includes('open failed'))
