@@ -102,7 +102,7 @@ export class Procedure {
     return this.#run(id, work);
   }
 
-  /** Runs a planned step even after a cancellation. A change that may be final already must not be reported as canceled. */
+  /** Like `step`, but also runs after the user has canceled. Use it once the change may be irreversible, so that its real result is reported. */
   async finish<T>(id: string, work: (say: Say) => Promise<T> | T): Promise<T> {
     return this.#run(id, work);
   }

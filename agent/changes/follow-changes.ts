@@ -124,7 +124,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       },
       () => engine.reload(),
     );
-  // In /run, because the client starts with the restored settings after a reboot.
+  // The file is in /run: a reboot restarts the QDevice client anyway, so no restart is pending afterwards.
   const pendingQDeviceFile = join(layout.run, 'qdevice-pending-settings');
   const witness = openWitnessClient({
     services,

@@ -117,7 +117,7 @@ async function findInLog(
   return logs.flatMap(({ line, node }) => (line === '' ? [] : `${node.name} ${violation}: ${line}`));
 }
 
-/** Corosync exits when it starts with an older config_version than the cluster has, and may leave a ghost member behind. */
+/** Finds nodes whose Corosync started with an outdated config_version. It then exits, but the others may still list it as a member. */
 export const findOutdatedStarts = (nodes: readonly TargetNode[], sinceMs: number): Promise<string[]> =>
   findInLog(nodes, sinceMs, 'is different than my config version', 'started with an older config_version');
 

@@ -1,4 +1,7 @@
-/** Follows the removal of the node on which the command runs. Once its engine has stopped, it cannot read the rollout record any more. */
+/**
+ * Waits for the result of `pvecm leave` and `pvecm dissolve`. These cannot use `runRollout`: the local node stops its cluster engine
+ * midway, and then no longer sees the progress that the other nodes record in /etc/pve.
+ */
 import type { Node } from '../../node/node.ts';
 import { waitFor } from '../../node/wait-for.ts';
 import { Cancelled, UNWATCHED, type Say } from '../../procedure.ts';
@@ -8,7 +11,10 @@ import { findRollout } from '../../rollout/store.ts';
 
 const STANDALONE_TIMEOUT_MS = 60_000;
 
-/** Waits until this node is standalone. A cancellation rolls the removal back while the other nodes still check it, and is ignored afterwards. */
+/**
+ * Waits until this node is standalone. The user can cancel only during the first stage, `check`, and the removal is then rolled back.
+ * After that the node is already leaving, so this keeps waiting for the result.
+ */
 export async function followLocalRemoval(self: Node, rollout: Rollout, signal: AbortSignal, say: Say): Promise<void> {
   try {
     await waitUntilStandalone(self, rollout.id, signal);
@@ -16,7 +22,7 @@ export async function followLocalRemoval(self: Node, rollout: Rollout, signal: A
     if (!(error instanceof Cancelled)) throw error;
     const current = await findRollout(self.tree, rollout.id).catch(() => null);
     const isChecking = current !== null && stageOf(current).name === 'check';
-    // The write fails if the engine stops meanwhile. The result then shows what the other nodes have decided.
+    // Canceling writes to /etc/pve, which fails if the engine has just stopped. That counts as too late.
     if (isChecking && (await cancelRollout(self, rollout).catch(() => false))) throw error;
     say(TOO_LATE_TO_CANCEL);
     await waitUntilStandalone(self, rollout.id, UNWATCHED.signal);

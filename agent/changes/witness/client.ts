@@ -28,7 +28,10 @@ export interface WitnessClient {
   take(change: ConfTexts): Promise<readonly string[]>;
   /** Uses the witness of this file from now on, and no other. Never rejects. */
   follow(text: string): Promise<void>;
-  /** For a rollback to this file: the client is not restarted while quorum depends on its vote. `keep` restarts it later. */
+  /**
+   * Call this before rolling back to the corosync.conf `text`. It postpones the restart of corosync-qdevice for as long as the
+   * cluster would lose quorum without the QDevice vote. The periodic call of `keep` does the restart once it is safe.
+   */
   protectQuorum(text: string): void;
   /** Repairs what `follow` has begun, also after a restart or on a new node. Called now and then. Never rejects. */
   keep(text: string): Promise<void>;
@@ -46,7 +49,7 @@ export interface WitnessClientPorts {
   readonly tree: Pick<TreeAccess, 'read'>;
   /** The key for the witness of the bundled engine, in base64; null removes it. */
   putKey(key: string | null): void;
-  /** Stores the settings of `protectQuorum`, so that a postponed restart of the client survives a restart of this process. */
+  /** Remembers a postponed restart of corosync-qdevice, with the settings that it must load, in case the agent restarts first. */
   readonly pendingSettings: { read(): string | null; write(settings: string | null): void };
   monotonic(): number;
   log(severity: 'notice' | 'warning', message: string): void;
@@ -70,7 +73,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   const { engine, log, monotonic, packages, pendingSettings, putKey, services, tree } = ports;
   /** The witness settings with which the client was started; null until this process knows them. */
   let followed: string | null = null;
-  /** The QDevice settings that a rollback has restored, while the client still has to restart to use them; otherwise null. */
+  /** After a rollback: the old QDevice settings, which corosync-qdevice has not loaded yet. Null when no restart is pending. */
   let restored = pendingSettings.read();
   let voteNeededAt = -Infinity;
   let repairAt: number | null = null;
@@ -139,7 +142,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
     const wanted = settingsOf(text);
     if (wanted === restored && wanted !== followed && isVoteNeeded())
       return say('warning', 'the QDevice client keeps the new settings until Corosync reports quorum without its vote');
-    // A postponed restart is still due after a restart of this process, although the client runs.
+    // An agent that has just started leaves a running corosync-qdevice alone, unless a rollback has postponed its restart.
     const isFirstLook = followed === null && wanted !== restored;
     if (restored !== null) setRestored(null);
     if (wanted === followed) return;

@@ -65,8 +65,8 @@ function listAllowed(setting: AlgorithmSetting, { algorithms }: Pick<ResolvedTar
 }
 
 /**
- * `recorded`: the key types in known_hosts. They come first, because a server with several keys may otherwise present one without a record.
- * Within both groups, the order is that of HostKeyAlgorithms.
+ * Sorts the host key algorithms by the HostKeyAlgorithms setting, and then moves the key types found in known_hosts (`recorded`) to the
+ * front. A server uses the first algorithm that it has a key for, so this makes it present a key that can be verified.
  */
 function orderHostKeys(target: ResolvedTarget, recorded: readonly string[]): string[] {
   const supported = listAllowed('HostKeyAlgorithms', target);

@@ -91,7 +91,7 @@ export function gatherCredentials(
   };
   const certificates = target.certificateFiles.flatMap(certificatesFor);
 
-  /** The KEY-cert.pub files. They are usable even if the file KEY is encrypted or missing, as long as the SSH agent has that key. */
+  /** Certificates found next to the key files, such as id_rsa-cert.pub. If id_rsa is encrypted or missing, the SSH agent can sign instead. */
   const adjacent: Certificate[] = [];
 
   const isAllowed = ({ shown }: FileKey | AgentKey): boolean => {

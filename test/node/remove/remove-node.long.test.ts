@@ -8,7 +8,7 @@ import type { RemovedNode } from '../../../agent/rollout/news/removed-nodes.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 
 const ALONE = 'test ! -e /etc/corosync/corosync.conf && touch /etc/pve/own';
-/** Sends SIGTERM as soon as the node has recorded that it leaves. */
+/** Runs `pvecm leave` and interrupts it too late to cancel: the node writes left-cluster.json just before it stops its engine. */
 const INTERRUPTED_LEAVE = `pvecm leave --yes & pid=$!
 while kill -0 $pid && [ ! -e /var/lib/ringmaster/left-cluster.json ]; do sleep 0.05; done
 kill $pid; wait $pid`;

@@ -222,7 +222,7 @@ function addKeyPolicy(draft: Draft): void {
     if (chance.happens(0.12)) side.push(`PubkeyAcceptedAlgorithms ${pick(draft, lists)}`);
     if (chance.happens(0.12)) side.push(`HostKeyAlgorithms ${pick(draft, [...lists, '^rsa*', 'ecdsa*,rsa*,ssh-ed*'])}`);
   }
-  // With an order of its own, ssh(1) does not ask for the key type that it has on record.
+  // If HostKeyAlgorithms sets an order, ssh(1) no longer prefers the key type in known_hosts, and may get a key that it cannot verify.
   const hasOrder = client.some((line) => /^HostKeyAlgorithms [^-+]/.test(line));
   if (hasOrder && server.filter((line) => line.startsWith('HostKey ')).length > 1) stricterInSsh.push(UNVERIFIED);
   if (chance.happens(0.12)) client.push(`CASignatureAlgorithms ${pick(draft, ['ssh-ed25519', '-rsa*', '+ssh-rsa'])}`);

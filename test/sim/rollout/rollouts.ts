@@ -135,7 +135,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 export interface Ended {
-  /** The command has ended without an error. */
+  /** True if the simulated pvecm command reported success to the user. */
   readonly hasSucceeded: boolean;
   readonly rollout: Rollout | null;
   /** How many changes each node has made of its machine and of the tree. */

@@ -8,7 +8,7 @@ import { RECORD_FILE, type Rollout } from '../../../agent/rollout/record.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
 import { memoryNode } from './memory-node.ts';
 
-/** `afterwards` changes the node or the record once the cancellation was found to be too late. */
+/** Cancels a removal that is in this stage. If that is too late, the removal ends as `afterwards` says. */
 function cancelIn(stage: number, afterwards: 'standalone' | 'rolled back') {
   const node = memoryNode('pve1');
   const rollout: Rollout = {

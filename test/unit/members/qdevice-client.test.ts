@@ -17,7 +17,7 @@ const BASE = newConf({ clusterName: 'lab', transport: 'knet', secauth: 'on', nod
 const OLD = withDevice(BASE, 'old.example');
 const NEW = withDevice(BASE, 'new.example');
 
-/** Node 1 of two, whose client runs with the new settings. */
+/** Simulates node 1 of a two-node cluster. Node 2 is offline, and corosync-qdevice runs with the settings of NEW. */
 async function startNode({ isDiskFull = false } = {}) {
   const state = { isPeerOnline: false, isConnected: true, now: 0, starts: 0, pending: null as string | null };
   const status = (): EngineStatus => ({
@@ -50,7 +50,7 @@ async function startNode({ isDiskFull = false } = {}) {
       engine: { kind: () => 'corosync', status },
       services: { restart: () => assert.fail('no credentials'), stop: () => assert.fail('the QDevice stays') },
       packages: memoryNode('pve1').ports.packages,
-      // Each start of the client reads the credentials first. Without them it ends there, and touches no file of this machine.
+      // Starting corosync-qdevice begins with this read, so it counts the starts. It fails, so that no real certificate is installed.
       tree: { read: () => Promise.reject(new Error(`start ${(state.starts += 1)}`)) },
       putKey: () => undefined,
       pendingSettings: {
