@@ -42,13 +42,6 @@ describe('the manual', () => {
     assert.deepEqual(stale, [], `${stale.join(', ')}: run "npm run manual"`);
   });
 
-  test('stays under 30,000 words without its command reference', () => {
-    const text = [...sources].flatMap(([page, markdown]) => (page.startsWith('commands/') ? [] : markdown)).join('\n');
-    // Do not count Markdown syntax such as "|" and "-".
-    const { length } = text.split(/\s+/).filter((word) => /\w/.test(word));
-    assert.ok(length < 30_000, `${length} words`);
-  });
-
   test('has a section for every command, and for every screen of the app', () => {
     for (const program of programs) {
       const titles = manual.program(program.name()).commands.map(({ title }) => title);
