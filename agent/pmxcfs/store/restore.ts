@@ -2,7 +2,8 @@
 import { copyFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { moveFile, syncDirectory, syncFile } from '../../os/durable-file.ts';
-import { DATABASE, moveAside } from './backups.ts';
+import { DATABASE } from './backups.ts';
+import { moveAside } from './replaced-databases.ts';
 import { markLostWrites, UNFINISHED_RESTORE } from './store.ts';
 
 /**

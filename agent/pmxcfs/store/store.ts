@@ -39,7 +39,8 @@ import {
   type StoreRecord,
 } from '../../replica/types.ts';
 import type { TreeNode } from '../../tree/types.ts';
-import { asideName, copyLive, DATABASE } from './backups.ts';
+import { copyLive, DATABASE } from './backups.ts';
+import { asideName } from './replaced-databases.ts';
 import { changedRows, ENTRY_COLUMNS, entryColumns, type ChangedRows, type OperationRecord } from './changed-rows.ts';
 import { moveFile, syncDirectory, syncFile, syncLater } from '../../os/durable-file.ts';
 import { messageOf } from '../../result.ts';
