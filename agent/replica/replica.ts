@@ -24,7 +24,7 @@ import type { Tree } from '../tree/tree.ts';
 import { canBeReused, LIMITS, type AnyOperation, type Errno, type Version } from '../tree/types.ts';
 import { PendingStores, type WhenStored } from './acknowledgements.ts';
 import { decodeMessage, type ReplicaMessage } from './messages.ts';
-import { NodeState } from './replicated-state.ts';
+import { NodeState, type StateHeader } from './replicated-state.ts';
 import { Submissions } from './submissions.ts';
 import type {
   Quorum,
@@ -72,6 +72,9 @@ export class Replica {
   /** Read-only. The effect `replaced` means that this is another object. */
   get tree(): Tree {
     return this.nodeState.replicated.tree;
+  }
+  get header(): StateHeader {
+    return this.nodeState.replicated.header();
   }
   get version(): Version {
     return this.nodeState.replicated.version;

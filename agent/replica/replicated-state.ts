@@ -221,10 +221,12 @@ export class NodeState {
   adopt(
     state: ReplicatedState,
     catchUp: (state: ReplicatedState) => void,
-  ): { record: RecordOf<'adopt'>; lost: ReplicaImage | null } {
+  ): { record: RecordOf<'adopt'>; lost: ReplicaImage | null; hasAcknowledged: boolean } {
     const before = this.current;
     const isIncluded = state.includes(before) && this.confirmed >= before.version.index;
     const lost = isIncluded ? null : before.image(this.promised, this.localFrom);
+    const confirmed = { ...before.version, index: Math.min(this.confirmed, before.version.index) };
+    const hasAcknowledged = this.localFrom !== null || !state.includes({ version: confirmed, branch: before.branch });
     catchUp(state);
     const { nodes, ...rest } = state.image(this.promised, null);
     // Entries are immutable: the same object has not changed.
@@ -234,7 +236,7 @@ export class NodeState {
       .filter((inode) => state.tree.get(inode) === undefined);
     this.current = state;
     this.epochBegun();
-    return { record: { kind: 'adopt', put, removed, rest }, lost };
+    return { record: { kind: 'adopt', put, removed, rest }, lost, hasAcknowledged };
   }
 
   private epochBegun(): void {

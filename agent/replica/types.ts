@@ -200,7 +200,12 @@ export type ReplicaEffect =
    */
   | { readonly kind: 'answer'; readonly id: number; readonly result: Result<null, Errno> }
   /** The stored state has writes that no other member has, and is about to be replaced: keep a copy for the administrator. */
-  | { readonly kind: 'setAside'; readonly image: ReplicaImage }
+  | {
+      readonly kind: 'setAside';
+      readonly image: ReplicaImage;
+      /** False when no writer can have been told that one of those writes succeeded. */
+      readonly hasAcknowledged: boolean;
+    }
   | { readonly kind: 'changed'; readonly change: Change; readonly writer: NodeId }
   /** The whole tree was replaced: nothing that was cached is valid. */
   | { readonly kind: 'replaced' }

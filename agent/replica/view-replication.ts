@@ -280,11 +280,11 @@ export class ViewReplication {
   private adopt({ state, buffered }: StateReceiver): void {
     if (state === null) return;
     const { epoch, branch } = epochOf(this.view);
-    const { record, lost } = this.port.nodeState.adopt(state, (replicated) => {
+    const { record, lost, hasAcknowledged } = this.port.nodeState.adopt(state, (replicated) => {
       replicated.beginEpoch(epoch, branch);
       for (const { sender, message } of buffered) this.apply(replicated, sender, message);
     });
-    if (lost !== null) this.port.effect({ kind: 'setAside', image: lost });
+    if (lost !== null) this.port.effect({ kind: 'setAside', image: lost, hasAcknowledged });
     this.stateReceiver = null;
     this.epochBegun(record);
     this.port.effect({ kind: 'replaced' });

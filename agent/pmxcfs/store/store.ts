@@ -438,7 +438,7 @@ function closeQuietly(database: DatabaseSync | null): void {
   }
 }
 
-interface StateRow {
+export interface StateRow {
   readonly format: number;
   readonly epoch: number;
   readonly position: number;
@@ -456,7 +456,7 @@ interface SessionText {
   readonly done: string;
 }
 
-interface EntryRow {
+export interface EntryRow {
   readonly inode: number;
   readonly parent: number;
   readonly name: Uint8Array;
@@ -468,7 +468,7 @@ interface EntryRow {
   readonly data: Uint8Array;
 }
 
-const nodeOf = (row: EntryRow): TreeNode => ({
+export const nodeOf = (row: EntryRow): TreeNode => ({
   inode: row.inode,
   kind: row.directory === 1 ? 'directory' : 'file',
   parent: row.parent,

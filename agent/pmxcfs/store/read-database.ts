@@ -1,0 +1,43 @@
+/** Reads a database that is not in use, and never writes to it. */
+import { DatabaseSync } from 'node:sqlite';
+import type { ClosedEpoch, ReplicaImage } from '../../replica/types.ts';
+import type { TreeNode } from '../../tree/types.ts';
+import { DATABASE_FORMAT, nodeOf, type EntryRow, type StateRow } from './store.ts';
+
+export type StoredTree = Pick<ReplicaImage, 'nodes' | 'nextInode' | 'version' | 'branch' | 'lineage' | 'localFrom'>;
+
+/** pmxcfs calls this on the thread of the ring, so it yields after this many bytes. A row counts as ROW_BYTES at least. */
+const STEP_BYTES = 1024 * 1024;
+const ROW_BYTES = 1024;
+
+/** Rejects when the file is missing or damaged, or has another format. */
+export async function readDatabase(file: string): Promise<StoredTree> {
+  const database = new DatabaseSync(file, { readOnly: true });
+  try {
+    const state = database.prepare('SELECT * FROM state').get() as StateRow | undefined;
+    if (state?.format !== DATABASE_FORMAT) throw new Error(`${file} is empty, or its format is not supported`);
+    const nodes: TreeNode[] = [];
+    const statement = database.prepare('SELECT * FROM entry WHERE inode > ? ORDER BY inode');
+    for (let isDone = false; !isDone; await new Promise((resolve) => setImmediate(resolve))) {
+      let bytes = 0;
+      isDone = true;
+      for (const row of statement.iterate(nodes.at(-1)?.inode ?? 0)) {
+        const node = nodeOf(row as unknown as EntryRow);
+        nodes.push(node);
+        bytes += Math.max(ROW_BYTES, node.data.length);
+        isDone = bytes < STEP_BYTES;
+        if (!isDone) break;
+      }
+    }
+    return {
+      nodes,
+      nextInode: state.next_inode,
+      version: { epoch: state.epoch, index: state.position },
+      branch: state.branch,
+      lineage: JSON.parse(state.lineage) as ClosedEpoch[],
+      localFrom: state.local_from,
+    };
+  } finally {
+    database.close();
+  }
+}
