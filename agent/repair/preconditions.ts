@@ -1,5 +1,6 @@
 /** Finds what keeps a repair from running, or from reaching every node. */
 import { configVersionOf, diagnose } from '../conf/index.ts';
+import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { listed } from '../conf/named-node.ts';
 import { warnOfOfflineNodes } from '../health/cluster/missed-change.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
@@ -30,6 +31,27 @@ export function findHungServices({ nodes }: ClusterEvidence): RepairCause[] {
   });
 }
 
+/** A step would write the word that replaces a hidden part of a captured file. Only the cluster key is restored from the node. */
+function findHiddenParts(installed: string): Findings {
+  const lines = installed.split('\n').map((text, index) => ({ text: text.trim(), number: index + 1 }));
+  const hidden = lines.filter(({ text }) => text.includes(HIDDEN_KEY) && !/^key\s*:/.test(text));
+  const comments = hidden.filter(({ text }) => text.startsWith('#'));
+  return {
+    blockers: hidden
+      .filter((line) => !comments.includes(line))
+      .map(
+        ({ number }) =>
+          `The capture hides a value in line ${number} of corosync.conf. Enter that value in the proposed file, or run the repair on the live cluster.`,
+      ),
+    warnings:
+      comments.length === 0
+        ? []
+        : [
+            `The capture hides parts of comments, so the new corosync.conf has "${HIDDEN_KEY}" in their place. The backup on each node keeps the original comments.`,
+          ],
+  };
+}
+
 /** `installed`: the file that the steps install, or null. */
 export function checkPreconditions(
   { all, evidence, strays }: Survey,
@@ -43,8 +65,10 @@ export function checkPreconditions(
       : diagnose(installed, { proxmox: true }).filter(
           ({ rule, severity }) => severity === 'error' && rule.startsWith('proxmox-'),
         );
+  const hidden = evidence.isCaptured === true ? findHiddenParts(installed ?? '') : {};
   return {
     blockers: [
+      ...(hidden.blockers ?? []),
       ...(evidence.hasOpenTrial
         ? [
             'A corosync.conf change is still waiting for confirmation. Confirm it or wait for it to be rolled back first.',
@@ -58,6 +82,7 @@ export function checkPreconditions(
             'This plan is based on a capture, and its commands do not check whether the cluster has changed since. A capture hides passwords, so it cannot show differences in resource parameters or in /etc/pve/priv.',
           ]
         : []),
+      ...(hidden.warnings ?? []),
       ...proxmoxErrors.map(({ line, message }) => `Line ${line}: ${message}`),
       ...others.map(
         ({ hostname }) =>

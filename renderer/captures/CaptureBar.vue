@@ -52,11 +52,18 @@ onScopeDispose(() => listening.abort());
 </script>
 
 <template>
-  <div v-if="fleet.capture !== null" class="bar row-2" role="status" data-testid="capture-bar">
+  <div
+    v-if="fleet.capture !== null"
+    class="bar row-2"
+    :class="{ altered: fleet.capture.alteration !== null }"
+    role="status"
+    data-testid="capture-bar"
+  >
     <Camera class="icon icon-14" aria-hidden="true" />
     <p class="fills">
       <strong>Capture of {{ moment(fleet.capture.lastMs) }}.</strong>{{ ' ' }}
-      <span class="muted">{{ remarks }}</span>
+      <span v-if="fleet.capture.alteration !== null">{{ fleet.capture.alteration }}</span>
+      <span v-else class="muted">{{ remarks }}</span>
     </p>
     <Button v-if="missing.length > 0" size="s" @click="chooseCaptureFiles()">Add files…</Button>
     <Button size="s" data-testid="close-capture" @click="close(fleet.capture.id)">Close capture</Button>
@@ -70,5 +77,10 @@ onScopeDispose(() => listening.abort());
   padding: 6px var(--gap-6);
   border-bottom: 1px solid var(--accent-line);
   background: var(--accent-soft);
+}
+
+.altered {
+  border-bottom-color: var(--warn-line);
+  background: var(--warn-soft);
 }
 </style>

@@ -17,8 +17,11 @@ export function canRepair(cluster: ClusterView): boolean {
       connection.kind === 'connected' &&
       (clusterId === cluster.id || cluster.members.some(({ hostId }) => hostId === id)),
   );
-  // The repair of a capture shows its commands.
-  const mayPlan = cluster.adopted?.readOnly === undefined || captureOf(cluster.id) !== null;
+  // The repair of a capture shows its commands, unless the capture was edited.
+  const mayPlan =
+    captureOf(cluster.id) === null
+      ? cluster.adopted?.readOnly === undefined
+      : cluster.capabilities.procedures.repair.unavailable === undefined;
   return isReachable && !isRepairing && !isOnTrial(cluster) && mayPlan;
 }
 

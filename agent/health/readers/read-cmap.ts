@@ -12,7 +12,7 @@ export const READ_STATS = 'corosync-cmapctl -m stats stats.knet. stats.pg. stats
 export function readCmap(output: string): ReadonlyMap<string, string> {
   const keys = new Map<string, string>();
   for (const line of output.split('\n')) {
-    const found = /^(\S+) \([a-z0-9]+\) = (.*)$/.exec(line);
+    const found = /^(\S+) \([a-z0-9]+\) = ?(.*)$/.exec(line);
     if (found !== null) keys.set(found[1] ?? '', unquoted(found[2] ?? ''));
   }
   return keys;

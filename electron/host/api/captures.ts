@@ -8,6 +8,8 @@ export interface CaptureView {
   /** When the first and the last node were captured, by their own clocks. */
   readonly firstMs: number;
   readonly lastMs: number;
+  /** Says what was edited after the capture. Such a capture has no repair. Null for an intact one. */
+  readonly alteration: string | null;
   readonly hosts: readonly HostView[];
   readonly clusters: readonly ClusterView[];
 }

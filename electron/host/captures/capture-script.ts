@@ -85,7 +85,7 @@ const INTRODUCTION = `#!/bin/sh
 # It changes nothing. On Proxmox VE it reads config.db from a copy in a temporary directory, which it removes.
 # It sends nothing but name lookups, pings and ARP probes for the addresses in corosync.conf, and TCP probes of SSH and the QDevice.
 # The output is plain text. It has names, addresses, corosync.conf, resource names, firewall rules and the last Corosync log lines.
-# It has no keys and no passwords: see hide_secrets.`;
+# It has no keys and no passwords: see hide_secrets. Do not edit it, because Ringmaster offers no repair for a changed capture.`;
 
 /** The order is that of the live app, where a question that hangs in /etc/pve must not disturb the observation. */
 // shellcheck skip: It is assembled from scripts that are checked on their own. capture-script.test.ts runs it.
@@ -111,6 +111,6 @@ ask capture/end 4 'date +%s'
 echo "$mark done"
 }
 
-collect </dev/null | hide_secrets
+collect </dev/null | hide_secrets | add_checksums
 `;
 }

@@ -11,6 +11,7 @@ import { checkCluster } from '../fleet/check-cluster.ts';
 import { Checkups } from '../fleet/checkups.ts';
 import { withCheckup } from '../fleet/cluster-view.ts';
 import { Fleet } from '../fleet/fleet.ts';
+import { describeEdits } from '../inspect/capture-checks.ts';
 import { parseCaptureFiles, type NodeCapture } from '../inspect/capture-file.ts';
 
 const MAX_OPEN = 8;
@@ -30,8 +31,10 @@ interface Capture {
   readonly checkups: Checkups;
 }
 
-function restrict(capabilities: Capabilities): Capabilities {
+function restrict(capabilities: Capabilities, alteration: string | null): Capabilities {
   const procedures = Object.entries(capabilities.procedures).map(([id, procedure]) => {
+    if (id === 'repair' && alteration !== null)
+      return [id, { title: procedure.title, unavailable: { reason: alteration } }];
     const isKept = id === 'editConf' || id === 'repair' || procedure.unavailable?.isNeedless === true;
     return [id, isKept ? procedure : { title: procedure.title, unavailable: { reason: NOT_IN_CAPTURE } }];
   });
@@ -79,7 +82,7 @@ export class OpenCaptures {
       release(capture);
       throw new Error(
         first === undefined
-          ? `No cluster is configured on ${listed(parsed.map(({ hostname }) => hostname))}.`
+          ? (describeEdits(parsed) ?? `No cluster is configured on ${listed(parsed.map(({ hostname }) => hostname))}.`)
           : `${MAX_OPEN} captures are open. Close one first.`,
       );
     }
@@ -113,7 +116,15 @@ export class OpenCaptures {
         // A countdown that ran during the capture cannot be followed or confirmed.
         return { ...checked, adopted, firewallChange: null };
       });
-      return { id, firstMs: Math.min(...times), lastMs: Math.max(...times), hosts: fleet.hosts(), clusters };
+      const alteration = describeEdits(nodes);
+      return {
+        id,
+        firstMs: Math.min(...times),
+        lastMs: Math.max(...times),
+        alteration,
+        hosts: fleet.hosts(),
+        clusters,
+      };
     });
   }
 
@@ -124,6 +135,8 @@ export class OpenCaptures {
     const capture = this.#open.get(id);
     if (capture === undefined) throw new Error('This capture has been closed.');
     if (!ANSWERED.has(call)) throw new Error(NOT_IN_CAPTURE);
+    const alteration = call === 'planRepair' ? describeEdits(capture.nodes) : null;
+    if (alteration !== null) throw new Error(alteration);
     return { fleet: capture.fleet, checkups: capture.checkups };
   }
 
@@ -150,7 +163,7 @@ export class OpenCaptures {
         inspected: ignore,
         isUnwatched: () => true,
         changing: () => null,
-        capabilities: (cluster) => restrict(capabilitiesOf(driverOf(cluster))),
+        capabilities: (cluster) => restrict(capabilitiesOf(driverOf(cluster)), describeEdits(nodes)),
       },
     );
     const checkups = new Checkups({

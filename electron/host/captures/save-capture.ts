@@ -7,7 +7,7 @@ import { reportName } from '../../../agent/support-report/collect.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';
-import { CAPTURE_VERSION, formatSections } from '../inspect/capture-file.ts';
+import { CAPTURE_VERSION, formatLastSections } from '../inspect/capture-file.ts';
 import { formatCaptureScript } from './capture-script.ts';
 
 /** On a node where everything hangs, each question takes its whole time limit. */
@@ -17,24 +17,24 @@ async function runScript({ connection, entry, ssh }: RemoteHost): Promise<string
   if (ssh === null) throw new Error('reason' in connection ? connection.reason : 'The app is not connected to it.');
   const running = ssh.exec('sh -s', Buffer.from(formatCaptureScript()));
   const { stderr, stdout } = await within(running, SCRIPT_MS, 'The capture script did not finish.');
-  const mark = /^\S+ \d+ (\S+)\n/.exec(stdout)?.[1];
-  const end = `${mark} done\n`;
-  if (mark === undefined || !stdout.endsWith(end)) throw new Error(`The capture script failed. ${stderr.trim()}`);
-  return `${stdout.slice(0, -end.length)}${formatSections(mark, { 'app/address': entry.address })}${end}`;
+  const [, mark, count] = /(=[0-9a-f]+=) done (\d+)\n$/.exec(stdout.slice(-80)) ?? [];
+  if (mark === undefined) throw new Error(`The capture script failed. ${stderr.trim()}`);
+  const sections = stdout.slice(0, stdout.lastIndexOf(`${mark} done`));
+  return sections + formatLastSections(mark, { 'app/address': entry.address }, Number(count));
 }
 
 /** The findings also depend on which hosts the app could not reach. */
 function describeFailure({ connection, entry, nodeName }: RemoteHost, reason: string): string {
   const mark = `=${randomBytes(12).toString('hex')}=`;
   const now = String(Math.floor(Date.now() / 1000));
-  const sections = formatSections(mark, {
+  const sections = formatLastSections(mark, {
     'capture/hostname': (nodeName ?? entry.address).replace(/[^\w.:%-]|^[.%-]/g, '_'),
     'capture/start': now,
     'capture/end': now,
     'app/address': entry.address,
     [connection.kind === 'unreachable' ? 'app/unreachable' : 'app/not-connected']: reason,
   });
-  return `${CAPTURE_HEADER} ${CAPTURE_VERSION} ${mark}\n${sections}${mark} done\n`;
+  return `${CAPTURE_HEADER} ${CAPTURE_VERSION} ${mark}\n${sections}`;
 }
 
 export async function saveCapture(fleet: Fleet, clusterId: string): Promise<{ fileName: string; text: string }> {

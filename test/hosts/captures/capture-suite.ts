@@ -26,9 +26,13 @@ const PASSWORD = 'planted-hunter2';
 
 const PLANT: Readonly<Record<ClusterType, string>> = {
   pcs: `crm_resource --resource "$(crm_resource --list-raw | grep -v : | head -n 1)" --meta --set-parameter password --parameter-value ${PASSWORD}
-crm_attribute --name note --update ${PASSWORD}`,
+crm_attribute --name note --update ${PASSWORD}
+crm_attribute --node "$(crm_node --name)" --name note --update ${PASSWORD}
+cibadmin --create --scope resources --xml-text '<bundle id="shop" description="${PASSWORD}"><podman image="shop" options="-e DB_PASSWORD=${PASSWORD}" run-command="/bin/shop ${PASSWORD}"/>
+<meta_attributes id="shop-meta"><nvpair id="shop-off" name="target-role" value="Stopped"/></meta_attributes></bundle>'`,
   proxmox: `mkdir -p /etc/pve/priv/storage && echo ${PASSWORD} > /etc/pve/priv/storage/backup.pw
-printf '\\nct: 999\\n\\tcomment ${PASSWORD}\\n\\tstate ignored\\n' >> /etc/pve/ha/resources.cfg`,
+printf '\\nct: 999\\n\\tcomment ${PASSWORD}\\n\\tstate ignored\\n' >> /etc/pve/ha/resources.cfg
+conf=$(cat /etc/pve/corosync.conf) && printf '%s\\n# switch ${PASSWORD}\\n' "$conf" > /etc/pve/corosync.conf`,
 };
 const PLANT_FILES = `{ sed 's,^totem {,&\\n  key: ${KEY},' /etc/corosync/corosync.conf; echo '# IPMI password: ${PASSWORD}'; } > /etc/corosync/corosync.conf.bak
 echo '10.9.9.9 ipmi # password ${PASSWORD}' >> /etc/hosts
@@ -133,7 +137,9 @@ export function describeCaptures(type: ClusterType, open: () => Promise<Target>,
           await node.run(
             'rm /root/ringmaster-capture.sh /etc/corosync/corosync.conf.bak; sed /10.9.9.9/d /etc/hosts > /tmp/hosts; cat /tmp/hosts > /etc/hosts',
           );
-          const encoded = [...text.matchAll(/^text \S+ (\S+)$/gm)].map(([, data = '']) => atob(data)).join('');
+          const encoded = (text.match(/[A-Za-z0-9+/]{16,}/g) ?? [])
+            .map((word) => Buffer.from(word, 'base64').toString())
+            .join('');
           const digest = execFileSync('sha256sum', { input: `${PASSWORD}\n`, encoding: 'utf8' });
           for (const secret of [PASSWORD, KEY.slice(0, 20), authkey.slice(0, 20), digest.slice(0, 16), 'PRIVATE KEY'])
             assert.ok(!`${text}${encoded}`.includes(secret), `${node.name} printed ${secret}`);
@@ -145,6 +151,7 @@ export function describeCaptures(type: ClusterType, open: () => Promise<Target>,
       const { app } = session;
       try {
         for (const file of files) await app.api.openCapture([file]);
+        assert.equal(app.snapshot().captures?.[0]?.alteration, null);
         const clusters = app.snapshot().captures?.flatMap((capture) => capture.clusters) ?? [];
         assert.deepEqual(
           clusters.map(({ members }) => members.map(({ hostId, state }) => hostId && state)),

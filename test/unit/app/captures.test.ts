@@ -1,37 +1,12 @@
 /** Opens the recorded samples and damaged copies of them, and runs the script's filter on planted secrets. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, test, type TestContext } from 'node:test';
+import { readdirSync } from 'node:fs';
+import { describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { seeded } from '../../../electron/simulator/chance.ts';
-import { HostApp } from '../../../electron/host/app.ts';
 import { formatCaptureScript } from '../../../electron/host/captures/capture-script.ts';
-
-const readSample = (name: string): string =>
-  readFileSync(new URL(`../../../renderer/captures/samples/${name}.capture`, import.meta.url), 'utf8');
-const splitNodes = (text: string): string[] => text.split(/^(?=ringmaster-capture )/m);
-
-function openApp(context: TestContext): { app: HostApp; directory: string; open(text: string): Promise<string> } {
-  const directory = mkdtempSync(join(tmpdir(), 'ringmaster-captures-'));
-  const knownHostsFile = join(directory, 'known_hosts');
-  const app = new HostApp({
-    settingsDirectory: directory,
-    bundleDirectory: directory,
-    knownHostsFile,
-    lab: null,
-    shell: 'browser',
-  });
-  context.after(() => {
-    app.close();
-    rmSync(directory, { recursive: true, force: true });
-  });
-  return { app, directory, open: async (text) => (await app.api.openCapture([{ name: 'a.capture', text }])).clusterId };
-}
-
-const clustersOf = (app: HostApp) => app.snapshot().captures?.flatMap(({ clusters }) => clusters) ?? [];
+import { clustersOf, openApp, readSample, runFilters, seal, splitNodes } from './capture-samples.ts';
 
 describe('a capture', () => {
   test('of Proxmox VE has its nodes, file and host facts, stays apart from the hosts, and stores nothing', async (context) => {
@@ -95,8 +70,8 @@ describe('a capture', () => {
     await assert.rejects(open('totem {}'), /a\.capture is not a capture/);
     await assert.rejects(open(node.slice(0, -200)), /is incomplete/);
     await assert.rejects(
-      open(node.replace('capture 1 ', 'capture 2 ')),
-      /has capture format 2, and this app reads format 1/,
+      open(node.replace('capture 1 ', 'capture 3 ')),
+      /has capture format 3, and this app reads formats up to 2/,
     );
     await assert.rejects(open(node + node), /more than one capture of/);
     for (const name of ['-oProxyCommand=id', '$(id)', ''])
@@ -118,11 +93,11 @@ describe('a capture', () => {
     const damage = (line: string): string =>
       ['', `${line}\u001b[2J`, line.slice(0, line.length / 2), '__proto__'][chance.below(4)] ?? '';
     for (let round = 0; round < 8; round += 1) {
-      await open(
-        lines
-          .map((line) => (!/^(=|ringmaster-capture)/.test(line) && chance.happens(0.03) ? damage(line) : line))
-          .join('\n'),
-      ).catch((error: unknown) =>
+      const text = lines
+        .map((line) => (!/^(=|ringmaster-capture)/.test(line) && chance.happens(0.03) ? damage(line) : line))
+        .join('\n');
+      // With fitting checksums, the damage reaches the readers.
+      await open(seal(text).toString()).catch((error: unknown) =>
         assert.match(String(error), /^Error: ((a\.capture|The capture of hp\d) is damaged|No cluster is configured)/),
       );
       // A message may quote the character as an escape sequence, whose backslash is doubled in JSON.
@@ -140,37 +115,100 @@ describe('the capture script', () => {
     assert.doesNotMatch(script, /NODE_NAME|PEER_ADDRESS|LINK_ADDRESSES|QNETD_HOST|KEY_FILE|HIDE_KEY_SED/);
   });
 
-  test('hides keys and passwords, and keeps what the findings need', () => {
+  const filter = (sections: Readonly<Record<string, readonly string[]>>): string =>
+    runFilters(
+      ['hide_secrets'],
+      '=m=',
+      Object.entries(sections)
+        .map(([name, lines]) => `=m= begin ${name}\n${lines.join('\n')}\n=m= end ${name} 0\n`)
+        .join(''),
+    ).toString();
+
+  test('encodes no answer, which would hide it from the filter and from the sender', () => {
+    assert.doesNotMatch(script, /base64|gzip|\bxxd\b/);
+  });
+
+  test('hides keys and passwords in every copy of corosync.conf, and keeps what the findings need', () => {
     const key = 'Planted0123456789abcdefghijKey+/'.repeat(6);
-    const digest = 'ab12'.repeat(16);
     const kept = [
       '  token: 3000',
       '  keyfile: /etc/corosync/authkey',
       '  cluster_uuid: 0123456789abcdef0123456789abcdef',
+      '# Please read the corosync.conf.5 manual page',
+      '  # hp1 moved to 10.0.0.7 on 2025-03-04; token was 1000 ms.',
+      '  #ring1_addr: 10.0.1.7',
+      '  exec_gateway: /usr/bin/ping -q -c 1 10.0.0.1',
     ];
-    const sections = {
-      'observation/conf': [
-        `  key: ${key}`,
-        `  #key: ${key}`,
-        `  key ${key}`,
-        key.slice(7, 70),
-        '# IPMI password: hunter2',
-        ...kept,
+    const secrets = [
+      [`  key: ${key}`],
+      [`  #key: ${key}`],
+      [`  key ${key}`],
+      [key.slice(7, 70)],
+      ['# IPMI password: hunter2'],
+      ['# password hunter # and the other password'],
+      ['# hunter is the password'],
+      ['# The passwords of the switches:', '#', '#   hunter'],
+      ['# idrac root/hunter'],
+      ['# switch: Hunter2!'],
+      ['#hunter2'],
+      ['  nodeid: 1 # pw hunter'],
+      ['  exec_db: /usr/bin/mysql -phunter'],
+      ['  exec_web: "/usr/bin/curl -u ann:hunter http://web"'],
+      ['  ipmi_password: hunter'],
+    ];
+    const file = [...kept, ...secrets.flatMap((lines) => ['}', ...lines])];
+    for (const name of [
+      'observation/conf',
+      'observation/tree-conf',
+      'repair/backup',
+      'repair/staged',
+      'repair/store',
+    ]) {
+      const output = filter({ [name]: name === 'repair/store' ? file.map((line) => ` ${line}`) : file });
+      assert.doesNotMatch(output, /Planted|abcdefghij|hunter/i, name);
+      for (const line of kept) assert.ok(output.includes(`${line}\n`), line);
+      assert.equal(output.split('\n').length, file.length + 3, 'findings name line numbers');
+    }
+  });
+
+  test('hides secrets in the free text of the other answers', () => {
+    const digest = 'ab12'.repeat(16);
+    const output = filter({
+      'observation/conf': ['# password: hunter2'],
+      'observation/cmap': [
+        `totem.key (str) = ${'Planted0123456789+/'.repeat(8)}`,
+        'quorum.device.heuristics.exec_db (str) = /usr/bin/mysql -phunter',
       ],
-      'observation/cmap': [`totem.key (str) = ${key}`],
-      'repair/check': [`parse error in line 3: ${key.slice(0, 50)}`],
+      'observation/sbd': ['SBD_DEVICE=/dev/sdb # CHAP secret hunter'],
+      'observation/trial': ['{"changes":["exec_db: \\"mysql -phunter\\" [1]"],"nodes":[1]}'],
+      'observation/cabling': ['[{"ifindex":2,"ifalias":"switch login hunter","mtu":1500}]'],
+      'observation/monitor': [
+        '<attribute name="api" value="hunter"/>',
+        '<resource id="db" description="login hunter" active="true"/>',
+        '<failure exitreason="hunter is not the password" node="hp1"/>',
+        '<failure exitreason="cannot reach https://ann:hunter@db" node="hp1"/>',
+        '<failure exitreason="No such device" node="hp2"/>',
+      ],
+      'check/proxmox-backups': ['INFO: starting new backup job: vzdump 100 --notes-template hunter'],
+      'check/proxmox-replication': ['local: 100-0', '\tcomment hunter'],
+      'repair/digest': [`${digest}  -`],
+      'repair/hosts': ['10.9.9.9 ipmi # admin hunter'],
+      'repair/check': [`parse error in line 3: ${'Planted0123456789+/'.repeat(3)}`],
       'repair/log': ['sudo: ann : COMMAND=/usr/sbin/pcs host auth corosync1 -p hunter2'],
-      'repair/store': [`${digest}  ./priv/storage/backup.pw`],
-    };
-    const input = Object.entries(sections).map(
-      ([name, lines]) => `=m= begin ${name}\n${lines.join('\n')}\n=m= end ${name} 0\n`,
-    );
-    const filter = /^hide_secrets\(\) \{$[^]*?^\}$/m.exec(script)?.[0];
-    const output = execFileSync('sh', ['-c', `mark='=m='\n${filter}\nhide_secrets`], {
-      input: input.join(''),
-      encoding: 'utf8',
+      'repair/store': [`${digest}  ./priv/storage/backup.pw`, 'file ha/resources.cfg', ' \tcomment hunter'],
+      'repair/network-nics': ['2: eth0: <UP> mtu 1500\\    link/ether 0:0\\    alias hunter'],
+      'repair/network-nftables': ['{"rule": {"comment": "hunter \\" hunter", "handle": 4}}'],
+      'repair/network-iptables': ['-A INPUT -m comment --comment "vpn hunter" -j DROP'],
     });
-    assert.doesNotMatch(output, /Planted|abcdefghij|hunter2|ab12/);
-    for (const line of kept) assert.ok(output.includes(`${line}\n`), line);
+    assert.doesNotMatch(output, /Planted|hunter|ab12ab12/);
+    for (const kept of [
+      '"nodes":[1]}',
+      '"mtu":1500}]',
+      'active="true"/>',
+      'No such device',
+      '"handle": 4}}',
+      '-j DROP',
+    ])
+      assert.ok(output.includes(kept), kept);
   });
 });

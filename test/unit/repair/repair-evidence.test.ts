@@ -77,7 +77,7 @@ test('a node that runs only a bundle has its resources stopped with a confirmati
 });
 
 test('the HA resources of Proxmox VE are read with their nodes', () => {
-  const file = (path: string, content: string): string => `text ${path} ${Buffer.from(content).toString('base64')}\n`;
+  const file = (path: string, content: string): string => `file ${path}\n${content.replace(/^/gm, ' ')}\n`;
   const status = JSON.stringify({ service_status: { 'vm:100': { node: 'n2', state: 'started' } } });
   const output = `counter 940\n${file('ha/resources.cfg', 'vm: 100\n\tstate started\n\nct: 101\n\tstate disabled\n')}${file('ha/manager_status', status)}`;
   assert.deepEqual(readPveStore(output, true)?.ha, {

@@ -1,5 +1,5 @@
 /** The commands that collect the evidence for a repair. They change nothing, and need neither Corosync nor /etc/pve. Pure. */
-import { HIDDEN_KEY, HIDE_KEY_SED } from '../../../../agent/conf/inline-key.ts';
+import { HIDE_KEY_SED } from '../../../../agent/conf/inline-key.ts';
 import { formatLookups } from '../../../../agent/health/readers/machine-questions.ts';
 import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/health/readers/sections.ts';
 import { pickQuestions } from '../../../../agent/inspect/observation/questions.ts';
@@ -12,10 +12,10 @@ import { NODE_CERTIFICATES } from '../../../../agent/repair/qdevice-certificates
 import { quote, quoteAll } from '../../../../agent/shell-word.ts';
 import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 
-/** A capture has this output too, and cannot filter it once it is encoded. */
-const HIDE_IN_TEXTS = `${HIDE_KEY_SED}; s,[A-Za-z0-9+/=]{100}[A-Za-z0-9+/=]*,${HIDDEN_KEY},g; /^[[:blank:]]+comment /d`;
-
-/** While /etc/pve is not mounted, the files are extracted from a copy of config.db. Type 8 is a regular file (DT_REG). */
+/**
+ * While /etc/pve is not mounted, the files are extracted from a copy of config.db. Type 8 is a regular file (DT_REG).
+ * The texts are indented and not encoded, so that a capture can filter them and its sender can read them.
+ */
 const PVE_STORE_SCRIPT = `[ -e ${PVE_DATABASE} ] || exit ${NO_FILE}
 ${OPEN_DATABASE_COPY}
 sqlite3 db "SELECT 'counter ' || (${COUNTER_QUERY})" || exit 1
@@ -32,7 +32,7 @@ fi
 cd files 2>/dev/null || cd /etc/pve || exit 1
 find . -type f ! -path './.*' -printf 'time %T@ %p\\n' -exec sha256sum {} + 2>/dev/null
 for file in corosync.conf ha/resources.cfg ha/manager_status; do
-  [ ! -e "$file" ] || echo "text $file $(sed -E '${HIDE_IN_TEXTS}' "$file" | base64 -w 0)"
+  [ ! -e "$file" ] || { echo "file $file"; { cat "$file"; echo; } | sed -E '${HIDE_KEY_SED}; s/^/ /'; }
 done`;
 
 /** Prints the digest of the CA in a certificate database. */

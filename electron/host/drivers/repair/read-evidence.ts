@@ -215,7 +215,8 @@ export function readEvidence(
     hostname,
     root: textOf(answers, 'root') ?? '',
     diskConf: valueOf(diskConf),
-    diskDigest: /^[0-9a-f]{64}/.exec(textOf(answers, 'digest') ?? '')?.[0] ?? null,
+    // A capture shortens the checksum of a file with hidden parts.
+    diskDigest: /^[0-9a-f]{4,64}/.exec(textOf(answers, 'digest') ?? '')?.[0] ?? null,
     sharedConf: report === null ? hide(pve?.sharedConf ?? null) : valueOf(sharedConf),
     backupConf: hide(textOf(answers, 'backup')),
     draftedConf: (facts.conf ?? '').trim() === '' ? (valueOf(cib)?.draftedConf ?? null) : null,

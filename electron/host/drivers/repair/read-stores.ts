@@ -22,9 +22,15 @@ export function readPveStore(
   const pairs = (pattern: RegExp): [string, string][] =>
     [...output.matchAll(pattern)].map(({ groups = {} }) => [groups['path'] ?? '', groups['value'] ?? '']);
   const times = new Map(pairs(/^time (?<value>\d+)\S* \.\/(?<path>.*)$/gm));
-  const texts = new Map(
-    pairs(/^text (?<path>\S+) (?<value>\S*)$/gm).map(([path, data]) => [path, Buffer.from(data, 'base64').toString()]),
-  );
+  const texts = new Map([
+    // Only a capture of format 1 has encoded texts.
+    ...pairs(/^text (?<path>\S+) ?(?<value>\S*)$/gm).map(
+      ([path, data]) => [path, Buffer.from(data, 'base64').toString()] as const,
+    ),
+    ...pairs(/^file (?<path>\S+)\n(?<value>(?:(?: [^\n]*)?\n)*)/gm).map(
+      ([path, lines]) => [path, lines.replace(/(^|\n) /g, '$1').slice(0, -1)] as const,
+    ),
+  ]);
   const entries = pairs(/^(?<value>[0-9a-f]{64}) {2}\.\/(?<path>.*)$/gm).map(([path, stamp]): [string, StoreEntry] => [
     path,
     { stamp, changedAt: Number(times.get(path) ?? 0) },
