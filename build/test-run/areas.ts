@@ -6,6 +6,7 @@ export const CORE: readonly string[] = [
   'node/ha/ha',
   'node/guests/migration/guest-migration',
   'node/edit-conf/apply-faults',
+  'node/adopted/adopt-rollback',
   'node/installation/upgrade-pvecm',
   'node/replica/jepsen',
   'hosts/changes/cluster-corosync',
