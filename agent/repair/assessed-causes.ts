@@ -6,18 +6,25 @@ import { shortName } from '../health/observation/configured-cluster.ts';
 import { isRepairable, type IdWithCommands } from '../health/ways-out.ts';
 import { quote } from '../shell-word.ts';
 import { UNITS } from './commands.ts';
-import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
-import { findGuestOwners, formatGuestStop, listOwnGuests } from './guests.ts';
+import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
 import type { ManualCommand, RepairCause, RepairPlan } from './plan-types.ts';
+import { listSecondCopyStops } from './second-copies.ts';
 
 /** `source`: a node with quorum, or else any. */
-type Commands = (finding: Finding, source: NodeEvidence, evidence: ClusterEvidence) => readonly ManualCommand[];
+type Commands = (
+  finding: Finding,
+  source: NodeEvidence,
+  evidence: ClusterEvidence,
+  plan: RepairPlan,
+) => readonly ManualCommand[];
 
 const on = ({ hostname }: NodeEvidence, commands: readonly string[]): ManualCommand[] =>
   commands.map((command) => ({ where: shortName(hostname), command }));
 
+const listWords = (text: string): string[] => text.split(/[\s,]+/);
+
 /** Compares whole words, because vm:10 is a prefix of vm:101. */
-const mentions = (text: string, id: string): boolean => text.split(/[\s,]+/).includes(id);
+const mentions = (text: string, id: string): boolean => listWords(text).includes(id);
 
 const resumePacemaker: Commands = ({ summary = '' }, source) => {
   const { isPaused = false, nodes = [], resources = [] } = source.pacemaker ?? {};
@@ -46,26 +53,8 @@ const retryResources: Commands = (_finding, source) => {
   return on(source, ['crm_mon --one-shot --inactive --failcounts', 'crm_resource --cleanup']);
 };
 
-/** The copy on the node that has the guest's configuration is the one that the cluster knows. */
-const stopSecondCopies: Commands = ({ message }, source, { nodes }) => {
-  const owners = findGuestOwners(source);
-  const copies = nodes.flatMap((node) =>
-    on(
-      node,
-      node.guests
-        .filter((id) => mentions(message, id) && !listOwnGuests(node, source).includes(id))
-        .filter((id) => owners.get(id) !== shortName(node.hostname))
-        .map(formatGuestStop),
-    ),
-  );
-  if (copies.length > 0 || source.haManager !== null) return copies;
-  const others = nodes.filter(
-    (node) => isRunning(node, 'pacemaker') && !source.ring?.members.includes(node.ring?.nodeId ?? 0),
-  );
-  return others.length === 0
-    ? on(source, ['crm_resource --refresh'])
-    : others.flatMap((node) => on(node, ['systemctl stop pacemaker']));
-};
+const stopSecondCopies: Commands = ({ message }, _source, evidence, plan) =>
+  listSecondCopyStops(listWords(message), evidence, plan) ?? [];
 
 /** An administrator may have stopped them on purpose, to keep the watchdogs closed. So they are no step of a repair. */
 const startHaServices: Commands = (_finding, _source, { nodes }) =>
@@ -80,14 +69,14 @@ const startHaServices: Commands = (_finding, _source, { nodes }) =>
     ),
   );
 
-const restartHa: Commands = (finding, source, evidence) => {
-  const starts = startHaServices(finding, source, evidence);
+const restartHa: Commands = (finding, source, evidence, plan) => {
+  const starts = startHaServices(finding, source, evidence, plan);
   const command = `systemctl restart ${evidence.kind === 'proxmox' ? 'pve-ha-lrm' : 'pacemaker'}`;
   return starts.length > 0 ? starts : finding.nodes.map((where) => ({ where, command }));
 };
 
-const armHa: Commands = (finding, source, evidence) => [
-  ...startHaServices(finding, source, evidence),
+const armHa: Commands = (finding, source, evidence, plan) => [
+  ...startHaServices(finding, source, evidence, plan),
   ...on(source, source.haManager?.disarm ? ['ha-manager crm-command arm-ha'] : []),
 ];
 
@@ -132,13 +121,12 @@ export function withAssessedCauses(
   const isExplained = hasSteps || plan.causes.some(({ kind }) => kind !== 'unknown' && kind !== 'unreachable');
   // Other faults come first, because they make resources stop and fail.
   const mustWait = hasSteps || plan.causes.some(({ kind }) => kind === 'service-hung' || kind === 'network');
-  const joinsNodes = plan.steps.some(({ action }) => action.kind === 'wait-for-members');
   const shown = new Set<string>();
   const isShown = ({ command, where }: ManualCommand): boolean => shown.size === shown.add(`${where} ${command}`).size;
   const causes = findings.flatMap((finding): RepairCause | [] => {
     const { evidence: lines, id, message, nodes, remedy, severity } = finding;
     const isRoot = ROOT_CAUSES.has(id);
-    const commands = source === undefined ? [] : (COMMANDS.get(id)?.(finding, source, evidence) ?? []);
+    const commands = source === undefined ? [] : (COMMANDS.get(id)?.(finding, source, evidence, plan) ?? []);
     const isUrgent = isRoot || (id === 'no-tree' && commands.length > 0);
     // Resources wait for the fencing of a missing node, and no cleanup changes that.
     if (id === 'ha-not-running' && plan.causes.some(({ kind }) => kind === 'unreachable')) return [];
@@ -149,11 +137,8 @@ export function withAssessedCauses(
       title: message.replace(/\.$/, ''),
       details: lines.map(({ node, text }) => `${node}: ${text}`),
     } as const;
-    // A guest that runs on two members is no matter of the membership.
     const endsWithSteps =
-      id === 'running-twice'
-        ? joinsNodes && (evidence.kind !== 'proxmox' || plan.steps.some(({ action }) => action.kind === 'stop-guests'))
-        : isRoot && hasSteps;
+      id === 'running-twice' ? listSecondCopyStops(listWords(message), evidence, plan) === null : isRoot && hasSteps;
     if (endsWithSteps) return { ...cause, advice: null };
     const advice =
       remedy?.text.replace(USE_REPAIR, '').replace(/ +/g, ' ').trim() || 'The repair has no steps for this.';

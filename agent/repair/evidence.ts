@@ -140,6 +140,8 @@ export interface NodeEvidence extends HostLogin {
   readonly haManager: HaManager | null;
   /** The guests of Proxmox VE that run there: `vm:100`. */
   readonly guests: readonly string[];
+  /** Those of them that are being migrated to another node. */
+  readonly leavingGuests?: readonly string[];
   /** The host has not answered, so an empty `guests` proves nothing. */
   readonly areGuestsUnknown?: boolean;
   readonly log: readonly string[];

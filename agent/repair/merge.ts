@@ -79,8 +79,13 @@ export function planMerge(
   const others = copies.filter((copy) => copy !== kept);
   const isContested = (copy: Copy): boolean =>
     compareStores(copy.store, kept.store) >= 0 || copy.partition?.isQuorate === true;
+  // A moved guest is no loss. But if the other copy won, the guest would belong to a node on which it does not run.
+  const hasMovedGuest = ({ store }: Copy): boolean =>
+    [...store.entries.keys()].some((name) => GUEST_FILE.test(name) && !kept.store.entries.has(name));
   const differing = others.filter(
-    (copy) => listLosses(copy.store, kept.store, true).length + listLosses(kept.store, copy.store, true).length > 0,
+    (copy) =>
+      hasMovedGuest(copy) ||
+      listLosses(copy.store, kept.store, true).length + listLosses(kept.store, copy.store, true).length > 0,
   );
   const losses = differing
     .map((copy) => ({ copy, lost: listLosses(copy.store, kept.store, isContested(copy)) }))

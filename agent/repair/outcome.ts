@@ -6,6 +6,7 @@ import { haveSameSettings } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import type { RepairPlan } from './plan-types.ts';
 import { planRepair } from './plan.ts';
+import { describeDoubleStarts } from './second-copies.ts';
 
 /** A node without quorum does not know what runs elsewhere. */
 function listRunning({ kind, nodes }: ClusterEvidence): Workload[] {
@@ -21,7 +22,7 @@ function listRunning({ kind, nodes }: ClusterEvidence): Workload[] {
   );
 }
 
-/** Returns a sentence for each fault that the plan did not announce as remaining. */
+/** Returns a sentence for each double start, and for each other fault that the plan did not announce as remaining. */
 export function findRemainingFaults(plan: RepairPlan, before: ClusterEvidence, now: ClusterEvidence): string[] {
   const after = planRepair(now, {}, plan.backupDirectory);
   const wasAbsent = (name: string): boolean =>
@@ -40,6 +41,7 @@ export function findRemainingFaults(plan: RepairPlan, before: ClusterEvidence, n
   const hasFinalText = now.kind !== 'agent' || !plan.steps.some(({ action }) => action.kind === 'remove-nodes');
   const isReverted = hasFinalText && !haveSameSettings(after.conf.text, hideInlineKey(plan.conf.text));
   return [
+    ...describeDoubleStarts(now, after),
     ...(isReverted ? ['The cluster is not using the corosync.conf that the repair installed.'] : []),
     ...now.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${hostname}: ${gap}`)),
     ...(staysInquorate && after.steps.length === 0 ? [] : causes.map(({ title }) => `${title}.`)),

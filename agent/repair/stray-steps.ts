@@ -4,7 +4,7 @@ import { quote } from '../shell-word.ts';
 import { CIB_FILE, controlUnit, STOP_PMXCFS_PROCESS, UNITS } from './commands.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence, type ServiceName } from './evidence.ts';
 import { DISK_FILE } from './file-causes.ts';
-import { formatGuestStop } from './guests.ts';
+import { formatGuestStops } from './guests.ts';
 import type { Member } from './members.ts';
 import { PVE_DATABASE } from './pve-database.ts';
 import { describeService } from './services.ts';
@@ -153,7 +153,7 @@ export function planRejoinSteps(strays: readonly Stray[], situation: Situation):
     const ids = listConflictingGuests(stray, reference);
     return ids.length === 0
       ? []
-      : [stepOn(stray, { kind: 'stop-guests' }, `Stop ${listed(ids)}`, ids.map(formatGuestStop).join(' && '))];
+      : [stepOn(stray, { kind: 'stop-guests' }, `Stop ${listed(ids)}`, formatGuestStops(ids))];
   };
   const clearCib = (stray: Stray): Step =>
     stepOn(stray, { kind: 'clear-cib' }, 'Delete its CIB', `rm -f ${CIB_FILE.replace(/\.xml$/, '*')}`);

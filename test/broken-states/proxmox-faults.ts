@@ -8,7 +8,7 @@ import { pickNodes, restartCorosync, stopUnit, waitFor, writeFile, type FaultGen
 export const SPARE_KEYS = '/root/.ssh/spare_keys';
 const SHARED_CONF = '/etc/pve/corosync.conf';
 
-const waitForManager = (pattern: string): string => waitFor(`grep -q '${pattern}' /etc/pve/ha/manager_status`, 40);
+const waitForManager = (pattern: string): string => waitFor(`grep -q '${pattern}' /etc/pve/ha/manager_status`, 70);
 
 /** pmxcfs installs the file on all nodes, and reloads Corosync. */
 export const damageSharedFile: FaultGenerator = (chance) => {
@@ -39,14 +39,14 @@ export const disarmHa: FaultGenerator = (chance) => {
   return { label: `HA disarmed (${mode})`, steps: [{ nodes: ['hp1'], script }], isFirst: true, recovery: 'reset' };
 };
 
-/** A leftover scope with the name of an HA guest makes its start fail. */
+/** A leftover process in the scope of an HA guest makes its start fail, after 20 s. */
 export const killGuest: FaultGenerator = (chance) => {
   const { isHa, node, vmid } = pick(chance, GUESTS);
-  const kill = `systemctl stop ${vmid}.scope`;
-  const block = `systemd-run --quiet --collect --scope --unit=${vmid} setsid --fork sleep 600 < /dev/null > /dev/null 2>&1`;
+  const kill = `systemctl kill ${vmid}.scope; ${waitFor(`! pgrep -f "[k]vm -id ${vmid} "`, 10)}`;
+  const block = `systemd-run --quiet --scope --slice=qemu --unit=${vmid} --property=KillMode=process setsid --fork sleep 600 < /dev/null > /dev/null 2>&1`;
   return {
     label: `guest ${vmid} ${isHa ? 'died and fails to start' : 'died'}`,
-    steps: [{ nodes: [node], script: isHa ? [kill, block, waitForManager('"error"')].join('\n') : kill }],
+    steps: [{ nodes: [node], script: isHa ? [kill, waitFor(block, 10), waitForManager('"error"')].join('\n') : kill }],
     isFirst: true,
     recovery: isHa ? 'reset' : 'none',
     application: { id: `vm:${vmid}`, fix: { nodes: [node], script: kill } },

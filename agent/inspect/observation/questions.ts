@@ -1,6 +1,7 @@
 /** The shell commands that collect the observation of a host. They change nothing. Pure. */
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import { hangScript, KEY_DIGEST, LOAD_COUNTERS } from '../../health/readers/machine-questions.ts';
+import { formatContainerEvents, RUNNING_VMS_SHELL } from '../../health/readers/proxmox-guests.ts';
 import { HA_FILES_SHELL, HA_MANAGER_SHELL, haNodeShell } from '../../health/readers/proxmox-ha.ts';
 import { CABLING_SHELL } from '../../health/readers/read-cabling.ts';
 import { READ_STATS } from '../../health/readers/read-cmap.ts';
@@ -67,16 +68,9 @@ for name in why due incomplete; do [ ! -e "$name" ] || sed "s/^/$name /" "$name"
 [ ! -e outcome ] || cat outcome
 exit 0`;
 
-/**
- * Does not use /etc/pve, so it also answers on a node that has lost its cluster. The paths are those of vm_pidfile_name in qemu-server and
- * of lxc.cgroup.dir.container in pve-container. The line of a running task has only two fields (write_active_workers in pve-common).
- */
-const GUESTS = `for file in /run/qemu-server/*.pid; do
-  { read -r pid < "$file" && read -r name < "/proc/$pid/comm"; } 2>/dev/null || continue
-  id=\${file##*/}
-  case $name in kvm | qemu*) echo "vm:\${id%.pid}" ;; esac
-done
-for file in /sys/fs/cgroup/lxc/*/cgroup.events /sys/fs/cgroup/unified/lxc/*/cgroup.events; do
+/** Does not use /etc/pve. The line of a running task has only two fields (write_active_workers in pve-common). */
+const GUESTS = `${RUNNING_VMS_SHELL} | sed 's/^/vm:/'
+for file in ${formatContainerEvents('*')}; do
   read -r _ populated 2>/dev/null < "$file" || continue
   id=\${file%/*}
   [ "$populated" != 1 ] || echo "ct:\${id##*/}"

@@ -1,6 +1,7 @@
 /** The shell scripts that run as root on nodes without the agent. A bundle has their texts in place of these calls (build/node-scripts.ts). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { RUNNING_GUESTS_SHELL } from '../../../agent/health/readers/proxmox-guests.ts';
 import { WATCHDOG_SHELL } from '../../../agent/health/readers/proxmox-ha.ts';
 import { COPY_DATABASE } from '../../../agent/repair/pve-database.ts';
 
@@ -27,7 +28,9 @@ export const SSH_TRUST_SHELL = readScript('ssh-trust.sh');
 export const PROXMOX_DATABASE_SHELL = `${COPY_DATABASE}${readScript('proxmox-database.sh')}`;
 export const PROBE_TCP_SHELL = readScript('probe-tcp.sh');
 export const QDEVICE_SHELL = `${SSH_TRUST_SHELL}${PROBE_TCP_SHELL}${readScript('qdevice.sh')}`;
-export const STANDALONE_SHELL = `${STACK_SHELL}print_watchdog() { ${WATCHDOG_SHELL}; }\n${readScript('standalone.sh')}`;
+export const STANDALONE_SHELL = `${STACK_SHELL}print_watchdog() { ${WATCHDOG_SHELL}; }
+list_running_guests() { ${RUNNING_GUESTS_SHELL}; }
+${readScript('standalone.sh')}`;
 export const SEPARATE_SHELL = `${STANDALONE_SHELL}${readScript('separate.sh')}`;
 
 /** The files of the rollback timer, by their names in the trial's directory. Earlier apps also read `unit` and `init`. */

@@ -48,15 +48,6 @@ reset_ha() {
   [ -z "$failure" ] || { echo "$failure"; return 1; }
 }
 
-# Prints the VMID of each guest that runs here, with or without a configuration file. Proxmox VE reads the same places.
-list_running_guests() {
-  for file in /run/qemu-server/*.pid; do
-    pid=$(cat "$file" 2>/dev/null)
-    [ -z "$pid" ] || [ ! -d "/proc/$pid" ] || basename "$file" .pid
-  done
-  sed -n 's|.* @/var/lib/lxc/\([0-9]*\)/command$|\1|p' /proc/net/unix
-}
-
 # Standard input: the files to delete, as sha256sum prints them in /etc/pve. Deletes none unless all are still stale.
 delete_stale_guests() (
   checksums=$(cat)

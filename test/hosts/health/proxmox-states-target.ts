@@ -36,7 +36,7 @@ systemctl reset-failed`;
 /** Until its end, pmxcfs may install the damaged corosync.conf again. */
 const RESET = `${kill(UNITS)}
 umount --lazy /etc/pve 2> /dev/null
-systemctl stop ${GUESTS.map(({ vmid }) => `${vmid}.scope`).join(' ')} 2> /dev/null
+systemctl kill ${GUESTS.map(({ vmid }) => `${vmid}.scope`).join(' ')} 2> /dev/null
 rm -rf ${DATABASE} /run/watchdog-mux.active /run/pve-ha-*.pid /dev/shm/qb-*
 tar -xPf ${DATABASE_ARCHIVE}
 ${RESTORE_FILES}`;

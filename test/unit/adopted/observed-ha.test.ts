@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -113,13 +113,19 @@ test('a guest runs while it has a process, and is leaving only while its migrati
     'sys/fs/cgroup/lxc/201/cgroup.events': 'populated 0\nfrozen 0\n',
     'var/log/pve/tasks/active': `${task(100)} 0\n${task(101)} 1 6A000010 WARNINGS: 1\n${task(102)} 1 6A000010 OK\n`,
   });
-  symlinkSync('/bin/sh', join(root, 'kvm'));
-  const qemu = spawn(join(root, 'kvm'), ['-c', 'echo; read -r _']);
-  t.after(() => qemu.kill());
-  await once(qemu.stdout, 'data');
+  const start = async (name: string): Promise<string> => {
+    const qemu = spawn('sh', ['-c', 'echo; read -r _', 'kvm', '-pidfile', `/var/run/qemu-server/${name}.pid`]);
+    t.after(() => qemu.kill());
+    await once(qemu.stdout, 'data');
+    return `${qemu.pid}\n`;
+  };
   // The storage daemon of a VM and the probe for CPU flags have their pid files in the same folder.
-  for (const name of ['100', '101', 'qsd-103', '-1']) write(`run/qemu-server/${name}.pid`, `${qemu.pid}\n`);
+  for (const name of ['100', 'qsd-103', '-1']) write(`run/qemu-server/${name}.pid`, await start(name));
+  // 101 has lost its pid file. 102 and 104 were killed, and their pids have gone to another program and to another VM.
+  const pid = await start('101');
+  write('sys/fs/cgroup/qemu.slice/101.scope/cgroup.procs', pid);
   write('run/qemu-server/102.pid', `${process.pid}\n`);
+  write('run/qemu-server/104.pid', pid);
   const guests = run(commandOf('guests').replaceAll(/ \/(?=run|sys|var)/g, ` ${root}/`));
   assert.deepEqual(valueOf(observe({ ...proxmox(), guests }).observation.guests), {
     running: ['vm:100', 'vm:101', 'ct:200'],

@@ -62,12 +62,3 @@ test('HA services that an administrator may have stopped on purpose get commands
   });
   assert.deepEqual(commandsFor('proxmox', 'ha-stopped', change), ['n2: systemctl start pve-ha-lrm']);
 });
-
-test('of a guest that runs twice, the copy without the configuration file is stopped', () => {
-  const entries = new Map([100, 10].map((vmid) => [`nodes/n3/qemu-server/${vmid}.conf`, { stamp: '', changedAt: 1 }]));
-  const change = ({ hostname }: NodeEvidence) => ({
-    store: { generation: 0, counter: 1, entries },
-    guests: hostname === 'n1' ? ['vm:10'] : ['vm:100'],
-  });
-  assert.deepEqual(commandsFor('proxmox', 'running-twice', change), ['n2: systemctl stop 100.scope']);
-});

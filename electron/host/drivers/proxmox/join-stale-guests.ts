@@ -101,7 +101,7 @@ export function checkGuests(name: string, { doubtful, own, runningTwice, stale }
     ...describe(
       runningTwice,
       (guests) =>
-        `${name} is running ${guests}, and the cluster has the same ${runningTwice.length === 1 ? 'VMID' : 'VMIDs'}. Running a guest twice corrupts its disks. Stop ${guests} on ${name} now, but do not destroy anything: the cluster may be using the same disks.`,
+        `${name} is running ${guests}, and the cluster has the same ${runningTwice.length === 1 ? 'VMID' : 'VMIDs'}. Running a guest twice corrupts its disks. Stop ${guests} on ${name} now, but do not destroy anything: the cluster may be using the same disks. If "qm stop" or "pct stop" has no effect, kill the process in /run/qemu-server/VMID.pid, or run "lxc-stop --kill --name VMID".`,
     ),
     ...describe(
       doubtful,

@@ -1,4 +1,5 @@
 /** Reads the nodes and guests of Proxmox VE for a rolling update or reboot. Pure. */
+import { RUNNING_GUESTS_SHELL } from '../../../../agent/health/readers/proxmox-guests.ts';
 import { readGuest, usesHostProcessor, type GuestConf } from '../../../../agent/guests/conf/guest-conf.ts';
 import { isOn, readProperties } from '../../../../agent/guests/conf/properties.ts';
 import { textOf, type Question } from '../../../../agent/health/readers/sections.ts';
@@ -16,20 +17,12 @@ import { serviceOfGuest, type Service } from './ha-status.ts';
 import { proxmoxHaView } from './ha-view.ts';
 import type { ProxmoxState } from './state.ts';
 
-/**
- * Prints the numbers of the guests that run. The cluster's list is ten seconds old, so this looks where Proxmox VE does:
- * vm_running_locally in src/PVE/QemuServer/Helpers.pm, and list_active_containers in src/PVE/LXC.pm.
- */
-export const LISTS_GUESTS = `for file in /run/qemu-server/[0-9]*.pid; do
-  ! grep -qsaF "/\${file##*/}" "/proc/$(cat "$file" 2>/dev/null)/cmdline" || basename "$file" .pid
-done
-sed -n 's|.* @/var/lib/lxc/\\([0-9]*\\)/command$|\\1|p' /proc/net/unix | sort -u`;
-
 /** It leaves out the notes, which are comments. */
 const PRINTS_FILES = `awk 'FNR == 1 { printf "\\f%s\\n", FILENAME } !/^#/'`;
 
 export const proxmoxQuestions = (node: string): Question[] => [
-  { name: 'guests', command: LISTS_GUESTS },
+  // The cluster's list is ten seconds old.
+  { name: 'guests', command: RUNNING_GUESTS_SHELL },
   {
     name: 'files',
     command: `cd /etc/pve && ls nodes >/dev/null || exit 1

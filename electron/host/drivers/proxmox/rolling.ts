@@ -1,4 +1,5 @@
 /** A rolling update or reboot on Proxmox VE, through its own tools. */
+import { RUNNING_GUESTS_SHELL } from '../../../../agent/health/readers/proxmox-guests.ts';
 import { err, ok } from '../../../../agent/result.ts';
 import { quote, quoteAll } from '../../../../agent/shell-word.ts';
 import type { GuestView } from '../../api.ts';
@@ -13,7 +14,7 @@ import { conntrackOption, proxmoxCommand, reasonIn, shutdownSeconds, type Proxmo
 import { isMigrating, serviceOfGuest, type Service } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
 import { whyNoMigration, whyNoStart, type AskNode } from './rolling-checks.ts';
-import { confIn, forecastOf, LISTS_GUESTS, proxmoxQuestions } from './rolling-facts.ts';
+import { confIn, forecastOf, proxmoxQuestions } from './rolling-facts.ts';
 import { readProxmoxNode, workloadsIn, type ProxmoxLook } from './rolling-facts.ts';
 import { requestProxmoxStandby } from './standby.ts';
 
@@ -70,7 +71,7 @@ export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
 
   return {
     isProxmox: true,
-    listsGuests: LISTS_GUESTS,
+    listsGuests: RUNNING_GUESTS_SHELL,
     questions: proxmoxQuestions,
 
     see: async (looks) => {

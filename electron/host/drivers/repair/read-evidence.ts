@@ -253,6 +253,7 @@ export function readEvidence(
     pacemaker: valueOf(pacemaker),
     haManager: valueOf(proxmoxHa)?.manager ?? null,
     guests: valueOf(guests)?.running ?? [],
+    leavingGuests: valueOf(guests)?.leaving ?? [],
     areGuestsUnknown: guests.state === 'unreadable',
     log: linesOf(textOf(answers, 'log') ?? '').map((line) => visibleText(line.slice(0, 400))),
     gaps: [...listUnreadFacts(facts, report !== null), ...listMissingAnswers(answers, asked)],

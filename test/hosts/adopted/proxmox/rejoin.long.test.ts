@@ -159,17 +159,16 @@ describe('a former member of a Proxmox VE cluster', { skip: whyNoHosts(), timeou
       hp3.attemptOnConsole(`${NODE_SHELL}${STANDALONE_SHELL}
 cd /etc/pve; checksums=$(sha256sum nodes/*/qemu-server/*.conf); ${prelude}; echo "$checksums" | delete_stale_guests`);
     assert.match((await remove(`echo 'cores: 2' >> ${own}`)).stdout, /has changed since the check/);
-    // Only the pid file, because a second start of guest 200 is what the other tests rule out.
-    assert.match(
-      (await remove('mkdir -p /run/qemu-server; echo 1 > /run/qemu-server/200.pid')).stdout,
-      /Guest 200 is running/,
-    );
+    // This process is not in the run log, because a second start of guest 200 is what the other tests rule out.
+    const pidFile = '/var/run/qemu-server/200.pid';
+    const pretend = `setsid sh -c 'sleep 900; :' kvm -pidfile ${pidFile} <&- >&- 2>&- & echo $! > ${pidFile}; sleep 1`;
+    assert.match((await remove(`mkdir -p /run/qemu-server; ${pretend}`)).stdout, /Guest 200 is running/);
     assert.match(listDetails(await planJoin(), 'fail'), /^hp3 is running guest 200, .* do not destroy/);
     assert.equal(await hp3.runOnConsole('ls /etc/pve/nodes/*/qemu-server/*.conf | wc -l'), '3\n');
 
     // As if HA had recovered the guest from this host.
     await hp3.runOnConsole(
-      `rm /run/qemu-server/200.pid; sed '/^net0:/d; /^cores:/d' ${own} > /run/200.conf && cat /run/200.conf > ${own}`,
+      `kill -KILL $(cat ${pidFile}); sed '/^net0:/d; /^cores:/d' ${own} > /run/200.conf && cat /run/200.conf > ${own}`,
     );
   });
 

@@ -17,9 +17,8 @@ GIVE_UP_S = 90
 
 def is_running(vmid):
     try:
-        with open(f'/run/qemu-server/{vmid}.pid') as file:
-            os.kill(int(file.read()), 0)
-        return True
+        with open(f'/run/qemu-server/{vmid}.pid') as file, open(f'/proc/{int(file.read())}/cmdline') as arguments:
+            return f'/var/run/qemu-server/{vmid}.pid' in arguments.read().split('\0')
     except (OSError, ValueError):
         return False
 
@@ -39,7 +38,7 @@ def carry_out(vmid, state, target):
     if state == 'started' and not is_running(vmid):
         run_qm('start', vmid)
     elif state in ('request_stop', 'stopped', 'relocate') and is_running(vmid):
-        run_qm('shutdown', vmid)
+        run_qm('shutdown', vmid, '--timeout', '60', '--forceStop', '1')
     if state in MOVING:
         run_qm('migrate', vmid, target, '--online', str(int(state == 'migrate')))
         return ERROR if os.path.exists(conf) else SUCCESS

@@ -1,0 +1,26 @@
+/**
+ * Shell that finds the processes of Proxmox VE guests. It does not use /etc/pve, so it also works on a node that has lost its cluster.
+ * A pid file outlives a killed QEMU, and its pid may be reused. So a process is a VM only if its own arguments name the VM's pid file,
+ * as in vm_running_locally of qemu-server.
+ */
+
+/** Prints the cmdline file of each candidate. The scope is searched too, because "qm stop" deletes the pid file without a check. */
+const listCandidates = (vmid: string): string =>
+  `sed 's|.*|/proc/&/cmdline|' /run/qemu-server/${vmid}.pid /sys/fs/cgroup/qemu.slice/${vmid}.scope/cgroup.procs 2>/dev/null`;
+
+const matchPidFile = (vmid: string): string => String.raw`'-pidfile\x00[/a-z]*/qemu-server/\K${vmid}(?=\.pid\x00)'`;
+
+/** Prints the pid of a VM, if it runs on this node. */
+export const formatVmPid = (vmid: number): string =>
+  `${listCandidates(`${vmid}`)} | xargs -r grep -salP -e ${matchPidFile(`${vmid}`)} | cut -d/ -f3 | sort -u`;
+
+/** Prints the ID of each VM that runs on this node. */
+export const RUNNING_VMS_SHELL = `${listCandidates('[0-9]*')} | xargs -r grep -sahoP -e ${matchPidFile('[0-9]+')} | sort -un`;
+
+/** The same with the containers, which list_active_containers of pve-container finds by their command sockets. */
+export const RUNNING_GUESTS_SHELL = String.raw`${RUNNING_VMS_SHELL}
+sed -n 's|.* @/var/lib/lxc/\([0-9]*\)/command$|\1|p' /proc/net/unix | sort -u`;
+
+/** The files that say whether a container has processes: lxc.cgroup.dir.container in pve-container, on cgroup v2 and on a hybrid system. */
+export const formatContainerEvents = (vmid: string): string =>
+  `/sys/fs/cgroup/lxc/${vmid}/cgroup.events /sys/fs/cgroup/unified/lxc/${vmid}/cgroup.events`;

@@ -1,0 +1,152 @@
+/** Which copy of a guest or resource is stopped, and what the final check of a repair says about those that remain. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { finding } from '../../../agent/health/finding.ts';
+import type { PacemakerResource, PacemakerStatus } from '../../../agent/health/observation/observation.ts';
+import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
+import type { NodeEvidence, StoreEvidence } from '../../../agent/repair/evidence.ts';
+import { formatGuestStop } from '../../../agent/repair/guests.ts';
+import { findRemainingFaults } from '../../../agent/repair/outcome.ts';
+import type { RepairRequest } from '../../../agent/repair/plan-types.ts';
+import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
+
+type Change = (node: NodeEvidence) => Partial<NodeEvidence>;
+
+const STOP = formatGuestStop('vm:100');
+
+const storeOf = (owner: string, counter = 1): StoreEvidence => ({
+  generation: 0,
+  counter,
+  entries: new Map([100, 10].map((vmid) => [`nodes/${owner}/qemu-server/${vmid}.conf`, { stamp: '', changedAt: 1 }])),
+});
+
+const runningOn =
+  (...names: string[]): Change =>
+  ({ hostname }) => ({ store: storeOf('n3'), guests: names.includes(hostname) ? ['vm:100'] : ['vm:10'] });
+
+function listCommands(cluster: SimulatedCluster, id: string, change: Change, request: RepairRequest = {}): string[] {
+  const evidence = cluster.evidence(change);
+  const found = finding('running-twice', 'error', `${id} is running twice.`);
+  const { causes } = withAssessedCauses(cluster.plan(request, evidence), [found], evidence);
+  return (causes[0]?.commands ?? []).map(({ command, where }) => `${where}: ${command}`);
+}
+
+function listFaults(cluster: SimulatedCluster, change: Change): string[] {
+  const evidence = cluster.evidence(change);
+  return findRemainingFaults(cluster.plan({}, evidence), evidence, evidence);
+}
+
+function statusWith(resource: Partial<PacemakerResource>, isPaused = false): PacemakerStatus {
+  const flags = { isFenceDevice: false, isClone: false, needsPromotion: false, isWanted: true, isManaged: true };
+  return {
+    dc: 'n1',
+    isQuorate: true,
+    isPaused,
+    nodes: [1, 2, 3].map((nodeId) => ({ name: `n${nodeId}`, nodeId, state: 'online' })),
+    resources: [{ ...flags, id: 'web', state: 'running', nodes: [], promotedOn: [], ...resource }],
+  };
+}
+
+/** n3 has quorum of its own. */
+const splitOff =
+  (change: Change): Change =>
+  (node) => ({
+    ring: node.ring && { ...node.ring, members: node.hostname === 'n3' ? [3] : [1, 2] },
+    ...change(node),
+  });
+
+test('of a guest that runs twice, the copy without the configuration file is stopped', () => {
+  assert.deepEqual(listCommands(new SimulatedCluster('proxmox', 3), 'vm:100', runningOn('n2', 'n3')), [`n2: ${STOP}`]);
+});
+
+test('a database in local mode does not decide which copy stays', () => {
+  const change: Change = (node) => ({
+    ...runningOn('n1', 'n3')(node),
+    ...(node.hostname === 'n1' && { isLocalMode: true, store: storeOf('n1', 900) }),
+  });
+  assert.deepEqual(listCommands(new SimulatedCluster('proxmox', 3), 'vm:100', change), [`n1: ${STOP}`]);
+});
+
+test('in a split brain the copy stays whose config.db the administrator keeps', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  FAULTS['other key'](cluster, cluster.node(2));
+  const change: Change = (node) => ({
+    ...runningOn('n1', 'n3')(node),
+    ring: node.ring && { ...node.ring, isQuorate: true },
+    store: node.hostname === 'n3' ? storeOf('n3', 900) : storeOf('n1'),
+  });
+  assert.deepEqual(listCommands(cluster, 'vm:100', change), [`n3: ${STOP}`]);
+  assert.deepEqual(listCommands(cluster, 'vm:100', change, { keepDataOf: 'n3' }), [`n1: ${STOP}`]);
+  const { steps } = cluster.plan({}, cluster.evidence(change));
+  assert.equal(steps.find(({ action }) => action.kind === 'prefer-data')?.where, 'n1', 'n3 has more writes');
+});
+
+test('without a readable config.db no copy is chosen, and Proxmox VE gets no Pacemaker command', () => {
+  const change: Change = (node) => ({ ...runningOn('n2', 'n3')(node), store: null });
+  assert.deepEqual(listCommands(new SimulatedCluster('proxmox', 3), 'vm:100', change), []);
+});
+
+test('the step on a rebuilt node does not hide the command for a copy on a member', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  FAULTS.reinstalled(cluster, cluster.node(1));
+  assert.deepEqual(listCommands(cluster, 'vm:100', runningOn('n2', 'n3')), []);
+  assert.deepEqual(listCommands(cluster, 'vm:100', runningOn('n1', 'n2', 'n3')), [`n1: ${STOP}`]);
+});
+
+test('a resource that Pacemaker does not manage is stopped through its agent', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  const forceStop = 'crm_resource --resource web --force-stop';
+  const nodes = ['n1', 'n3'];
+  assert.deepEqual(
+    listCommands(cluster, 'web', () => ({ pacemaker: statusWith({ nodes }) })),
+    ['n1: crm_resource --refresh'],
+  );
+  for (const pacemaker of [
+    statusWith({ nodes, isManaged: false }),
+    statusWith({ nodes, state: 'blocked' }),
+    statusWith({ nodes }, true),
+  ])
+    assert.deepEqual(
+      listCommands(cluster, 'web', () => ({ pacemaker })),
+      [`n1 or n3: ${forceStop}`, 'n1: crm_resource --refresh'],
+    );
+  const paused = splitOff(() => ({ pacemaker: statusWith({ nodes }, true) }));
+  assert.deepEqual(listCommands(cluster, 'web', paused), [`n3: ${forceStop}`, 'n3: systemctl stop pacemaker']);
+});
+
+test('the final check fails while a guest runs twice or may do so, but not during its migration', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  const twice: Change = ({ hostname }) => ({ guests: hostname === 'n1' ? [] : ['vm:100'] });
+  assert.deepEqual(
+    listFaults(cluster, () => ({})),
+    [],
+  );
+  assert.equal(listFaults(cluster, twice)[0], 'vm:100 is still running twice: on n2 and n3.');
+  assert.deepEqual(
+    listFaults(cluster, (node) => ({ ...twice(node), leavingGuests: node.hostname === 'n2' ? ['vm:100'] : [] })),
+    [],
+  );
+  assert.deepEqual(
+    listFaults(cluster, ({ hostname }) => ({ areGuestsUnknown: hostname === 'n2' })),
+    ['The guests that run on n2 could not be read.'],
+  );
+});
+
+test('the final check fails while a resource runs twice, or is promoted in two partitions', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  const nodes = ['n1', 'n3'];
+  const findTwice = (change: Change): string[] => listFaults(cluster, change).filter((text) => text.includes('twice'));
+  assert.deepEqual(
+    findTwice(() => ({ pacemaker: statusWith({ nodes }) })),
+    ['web is still running twice: on n1 and n3.'],
+  );
+  for (const allowed of [{ isClone: true, promotedOn: nodes }, { state: 'moving' } as const])
+    assert.deepEqual(
+      findTwice(() => ({ pacemaker: statusWith({ nodes, ...allowed }) })),
+      [],
+    );
+  assert.deepEqual(
+    findTwice(splitOff(() => ({ pacemaker: statusWith({ nodes, isClone: true, promotedOn: nodes }) }))),
+    ['web is still promoted twice: on n1 and n3.'],
+  );
+});
