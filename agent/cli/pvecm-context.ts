@@ -15,6 +15,7 @@ import { quorateWithTree } from '../pmxcfs/quorate.ts';
 import { unusedDatabase } from '../pmxcfs/store/take-over.ts';
 import type { NodeFinding } from '../health/node/fault.ts';
 import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
+import { explainStoreFaults, type StoreFault } from '../health/node/store-fault.ts';
 import { presentStatus } from '../inspect/present-status.ts';
 import { waysOut } from '../inspect/ways-out.ts';
 import { TreeClient } from '../node/tree/tree-client.ts';
@@ -69,8 +70,14 @@ export const downError = ({ status, trouble, waysOut: ways }: NodeState): Error 
     ].join('\n'),
   );
 
-export const withoutQuorumWords = ({ trouble, waysOut: ways }: NodeState): string =>
-  [`this node has no quorum${trouble === null ? '.' : `: ${healthProblemWords(trouble)}`}`, ...ways].join('\n');
+const listBlockingFaults = (tree: FileSystemStatus | null): readonly StoreFault[] =>
+  tree?.stores?.hasQuorum === true ? tree.stores.faults : [];
+
+export function withoutQuorumWords({ tree, trouble, waysOut: ways }: NodeState): string {
+  const faults = listBlockingFaults(tree);
+  if (faults.length > 0) return `/etc/pve is read-only on this node. ${explainStoreFaults(faults)}`;
+  return [`this node has no quorum${trouble === null ? '.' : `: ${healthProblemWords(trouble)}`}`, ...ways].join('\n');
+}
 
 const reasonIn = ({ state }: EngineStatus): string =>
   'reason' in state ? state.reason : 'a new membership is forming';
@@ -112,7 +119,8 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
       trouble,
       unusedDatabase: unusedDatabase(layout),
       guestsWaiting: guestsWaiting(layout, present),
-      waysOut: await waysOut(node, present, findings),
+      // A ring that has its votes is not helped by removing nodes or by leaving it.
+      waysOut: listBlockingFaults(fileSystem).length > 0 ? [] : await waysOut(node, present, findings),
     };
   };
   return {

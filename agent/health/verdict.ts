@@ -9,7 +9,9 @@ import { survivableFailures } from '../quorum/failures.ts';
 import { partAfter } from '../quorum/part-after.ts';
 import type { NodeFacts, ReportedFacts } from './cluster/facts.ts';
 import { FROZEN_GUESTS } from './cluster/ha-rules.ts';
+import { listStoreFaults } from './cluster/store-faults.ts';
 import { worstFirst, type Finding } from './finding.ts';
+import { explainStoreFaults } from './node/store-fault.ts';
 
 /**
  * From the best to the worst. `notice`: a node or a link is down and more failures can be survived, the absent nodes are away on
@@ -165,12 +167,15 @@ function ringVerdict(cluster: ReportedFacts, live: readonly Finding[], hasHaGaps
       return { level: 'notice', label: cut.words, fault: cut.words, survives, headline: `${cut.words}.` };
     return { level: 'degraded', label: withDown('Degraded'), survives, headline: `Degraded. ${cut.words}.` };
   }
-  if (failed > 0 && survives === 0)
+  const stores = listStoreFaults(nodes);
+  const causes = stores.length === 0 ? '' : ` ${explainStoreFaults(stores)}`;
+  const isUnplanned = nodes.some(({ isChanging, storeFault }) => storeFault !== undefined && isChanging !== true);
+  if ((failed > 0 || isUnplanned) && survives === 0)
     return {
       level: 'degraded',
       label: withDown('Degraded'),
       survives,
-      headline: `Degraded: one more failure ${halts}.`,
+      headline: `Degraded: one more failure ${halts}.${causes}`,
     };
   const fault = failed > 0 ? `${counted(failed, 'node')} down` : faultWords(cluster, away, live);
   if (fault === null) {
@@ -184,7 +189,7 @@ function ringVerdict(cluster: ReportedFacts, live: readonly Finding[], hasHaGaps
   const outlook =
     survives === 0 ? `one failure ${halts}` : `the ${hasHaGaps ? 'quorum' : 'cluster'} can tolerate ${more}`;
   const label = failed > 0 ? `${failed} of ${counted(nodes.length, 'node')} down` : fault;
-  return { level: 'notice', label, fault, survives, headline: `${fault}: ${outlook}.` };
+  return { level: 'notice', label, fault, survives, headline: `${fault}: ${outlook}.${causes}` };
 }
 
 /** `lost`: members that count as failed already. */
@@ -238,14 +243,15 @@ function faultWords(cluster: ReportedFacts, away: readonly NodeFacts[], live: re
 }
 
 /** Continues the sentence "Read-only"; null while the cluster takes writes. */
-function whyHalted({ deciding, nodes, quorum, reporter }: ReportedFacts): string | null {
+function whyHalted({ deciding, nodes, quorum, reporter, writeFault }: ReportedFacts): string | null {
   const { engine, name, readOnly } = reporter;
   // A node cannot see that an absent one runs, so it advises to expect fewer votes. Then both parts would write.
   const isAbsentOn = nodes.some(({ isOn, state }) => state === 'away' && isOn === true);
   if (engine === 'down') return `: no reachable node is a cluster member, and the cluster engine on ${name} is down`;
   if (engine === 'outdated') return ` until ${name} has the new corosync.conf`;
+  if (writeFault?.scope === 'cluster') return `. ${writeFault.text.replace(/\.$/, '')}`;
   if (quorum.quorate) {
-    if (readOnly === null) return null;
+    if (readOnly === null || writeFault !== undefined) return null;
     if (readOnly.reason === null) return ' while /etc/pve is synchronizing';
     const repair =
       'Some of the missing nodes are still running: repair the network between the nodes, or check their cluster engines';

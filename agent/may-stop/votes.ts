@@ -1,7 +1,9 @@
 /** Finds out which votes, links and nodes remain when a node stops. Pure. */
 import { listNames } from '../conf/named-node.ts';
 import type { NodeFacts } from '../health/cluster/facts.ts';
+import { listStoreFaults } from '../health/cluster/store-faults.ts';
 import type { Finding } from '../health/finding.ts';
+import { adviseOnStoreFaults, describeStoreFaults, type StoreFault } from '../health/node/store-fault.ts';
 import { survivableFailures } from '../quorum/failures.ts';
 import { majorityOf } from '../quorum/majority.ts';
 import { partAfter, type PartLeft } from '../quorum/part-after.ts';
@@ -14,9 +16,10 @@ const votesWords = (votes: number, expected: number, needed: number): string =>
 const isWorking = ({ state }: NodeFacts): boolean => state !== 'away';
 
 export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
-  const { hasFiles, nodes, quorum } = facts;
+  const { hasFiles, nodes, quorum, writeFault } = facts;
   const working = nodes.filter((one) => one.nodeId !== nodeId && isWorking(one));
   const { expectedVotes, quorum: needed, quorate, totalVotes } = quorum;
+  if (!quorate && writeFault !== undefined) return [prevents('store-failed', '/etc/pve is read-only', writeFault.text)];
   if (!quorate) {
     const sentence = `The cluster currently has no quorum (${votesWords(totalVotes, expectedVotes, needed)}). Keep all nodes running until it is restored.`;
     return [prevents('quorum', 'the cluster has no quorum', sentence)];
@@ -28,6 +31,8 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   const cut = working.filter((one) => !after.nodeIds.includes(one.nodeId));
   const reach = cut.length === 1 ? 'reaches' : 'reach';
   const parted = cut.length === 0 ? '' : `${listNames(cut)} ${reach} the others only through ${name}. `;
+  const faults = listStoreFaults(working);
+  if (after.lacksStores === true) return [preventedByStores(name, faults)];
   if (!after.quorate) {
     const halts = hasFiles
       ? '/etc/pve would be read-only, and no guest could start or migrate'
@@ -35,15 +40,24 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
     const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.${lackingWitness(facts, working)}`;
     return [prevents('quorum', 'the other nodes would lose quorum', sentence)];
   }
-  const behind = working.filter(({ state }) => state === 'behind');
+  const behind = working.filter(({ state, storeFault }) => state === 'behind' && storeFault === undefined);
   if (behind.length > 0 && !partWithout(facts, [nodeId, ...behind.map((one) => one.nodeId)]).quorate) {
     const sentence = `/etc/pve is not up to date on ${listNames(behind)}. Keep ${name} running until synchronization has finished.`;
     return [prevents('behind', `/etc/pve is not working on ${listNames(behind)}`, sentence)];
   }
   const keeps = fact('quorum', `Without ${name}, the other nodes keep quorum: ${votes}.`);
-  if (cut.length === 0) return [keeps];
-  return [costs('links', `${listNames(cut)} would be cut off`, parted.trim()), keeps];
+  const notes = [keeps, ...(faults.length === 0 ? [] : [fact('store-failed', describeStoreFaults(faults))])];
+  if (cut.length === 0) return notes;
+  return [costs('links', `${listNames(cut)} would be cut off`, parted.trim()), ...notes];
 }
+
+const preventedByStores = (name: string, faults: readonly StoreFault[]): Finding =>
+  prevents(
+    'store-failed',
+    `${listNames(faults)} cannot store changes to /etc/pve`,
+    `Without ${name}, /etc/pve would be read-only. ${describeStoreFaults(faults)}`,
+    adviseOnStoreFaults(faults) || null,
+  );
 
 /** A sentence on the nodes that the witness leaves out while it votes for others; empty when there are none. */
 function lackingWitness({ quorum: { witness }, witnessAway }: StopFacts, staying: readonly NodeFacts[]): string {
@@ -66,6 +80,9 @@ export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: Nod
   const expected = sum(others);
   const needed = majorityOf(expected);
   const sentence = `Without ${name}, the cluster would have ${votesWords(present, expected, needed)}.`;
+  const faults = listStoreFaults(others);
+  const storing = sum(others.filter((one) => isWorking(one) && one.storeFault === undefined));
+  if (quorum.quorate && present >= needed && storing < needed) return [preventedByStores(name, faults)];
   // Without quorum this prevents nothing here, because the removal itself then asks the person.
   return present >= needed || !quorum.quorate
     ? [fact('quorum', sentence)]

@@ -2,6 +2,7 @@
 import type { EngineStatus } from '../engine/engine.ts';
 import type { LinkReading } from '../health/link-history/reading.ts';
 import type { Row } from '../health/link-history/row.ts';
+import type { StoreHealth } from '../health/node/store-fault.ts';
 
 export interface TreeEntry {
   readonly name: string;
@@ -39,6 +40,10 @@ export interface FileSystemStatus {
   readonly accepting?: boolean;
   /** This replica has the state of the quorate lineage. */
   readonly synced: boolean;
+  /** The members that cannot store writes. Missing in local mode, and in reports of older agents. */
+  readonly stores?: StoreHealth;
+  /** Why the last backup of the database failed. */
+  readonly backupFailure?: string;
   /** The position in the replicated history. */
   readonly version: { readonly epoch: number; readonly index: number };
   readonly entries: number;

@@ -7,7 +7,7 @@ import type { NodeLayout } from '../os/layout.ts';
 import { takeRestart } from '../os/planned-restart.ts';
 import { processorShare } from '../os/processor-share.ts';
 import { regularly } from '../os/regularly.ts';
-import type { ReplicaImage, ReplicaStatus } from '../replica/types.ts';
+import type { ReplicaImage } from '../replica/types.ts';
 import type { NodeId } from '../totem/ids.ts';
 import type { Tree } from '../tree/tree.ts';
 import { LIMITS, type AnyOperation } from '../tree/types.ts';
@@ -26,7 +26,9 @@ import { PausedWrites } from './paused-writes.ts';
 import { noteTookPart, replaceMissing } from './store/restore.ts';
 import { countUp, reasonOfEnd } from './standstill.ts';
 import { StatusGroup } from './status-group.ts';
+import { BackupSchedule } from './store/backup-schedule.ts';
 import { StoreThread } from './store/store-thread.ts';
+import { StoreMonitor } from './store-monitor.ts';
 import { TreeService, type Withdraw } from './tree-service.ts';
 import { V8Options } from './v8-options.ts';
 import { WarmUp } from './warm-up.ts';
@@ -68,6 +70,8 @@ export class PmxcfsProcess {
   readonly #control: ControlServer;
   readonly #checkedTree: CheckedTree;
   readonly #statusGroup: StatusGroup;
+  readonly #stores: StoreMonitor;
+  readonly #backups: BackupSchedule;
   readonly #history: HistoryRecorder;
   readonly #pausedWrites = new PausedWrites(() => this.#mount?.setWritable(this.#service.status().accepting));
   readonly #v8 = new V8Options(setFlagsFromString);
@@ -91,6 +95,7 @@ export class PmxcfsProcess {
   #accepting: boolean | null = null;
   #keyValues: Readonly<Record<string, Readonly<Record<string, number>>>> = {};
   #debug: boolean;
+  #backupFailure: string | null = null;
   #confRefused: FileSystemStatus['confRefused'];
   #fail: (reason: string) => void = () => undefined;
   /** The calls of the control socket, for code of this process. */
@@ -133,6 +138,7 @@ export class PmxcfsProcess {
         changed: (change, writer) => {
           if (change.paths.length > 0) {
             this.#warmUp.changed();
+            this.#backups.noteChange();
             this.#v8.wrote(change.put.reduce((bytes, { node }) => bytes + node.data.length, 0));
           }
           this.#virtual.noteChange(this.#service.tree, change.paths);
@@ -145,6 +151,7 @@ export class PmxcfsProcess {
           this.#confChanged();
         },
         replaced: (tree) => {
+          this.#backups.noteChange(true);
           this.#virtual.noteAll(tree);
           this.#checkedTree.replaced();
           this.#history.replaced(tree);
@@ -157,7 +164,8 @@ export class PmxcfsProcess {
           this.#mount?.setWritable(status.accepting || this.#pausedWrites.isPaused);
           const { writability } = status;
           if (engine !== null && status.synced) noteTookPart(layout.home);
-          this.#logWritability(status);
+          this.#stores.update();
+          this.#logWritability(this.status());
           this.#setMembers(engine?.status() ?? null);
           this.#control.statusChanged(this.status());
           if (writability.kind === 'writable') this.#confChanged();
@@ -213,6 +221,27 @@ export class PmxcfsProcess {
         this.#setFacts();
       },
     });
+    this.#backups = new BackupSchedule({
+      store,
+      canBackUp: () => this.#service.writeFailure === null,
+      failed: (reason) => {
+        this.#backupFailure = reason;
+        if (reason !== null)
+          log('warning', `the database could not be backed up: ${reason}. /etc/pve is not affected.`);
+        this.#control.statusChanged(this.status());
+      },
+      now: () => performance.now(),
+    });
+    this.#stores = new StoreMonitor({
+      layout,
+      engine,
+      store,
+      service: this.#service,
+      group: this.#statusGroup,
+      // The open file still has the data.
+      deleted: () => this.#backups.noteChange(true),
+      changed: () => this.#control.statusChanged(this.status()),
+    });
     this.#virtual.noteAll(this.#service.tree);
   }
 
@@ -236,6 +265,7 @@ export class PmxcfsProcess {
   status(): FileSystemStatus {
     const { accepting, writability, synced, version } = this.#service.status();
     const { tree } = this.#service;
+    const stores = this.#stores.health;
     return {
       mode: this.#options.engine === null ? 'local' : 'cluster',
       pid: process.pid,
@@ -243,9 +273,11 @@ export class PmxcfsProcess {
         this.#mount === null
           ? { kind: 'none', reason: this.#whyNoMount }
           : { kind: 'mounted', at: this.#mount.at, handover: FORMAT },
-      writability,
+      writability: this.#stores.explain(writability),
       accepting,
       synced,
+      ...(stores !== null && { stores }),
+      ...(this.#backupFailure !== null && { backupFailure: this.#backupFailure }),
       version,
       entries: tree.entries,
       bytes: tree.bytes,
@@ -258,6 +290,7 @@ export class PmxcfsProcess {
     const { layout } = this.#options;
     this.#endTurns();
     this.#endShares();
+    this.#stores.close();
     this.#pausedWrites.resume();
     const handsOver = this.#mount?.leaveToKeeper(layout) === true;
     // The mount first: it must submit no more operations.
@@ -267,6 +300,7 @@ export class PmxcfsProcess {
     await this.#statusGroup.close();
     await this.#service.close();
     await this.#history.close();
+    await this.#backups.close();
     if (handsOver) {
       const state = this.#mount?.handOver() ?? null;
       if (state === null) await this.#closeMount();
@@ -305,6 +339,8 @@ export class PmxcfsProcess {
     tellReady();
     const where = why === null ? `mounted at ${layout.mountPoint}` : `not mounted: ${why}`;
     this.#log('notice', `pmxcfs is running in ${engine === null ? 'local' : 'cluster'} mode, ${where}`);
+    this.#backups.start();
+    this.#stores.start();
     await this.#service.start();
     await this.#statusGroup.start();
   }
@@ -371,7 +407,7 @@ export class PmxcfsProcess {
   }
 
   /** Logs only real changes: while the members agree after a change of the ring, writes wait and are not refused. */
-  #logWritability({ accepting, writability }: ReplicaStatus): void {
+  #logWritability({ accepting = false, writability }: FileSystemStatus): void {
     if (accepting === this.#accepting) return;
     this.#accepting = accepting;
     if (accepting) this.#log('notice', '/etc/pve is writable');

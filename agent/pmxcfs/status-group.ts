@@ -1,5 +1,7 @@
 /** Shares each node's status and log with the other nodes through a group of the engine (shared-status.ts). */
+import * as z from 'zod/mini';
 import type { Group, GroupEngine } from '../engine/engine.ts';
+import type { StoreProblem } from '../health/node/store-fault.ts';
 import { nodeStatusReader, rrdLine } from './node-status.ts';
 import { SharedStatus } from './virtual/shared-status.ts';
 import type { VersionFacts } from './virtual/formats.ts';
@@ -16,6 +18,11 @@ const EARLY_MS = MEASURE_EVERY_MS / 2;
 const REPORT_PER_NODE_MS = 10;
 /** The key of a node's measurements. */
 const RRD = 'node-status';
+/** The key of the reason why a node cannot store writes. The value is JSON, or empty once the problem is gone. */
+const STORE = 'store-problem';
+const storeProblem = z.object({ cause: z.string(), step: z.string() });
+/** A node that owes a message and has sent none for this time is not responding. */
+const SILENT_MS = 6_000;
 /** The priorities of syslog(3). */
 const PRIORITY = { error: 3, warning: 4, notice: 5, info: 6 } as const;
 
@@ -43,7 +50,12 @@ export class StatusGroup {
   #measuredAt = 0;
   #reporting: NodeJS.Timeout | null = null;
   #reportedLog = -1;
-  #members = 1;
+  /** Null while this node is not in the group. */
+  members: readonly number[] | null = null;
+  /** When each member last sent a message, and since when it has owed one. */
+  readonly #heardAt = new Map<number, number>();
+  readonly #owesSince = new Map<number, number>();
+  #problem = '';
 
   constructor(options: StatusGroupOptions) {
     this.#options = options;
@@ -59,14 +71,56 @@ export class StatusGroup {
     const group = await engine.group(GROUP);
     this.#group = group;
     group.onView(({ members, joined }) => {
-      this.#members = members.length;
+      this.members = members;
+      for (const node of joined) this.#hear(node);
       this.#send(this.#shared.view(members, joined));
       this.#report();
     });
+    group.onConnection((isConnected) => {
+      if (!isConnected) this.members = null;
+    });
     group.onDeliver(({ sender, payload }) => {
+      this.#hear(sender);
+      if (sender === this.#options.self) this.#expectAnswers();
       if (this.#shared.take(sender, Buffer.from(payload).toString('utf8'))) this.#report();
       if (this.#measuring !== null && performance.now() - this.#measuredAt >= EARLY_MS) this.#publishStatus();
     });
+  }
+
+  /** Tells the other nodes why this one cannot store writes; null when it can. */
+  publishStoreProblem(problem: StoreProblem | null): void {
+    const text = problem === null ? '' : JSON.stringify(problem);
+    if (text === this.#problem) return;
+    this.#problem = text;
+    this.#send(this.#shared.set(STORE, text));
+  }
+
+  /** By node id, this node included. */
+  storeProblems(): Map<number, StoreProblem> {
+    const problems = new Map<number, StoreProblem>();
+    for (const { nodeId, value } of this.#shared.values(STORE)) {
+      const parsed = storeProblem.safeParse(parseOrNull(value));
+      if (parsed.success) problems.set(nodeId, parsed.data);
+    }
+    return problems;
+  }
+
+  /** The members whose pmxcfs does not respond. Corosync keeps a frozen process in its groups. */
+  silentMembers(): number[] {
+    const now = performance.now();
+    return (this.members ?? []).filter((node) => now - (this.#owesSince.get(node) ?? now) >= SILENT_MS);
+  }
+
+  #hear(node: number): void {
+    this.#heardAt.set(node, performance.now());
+    this.#owesSince.delete(node);
+  }
+
+  /** The ring has delivered this node's message, so each member that has been quiet for EARLY_MS now sends its own. */
+  #expectAnswers(): void {
+    const now = performance.now();
+    for (const node of this.members ?? [])
+      if (now - (this.#heardAt.get(node) ?? 0) > EARLY_MS && !this.#owesSince.has(node)) this.#owesSince.set(node, now);
   }
 
   /** Adds an entry to the cluster's log. */
@@ -106,7 +160,15 @@ export class StatusGroup {
         this.#reportedLog = this.#shared.logChanges;
         this.#options.changed({ log, rrd: rrd.join(''), keyValues: this.#shared.versions() });
       },
-      (this.#members - 1) * REPORT_PER_NODE_MS,
+      ((this.members?.length ?? 1) - 1) * REPORT_PER_NODE_MS,
     );
+  }
+}
+
+function parseOrNull(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
   }
 }

@@ -19,14 +19,14 @@ import type {
 } from '../replica/types.ts';
 import { treeVotes } from '../quorum/tree-votes.ts';
 import { Replica } from '../replica/replica.ts';
-import { messageOf, type Result } from '../result.ts';
+import type { Result } from '../result.ts';
 import { sameRing, type NodeId, type RingId } from '../totem/ids.ts';
 import type { Tree } from '../tree/tree.ts';
 import type { AnyOperation, Change, Errno } from '../tree/types.ts';
 import { EarlyHashes } from './early-hashes.ts';
-import { BACKUP_EVERY_MS } from './store/backups.ts';
 import { DiskRefuses, StoreDamaged } from './store/store.ts';
 import type { StoreDone, StoreJob, StoreThread } from './store/store-thread.ts';
+import type { WriteFailure } from './store-problems.ts';
 import { DISK_MS, OPERATION_MS } from './timeouts.ts';
 
 const GROUP = 'pmxcfs';
@@ -73,7 +73,7 @@ interface TreeEvents {
 export type Withdraw = () => void;
 
 export interface TreeServiceOptions {
-  readonly store: Pick<StoreThread, 'run' | 'backUp' | 'hasSpace'>;
+  readonly store: Pick<StoreThread, 'run' | 'hasSpace'>;
   /** The contents of the store. */
   readonly image: ReplicaImage;
   readonly self: NodeId;
@@ -106,8 +106,11 @@ export class TreeService {
   #gathering: NodeJS.Timeout | null = null;
   /** Why this node has stopped writing until pmxcfs is restarted. */
   #diskFault: string | null = null;
+  /** The cause of that. */
+  writeFailure: WriteFailure | null = null;
+  /** The nodes whose pmxcfs is in the group; null while this one is not. */
+  replicas: readonly NodeId[] | null = null;
   #looking: NodeJS.Timeout | null = null;
-  #backup: NodeJS.Timeout | null = null;
   readonly #hashes = new EarlyHashes(sha256);
   #comparing: NodeJS.Timeout | null = null;
   readonly #alarm = openAlarm(() => this.#step({ kind: 'timer' }));
@@ -144,8 +147,6 @@ export class TreeService {
   /** Joins the engine's group. */
   async start(): Promise<void> {
     const { engine } = this.#options;
-    void this.#backUp();
-    this.#backup = setInterval(() => void this.#backUp(), BACKUP_EVERY_MS / 4);
     if (engine === null) return;
     this.#comparing = setInterval(() => {
       if (this.#diskFault === null) this.#step({ kind: 'compare' });
@@ -161,6 +162,7 @@ export class TreeService {
     group.onView(({ ringId, members }) => {
       if (this.#diskFault !== null) return;
       this.#ring = ringId;
+      this.replicas = members;
       const quorum = quorumOf(engine.status(), ringId);
       this.#quorumText = textOf(quorum);
       this.#step({ kind: 'view', ring: ringId, members, quorum });
@@ -173,6 +175,7 @@ export class TreeService {
     group.onConnection((connected) => {
       if (connected || this.#diskFault !== null) return;
       this.#ring = null;
+      this.replicas = null;
       this.#syncedRing = null;
       this.#step({ kind: 'disconnected' });
     });
@@ -208,7 +211,6 @@ export class TreeService {
   async close(): Promise<void> {
     this.#closed = true;
     this.#alarm.close();
-    clearInterval(this.#backup ?? undefined);
     clearInterval(this.#comparing ?? undefined);
     clearInterval(this.#looking ?? undefined);
     clearTimeout(this.#gathering ?? undefined);
@@ -366,21 +368,6 @@ export class TreeService {
     if (!this.#closed) this.#step({ kind: 'stored', ticket });
   }
 
-  async #backUp(): Promise<void> {
-    if (this.#diskFault !== null) return;
-    const failed = (reason: string): void => {
-      if (this.#closed) return;
-      const { log } = this.#options.events;
-      log('warning', `the database could not be backed up: ${reason}. /etc/pve is not affected.`);
-    };
-    try {
-      const made = await this.#options.store.backUp();
-      if (made.kind === 'failed') failed(made.reason);
-    } catch (error) {
-      failed(messageOf(error));
-    }
-  }
-
   /** Counts timer ticks, not time: when this process was paused itself, the disk is not at fault. */
   #watchDisk(): void {
     this.#diskSeconds = 0;
@@ -409,8 +396,10 @@ export class TreeService {
     this.#diskFault = `This node has stopped writing: ${reason}. ${then}`;
     const { events, store } = this.#options;
     events.log('error', this.#diskFault);
+    this.writeFailure = { reason, isFull: full };
     this.#jobs = [];
     this.#ring = null;
+    this.replicas = null;
     void this.#group?.leave().catch(() => undefined);
     this.#step({ kind: 'disconnected' });
     for (const [id, done] of [...this.#asked.all]) {

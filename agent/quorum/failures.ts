@@ -1,6 +1,7 @@
 /** Computes what failures of nodes would do to the quorum of the cluster as it is now. */
 import { BUNDLED, type EngineKind } from './engine-kind.ts';
 import { majorityOf } from './majority.ts';
+import { hasEnoughStores, hasFrozenMember, isStoring, type NotStoring } from './storing.ts';
 
 export interface Voter {
   readonly nodeId: number;
@@ -24,6 +25,15 @@ export interface Votes {
     readonly votes: number;
     readonly members: readonly { readonly nodeId: number; readonly votes: boolean }[];
   };
+  /** With our agent: the members that vote, and cannot store writes to /etc/pve. */
+  readonly notStoring?: readonly NotStoring[];
+}
+
+export interface VotesLeft {
+  readonly votes: number;
+  readonly quorate: boolean;
+  /** The votes would suffice, but /etc/pve would refuse writes because of the members that cannot store them. */
+  readonly lacksStores?: true;
 }
 
 /**
@@ -65,7 +75,31 @@ export function afterFailures(
   ring: readonly Voter[],
   quorum: Votes,
   deciding: Deciding,
-): { readonly votes: number; readonly quorate: boolean } {
+): VotesLeft {
+  return withStores(countVotesLeft(failed, ring, quorum, deciding), failed, ring, quorum);
+}
+
+/** Members with quorum are of no use when they cannot write to /etc/pve. */
+export function withStores(
+  left: VotesLeft,
+  failed: readonly number[],
+  ring: readonly Voter[],
+  quorum: Votes,
+): VotesLeft {
+  if (!left.quorate || quorum.notStoring === undefined) return left;
+  const rest = ring.filter(({ nodeId }) => !failed.includes(nodeId));
+  const isWaiting = rest.length < ring.length && hasFrozenMember(rest, quorum);
+  return !isWaiting && hasEnoughStores(rest, left.votes, quorum)
+    ? left
+    : { ...left, quorate: false, lacksStores: true };
+}
+
+function countVotesLeft(
+  failed: readonly number[],
+  ring: readonly Voter[],
+  quorum: Votes,
+  deciding: Deciding,
+): VotesLeft {
   const rest = ring.filter(({ nodeId }) => !failed.includes(nodeId));
   const votes = Math.max(0, sumOf(rest) + witnessVotesOf(rest, ring, quorum, deciding));
   if (!quorum.quorate || rest.length === 0) return { votes, quorate: false };
@@ -105,6 +139,7 @@ function worstOrders(ring: readonly Voter[], quorum: Votes): Voter[][] {
   return [
     heaviest,
     first(({ nodeId }) => nodeId === tieNode),
+    ...(quorum.notStoring === undefined ? [] : [first((node) => isStoring(quorum, node))]),
     ...(quorum.witness === undefined ? [] : [first((node) => hasWitnessVote(quorum, node) === true)]),
   ];
 }

@@ -1,6 +1,6 @@
 /** Finds the partition that keeps quorum when some members fail, also if the others cannot all reach each other. */
 import { BUNDLED } from './engine-kind.ts';
-import { afterFailures, type Deciding } from './failures.ts';
+import { afterFailures, withStores, type Deciding, type VotesLeft } from './failures.ts';
 
 type Ring = Parameters<typeof afterFailures>[1];
 type Votes = Parameters<typeof afterFailures>[2];
@@ -13,11 +13,9 @@ export interface Loss {
   readonly inOrder?: boolean;
 }
 
-export interface PartLeft {
+export interface PartLeft extends VotesLeft {
   /** The partition with quorum, or else the largest one; empty if no member is left. */
   readonly nodeIds: readonly number[];
-  readonly votes: number;
-  readonly quorate: boolean;
 }
 
 export function partAfter(ring: Ring, quorum: Votes, deciding: Deciding, loss: Loss): PartLeft {
@@ -31,7 +29,7 @@ export function partAfter(ring: Ring, quorum: Votes, deciding: Deciding, loss: L
     const after = afterFailures(lost, ring, quorum, deciding);
     // The bundled engine lets either of two nodes continue after a clean shutdown of the other (quorum.ts).
     const isTold = inOrder && deciding === BUNDLED && quorum.quorate && quorum.flags.includes('2Node');
-    return { nodeIds, votes: after.votes, quorate: after.quorate || isTold };
+    return { nodeIds, ...(isTold ? withStores({ votes: after.votes, quorate: true }, lost, ring, quorum) : after) };
   });
   const [best] = outcomes.toSorted((a, b) => Number(b.quorate) - Number(a.quorate) || b.votes - a.votes);
   return best ?? { nodeIds: [], ...afterFailures(all, ring, quorum, deciding) };

@@ -14,6 +14,7 @@ import { agentVersion } from '../os/program.ts';
 import { armedWatchdog, recentSbd } from '../pacemaker/fencing/own-sbd.ts';
 import type { Node } from '../node/node.ts';
 import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
+import { STORE_FAILED } from '../health/node/store-fault.ts';
 import { knownOrAbsent } from '../health/observation/observation.ts';
 import { observeSelf } from '../inspect/observation/observe-self.ts';
 import { watchNode } from '../inspect/observation/watch-node.ts';
@@ -73,7 +74,7 @@ export async function composeReport(
   const findings = await inspect({ status, services, fileSystem: told });
   const trouble = healthProblemOf(findings);
   // Do not report the last status of a process that does not answer now.
-  const fileSystem = isOfPmxcfs(trouble, status, told) ? null : told;
+  const fileSystem = findings[0]?.id !== STORE_FAILED && isOfPmxcfs(trouble, status, told) ? null : told;
   const watchdog = status !== null && lacksVotes(status) ? await withDeadline(node.clock, armedWatchdog()) : null;
   const recent =
     status?.engine === 'corosync' ? await withDeadline(node.clock, recentSbd(node.clock.monotonic())) : null;

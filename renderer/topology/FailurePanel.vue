@@ -99,9 +99,9 @@ const failedIds = computed(() => chosen.value.filter(({ down }) => down === null
     <div v-if="outcome !== null" class="outcome stack-2" role="status" data-testid="what-if-outcome">
       <p class="line">
         <Badge :tone="outcome.quorate ? 'good' : 'bad'" dot>{{
-          outcome.quorate ? 'Stays quorate' : 'No quorum'
+          outcome.quorate ? 'Stays quorate' : outcome.lacksStores ? 'Read-only' : 'No quorum'
         }}</Badge>
-        <span
+        <span v-if="!outcome.lacksStores"
           >{{ outcome.votes }} of {{ count(cluster.quorum.expectedVotes, 'vote') }},
           {{ cluster.quorum.quorum }} needed</span
         >
@@ -109,7 +109,7 @@ const failedIds = computed(() => chosen.value.filter(({ down }) => down === null
       <p v-for="words in outcome.stops" :key="words" class="muted">{{ words }}</p>
       <p v-if="hasUnknownSwitches" class="muted">Some NICs have no known switch. They may fail too.</p>
       <FailureEffects
-        v-if="failedIds.length + outcome.cutOff.length > 0 || !outcome.quorate"
+        v-if="!outcome.lacksStores && (failedIds.length + outcome.cutOff.length > 0 || !outcome.quorate)"
         :cluster="cluster"
         :failed="failedIds"
         :cut-off="outcome.cutOff"

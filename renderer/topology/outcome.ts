@@ -1,4 +1,7 @@
 /** Says what would happen if nodes, a link or hardware failed now. Pure. */
+import { listNames } from '../../agent/conf/named-node.ts';
+import { listStoreFaults } from '../../agent/health/cluster/store-faults.ts';
+import { describeStoreFaults } from '../../agent/health/node/store-fault.ts';
 import {
   isCutBy,
   isTraced,
@@ -30,6 +33,8 @@ export interface Outcome {
   /** This describes the part that goes on, or else the largest one. */
   readonly votes: number;
   readonly quorate: boolean;
+  /** The votes would suffice, but too few of the remaining nodes can store writes. */
+  readonly lacksStores?: true;
   /** The ids of the nodes that still run, outside of that part. */
   readonly cutOff: readonly number[];
   /** A sentence for each thing that stops. */
@@ -91,7 +96,10 @@ export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], f
   const { quorate, votes } = left;
   const cutOff = ring.map(({ nodeId }) => nodeId).filter((id) => !nodeIds.includes(id) && !left.nodeIds.includes(id));
   const names = members.filter(({ nodeId }) => cutOff.includes(nodeId)).map(({ name }) => name);
+  const lacksStores = left.lacksStores === true || facts.writeFault?.scope === 'cluster';
+  const storeFaults = listStoreFaults(facts.nodes).filter(({ nodeId }) => left.nodeIds.includes(nodeId));
   const stops = [
+    ...(lacksStores && storeFaults.length > 0 ? [describeStoreFaults(storeFaults)] : []),
     ...(quorate && cutOff.length > 0
       ? [`${names.length > 3 ? count(names.length, 'node') : names.join(', ')} would be cut off from the cluster.`]
       : []),
@@ -106,7 +114,7 @@ export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], f
             : 'Services that require quorum would stop.',
         ]),
   ];
-  return { votes, quorate, cutOff, stops };
+  return { votes, quorate, ...(lacksStores && { lacksStores }), cutOff, stops };
 }
 
 /** A node that is cut off loses quorum, and may be fenced. */
@@ -161,17 +169,20 @@ function rateHardware(cluster: ClusterView, broken: readonly BrokenPair[]): Surv
 
 /** The rows of "Failure tolerance". There are none while the state is old or has no quorum. */
 export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): Survival[] {
-  const { asOfMs, health, members, quorum } = cluster;
+  const { asOfMs, health, members } = cluster;
+  const { quorum } = cluster.facts;
   if (!quorum.quorate || quorum.quorum === 0 || health.level === 'split-brain' || asOfMs !== null || members.length < 2)
     return [];
   const { haGaps, survives } = health;
   const links = linksOf(cluster);
+  const faults = listStoreFaults(cluster.facts.nodes);
+  const note = faults.length === 0 ? null : `${listNames(faults)} cannot store changes to /etc/pve.`;
   const isWhole = members.every(({ down }) => down === null);
   const text = survives > 1 ? `Any ${survives} nodes, one at a time` : isWhole ? 'Any one node' : 'One more node';
   return [
     survives > 0 && haGaps.length > 0
       ? { text, answer: 'quorum only', note: 'HA recovery may fail.' }
-      : { text, answer: survives === 0 ? 'no' : 'yes' },
+      : { text, answer: survives === 0 ? 'no' : 'yes', ...(note !== null && { note }) },
     ...links.map((link): Survival => ({
       text: links.length === 1 ? 'The only link' : `Link ${link}`,
       answer: isTolerated(outcomeOf(cluster, broken, { ...NO_FAILURE, link })) ? 'yes' : 'no',

@@ -1,6 +1,9 @@
 /** Labels and sentences about a cluster, its engine, and clusters without our agent. Pure. */
 import { BUNDLED } from '../../agent/conf/engines.ts';
+import { listNames } from '../../agent/conf/named-node.ts';
 import { counted } from '../../agent/counted.ts';
+import { listStoreFaults } from '../../agent/health/cluster/store-faults.ts';
+import type { VotesLeft } from '../../agent/quorum/failures.ts';
 import type {
   AdoptedCluster,
   AdoptedManager,
@@ -40,6 +43,7 @@ export function quorumWords(cluster: ClusterView): string {
   if (engineState.kind === 'forming') return 'Forming membership';
   if (engineState.kind === 'outdated') return 'Waiting for a newer corosync.conf';
   if (quorum.quorum === 0) return 'No quorum provider';
+  if (cluster.facts.writeFault !== undefined) return 'Cannot store writes';
   return !quorum.quorate ? 'No quorum' : hasFinding(cluster, 'forced-quorum') ? 'Forced quorum' : 'Quorate';
 }
 
@@ -57,6 +61,8 @@ export function readOnlyWords(cluster: ClusterView): string | null {
   const { quorum, reportedBy, writability } = cluster;
   const readOnly = writability === 'read-only' || (writability === 'unknown' && reportedBy !== null && !quorum.quorate);
   if (!readOnly) return null;
+  if (cluster.facts.writeFault !== undefined)
+    return `Files in /etc/pve are read-only. ${cluster.facts.writeFault.text}`;
   const lacking = `the cluster has no quorum${quorum.quorum === 0 ? '' : ` (${votesWords(cluster)})`}`;
   if (cluster.adopted !== null && cluster.adopted.manager !== 'proxmox') {
     return `Services that require quorum are paused: ${lacking}.`;
@@ -96,10 +102,13 @@ export function withoutSilentNodes(
 
 /** The consequences if one member failed now. */
 export function ifItFailedWords(
-  { capabilities, quorum }: ClusterView,
-  { votes, quorate }: { readonly votes: number; readonly quorate: boolean },
+  { capabilities, facts, quorum }: ClusterView,
+  { lacksStores, votes, quorate }: VotesLeft,
 ): string {
   const rest = `${votes} of ${counted(quorum.expectedVotes, 'vote')} would remain`;
+  if (facts.writeFault !== undefined) return `${rest}. /etc/pve is already read-only.`;
+  if (lacksStores === true)
+    return `${rest}, but /etc/pve would be read-only, because ${listNames(listStoreFaults(facts.nodes))} cannot store changes.`;
   if (!quorum.quorate) return `${rest}. The cluster has already lost quorum.`;
   return quorate
     ? `${rest}: the cluster would stay quorate.`

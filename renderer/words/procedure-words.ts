@@ -21,6 +21,7 @@ export function whyNotReconfigure(cluster: ClusterView): string | null {
   if (apply !== null) return 'A change to corosync.conf is in progress.';
   if (acceptsChanges(cluster)) return null;
   if (reportedBy === null) return 'No node is reachable.';
+  if (cluster.facts.writeFault !== undefined) return cluster.facts.writeFault.text;
   return quorum.quorate ? '/etc/pve is not writable.' : 'The cluster has no quorum.';
 }
 

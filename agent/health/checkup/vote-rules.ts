@@ -8,7 +8,11 @@ import { finding, type Finding } from '../finding.ts';
 import { nameIn, verbFor, type CheckupFacts, type CheckupRule } from './facts.ts';
 
 /** The live view has these in its headline, so they are no findings there. */
-export function memberFindings({ cluster: { hasFiles, nodes, quorum }, examined, live }: CheckupFacts): Finding[] {
+export function memberFindings({
+  cluster: { hasFiles, nodes, quorum, writeFault },
+  examined,
+  live,
+}: CheckupFacts): Finding[] {
   const node = nodes.find(({ hasReported, state }) => hasReported === true && state !== 'away')?.name;
   const text = `The cluster has ${quorum.totalVotes} of ${quorum.expectedVotes} votes, and quorum needs ${quorum.quorum}.`;
   const evidence = [{ node: node ?? examined[0]?.name ?? nodes[0]?.name ?? '', text }];
@@ -17,7 +21,14 @@ export function memberFindings({ cluster: { hasFiles, nodes, quorum }, examined,
   const away = nodes.filter(({ name, state }) => state === 'away' && !isUnknown && !strays.includes(name));
   const names = away.map(({ name }) => name);
   const found: Finding[] = [];
-  if (!quorum.quorate && !isUnknown && !live.some(({ id }) => id === 'no-quorum-provider')) {
+  if (writeFault?.scope === 'cluster')
+    found.push(finding('read-only', 'error', `/etc/pve is read-only on all nodes. ${writeFault.text}`));
+  if (
+    !quorum.quorate &&
+    writeFault === undefined &&
+    !isUnknown &&
+    !live.some(({ id }) => id === 'no-quorum-provider')
+  ) {
     const remedy = describeQuorumRecovery(hasFiles);
     found.push(finding('no-quorum', 'error', 'The cluster has no quorum.', { evidence, remedy }));
   }

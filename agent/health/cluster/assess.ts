@@ -16,6 +16,7 @@ import { versionOf } from './inspected.ts';
 import { agentOf, assessNodes, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
 import { clusterFindings } from './rules.ts';
+import { withStoreFaults } from './store-faults.ts';
 
 export interface ObservedCluster<Host extends ObservedHost> {
   /** The hosts that are configured as its nodes. */
@@ -103,19 +104,20 @@ function clusterFacts(
   const readOnly =
     files?.writability.kind === 'read-only' ? { reason: files.synced ? files.writability.reason : null } : null;
   const observations = reporters.flatMap(({ isLive, observation }) => (isLive ? observation : []));
+  const votes = {
+    quorate: quorum.quorate,
+    expectedVotes: quorum.expectedVotes,
+    totalVotes: leaving.reduce((sum, { votes }) => sum - votes, quorum.totalVotes),
+    quorum: quorum.quorum,
+    flags: quorum.flags,
+    ...(quorum.tieNode !== undefined && { tieNode: quorum.tieNode }),
+    ...(quorum.witness !== undefined && { witness: quorum.witness }),
+  };
   return {
     reporter: { name: hostnameOf(primary.observation), isLive: primary.isLive, engine: state.kind, readOnly },
     nodes,
     detours,
-    quorum: {
-      quorate: quorum.quorate,
-      expectedVotes: quorum.expectedVotes,
-      totalVotes: leaving.reduce((sum, { votes }) => sum - votes, quorum.totalVotes),
-      quorum: quorum.quorum,
-      flags: quorum.flags,
-      ...(quorum.tieNode !== undefined && { tieNode: quorum.tieNode }),
-      ...(quorum.witness !== undefined && { witness: quorum.witness }),
-    },
+    ...withStoreFaults(votes, nodes, primary),
     deciding: decidingOn(engine, agent !== null),
     hasFiles: agent !== null || reporters.some(({ observation }) => inspectionOf(observation).manager === 'proxmox'),
     apart: pairsApart(detours, members, linksDown),
@@ -140,7 +142,7 @@ const isWitnessAway = ({ witness }: Votes): boolean =>
   witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
 
 function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {
-  const { entry, faults, host, inStandby, name, nodeId, votes } = member;
+  const { entry, faults, host, inStandby, name, nodeId, storeFault, votes } = member;
   const part = faults[0]?.part;
   const state = stateOf(member, primary);
   const load = host?.isLive === true && host.observation.source === 'agent' ? valueOf(host.observation.load) : null;
@@ -157,6 +159,7 @@ function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {
       entry !== undefined &&
       (host?.isLive === true || entry.contact === 'connected') && { isOn: true }),
     ...((part === 'files' || part === 'machine') && { fault: part }),
+    ...(storeFault !== undefined && { storeFault }),
     ...(entry?.resetsAtMs !== undefined && { resetsAtMs: entry.resetsAtMs }),
     freeMemory: load === null ? null : load.memoryTotal - load.memoryUsed,
     guests: guests === null ? null : (guests.find(({ node }) => node === name)?.guests ?? 0),

@@ -2,6 +2,7 @@
 import type { Deciding, Votes } from '../../quorum/failures.ts';
 import type { EngineStateFacts } from '../node/facts.ts';
 import type { NodeFinding } from '../node/fault.ts';
+import type { StoreFault } from '../node/store-fault.ts';
 import type { Inspection } from '../observation/inspection.ts';
 import type { Observation } from '../observation/observation.ts';
 import type { AssessedNode } from './nodes.ts';
@@ -22,6 +23,8 @@ export interface NodeFacts {
   readonly isOn?: boolean;
   /** Its /etc/pve does not work, or its name, an address or a disk is wrong. */
   readonly fault?: 'files' | 'machine';
+  /** With our agent: why it cannot store writes to /etc/pve. */
+  readonly storeFault?: StoreFault;
   /** The time at which its watchdog resets it, because it has lost quorum. Milliseconds since 1970. */
   readonly resetsAtMs?: number;
   /** Bytes; null when unknown. */
@@ -42,6 +45,8 @@ export interface ClusterFacts {
   readonly nodes: readonly NodeFacts[];
   readonly quorum: Votes;
   readonly deciding: Deciding;
+  /** The ring has quorum, but /etc/pve refuses writes on all nodes, or on the reporting one. `text`: the nodes, causes and remedies. */
+  readonly writeFault?: { readonly scope: 'cluster' | 'reporter'; readonly text: string };
   /** The nodes share /etc/pve, which needs quorum. Other clusters pause their services without it. */
   readonly hasFiles: boolean;
   /** Pairs of members that reach each other only through a third one. */

@@ -93,7 +93,7 @@ const treeNotMounted: Rule<Facts> = (facts) =>
 /** Root's authorized_keys is a link into /etc/pve, so the app is often locked out of such a node. */
 const treeNotSeen: Rule<Facts> = ({ nodes }) =>
   nodes
-    .filter(({ faults, host }) => host?.isLive !== true && faults[0]?.part === 'files')
+    .filter(({ faults, host, storeFault }) => host?.isLive !== true && faults[0]?.part === 'files' && !storeFault)
     .map(({ name }) =>
       finding('no-tree', 'error', `pve-cluster is not running on ${name}, or has not joined the cluster.`, {
         nodes: [name],

@@ -1,10 +1,12 @@
 /** Says what each node of a cluster is now, from the observations of all hosts. Pure. */
 import { fault, type NodeFinding } from '../node/fault.ts';
+import { storeFinding, type StoreFault } from '../node/store-fault.ts';
 import type { MemberStatus } from '../observation/engine-status.ts';
 import { faultsOf } from '../observation/inspection.ts';
 import { valueOf, type NodeStandby } from '../observation/observation.ts';
 import { findHostOf, findStray, roleOf, type ObservedHost, type Reporter, type StrayRole } from './identify.ts';
 import type { Partition } from './partitions.ts';
+import { findStoreFault } from './store-faults.ts';
 
 /** An entry of the app's host list. */
 export interface HostEntry {
@@ -36,6 +38,7 @@ export interface AssessedNode<R extends Reporter = Reporter> extends Omit<Listed
   /** Why an absent node is absent, where that is known and no failure. `unknown`: nothing says that it is absent. */
   readonly role: StrayRole | 'unknown' | undefined;
   readonly faults: readonly NodeFinding[];
+  readonly storeFault?: StoreFault;
   readonly standby: NodeStandby | undefined;
   readonly inStandby: boolean;
 }
@@ -97,16 +100,21 @@ export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonl
     const lacksPmxcfs = isQuorate && views.length > 0 && views.every((offline) => offline.includes(nodeId));
     if (faults.length === 0 && state === 'member' && primary.isLive && lacksPmxcfs)
       faults.push(fault('files', 'trouble', 'the other nodes do not see its pmxcfs: check pve-cluster there'));
+    const name = listedName ?? addresses[0]?.address ?? `node ${nodeId}`;
+    const isInRing = state === 'member' && faults[0]?.part !== 'engine';
+    const storeFault = isInRing ? findStoreFault({ name, nodeId }, own, primary) : undefined;
+    if (storeFault !== undefined && faults[0]?.part !== 'files') faults.unshift(storeFinding(storeFault));
     const standby = standbys.find((marked) => marked.nodeId === nodeId);
     return {
       ...node,
-      name: listedName ?? addresses[0]?.address ?? `node ${nodeId}`,
+      name,
       state,
       host,
       stray,
       entry,
       role: (stray && roleOf(stray)) ?? (isUnknown ? 'unknown' : undefined),
       faults,
+      ...(storeFault !== undefined && { storeFault }),
       standby,
       // A standby silences the alarm for a node that is away, and that of a rolling update must not hide a crash.
       inStandby:

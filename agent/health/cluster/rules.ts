@@ -1,6 +1,7 @@
 /** The rules for a cluster. A new one goes into the list of its subject; the app and `pvecm` then show its findings. */
 import { applyRules, worstFirst, type Finding } from '../finding.ts';
 import type { NodeFinding } from '../node/fault.ts';
+import { STORE_FAILED } from '../node/store-fault.ts';
 import { cablingRule } from '../topology/cabling-rules.ts';
 import { CONF_RULES } from './conf-rules.ts';
 import { EVIDENCE_RULES, withoutExpected } from './evidence.ts';
@@ -9,12 +10,14 @@ import { HA_RULES } from './ha-rules.ts';
 import { HOST_RULES } from './host-rules.ts';
 import { LINK_RULES } from './link-rules.ts';
 import { PARTITION_RULES } from './partition-rules.ts';
+import { storeFaultRule } from './store-faults.ts';
 import { VERSION_RULES } from './version-rules.ts';
 
 const RULES = [
   ...PARTITION_RULES,
   ...HA_RULES,
   ...HOST_RULES,
+  storeFaultRule,
   ...CONF_RULES,
   ...VERSION_RULES,
   ...LINK_RULES,
@@ -36,7 +39,8 @@ const leads = (name: string): Readonly<Record<NodeFinding['part'], string>> => (
 export const ownFindings = ({ findings, name }: Pick<HostFacts, 'findings' | 'name'>): Finding[] =>
   findings.map(({ part, sinceMs: _, ...found }) => ({
     ...found,
-    message: leads(name)[part] + found.message,
+    message:
+      (found.id === STORE_FAILED ? `${name} cannot store changes to /etc/pve. ` : leads(name)[part]) + found.message,
     nodes: [name],
   }));
 

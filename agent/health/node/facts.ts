@@ -1,5 +1,6 @@
 /** The facts that a node with our agent knows about itself. agent/inspect collects them. */
 import type { Diagnostic } from '../../conf/index.ts';
+import type { StoreHealth } from './store-fault.ts';
 
 export interface ServiceFacts {
   readonly state: 'running' | 'stopped' | 'failed';
@@ -25,10 +26,15 @@ interface FileSystemFacts {
   readonly mount: { readonly kind: 'mounted' } | { readonly kind: 'none'; readonly reason: string };
   readonly synced: boolean;
   readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };
+  readonly stores?: StoreHealth;
 }
 
 export interface ProgramFacts {
-  readonly status: { readonly state: EngineStateFacts; readonly quorum: { readonly quorate: boolean } };
+  readonly status: {
+    readonly localNode?: number;
+    readonly state: EngineStateFacts;
+    readonly quorum: { readonly quorate: boolean };
+  };
   readonly pmxcfs: ProcessFacts;
   /** Null where the engine runs in pmxcfs. */
   readonly corosync: ProcessFacts | null;

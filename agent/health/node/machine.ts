@@ -5,6 +5,7 @@
 import { applyRules, type Rule } from '../finding.ts';
 import type { MachineFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
+import { STORE_FAILED } from './store-fault.ts';
 
 type MachineRule = Rule<MachineFacts, NodeFinding>;
 
@@ -64,5 +65,6 @@ const RULES: readonly MachineRule[] = [otherName, unwritableDisks, unfitForConf,
 export function nodeFindings(outage: NodeFinding | null, machine: MachineFacts | null): NodeFinding[] {
   if (outage === null) return machine === null ? [] : applyRules(RULES, machine);
   // When corosync.conf keeps the node out of the ring, the outage says so already.
-  return [outage, ...nodeFindings(null, machine && { ...machine, confDiagnostics: [] })];
+  const others = nodeFindings(null, machine && { ...machine, confDiagnostics: [] });
+  return [outage, ...others.filter(({ message }) => outage.id !== STORE_FAILED || message !== outage.message)];
 }

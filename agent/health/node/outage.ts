@@ -1,6 +1,7 @@
 /** Finds the one reason why a node does not take part in its cluster. The command line, the app and the log show the same one. */
 import type { ProcessFacts, ProgramFacts, ServiceFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
+import { storeFinding } from './store-fault.ts';
 
 /** Questions that take time: each is asked only where its answer matters. */
 export interface Questions {
@@ -37,13 +38,15 @@ export async function outageOf(facts: ProgramFacts, questions: Questions): Promi
 function whyNoFiles(facts: ProgramFacts, ask: Questions): NodeFinding | null {
   const { command, fileSystem, needsMount, pmxcfs, status } = facts;
   if (fileSystem === null) return pmxcfs.service?.state === 'running' ? pmxcfsStarts('files', ask) : null;
-  const { mount, synced, writability } = fileSystem;
+  const { mount, stores, synced, writability } = fileSystem;
+  const storeFault = stores?.faults.find(({ nodeId }) => nodeId === status.localNode);
+  if (storeFault !== undefined) return storeFinding(storeFault);
   if (needsMount && mount.kind === 'none') {
     const step = `load the module with "modprobe fuse", then run "${command('restart', 'pmxcfs')}"`;
     return fault('files', 'not-mounted', `/etc/pve is not mounted (${mount.reason})`, step);
   }
   // Without quorum it is read-only everywhere, which is no fault of this node.
-  const isOwnFault = status.quorum.quorate && synced && writability.kind === 'read-only';
+  const isOwnFault = status.quorum.quorate && synced && writability.kind === 'read-only' && !stores?.faults.length;
   return isOwnFault ? fault('files', 'read-only', writability.reason.replace(/\.$/, '')) : null;
 }
 

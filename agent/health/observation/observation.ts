@@ -5,6 +5,7 @@
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
 import type { NodeFinding } from '../node/fault.ts';
+import type { StoreHealth } from '../node/store-fault.ts';
 import type { InterfaceAddress, LoadCounters, MachineLoad } from '../readers/machine-questions.ts';
 import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
@@ -132,6 +133,8 @@ export interface AgentFacts {
   readonly fileSystem: {
     readonly synced: boolean;
     readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };
+    /** Missing in reports of older agents. */
+    readonly stores?: StoreHealth;
   } | null;
   /** A sentence about the open change of the cluster. */
   readonly underWay: string | null;

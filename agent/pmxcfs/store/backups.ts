@@ -1,11 +1,10 @@
 /**
- * Copies of the database that are kept for a person. In backup/: one made at each start, which is before a node adopts
- * the state of a cluster, and one daily. The list also has the databases of replaced-databases.ts.
+ * Copies of the database that are kept for a person. In backup/: those that backup-schedule.ts asks for
+ * and retention.ts keeps. The list also has the databases of replaced-databases.ts.
  */
-import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { backup, type DatabaseSync } from 'node:sqlite';
-import { nextFileStamp } from '../../os/durable-file.ts';
 
 export const DATABASE = 'config.db';
 
@@ -21,7 +20,7 @@ export const backupsDirectory = (directory: string): string => join(directory, '
 /** Backups and replaced databases, newest first. */
 export function backupsIn(directory: string): Backup[] {
   const found = [
-    ...filesIn(backupsDirectory(directory), (name) => BACKUP_NAME.test(name)),
+    ...listRegularBackups(directory),
     ...filesIn(directory, (name) => name.startsWith(`${DATABASE}.`) && !name.endsWith('.unfinished')),
   ];
   return found.sort(newestFirst);
@@ -42,35 +41,11 @@ function filesIn(directory: string, isWanted: (name: string) => boolean): Backup
 
 // --- backup/ ---
 
-const MAX_BACKUPS = 7;
-const HOUR_MS = 3_600_000;
-/** A process that restarts again and again must not push out the good backups. */
-const MIN_INTERVAL_MS = 6 * HOUR_MS;
-export const BACKUP_EVERY_MS = 24 * HOUR_MS;
-
-const UNFINISHED = /\.unfinished(-journal|-wal)?$/;
 const BACKUP_NAME = /^config-(\d{4}-\d\d-\d\dT[\d-]+Z)\.db$/;
 
-/** Makes a backup and removes the oldest ones. Null: the last backup is recent. Rejects as Store.backUp does. */
-export async function makeBackup(
-  store: { backUp(file: string): Promise<void> },
-  directory: string,
-  now: Date,
-): Promise<string | null> {
-  const folder = backupsDirectory(directory);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  // The names have the order in which the backups were made. Their times have not, after a jump of the clock.
-  const present = filesIn(folder, (name) => BACKUP_NAME.test(name)).sort((a, b) => (a.file < b.file ? 1 : -1));
-  const last = present[0]?.madeMs ?? -Infinity;
-  // A clock that was set back leaves backups of the future.
-  if (Math.abs(now.getTime() - last) < MIN_INTERVAL_MS) return null;
-  for (const name of readdirSync(folder)) if (UNFINISHED.test(name)) rmSync(join(folder, name), { force: true });
-  const names = present.map(({ file }) => basename(file));
-  const file = join(folder, `config-${nextFileStamp(now, names)}.db`);
-  await store.backUp(file);
-  for (const { file: old } of present.slice(MAX_BACKUPS - 1)) rmSync(old, { force: true });
-  return file;
-}
+/** The oldest first. The names have the order in which the backups were made. Their times have not, after a jump of the clock. */
+export const listRegularBackups = (directory: string): Backup[] =>
+  filesIn(backupsDirectory(directory), (name) => BACKUP_NAME.test(name)).sort((a, b) => (a.file < b.file ? -1 : 1));
 
 /** In pages of 4 KiB: a commit may have to wait for one step. */
 const PAGES_PER_STEP = 64;

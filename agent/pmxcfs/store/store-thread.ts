@@ -2,18 +2,17 @@
  * Runs the store in its own thread: while it waits for the disk, the main thread goes on delivering messages, and their
  * records are then written together.
  */
-import { openSync, closeSync, rmSync, writeSync, fsyncSync } from 'node:fs';
-import { join } from 'node:path';
 import { parentPort, Worker } from 'node:worker_threads';
 import { withinOr } from '../../os/wait.ts';
 import { BriefMap } from '../../totem/brief-map.ts';
 import type { ReplicaImage, StoreRecord } from '../../replica/types.ts';
 import { unmountAtStandstill, type SharedCount } from '../standstill.ts';
-import { makeBackup } from './backups.ts';
+import { BackupFolder } from './make-backup.ts';
 import { removeOldestAside } from './replaced-databases.ts';
 import { openDoorbell, ringDoorbell } from '../../os/doorbell.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { changedRows, type ChangedRows, type OperationRecord } from './changed-rows.ts';
+import { findDiskProblem, inodeOfDatabase, testSpace, type DiskProblem } from './disk-problem.ts';
 import { SharedRows, type GivenRows } from './shared-rows.ts';
 import { DiskRefuses, Store, StoreDamaged, StoreHeld } from './store.ts';
 
@@ -22,7 +21,7 @@ export type StoreJob = { readonly kind: 'record'; readonly record: StoreRecord }
 /** The same in the form in which the thread gets it. */
 type ThreadJob = Exclude<StoreRecord, OperationRecord> | ChangedRows | { readonly kind: 'set-aside' };
 
-/** `none`: the last backup is recent. */
+/** `none`: the newest backup has the same files. */
 export type StoreBackup =
   | { readonly kind: 'made'; readonly file: string }
   | { readonly kind: 'none' }
@@ -37,13 +36,14 @@ interface Request {
   readonly id: number;
   readonly ask:
     | { readonly kind: 'jobs'; readonly jobs: readonly ThreadJob[] }
-    | { readonly kind: 'backup' | 'space' | 'close' }
+    | { readonly kind: 'backup' | 'space' | 'disk' | 'close' }
     | { readonly kind: 'watch'; readonly count: SharedCount; readonly mountPoint: string };
 }
 type Reply =
   | { readonly kind: 'opened'; readonly image: ReplicaImage }
   | ({ readonly kind: 'done' } & StoreDone)
   | { readonly kind: 'backup'; readonly backup: StoreBackup }
+  | { readonly kind: 'disk'; readonly problem: DiskProblem | null }
   | { readonly kind: 'failed'; readonly failure: Failure };
 /** A number alone says that the jobs with this id are done. */
 type ReplyMessage = number | { readonly id: number; readonly reply: Reply };
@@ -147,6 +147,11 @@ export class StoreThread {
     return reply.kind === 'backup' ? reply.backup : { kind: 'none' };
   }
 
+  async checkDisk(): Promise<DiskProblem | null> {
+    const reply = await this.#ask({ kind: 'disk' });
+    return reply.kind === 'disk' ? reply.problem : null;
+  }
+
   /** Has a full disk free space again? */
   async hasSpace(): Promise<boolean> {
     return this.#ask({ kind: 'space' }).then(
@@ -236,7 +241,9 @@ export function serveStore({ directory, sharedRows, doorbell }: StoreThreadData)
     setImmediate(() => opened.layOutLog());
     return { kind: 'opened', image: opened.load() };
   });
+  const inode = store === null ? null : inodeOfDatabase(directory);
   const shared = new SharedRows(sharedRows);
+  const folder = new BackupFolder(directory);
   let backups = 0;
   const commit = (jobs: readonly ThreadJob[]): Reply => {
     if (store === null) throw new Error('the database is not open');
@@ -247,15 +254,16 @@ export function serveStore({ directory, sharedRows, doorbell }: StoreThreadData)
     shared.received();
     if (ask.kind === 'backup' && store !== null) {
       backups += 1;
-      return void backUp(store, directory).then((backup) => {
+      return void backUp(store, folder).then((backup) => {
         backups -= 1;
         send(id, { kind: 'backup', backup });
       });
     }
     guarded(id, () => {
       if (ask.kind === 'jobs') return commit(ask.jobs);
+      if (ask.kind === 'disk') return { kind: 'disk', problem: findDiskProblem(directory, inode) };
       if (ask.kind === 'watch') unmountAtStandstill(ask.count, ask.mountPoint);
-      else if (ask.kind === 'space') testSpace(directory);
+      else if (ask.kind === 'space') testSpace(directory, SPACE_BYTES);
       else store?.close();
       return DONE;
     });
@@ -315,27 +323,11 @@ export function runJobs(store: Store, jobs: readonly ThreadJob[]): string[] {
  * A failed backup must not stop the store. On a disk with space for writes but not for a copy of the database, the node
  * would otherwise stop because the disk is full, find it free, start again, and so on.
  */
-export async function backUp(store: Store, directory: string): Promise<StoreBackup> {
+export async function backUp(store: Store, folder: BackupFolder): Promise<StoreBackup> {
   try {
-    const file = await makeBackup(store, directory, new Date());
+    const file = await folder.add(store, new Date());
     return file === null ? { kind: 'none' } : { kind: 'made', file };
   } catch (error) {
     return { kind: 'failed', reason: failureOf(error).reason };
-  }
-}
-
-/** Throws when the disk is full. */
-function testSpace(directory: string): void {
-  const file = join(directory, 'config.db-room');
-  try {
-    const fd = openSync(file, 'w', 0o600);
-    try {
-      writeSync(fd, new Uint8Array(SPACE_BYTES));
-      fsyncSync(fd);
-    } finally {
-      closeSync(fd);
-    }
-  } finally {
-    rmSync(file, { force: true });
   }
 }

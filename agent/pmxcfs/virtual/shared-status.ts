@@ -95,15 +95,15 @@ export class SharedStatus {
     return found;
   }
   /** The values under one key, in order of node id. */
-  values(key: string): { readonly node: string; readonly value: string }[] {
-    return this.#inOrder().flatMap(({ node, values }) => {
+  values(key: string): { readonly nodeId: number; readonly node: string; readonly value: string }[] {
+    return this.#inOrder().flatMap(({ node, nodeId, values }) => {
       const value = values.get(key)?.[1];
-      return value === undefined ? [] : [{ node, value }];
+      return value === undefined ? [] : [{ nodeId, node, value }];
     });
   }
 
-  #inOrder(): NodeValues[] {
-    return [...this.#nodes].sort(([left], [right]) => left - right).map(([, values]) => values);
+  #inOrder(): (NodeValues & { readonly nodeId: number })[] {
+    return [...this.#nodes].sort(([left], [right]) => left - right).map(([nodeId, values]) => ({ ...values, nodeId }));
   }
 
   #message(log: readonly LogEntry[]): string {

@@ -95,7 +95,7 @@ export interface ClusterMember {
   /** The number of its virtual machines and containers, also while it is down; null when unknown. */
   readonly guests: number | null;
   /** The votes and quorum if it failed now; null when it is absent. */
-  readonly ifItFailed: { readonly votes: number; readonly quorate: boolean } | null;
+  readonly ifItFailed: { readonly votes: number; readonly quorate: boolean; readonly lacksStores?: true } | null;
 }
 
 /** A corosync.conf on trial, from its apply until it is kept or the ring has recovered from its rollback. */

@@ -108,7 +108,8 @@ export function clusterView(
     reachable.map((host) => host.status),
     ring.map(({ nodeId }) => nodeId),
   );
-  const { apart, deciding } = facts.cluster;
+  const { apart, deciding, writeFault } = facts.cluster;
+  const { notStoring } = facts.cluster.quorum;
   // While some members reach each other only through a third one, they lose each other when that one fails.
   const isJoined = (a: number, b: number): boolean =>
     facts.cluster.detours.length === 0 || !apart.some((pair) => pair.includes(a) && pair.includes(b));
@@ -117,7 +118,10 @@ export function clusterView(
     const before = previous?.members.find(({ nodeId }) => nodeId === node.nodeId);
     const after =
       isLive && node.state === 'member'
-        ? partAfter(ring, status.quorum, deciding, { gone: [node.nodeId], isJoined })
+        ? partAfter(ring, { ...status.quorum, ...(notStoring && { notStoring }) }, deciding, {
+            gone: [node.nodeId],
+            isJoined,
+          })
         : null;
     return {
       ...describeNode(node, host, assessment),
@@ -129,7 +133,11 @@ export function clusterView(
           : (node.standby.sinceMs ?? before?.maintenanceMs ?? nowMs),
       ...resets.get(node.host?.id ?? ''),
       guests: facts.cluster.nodes[index]?.guests ?? null,
-      ifItFailed: after && { votes: after.votes, quorate: after.quorate },
+      ifItFailed: after && {
+        votes: after.votes,
+        quorate: after.quorate,
+        ...(after.lacksStores && { lacksStores: true }),
+      },
     };
   });
   const told = isLive ? (report.fileSystem?.writability.kind ?? 'unknown') : 'unknown';
@@ -155,7 +163,7 @@ export function clusterView(
     links: isLive ? status.links : [],
     reportedBy: isLive ? primary.id : null,
     asOfMs: isLive && !isOld(primary.heardMs, nowMs) ? null : primary.heardMs,
-    summary: votesWords(status, isLive),
+    summary: isLive && writeFault !== undefined ? `Read-only. ${writeFault.text}` : votesWords(status, isLive),
     health: verdict,
     checkup: { last: null, isOld: false, isRunning: false, error: null },
     facts: facts.cluster,

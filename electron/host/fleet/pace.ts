@@ -94,7 +94,13 @@ export class AgentPulse {
  */
 export function newsIn({ clockMs: _, load: __, observation, engine, fileSystem, ...rest }: NodeReport): string {
   const links = engine?.links.map(({ connected, link, peer, state }) => [link, peer, state, connected]);
-  const files = fileSystem && [fileSystem.mode, fileSystem.mount, fileSystem.writability, fileSystem.synced];
+  const files = fileSystem && [
+    fileSystem.mode,
+    fileSystem.mount,
+    fileSystem.writability,
+    fileSystem.synced,
+    fileSystem.stores,
+  ];
   return JSON.stringify([rest, engine && { ...engine, links }, files, valueOf(observation?.pacemaker)]);
 }
 

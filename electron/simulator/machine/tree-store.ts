@@ -53,6 +53,7 @@ export class StoreThread implements Pick<RealStore, keyof RealStore> {
     });
 
   readonly backUp: RealStore['backUp'] = async () => ({ kind: 'none' });
+  readonly checkDisk: RealStore['checkDisk'] = async () => null;
   readonly hasSpace: RealStore['hasSpace'] = async () => true;
   readonly watch: RealStore['watch'] = async () => undefined;
   readonly close: RealStore['close'] = () => new Promise((closed) => this.run([], () => closed()));

@@ -9,10 +9,12 @@ import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import type { Checkup } from '../../../agent/health/checkup/checkup.ts';
 import type { HealthProblem } from '../../../agent/rpc/api.ts';
 import type { ReportContents } from '../../../agent/support-report/collect.ts';
+import type { LabStatus } from '../../../electron/lab/lab.ts';
 import { COMMANDS, processesIn } from '../../jepsen/processes.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 import { dropping, faultsOf, foundIn, STOP_DROPPING } from '../provoked-faults.ts';
 import { assertNoSecrets, PLANTING, UNPLANTING } from '../saved-report.ts';
+import { storeCases } from './store-cases.ts';
 
 const AGENT = '/var/lib/ringmaster/current/ringmaster-agent';
 const CONF = '/etc/corosync/corosync.conf';
@@ -28,7 +30,8 @@ export function healthSuite(engine: EngineKind): void {
 
 function causes(engine: EngineKind): void {
   const lab = new LabNodes();
-  before(() => lab.formed({ engine }));
+  let formed: LabStatus;
+  before(async () => void (formed = await lab.formed({ engine })));
   after(() => lab.remove());
   const inRing = (): Promise<unknown> => until('three votes on pve3', BACK_MS, () => lab.quorate('pve3', 3));
   const restart = (): void => void lab.run('pve3', `${AGENT} service restart engine`);
@@ -223,4 +226,6 @@ function causes(engine: EngineKind): void {
     await inRing();
     await until('no trouble', SAID_MS, () => lab.on('pve3', 'pvecm status --json').out.includes('"trouble":null'));
   });
+
+  storeCases(lab, engine, () => formed);
 }

@@ -1,6 +1,6 @@
 /** Tests that a wall clock that somebody sets ends no wait, prolongs none, and has nothing new deleted. */
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test, type TestContext } from 'node:test';
@@ -9,7 +9,7 @@ import { instantOn } from '../../../agent/os/boot-id.ts';
 import { nodeLayout, type NodeLayout } from '../../../agent/os/layout.ts';
 import { localConf } from '../../../agent/os/local-conf.ts';
 import { deadlineIn, timeLeft, type Instant } from '../../../agent/os/stored-deadline.ts';
-import { backupsDirectory, DATABASE, makeBackup } from '../../../agent/pmxcfs/store/backups.ts';
+import { DATABASE } from '../../../agent/pmxcfs/store/backups.ts';
 import { moveAside } from '../../../agent/pmxcfs/store/replaced-databases.ts';
 import { giveUp, prove, whyNotAgain } from '../../../agent/rollout/last-good/choose-conf.ts';
 import type { Rollout } from '../../../agent/rollout/record.ts';
@@ -126,22 +126,6 @@ describe('a deadline on disk', () => {
 });
 
 describe('after the clock was set back', () => {
-  test('the oldest backups make room, and a restart makes no more of them', async () => {
-    const directory = folder();
-    const backUp = async (label: string, nowMs: number): Promise<string | null> => {
-      const now = new Date(nowMs);
-      const file = await makeBackup({ backUp: async (to) => writeFileSync(to, label) }, directory, now);
-      if (file !== null) utimesSync(file, now, now);
-      return file;
-    };
-    for (let day = 0; day < 7; day += 1) await backUp(`a${day}`, TODAY + day * DAY_MS);
-    for (let day = 0; day < 3; day += 1) await backUp(`b${day}`, TODAY - YEAR_MS + day * DAY_MS);
-    assert.equal(await backUp('restart', TODAY - YEAR_MS + 2 * DAY_MS + 60_000), null);
-    const kept = readdirSync(backupsDirectory(directory)).sort();
-    const labels = kept.map((name) => readFileSync(join(backupsDirectory(directory), name), 'utf8'));
-    assert.deepEqual(labels, ['a3', 'a4', 'a5', 'a6', 'b0', 'b1', 'b2']);
-  });
-
   test('a database that was just set aside is kept', (t) => {
     const jump = wallClock(t);
     const directory = folder();

@@ -14,8 +14,9 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { backupsDirectory, backupsIn, makeBackup } from '../../../agent/pmxcfs/store/backups.ts';
+import { backupsDirectory, backupsIn } from '../../../agent/pmxcfs/store/backups.ts';
 import { moveAside } from '../../../agent/pmxcfs/store/replaced-databases.ts';
+import { BackupFolder } from '../../../agent/pmxcfs/store/make-backup.ts';
 import { noteTookPart, replaceMissing, restoreFrom } from '../../../agent/pmxcfs/store/restore.ts';
 import { checkDatabase, holderOf } from '../../../agent/pmxcfs/store/store-check.ts';
 import { backUp } from '../../../agent/pmxcfs/store/store-thread.ts';
@@ -45,6 +46,9 @@ const indexOf = (directory: string): number => {
   store.close();
   return version.index;
 };
+const NEW_YEAR = Date.UTC(2026, 0, 1);
+const makeBackup = (store: Store, directory: string, now: Date): Promise<string | null> =>
+  new BackupFolder(directory).add(store, now);
 const damage = (file: string): void => {
   const bytes = readFileSync(file);
   bytes.fill(0xa5, 4096 + 8, 4096 + 900);
@@ -52,22 +56,42 @@ const damage = (file: string): void => {
 };
 
 describe('backups', () => {
-  test('are made only if the last one is not recent; the newest seven are kept', async () => {
+  const write = (store: Store, tree: Tree, name: string, index: number): void =>
+    store.commit(changed(tree, [{ kind: 'write', target: name, data: new Uint8Array(9), create: true }], index));
+
+  test('a restart makes one only if a file has changed, and a crash loop removes none of an earlier hour', async () => {
+    const directory = fresh();
+    const tree = new Tree();
+    const restart = async (index: number | null, nowMs: number): Promise<string | null> => {
+      const store = Store.open(directory);
+      if (index !== null) write(store, tree, `f${index}`, index);
+      const made = await makeBackup(store, directory, new Date(nowMs));
+      if (made !== null) utimesSync(made, new Date(nowMs), new Date(nowMs));
+      store.close();
+      return made;
+    };
+    const hour = 3_600_000;
+    const earlier = [
+      await restart(1, NEW_YEAR),
+      await restart(2, NEW_YEAR + hour),
+      await restart(3, NEW_YEAR + 2 * hour),
+    ];
+    assert.equal(await restart(null, NEW_YEAR + 9 * hour), null);
+    for (let index = 4; index < 24; index += 1) assert.ok(await restart(index, NEW_YEAR + 10 * hour + index * 1000));
+    const files = backupsIn(directory).map(({ file }) => file);
+    assert.deepEqual(files.slice(-3).reverse(), earlier);
+    assert.equal(readdirSync(backupsDirectory(directory)).length, 9);
+    assert.equal(checkDatabase(files[0] ?? '').holds?.version.index, 23);
+  });
+
+  test('none is made if it would leave the database without space', async () => {
     const directory = fresh();
     filled(directory, 3);
     const store = Store.open(directory);
-    const day = 86_400_000;
-    for (let number = 0; number < 10; number += 1) {
-      const now = new Date(Date.UTC(2026, 0, 1) + number * day);
-      const made = await makeBackup(store, directory, now);
-      assert.ok(made !== null);
-      utimesSync(made, now, now);
-      assert.equal(await makeBackup(store, directory, new Date(now.getTime() + 60_000)), null);
-    }
-    assert.equal(readdirSync(backupsDirectory(directory)).length, 7);
+    const made = await backUp(store, new BackupFolder(directory, () => ({ freeBytes: 2 ** 22, totalBytes: 2 ** 30 })));
     store.close();
-    const [newest] = backupsIn(directory);
-    assert.ok(newest !== undefined && basename(newest.file).startsWith('config-2026-01-10'));
+    assert.match(made.kind === 'failed' ? made.reason : made.kind, /has less than 9 MiB of free space/);
+    assert.deepEqual(readdirSync(backupsDirectory(directory)), []);
   });
 });
 
@@ -78,7 +102,7 @@ describe('a backup that cannot be made', () => {
     // A file where the directory of backups should be.
     writeFileSync(backupsDirectory(directory), '');
     const store = Store.open(directory);
-    const made = await backUp(store, directory);
+    const made = await backUp(store, new BackupFolder(directory));
     store.commit(changed(new Tree(), [{ kind: 'write', target: 'g3', data: new Uint8Array(9), create: true }], 3));
     store.close();
     assert.equal(made.kind, 'failed');

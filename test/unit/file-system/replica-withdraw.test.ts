@@ -89,7 +89,6 @@ describe('an operation whose message was lost with its ring', () => {
     const service = new TreeService({
       store: {
         run: (_, done) => queueMicrotask(() => done(ok({ aside: [] }))),
-        backUp: () => Promise.resolve({ kind: 'none' }),
         hasSpace: () => Promise.resolve(true),
       },
       image: FRESH_IMAGE,

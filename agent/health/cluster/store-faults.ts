@@ -1,0 +1,77 @@
+/** The members of a cluster with our agent that cannot store writes, and what that means for its votes. Pure. */
+import type { Votes } from '../../quorum/failures.ts';
+import { hasEnoughStores, hasFrozenMember } from '../../quorum/storing.ts';
+import { finding, type Rule } from '../finding.ts';
+import { adviseOnStoreFaults, describeStoreFaults, explainStoreFaults, type StoreFault } from '../node/store-fault.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
+import type { ClusterFacts, Facts, NodeFacts } from './facts.ts';
+import type { Reporter } from './identify.ts';
+
+type Member = Pick<StoreFault, 'name' | 'nodeId'>;
+
+/** Older agents report a failed disk only in the reason why they are read-only. */
+const STOPPED_WRITING = /^This node has stopped writing: (.*)\. (Writing resumes|Fix the disk)/;
+
+function findOwnFault(node: Member, observation: Observation | null): StoreFault | undefined {
+  const { fileSystem = null, findings = [] } = valueOf(observation?.agent) ?? {};
+  const reported = fileSystem?.stores?.faults.find(({ nodeId }) => nodeId === node.nodeId);
+  if (reported !== undefined) return reported;
+  const [outage] = findings;
+  if (outage?.part === 'files') {
+    const step = outage.remedy?.text.replace(/^./, (letter) => letter.toLowerCase()).replace(/\.$/, '') ?? '';
+    const cause = step === '' ? outage.summary : outage.summary.slice(0, -`: ${step}`.length);
+    return { ...node, cause, step, ...(outage.id === 'silent' && { isFrozen: true }) };
+  }
+  const reason = fileSystem?.writability.kind === 'read-only' ? fileSystem.writability.reason : '';
+  const [, cause, way] = STOPPED_WRITING.exec(reason) ?? [];
+  const step = way === 'Fix the disk' ? 'fix the disk, and restart pmxcfs' : 'free up space on that disk';
+  return cause === undefined ? undefined : { ...node, cause, step };
+}
+
+/** A node knows its own cause best. The others see that it does not take part, also when the app cannot log in there. */
+export function findStoreFault(node: Member, own: Observation | null, primary: Reporter): StoreFault | undefined {
+  const seen = valueOf(primary.observation.agent)?.fileSystem?.stores?.faults ?? [];
+  return findOwnFault(node, own) ?? seen.find(({ nodeId }) => nodeId === node.nodeId);
+}
+
+export const listStoreFaults = (nodes: readonly NodeFacts[]): StoreFault[] =>
+  nodes.flatMap(({ state, storeFault }) => (state === 'away' ? [] : (storeFault ?? [])));
+
+/**
+ * `quorum.quorate` is false on every node that refuses writes. That may be a fault of the reporter alone, so the votes of the
+ * cluster follow from the ring and from the members that store writes.
+ */
+export function withStoreFaults(
+  quorum: Votes,
+  nodes: readonly NodeFacts[],
+  primary: Reporter,
+): Pick<ClusterFacts, 'quorum' | 'writeFault'> {
+  const faults = listStoreFaults(nodes);
+  if (faults.length === 0) return { quorum };
+  const notStoring = faults.map(({ isFrozen, nodeId }) => ({ nodeId, ...(isFrozen && { isFrozen }) }));
+  const votes = { ...quorum, notStoring };
+  const files = valueOf(primary.observation.agent)?.fileSystem ?? null;
+  const hasQuorum = files?.stores?.hasQuorum ?? quorum.totalVotes >= quorum.quorum;
+  if (!hasQuorum || primary.status.state.kind !== 'operational') return { quorum: votes };
+  const ring = nodes.filter(({ state }) => state !== 'away');
+  const isWaiting = files?.synced === false && hasFrozenMember(ring, votes);
+  const isBlocked = !hasEnoughStores(ring, quorum.totalVotes, votes) && files?.writability.kind !== 'writable';
+  if (isWaiting || isBlocked)
+    return { quorum: { ...votes, quorate: false }, writeFault: { scope: 'cluster', text: explainStoreFaults(faults) } };
+  const own = faults.filter(({ nodeId }) => nodeId === primary.status.localNode);
+  if (quorum.quorate || own.length === 0) return { quorum: votes };
+  // Without its pmxcfs, the reporter knows nothing about the others.
+  const quorate = files?.stores !== undefined;
+  return { quorum: { ...votes, quorate }, writeFault: { scope: 'reporter', text: explainStoreFaults(own) } };
+}
+
+/** A node that reports the fault itself has a finding of its own. */
+export const storeFaultRule: Rule<Facts> = ({ cluster, hosts }) =>
+  listStoreFaults(cluster.nodes)
+    .filter(({ nodeId }) => !hosts.some((host) => host.nodeId === nodeId && host.findings[0]?.part === 'files'))
+    .map((fault) =>
+      finding('store-failed', 'error', describeStoreFaults([fault]), {
+        nodes: [fault.name],
+        remedy: adviseOnStoreFaults([fault]),
+      }),
+    );

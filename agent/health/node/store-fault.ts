@@ -1,0 +1,36 @@
+/** A member of the ring that cannot store writes to /etc/pve. It votes in the engine, and no write can count on it. */
+import { fault, type NodeFinding } from './fault.ts';
+
+/** Both are clauses without a full stop. */
+export interface StoreProblem {
+  readonly cause: string;
+  /** What helps, on the node that has the problem. */
+  readonly step: string;
+}
+
+export interface StoreFault extends StoreProblem {
+  readonly nodeId: number;
+  readonly name: string;
+  /** Its pmxcfs is still a member and does not respond. After a membership change, all others wait for it. */
+  readonly isFrozen?: true;
+}
+
+/** What one pmxcfs knows about the members of its ring, itself included. */
+export interface StoreHealth {
+  /** The ring has quorum by its votes, whether or not /etc/pve takes writes. */
+  readonly hasQuorum: boolean;
+  readonly faults: readonly StoreFault[];
+}
+
+export const STORE_FAILED = 'store-failed';
+
+export const storeFinding = ({ cause, step }: StoreProblem): NodeFinding => fault('files', STORE_FAILED, cause, step);
+
+export const describeStoreFaults = (faults: readonly StoreFault[]): string =>
+  faults.map(({ cause, name }) => `${name} cannot store changes to /etc/pve: ${cause}.`).join(' ');
+
+export const adviseOnStoreFaults = (faults: readonly StoreFault[]): string =>
+  faults.flatMap(({ name, step }) => (step === '' ? [] : `On ${name}, ${step}.`)).join(' ');
+
+export const explainStoreFaults = (faults: readonly StoreFault[]): string =>
+  `${describeStoreFaults(faults)} ${adviseOnStoreFaults(faults)}`.trim();

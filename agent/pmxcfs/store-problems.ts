@@ -1,0 +1,25 @@
+/** Words why this node cannot store writes, for the administrator of any node. Pure. */
+import type { StoreProblem } from '../health/node/store-fault.ts';
+import type { DiskProblem } from './store/disk-problem.ts';
+
+/** Why the replica has stopped writing until pmxcfs restarts. */
+export interface WriteFailure {
+  readonly reason: string;
+  readonly isFull: boolean;
+}
+
+/** `found`: the result of the last check of the disk. `restart`: the shell command that restarts pmxcfs. */
+export function describeStoreProblem(
+  failure: WriteFailure | null,
+  found: DiskProblem | null,
+  { directory, restart }: { readonly directory: string; readonly restart: string },
+): StoreProblem | null {
+  const disk = `the disk that holds ${directory}`;
+  const repair = `check "dmesg", fix the disk, and run "${restart}"`;
+  if (failure !== null && !failure.isFull) return { cause: failure.reason, step: repair };
+  if (failure !== null || found === 'full') return { cause: `${disk} is full`, step: 'free up space on that disk' };
+  if (found === 'read-only') return { cause: `${disk} is read-only`, step: repair };
+  return found === null
+    ? null
+    : { cause: `its database in ${directory} was deleted or replaced`, step: `run "${restart}"` };
+}
