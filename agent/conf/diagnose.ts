@@ -132,20 +132,24 @@ export const findEngineErrors = (text: string, options: DiagnoseOptions = {}): D
     ({ severity, rejectedBy }) => severity === 'error' && rejectedBy === undefined,
   );
 
-/** Does `after` have an error that `before` does not have? */
-export const addsError = (before: ConfDocument, after: ConfDocument, options: DiagnoseOptions): boolean =>
-  hasNewError(collectFindings(subjectOf(before, options)), collectFindings(subjectOf(after, options)));
+/** An error that `after` has, and `before` does not. */
+export const findNewError = (
+  before: ConfDocument,
+  after: ConfDocument,
+  options: DiagnoseOptions,
+): Diagnostic | undefined =>
+  findAdded(collectFindings(subjectOf(before, options)), collectFindings(subjectOf(after, options)));
 
 const countOf = (found: readonly Diagnostic[], wanted: string): number =>
   found.filter(({ rule }) => rule === wanted).length;
 
-function hasNewError(before: readonly Diagnostic[], after: readonly Diagnostic[]): boolean {
+function findAdded(before: readonly Diagnostic[], after: readonly Diagnostic[]): Diagnostic | undefined {
   // Corosync accepts one address on two links, but no fix may leave a node with that.
   const isHarmful = ({ rule, severity }: Diagnostic): boolean =>
     severity === 'error' || rule === 'address-on-two-links';
   const old = before.filter(isHarmful);
   const errors = after.filter(isHarmful);
-  return errors.some(({ rule }) => countOf(errors, rule) > countOf(old, rule));
+  return errors.find(({ rule }) => countOf(errors, rule) > countOf(old, rule));
 }
 
 function testFix(subject: Subject, found: readonly Diagnostic[], { rule }: Diagnostic, fix: Fix): Fix | null {
@@ -154,7 +158,7 @@ function testFix(subject: Subject, found: readonly Diagnostic[], { rule }: Diagn
   if (countOf(left, rule) >= countOf(found, rule)) return null;
   // A syntax error hides other errors, which appear once it is fixed.
   if (found.some(isSyntaxError)) return fix;
-  if (hasNewError(found, left)) return null;
+  if (findAdded(found, left) !== undefined) return null;
   const weakening = describeWeakening(subject.document, document, subject);
   return weakening === null ? fix : { ...fix, title: `${fix.title} (warning: ${weakening})` };
 }

@@ -7,18 +7,20 @@ import { collector } from './diagnose.ts';
 import { setValue } from './edits.ts';
 import type { ConfFacts } from './facts.ts';
 import { wholeNumber } from './model.ts';
-import { editing, type Diagnostic } from './rules/report.ts';
-import { entryAt, parse, placeOfKey, placeOfSection, sectionsAt } from './syntax.ts';
-import { describeNewHeader } from './watchdogs/dependent-timers.ts';
-import type { PacemakerFencing } from './watchdogs/fencing-setup.ts';
+import { setToken } from './token-edit.ts';
+import { editing, type Diagnostic, type Fix } from './rules/report.ts';
+import { entryAt, parse, placeOfKey, placeOfSection, sectionsAt, type ConfDocument } from './syntax.ts';
+import { sbdNodesOf, type PacemakerFencing } from './watchdogs/fencing-setup.ts';
+import { adviseTimers, describeSetProperty, type TimerAdvice } from './watchdogs/timer-advice.ts';
 
 interface Profile {
   readonly name: string;
   /** Where the values were read, and the date of that version. */
   readonly source: string;
   readonly totem: Readonly<Record<string, number>>;
-  /** The least stonith-timeout, in seconds. */
+  /** The least fencing timeout, in seconds. */
   readonly fencingTimeoutS?: number;
+  /** For sbd with disks only (Trento's check B089BE). Without a disk, the watchdog timeout must outlast the QDevice. */
   readonly sbd?: { readonly watchdogS: number; readonly startMode: string };
   /** The platform's own fence agent, which needs other values than sbd. */
   readonly agent?: {
@@ -30,7 +32,6 @@ interface Profile {
 
 const TRENTO = "SUSE's Trento checks, October 2024";
 const SUSE = { join: 60, max_messages: 20, token_retransmits_before_loss_const: 10 };
-const SUSE_SBD = { watchdogS: 15, startMode: 'clean' };
 
 export const PROFILES = {
   suse: {
@@ -38,7 +39,7 @@ export const PROFILES = {
     source: TRENTO,
     totem: { token: 5000, consensus: 6000, ...SUSE },
     fencingTimeoutS: 150,
-    sbd: SUSE_SBD,
+    sbd: { watchdogS: 15, startMode: 'clean' },
   },
   azure: {
     name: 'Microsoft Azure',
@@ -57,14 +58,12 @@ export const PROFILES = {
     source: TRENTO,
     totem: { token: 30_000, consensus: 36_000, ...SUSE, token_retransmits_before_loss_const: 6 },
     fencingTimeoutS: 600,
-    sbd: SUSE_SBD,
   },
   gcp: {
     name: 'Google Cloud',
     source: TRENTO,
     totem: { token: 20_000, consensus: 24_000, ...SUSE },
     fencingTimeoutS: 300,
-    sbd: SUSE_SBD,
   },
   ibm: {
     name: 'IBM Cloud',
@@ -84,44 +83,48 @@ interface Deviation {
   readonly remedy: string;
 }
 
-function checkSbd({ sbd: wanted }: Profile, { sbd }: PacemakerFencing): Deviation[] {
-  if (wanted === undefined || sbd === null) return [];
+function checkSbd({ sbd: wanted }: Profile, fencing: PacemakerFencing, advice: TimerAdvice): Deviation[] {
+  if (wanted === undefined) return [];
   const { startMode, watchdogS } = wanted;
+  const setups = sbdNodesOf(fencing).flatMap(({ sbd }) => (sbd.hasDisk ? sbd : []));
+  const disk = setups.flatMap(({ disks }) => disks).find((own) => own.watchdogS !== watchdogS);
+  const otherMode = setups.find((sbd) => sbd.startMode !== startMode)?.startMode;
   const found: Deviation[] = [];
-  if (sbd.watchdogS !== watchdogS)
+  if (disk !== undefined)
     found.push({
       rule: 'profile-sbd-watchdog',
-      clause: `an sbd watchdog timeout of ${watchdogS} s, and the cluster has ${sbd.watchdogS} s`,
-      remedy:
-        sbd.disks.length > 0
-          ? describeNewHeader(sbd.disks, watchdogS)
-          : `Set stonith-watchdog-timeout=${2 * Math.max(watchdogS, sbd.watchdogS)}, then set SBD_WATCHDOG_TIMEOUT=${watchdogS} and restart Corosync on one node at a time.`,
+      clause: `an sbd watchdog timeout of ${watchdogS} s, and the cluster has ${disk.watchdogS} s`,
+      remedy: advice.watchdog,
     });
-  if (sbd.startMode !== startMode)
+  if (otherMode !== undefined)
     found.push({
       rule: 'profile-sbd-startmode',
-      clause: `SBD_STARTMODE=${startMode}, and the cluster has ${sbd.startMode}`,
-      remedy: 'Change it in the sbd settings on every node.',
+      clause: `SBD_STARTMODE=${startMode}, and the cluster has ${otherMode}`,
+      remedy: `On every node, set SBD_STARTMODE=${startMode}.${startMode === 'clean' ? ' A fenced node then rejoins only after "sbd -d DISK message NODE clear".' : ''}`,
     });
   return found;
 }
 
-function checkFencing(profile: Profile, fencing: PacemakerFencing): Deviation[] {
+function checkFencing(profile: Profile, fencing: PacemakerFencing, confs: readonly string[]): Deviation[] {
   const { devices, isConcurrent, timeout } = fencing;
   const own = devices.filter(({ agent }) => agent === profile.agent?.name);
   const leastS = (own.length > 0 ? profile.agent : profile)?.fencingTimeoutS ?? 0;
-  const found = checkSbd(profile, fencing);
+  const advice = adviseTimers(
+    { confs, fencing, nodes: sbdNodesOf(fencing) },
+    { headerWatchdogS: profile.sbd?.watchdogS, fencingTimeoutS: leastS },
+  );
+  const found = checkSbd(profile, fencing, advice);
   if (timeout.seconds < leastS)
     found.push({
       rule: 'profile-stonith-timeout',
       clause: `a ${timeout.name} of at least ${leastS} s, and the cluster has ${timeout.seconds} s`,
-      remedy: `Run "crm_attribute --name ${timeout.name} --update ${leastS}".`,
+      remedy: advice.fencingTimeout,
     });
   if (own.length > 0 && isConcurrent !== true)
     found.push({
       rule: 'profile-concurrent-fencing',
       clause: 'concurrent-fencing=true with its fence agent',
-      remedy: 'Run "crm_attribute --name concurrent-fencing --update true".',
+      remedy: describeSetProperty('concurrent-fencing', 'true'),
     });
   for (const { id, options } of own) {
     const missing = Object.entries(profile.agent?.options ?? {})
@@ -137,8 +140,25 @@ function checkFencing(profile: Profile, fencing: PacemakerFencing): Deviation[] 
   return found;
 }
 
+/** token and consensus change together, because a consensus timeout that stays behind drops slow nodes. */
+function fixOf({ totem }: Profile, document: ConfDocument, name: string, wanted: number): Fix {
+  const { consensus, token } = totem;
+  const setOnly = (): Fix =>
+    editing(`Set "${name}: ${wanted}"`, document, (conf) => setValue(conf, 'totem', name, String(wanted)));
+  if (token === undefined || (name !== 'token' && name !== 'consensus')) return setOnly();
+  const { lines, text } = setToken(document.text, token, consensus);
+  // "consensus: 0" stands for the derived value.
+  if (lines.length === 0) return setOnly();
+  return editing(`Set ${lines.map((line) => `"${line}"`).join(' and ')}`, document, () => text);
+}
+
 /** The values outside corosync.conf are checked only on a running cluster. */
-export function checkProfile(text: string, id: ProfileId, { fencing }: Pick<ConfFacts, 'fencing'>): Diagnostic[] {
+export function checkProfile(
+  text: string,
+  id: ProfileId,
+  facts: Partial<Pick<ConfFacts, 'fencing' | 'running'>>,
+): Diagnostic[] {
+  const { fencing, running } = facts;
   const profile: Profile = PROFILES[id];
   const document = parse(text);
   const source = `Source: ${profile.source}.`;
@@ -153,11 +173,12 @@ export function checkProfile(text: string, id: ProfileId, { fencing }: Pick<Conf
       at: placeOfKey(document, 'totem', name),
       message: `${profile.name} prescribes "${name}: ${wanted}".`,
       why: `The file ${entry === null ? 'does not set it' : `has ${entry.value}`}. ${source}`,
-      fix: editing(`Set "${name}: ${wanted}"`, document, (conf) => setValue(conf, 'totem', name, String(wanted))),
+      fix: fixOf(profile, document, name, wanted),
     });
   }
   const at = placeOfSection(sectionsAt(document, 'totem')[0]);
-  for (const { clause, remedy, rule } of fencing?.manager === 'pacemaker' ? checkFencing(profile, fencing) : [])
+  const deviations = fencing?.manager === 'pacemaker' ? checkFencing(profile, fencing, [running ?? text, text]) : [];
+  for (const { clause, remedy, rule } of deviations)
     report.warn({ rule, at, message: `${profile.name} prescribes ${clause}.`, why: `${remedy} ${source}` });
   return found;
 }

@@ -1,7 +1,7 @@
 /** Finds the change of a draft that causes a finding, and the fix that takes it back. */
 import { counted } from '../counted.ts';
 import type { Change, Edit } from './difference.ts';
-import { addsError, type DiagnoseOptions } from './diagnose.ts';
+import { findNewError, type DiagnoseOptions } from './diagnose.ts';
 import {
   applyEdits,
   deletionOfLines,
@@ -177,7 +177,7 @@ export function causeAmong(
     return { fix, undone, relief: undone === null ? 0 : relief(undone) };
   };
   const isCure = ({ undone, relief: level }: ReturnType<typeof evaluate>): boolean =>
-    undone !== null && level === HARM_GONE && !addsError(edit.after, undone, options);
+    undone !== null && level === HARM_GONE && findNewError(edit.after, undone, options) === undefined;
   const tried = distinct.slice(0, MAX_TRIES).map((change) => ({ change, ...evaluate(restoring(change, edit)) }));
   const best = tried.toSorted((a, b) => b.relief - a.relief)[0];
   if (best === undefined) return null;

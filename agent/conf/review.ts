@@ -8,6 +8,7 @@ import { editOf } from './difference.ts';
 import { editProblems } from './edit-problems.ts';
 import { withoutVersion } from './edits.ts';
 import { plannedChanges, reloadFindings, SECOND_RELOAD, type PlannedChange } from './effects.ts';
+import { guardFixes } from './guard-fixes.ts';
 import { checkProfile, type ProfileId } from './profiles.ts';
 import type { Diagnostic, Environment } from './rules/report.ts';
 import { parse } from './syntax.ts';
@@ -59,7 +60,7 @@ export function reviewChange(text: string, facts: ReviewFacts): Review {
     ...(facts.profile === undefined ? [] : checkProfile(text, facts.profile, facts)),
   ].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || a.line - b.line);
   return {
-    problems,
+    problems: guardFixes(problems, text, facts),
     isComplete: true,
     changes: facts.running === null ? null : listChanges(facts.running, text, facts),
     consequences: consequencesOf(text, facts).rows,

@@ -42,7 +42,11 @@ export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
       '1 if the resource is in the state given by the "status" label, otherwise 0.',
       resourceSamples(childOf(root, 'resources'), { group: '', clone: '' }),
     ),
-    gauge('ha_cluster_pacemaker_stonith_enabled', 'Whether fencing is enabled.', is(options, 'stonith-enabled')),
+    gauge(
+      'ha_cluster_pacemaker_stonith_enabled',
+      'Whether fencing is enabled.',
+      is(options, options?.hasAttribute('fencing-enabled') === true ? 'fencing-enabled' : 'stonith-enabled'),
+    ),
     gauge(
       'ha_cluster_pacemaker_maintenance_mode_enabled',
       'Whether the whole cluster is in maintenance mode.',

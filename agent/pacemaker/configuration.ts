@@ -1,6 +1,7 @@
 /** Reads Pacemaker's configuration (its CIB), the only place where high availability is stored. Pure. */
 import type { Element } from '@xmldom/xmldom';
-import { isTrue, secondsOf } from '../conf/watchdogs/pacemaker-values.ts';
+import { isFencingEnabled, readWatchdogWait } from '../conf/watchdogs/fencing-properties.ts';
+import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
 import type { FenceDevice, HaFencing, HaRule } from './ha-state.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
@@ -16,6 +17,8 @@ export interface Primitive {
 
 export interface Configuration {
   readonly properties: ReadonlyMap<string, string>;
+  /** crm_feature_set */
+  readonly featureSet?: string;
   readonly primitives: readonly Primitive[];
   readonly rules: readonly HaRule[];
 }
@@ -35,7 +38,8 @@ export function configurationIn(cib: Element): Configuration {
   );
   const devices = new Set(primitives.filter(isDevice).map(({ id }) => id));
   return {
-    properties: pairsIn(childOf(configuration, 'crm_config'), 'cluster_property_set'),
+    properties: readProperties(childOf(configuration, 'crm_config')),
+    ...(cib.hasAttribute('crm_feature_set') && { featureSet: valueOf(cib, 'crm_feature_set') }),
     primitives,
     rules: childrenOf(childOf(configuration, 'constraints'))
       .map(ruleOf)
@@ -43,6 +47,16 @@ export function configurationIn(cib: Element): Configuration {
       .filter(({ resources }) => !resources.some((id) => devices.has(id))),
   };
 }
+
+/** Where several sets have a property, Pacemaker takes that of cib-bootstrap-options. */
+function readProperties(config: Element | null): Map<string, string> {
+  const first = childrenOf(config, 'cluster_property_set').find(
+    (set) => valueOf(set, 'id') === 'cib-bootstrap-options',
+  );
+  return new Map([...pairsIn(config, 'cluster_property_set'), ...childrenOf(first ?? null, 'nvpair').map(readPair)]);
+}
+
+const readPair = (pair: Element): [string, string] => [valueOf(pair, 'name'), valueOf(pair, 'value')];
 
 export const isDevice = ({ agent }: Primitive): boolean => agent.startsWith('stonith:');
 
@@ -70,7 +84,7 @@ export const pairsIn = (parent: Element | null, set: string): Map<string, string
   new Map(
     childrenOf(parent, set)
       .flatMap((one) => childrenOf(one, 'nvpair'))
-      .map((pair) => [valueOf(pair, 'name'), valueOf(pair, 'value')]),
+      .map(readPair),
   );
 
 function ruleOf(element: Element): HaRule {
@@ -109,20 +123,14 @@ function onlyNodes(constraint: Element): string[] | null {
   return isOurs && joinsAll && parts.length > 0 ? parts.map((part) => valueOf(part, 'value')) : null;
 }
 
-/** Since Pacemaker 3.0.2 the options are called fencing-enabled and so on. */
-export const fencingOption = ({ properties }: Configuration, name: string): string | undefined =>
-  properties.get(`fencing-${name}`) ?? properties.get(`stonith-${name}`);
-
-/** Pacemaker's stonith-watchdog-timeout: 0 without watchdog fencing, negative when each node computes it. */
-export const watchdogWaitOf = (configuration: Configuration): number =>
-  secondsOf(fencingOption(configuration, 'watchdog-timeout')) ?? 0;
+/** The time for which Pacemaker waits for a watchdog: 0 without watchdog fencing, negative when each node computes it. */
+export const watchdogWaitOf = (configuration: Configuration): number => readWatchdogWait(configuration);
 
 export function fencingKind(configuration: Configuration): HaFencing['kind'] {
-  if (!isTrue(fencingOption(configuration, 'enabled'), true)) return 'none';
+  if (!isFencingEnabled(configuration)) return 'none';
   if (configuration.primitives.some(isDevice)) return 'devices';
-  const seconds = fencingOption(configuration, 'watchdog-timeout') ?? '0';
   const hasWatchdog = isTrue(configuration.properties.get('have-watchdog'), false);
-  return hasWatchdog && /^-?[1-9]/.test(seconds) ? 'watchdog' : 'none';
+  return hasWatchdog && readWatchdogWait(configuration) !== 0 ? 'watchdog' : 'none';
 }
 
 export const fenceDevices = ({ primitives }: Configuration): Omit<FenceDevice, 'runsOn'>[] =>

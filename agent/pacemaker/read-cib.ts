@@ -5,8 +5,9 @@ import type { CibOptions, NodeStandby } from '../health/observation/observation.
 import { ifExists } from '../health/readers/sections.ts';
 import { CONFIGURATION_FILE } from '../os/pacemaker-note.ts';
 import { quote } from '../shell-word.ts';
+import { isFencingEnabled } from '../conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
-import { configurationIn, fenceDevices, fencingOption, isDevice, pairsIn } from './configuration.ts';
+import { configurationIn, fenceDevices, isDevice, pairsIn } from './configuration.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 /** The time limit for a question that reads the CIB, in seconds. */
@@ -54,9 +55,10 @@ export function summarizeCib(text: string): CibSummary {
       .flatMap(({ options }) => (options.get('ip') ?? options.get('ipv6addr'))?.split('/', 1).map(plainAddress) ?? []),
     options: {
       maintenanceMode: configuration.properties.get('maintenance-mode') ?? '',
-      isFencingEnabled: isTrue(fencingOption(configuration, 'enabled'), true),
+      isFencingEnabled: isFencingEnabled(configuration),
       fencing: {
         properties: pick(configuration.properties, FENCING_PROPERTIES),
+        ...(configuration.featureSet !== undefined && { featureSet: configuration.featureSet }),
         devices: configuration.primitives.filter(isDevice).map(({ agent, id, options }) => ({
           id,
           agent: agent.slice('stonith:'.length),

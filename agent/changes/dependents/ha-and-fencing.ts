@@ -5,7 +5,7 @@ import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
 import { fencingKind, guestOf, isDevice, nameOfResource } from '../../pacemaker/configuration.ts';
 import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
 import { restartRisk } from '../../conf/watchdogs/quorum-risk.ts';
-import { judgeSelfFencing, whyNotBeside } from '../../conf/watchdogs/self-fencing.ts';
+import { isArmed, judgeSelfFencing, whyNotBeside, type SbdState } from '../../conf/watchdogs/self-fencing.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import type { ChangeKind, ShapeChange } from './change.ts';
 import { follows, refuses, unconcernedBy, warns } from './dependent.ts';
@@ -245,9 +245,14 @@ export const FENCE_DEVICES: Dependent = {
   },
 };
 
+/** Only the advice for an armed sbd needs the CIB, and a refusal must not depend on reading it. */
+const readCibBeside = async (sbd: SbdState | null, facts: Facts) =>
+  isArmed(sbd) ? (await facts.ha().catch(() => null))?.configuration : undefined;
+
 /** `harm`: a sentence that says how a node would lose its quorum. */
-async function besideSbd({ sbd }: Facts, harm: string): Promise<Said[]> {
-  const refusal = whyNotBeside(await sbd(), harm);
+async function besideSbd(facts: Facts, harm: string): Promise<Said[]> {
+  const sbd = await facts.sbd();
+  const refusal = whyNotBeside(sbd, harm, await readCibBeside(sbd, facts));
   return refusal === null ? [] : refuses(refusal);
 }
 
@@ -259,9 +264,11 @@ export const SBD: Dependent = {
     ...unconcernedBy('addresses', 'edit-nodes', 'remove', 'rename-cluster', 'witness'),
     // An upgrade leaves Corosync running.
     ...unconcernedBy('upgrade'),
-    conf: async (step, { sbd, self, status }) => {
-      const nodes = [{ node: self, sbd: await sbd() }];
-      const { refusal, warnings } = judgeSelfFencing(status, step, { keeper: 'agent', nodes });
+    conf: async (step, facts) => {
+      const sbd = await facts.sbd();
+      const nodes = [{ node: facts.self, sbd }];
+      const cib = await readCibBeside(sbd, facts);
+      const { refusal, warnings } = judgeSelfFencing(facts.status, step, { keeper: 'agent', nodes, cib });
       return refusal === null ? warnings.flatMap(warns) : refuses(refusal);
     },
     join: underHa(({ names }, { configuration }) =>

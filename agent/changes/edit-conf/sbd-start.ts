@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import type { PreflightFacts } from '../../health/baseline/preflight.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { secondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
-import { readSbd, SBD_FILES, SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
+import { readStartDelay, sbdSleepS, secondsOf, systemdSecondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
+import { readSbd, SBD_FILES, SBD_SHELL, settingsIn } from '../../pacemaker/fencing/sbd.ts';
 
 const ASK_MS = 4_000;
 
@@ -19,18 +19,13 @@ export async function askSbdStart(ask: Ask): Promise<PreflightFacts['sbdStart']>
   const printed = await ask('sh', ['-c', SBD_SHELL]);
   const sbd = readSbd(printed);
   if (sbd?.runs !== true) return undefined;
-  const setting = (name: string): string =>
-    [...printed.matchAll(new RegExp(`^\\s*${name}\\s*=(.*)$`, 'gm'))].at(-1)?.[1]?.replaceAll(/["'\s]/g, '') ?? '';
-  const readMessageWait = async (): Promise<number> => {
-    const [device = ''] = setting('SBD_DEVICE').split(';');
-    const header = device === '' ? '' : await ask('sbd', ['-d', device, 'dump']);
-    return secondsOf(/\(msgwait\)\s*:(.*)/.exec(header)?.[1]) ?? 2 * sbd.timeoutS;
-  };
-  const delay = setting('SBD_DELAY_START');
-  const [delayS, timeout] = await Promise.all([
-    /^(yes|y|true|on|1)$/i.test(delay) ? readMessageWait() : (secondsOf(delay) ?? 0),
+  const settings = settingsIn(printed);
+  const delay = readStartDelay(settings.get('SBD_DELAY_START'));
+  const devices = delay === 'auto' ? (settings.get('SBD_DEVICE')?.match(/[^;\s]+/g) ?? []) : [];
+  const [timeout, ...headers] = await Promise.all([
     sbd.isEnabled ? ask('systemctl', ['show', '--value', '--property=TimeoutStartUSec', 'sbd']) : '',
+    ...devices.map((device) => ask('sbd', ['-d', device, 'dump'])),
   ]);
-  // systemd prints "1min 30s", or "infinity".
-  return { delayS, timeoutS: timeout.split(' ').reduce((sum, part) => sum + (secondsOf(part) ?? 0), 0) };
+  const msgwaitS = secondsOf(/\(msgwait\)\s*:(.*)/.exec(headers.join('\n'))?.[1]) ?? undefined;
+  return { delayS: sbdSleepS(delay, sbd.timeoutS, msgwaitS), timeoutS: systemdSecondsOf(timeout) ?? 0 };
 }

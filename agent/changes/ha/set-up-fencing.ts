@@ -1,5 +1,6 @@
 /** Gives the cluster fencing, and tests everything about it that fences no node. */
 import { until as poll } from '../../os/wait.ts';
+import { namesToSet } from '../../conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
 import { type Configuration } from '../../pacemaker/configuration.ts';
 import { givenOptions, layered, storedOptions } from '../../pacemaker/fencing/device-options.ts';
@@ -114,9 +115,9 @@ async function tryFromOthers(
 
 /** Switches fencing on, which somebody may have switched off while there were no devices. */
 export async function allowFencing(): Promise<void> {
-  const { properties } = await presentConfiguration();
-  for (const name of ['stonith-enabled', 'fencing-enabled'])
-    if (!isTrue(properties.get(name), true)) await setProperty(name, 'true');
+  const configuration = await presentConfiguration();
+  for (const name of namesToSet(configuration, 'enabled'))
+    if (!isTrue(configuration.properties.get(name), true)) await setProperty(name, 'true');
 }
 
 export async function until(otherwise: string, look: () => Promise<boolean>): Promise<void> {

@@ -1,6 +1,6 @@
 /** Sets the time for which Pacemaker waits until a lost node has reset itself. */
-import { fencingOption, watchdogWaitOf } from '../../pacemaker/configuration.ts';
-import { secondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
+import { watchdogWaitOf } from '../../pacemaker/configuration.ts';
+import { namesToSet, readFencingTimeout, readWatchdogWait } from '../../conf/watchdogs/fencing-properties.ts';
 import type { FencingTimes } from '../../conf/watchdogs/times.ts';
 import { presentConfiguration, setProperty } from '../../pacemaker/pacemaker.ts';
 
@@ -14,9 +14,8 @@ export async function lengthenWait(times: FencingTimes): Promise<boolean> {
 /** Never shortens a time. */
 export async function setWait({ giveUpS, waitS }: FencingTimes): Promise<void> {
   const configuration = await presentConfiguration();
-  for (const [name, seconds] of Object.entries({ timeout: giveUpS, 'watchdog-timeout': waitS })) {
-    if ((secondsOf(fencingOption(configuration, name)) ?? 0) >= seconds) continue;
-    const prefix = configuration.properties.has(`fencing-${name}`) ? 'fencing' : 'stonith';
-    await setProperty(`${prefix}-${name}`, `${seconds}s`);
-  }
+  for (const name of namesToSet(configuration, 'timeout'))
+    if (readFencingTimeout(configuration, name) < giveUpS) await setProperty(name, `${giveUpS}s`);
+  for (const name of namesToSet(configuration, 'watchdog-timeout'))
+    if (readWatchdogWait(configuration, name) < waitS) await setProperty(name, `${waitS}s`);
 }

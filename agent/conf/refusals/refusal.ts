@@ -2,7 +2,7 @@
 import type { Change, Edit } from '../difference.ts';
 import type { ConfFacts } from '../facts.ts';
 
-interface Refusal {
+export interface Refusal {
   /** Stable name of the rule. */
   readonly rule: string;
   /** The words of the apply. The first sentence says what is wrong, the others what to do. */

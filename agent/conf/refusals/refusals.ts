@@ -12,18 +12,20 @@ import { changesProxmoxWitness, locksAbsentNodeOut, renamesPacemakerNode, rename
 import { leavesMemberBehind } from './links.ts';
 import { hasStrangeName, outdatesQDeviceCertificate, strandsDependent } from './names.ts';
 import { findQDeviceWarning, lacksQDeviceSetup } from './qdevice.ts';
-import type { Proposal, RefusalRule } from './refusal.ts';
+import type { Proposal, Refusal, RefusalRule } from './refusal.ts';
 import { allowsTwoQuorums, costsQuorum, cutsMemberOff } from './ring.ts';
 
 /** In the apply the same judges get the settings of sbd from each node. */
-const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts: { hasTree, ring, watchdog } }) => {
+const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts }) => {
+  const { hasTree, ring, watchdog } = facts;
+  const fencing = facts.fencing?.manager === 'pacemaker' ? facts.fencing : undefined;
   if (!watchdog || ring === undefined) return null;
   const step = { before: print(before), after: print(after), restarts };
   const sbd = { runs: true, isEnabled: true, hasDisk: false, isStale: false, timeoutS: watchdog.timeoutS };
   const nodes = [{ node: 'a node', sbd }];
   const { refusal } =
     watchdog.by === 'sbd'
-      ? judgeSelfFencing(ring, step, { keeper: hasTree ? 'agent' : 'administrator', nodes })
+      ? judgeSelfFencing(ring, step, { keeper: hasTree ? 'agent' : 'administrator', nodes, fencing })
       : checkProxmoxTimeouts(step);
   return refusal === null ? null : { rule: 'watchdog', reason: refusal, causes: changes };
 };
@@ -60,14 +62,21 @@ export function whyRefused(proposal: Proposal, rules = OF_THE_PLAN): string | nu
   return null;
 }
 
+const proposeDraft = (running: string, draft: string, facts: ConfFacts): Proposal =>
+  proposalOf(running, draft, {
+    facts,
+    joining: facts.joining ?? [],
+    restarts: methodOf(plannedChanges(running, draft, facts.dialect)) !== 'reload',
+  });
+
+export function listRefusals(running: string, text: string, facts: ConfFacts): Refusal[] {
+  const proposal = proposeDraft(running, text, facts);
+  return [...OF_THE_PLAN, ...OF_THE_NODES].flatMap((rule) => rule(proposal) ?? []);
+}
+
 /** The refusals of a draft as errors, each on the line that causes it. */
 export function refusalErrors(running: string, text: string, facts: ConfFacts): Diagnostic[] {
-  const propose = (draft: string): Proposal =>
-    proposalOf(running, draft, {
-      facts,
-      joining: facts.joining ?? [],
-      restarts: methodOf(plannedChanges(running, draft, facts.dialect)) !== 'reload',
-    });
+  const propose = (draft: string): Proposal => proposeDraft(running, draft, facts);
   const proposal = propose(text);
   const { found, report } = collector();
   for (const rule of [...OF_THE_PLAN, ...OF_THE_NODES]) {

@@ -3,6 +3,7 @@ import { effectiveTimers, timersOf, transportOf } from '../defaults.ts';
 import { setInSection } from '../edits.ts';
 import { wholeNumber } from '../model.ts';
 import { type ConfDocument, type Entry, entryAt, sectionsAt, valueRange } from '../syntax.ts';
+import { leastConsensus } from '../token-edit.ts';
 import { type Report, type Subject, editing, removingLine, replacing } from './report.ts';
 
 /** Smallest values in milliseconds; 0 means the default. */
@@ -68,7 +69,6 @@ function checkShortTimers({ document, dialect }: Subject, report: Report): void 
   const consensus = entry('consensus');
   const given = value('consensus');
   const late = consensus ?? entry('join');
-  const recommended = (ms: number): number => Math.ceil((ms * 6) / 5);
   if (late !== null && timers.consensus < join) {
     report.error({
       rule: 'consensus-below-join',
@@ -76,17 +76,17 @@ function checkShortTimers({ document, dialect }: Subject, report: Report): void 
       message: `consensus (${timers.consensus} ms) must not be shorter than join (${join} ms).`,
       why: 'Corosync rejects the file.',
     });
-  } else if (consensus !== null && given > 0 && dialect !== 'bundled' && given < recommended(token)) {
+  } else if (consensus !== null && given > 0 && dialect !== 'bundled' && given < leastConsensus(token)) {
     // crmsh and the cloud guides write 1.2 times `token`, whatever token_coefficient adds to it.
-    const followsToken = value('token') > 0 && given >= recommended(value('token'));
+    const followsToken = value('token') > 0 && given >= leastConsensus(value('token'));
     (followsToken ? report.info : report.warn)({
       rule: 'consensus-below-token',
       at: valueRange(consensus),
-      message: `consensus should be at least ${recommended(token)} ms, which is 1.2 times the effective token timeout.`,
+      message: `consensus should be at least ${leastConsensus(token)} ms, which is 1.2 times the effective token timeout.`,
       why: followsToken
         ? `token_coefficient raises the token timeout to ${token} ms for this number of nodes.`
         : 'With a shorter consensus timeout, a slow node can be dropped before its token timeout expires. Corosync does not check this.',
-      fix: replacing(`Change to ${recommended(token)}`, valueRange(consensus), String(recommended(token))),
+      fix: replacing(`Change to ${leastConsensus(token)}`, valueRange(consensus), String(leastConsensus(token))),
     });
   }
 }

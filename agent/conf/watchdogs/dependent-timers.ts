@@ -1,37 +1,13 @@
-/**
- * The timers of Pacemaker, sbd and systemd that follow from token + consensus. The formulas are those of crmsh (SBDTimeout in
- * crmsh/sbd.py), and a test compares them with it. All times are in seconds. Pure.
- */
-import { quoteAll } from '../../shell-word.ts';
+/** The timers of Pacemaker, sbd and systemd that a longer token or consensus timeout makes too short. All times are in seconds. Pure. */
 import { collector } from '../diagnose.ts';
 import { editOf, isKeyOf, placeOfChange } from '../difference.ts';
 import type { ConfFacts } from '../facts.ts';
 import { listed } from '../named-node.ts';
 import type { Diagnostic } from '../rules/report.ts';
 import { parse } from '../syntax.ts';
-import { longestDelayS, sbdWaitS, type PacemakerFencing, type SbdDiskSetup } from './fencing-setup.ts';
-import { fencingTimeoutS, fencingTimes } from './times.ts';
-
-export interface RequiredTimers {
-  /** Null while the header of an sbd disk is unknown. */
-  readonly fencingTimeoutS: number | null;
-  /** Null without sbd, too. */
-  readonly startDelayS: number | null;
-}
-
-/** `ringS`: token + consensus. */
-export function computeTimers(ringS: number, fencing: PacemakerFencing): RequiredTimers {
-  const { sbd } = fencing;
-  if (sbd === null) return { fencingTimeoutS: fencingTimeoutS(0, ringS), startDelayS: null };
-  const waitS = sbdWaitS(fencing, sbd);
-  if (waitS === null) return { fencingTimeoutS: null, startDelayS: null };
-  return {
-    fencingTimeoutS: fencingTimeoutS(waitS, ringS),
-    startDelayS: ringS + (sbd.hasDisk ? longestDelayS(fencing) + waitS : 2 * sbd.watchdogS),
-  };
-}
-
-const computeStartTimeoutS = (startDelayS: number): number => Math.ceil((startDelayS * 6) / 5);
+import { sbdNodesOf, type PacemakerFencing, type SbdSetup } from './fencing-setup.ts';
+import { computeStartTimeoutS, computeTimers } from './timer-limits.ts';
+import { fencingTimes } from './times.ts';
 
 export interface TimerChange {
   readonly timer: 'start-timeout' | 'start-delay' | 'fencing-timeout';
@@ -88,10 +64,20 @@ export function listTimerChanges(before: string, after: string, fencing: Pacemak
   return all.filter(({ fromS, toS }) => toS > fromS);
 }
 
+/** The advice has one value for all nodes, so it starts from the longest watchdog timeout and from the shortest other timers. */
+function mergeSbd(fencing: PacemakerFencing): SbdSetup | null {
+  const all = sbdNodesOf(fencing).map(({ sbd }) => sbd);
+  const [slowest] = all.toSorted((a, b) => b.watchdogS - a.watchdogS);
+  if (slowest === undefined) return null;
+  const [startDelayS = 0] = all.flatMap((sbd) => sbd.startDelayS || []).sort((a, b) => a - b);
+  const [startTimeoutS = null] = all.flatMap((sbd) => sbd.startTimeoutS ?? []).sort((a, b) => a - b);
+  return { ...slowest, startDelayS, startTimeoutS };
+}
+
 /** Only a note without sbd: a fence device usually answers long before the default timeout. */
 export function checkDependentTimers(before: string, after: string, { fencing, hasTree }: ConfFacts): Diagnostic[] {
   if (fencing?.manager !== 'pacemaker') return [];
-  const changes = listTimerChanges(before, after, fencing);
+  const changes = listTimerChanges(before, after, { ...fencing, sbd: mergeSbd(fencing) });
   const cause = findCause(before, after);
   if (changes.length === 0 || cause === undefined) return [];
   const { found, report } = collector();
@@ -99,14 +85,7 @@ export function checkDependentTimers(before: string, after: string, { fencing, h
     rule: 'dependent-timers',
     at: placeOfChange(cause, parse(after)),
     message: `This change makes ${listed(changes.map(({ name }) => name))} too short.`,
-    why: `Raise ${listed(changes.map(({ fromS, name, toS }) => `${name} from ${fromS} s to ${toS} s`))}. ${hasTree ? 'Do that before you apply the change' : 'The Apply plan offers to do that in the same trial'}.`,
+    why: `Raise ${listed(changes.map(({ fromS, name, toS }) => `${name} from ${fromS} s to ${toS} s`))}. ${hasTree ? 'Do that in this order, before you apply the change' : 'The Apply plan offers to do that in the same trial'}.`,
   });
   return found;
 }
-
-/** The header of a disk cannot change while sbd uses it. */
-export const describeNewHeader = (disks: readonly Pick<SbdDiskSetup, 'device'>[], watchdogS: number): string =>
-  `Put Pacemaker into maintenance mode, and stop the cluster on all nodes. Run "sbd ${quoteAll(disks.flatMap(({ device }) => ['-d', device]))} -1 ${watchdogS} -4 ${2 * watchdogS} create" on one node, and start the cluster again.`;
-
-export const findShortMsgwait = (disks: readonly SbdDiskSetup[]): SbdDiskSetup | undefined =>
-  disks.find(({ msgwaitS, watchdogS }) => msgwaitS < 2 * watchdogS);

@@ -10,7 +10,7 @@ import { model } from '../model.ts';
 import { parse } from '../syntax.ts';
 import { longestDelayS, sbdWaitS, type PacemakerFencing } from './fencing-setup.ts';
 import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from './proxmox-limits.ts';
-import { fencingTimes } from './times.ts';
+import { fencingTimes, leastWaitS } from './times.ts';
 
 export interface Span {
   readonly earliestS: number;
@@ -84,7 +84,7 @@ function recoverByPacemaker(membership: Span, quorate: Span, setup: PacemakerFen
     return { basis: ['Pacemaker has no way to fence the node, so its services do not restart.'] };
   const scheduled = delay(quorate, 0, ELECTION_S + priorityDelayS);
   if (devices.length === 0 && sbd !== null) {
-    const waitS = watchdogWaitS > 0 ? watchdogWaitS : 2 * sbd.watchdogS;
+    const waitS = watchdogWaitS > 0 ? watchdogWaitS : leastWaitS(sbd.watchdogS);
     const text = `sbd resets a node that is only cut off ${sbd.watchdogS} s after it loses quorum.`;
     return {
       ...after(delay(scheduled, waitS), `Pacemaker waits ${waitS} s for the watchdog.`),
@@ -155,7 +155,7 @@ function recover(membership: Span, quorate: Span, facts: ConfFacts): Recovery {
   if (dialect === 'bundled' || (ring !== undefined && !facts.hasTree && facts.pacemaker !== true))
     return { basis: ['The cluster has no HA, so no services restart.'] };
   const assumption = facts.watchdog
-    ? 'Assumes the default stonith-watchdog-timeout.'
+    ? 'Assumes that Pacemaker waits twice the watchdog timeout.'
     : 'Assumes Pacemaker without sbd.';
   return assuming(recoverByPacemaker(membership, quorate, assumePacemaker(facts)), assumption);
 }

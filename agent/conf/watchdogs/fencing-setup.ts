@@ -1,4 +1,6 @@
 /** How a running cluster fences a node, with the timers that take part. All times are in seconds. */
+import type { ClusterProperties } from './fencing-properties.ts';
+import { leastWaitS } from './times.ts';
 
 export interface SbdDiskSetup {
   readonly device: string;
@@ -12,12 +14,22 @@ export interface SbdSetup {
   readonly hasDisk: boolean;
   /** The disks whose headers could be read. */
   readonly disks: readonly SbdDiskSetup[];
+  readonly hasUnreadableDisk?: boolean;
+  /** SBD_OPTS sets the watchdog timeout, and wins over SBD_WATCHDOG_TIMEOUT. */
+  readonly hasTimeoutOption?: boolean;
+  /** SBD_DELAY_START is "yes", so the delay grows with msgwait or with the watchdog timeout. */
+  readonly hasAutoDelay?: boolean;
   /** The time for which sbd sleeps at its start; 0 when SBD_DELAY_START is off. */
   readonly startDelayS: number;
   /** TimeoutStartSec of sbd.service; null without a limit. */
   readonly startTimeoutS: number | null;
   /** SBD_STARTMODE */
   readonly startMode: string;
+}
+
+export interface NodeSbdSetup {
+  readonly name: string;
+  readonly sbd: SbdSetup;
 }
 
 export interface FenceDeviceSetup {
@@ -44,15 +56,22 @@ export interface PacemakerFencing {
   readonly devices: readonly FenceDeviceSetup[];
   /** Null where sbd does not run. */
   readonly sbd: SbdSetup | null;
+  /** All nodes on which sbd runs. Absent when only one host was read. */
+  readonly sbdNodes?: readonly NodeSbdSetup[];
+  /** Absent when the values above are assumed. */
+  readonly cib?: ClusterProperties;
 }
 
 export type FencingSetup = PacemakerFencing | { readonly manager: 'proxmox'; readonly hasResources: boolean };
 
 /** The time after which sbd reports a node as fenced: msgwait with a disk, and otherwise the wait for the watchdog. Null when unknown. */
 export function sbdWaitS({ watchdogWaitS }: Pick<PacemakerFencing, 'watchdogWaitS'>, sbd: SbdSetup): number | null {
-  if (!sbd.hasDisk) return Math.max(watchdogWaitS, 2 * sbd.watchdogS);
+  if (!sbd.hasDisk) return Math.max(watchdogWaitS, leastWaitS(sbd.watchdogS));
   return sbd.disks.length === 0 ? null : Math.max(...sbd.disks.map(({ msgwaitS }) => msgwaitS));
 }
+
+export const sbdNodesOf = ({ sbd, sbdNodes }: PacemakerFencing): readonly NodeSbdSetup[] =>
+  sbdNodes ?? (sbd === null ? [] : [{ name: 'one node', sbd }]);
 
 export const longestDelayS = ({ devices }: Pick<PacemakerFencing, 'devices'>): number =>
   Math.max(0, ...devices.map(({ mostDelayS }) => mostDelayS));

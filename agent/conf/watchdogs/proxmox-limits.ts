@@ -1,5 +1,6 @@
 /** The time limits that the HA watchdog of Proxmox VE sets for Corosync's timeouts and for a rollback. Pure. */
 import { effectiveTimers } from '../defaults.ts';
+import { setValue } from '../edits.ts';
 import type { ArmedWatchdog } from '../facts.ts';
 import { model } from '../model.ts';
 import { parse } from '../syntax.ts';
@@ -42,7 +43,10 @@ export function checkProxmoxTimeouts(step: Pick<ConfStep, 'after' | 'before'>): 
   const ms = recoveryMs(step.after);
   const advice = adviseOnRecovery(ms);
   if (advice === null || ms <= recoveryMs(step.before)) return SAFE;
-  const slow = `After a node failure, the cluster would stall for ${Math.ceil(ms / 1000)} s (token plus consensus), and HA fences healthy nodes after 60 s. ${advice} Lower token, or set token_coefficient to ${LOW_COEFFICIENT}.`;
+  const lowered = recoveryMs(setValue(step.after, 'totem', 'token_coefficient', String(LOW_COEFFICIENT)));
+  const helps = lowered < ms && lowered <= RECOVERY_LIMITS_S.most * 1000;
+  const keys = model(parse(step.after)).totem.consensus ? 'token and consensus' : 'token';
+  const slow = `After a node failure, the cluster would stall for ${Math.ceil(ms / 1000)} s (token plus consensus), and HA fences healthy nodes after 60 s. ${advice} Lower ${keys}${helps ? `, or set token_coefficient to ${LOW_COEFFICIENT}` : ''}.`;
   const isRefused = ms > RECOVERY_LIMITS_S.most * 1000 && !isJoin(step);
   return isRefused ? { refusal: slow, warnings: [] } : { refusal: null, warnings: [slow] };
 }

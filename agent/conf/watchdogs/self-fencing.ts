@@ -1,6 +1,10 @@
 /** Decides whether a change of corosync.conf may make a healthy node reset itself through sbd. Pure. */
 import type { ArmedWatchdog } from '../facts.ts';
+import { describeProperty, namesToSet, type ClusterProperties, type FencingProperty } from './fencing-properties.ts';
+import { sbdNodesOf, type NodeSbdSetup, type PacemakerFencing } from './fencing-setup.ts';
 import { quorumRisk, type ConfStep, type Ring } from './quorum-risk.ts';
+import { adviseTimers } from './timer-advice.ts';
+import { distrustsQDevice } from './timer-limits.ts';
 import { fencingTimes } from './times.ts';
 
 export interface SbdState {
@@ -24,6 +28,10 @@ export interface Watchdogs {
   /** Either our agent or the administrator maintains the settings of sbd. */
   readonly keeper: 'agent' | 'administrator';
   readonly nodes: readonly NodeSbd[];
+  /** The advice takes the names and the present values of the other timers from here. */
+  readonly fencing?: PacemakerFencing | undefined;
+  /** For a caller that has the CIB, but not `fencing`. */
+  readonly cib?: ClusterProperties | undefined;
 }
 
 export interface FencingRisk {
@@ -43,17 +51,47 @@ export const watchdogOfSbd = (sbd: SbdState | null): ArmedWatchdog | null =>
 export const cannotBeDisarmed = (timeoutS: number): string =>
   `sbd resets a node ${timeoutS} s after the node loses quorum. sbd cannot be disarmed and ignores Pacemaker's maintenance mode.`;
 
-const SWITCH_SBD_OFF =
-  'To make this change anyway, disable sbd first: set stonith-enabled=false and stonith-watchdog-timeout=0 in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node at a time.';
+/** Pacemaker exits on a node without sbd for as long as it relies on watchdogs. */
+function describeSwitchingOff(cib: ClusterProperties | undefined): string {
+  const assign = (property: FencingProperty, value: string): string[] =>
+    cib === undefined
+      ? [`${describeProperty(cib, property)} to ${value}`]
+      : namesToSet(cib, property).map((name) => `${name}=${value}`);
+  const properties = [...assign('enabled', 'false'), ...assign('watchdog-timeout', '0')].join(' and ');
+  return `To make this change anyway, disable sbd first: set ${properties} in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node at a time.`;
+}
 
 /** Tells whether sbd is the reason why a change was refused. */
 export const isRefusedForSbd = (reason: string): boolean => /sbd resets a node \d+ s after /.test(reason);
 
 /** Why a change that may cost the quorum is refused beside this sbd, or null. `harm`: a sentence that says how it would be lost. */
-export const whyNotBeside = (sbd: SbdState | null, harm: string): string | null =>
-  sbd !== null && isArmed(sbd) ? `${harm} ${cannotBeDisarmed(sbd.timeoutS)} ${SWITCH_SBD_OFF}` : null;
+export const whyNotBeside = (sbd: SbdState | null, harm: string, cib?: ClusterProperties): string | null =>
+  sbd !== null && isArmed(sbd) ? `${harm} ${cannotBeDisarmed(sbd.timeoutS)} ${describeSwitchingOff(cib)}` : null;
 
-export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: Watchdogs): FencingRisk {
+/** The start of sbd is known only for the nodes on which it runs, and only with `fencing`. */
+function listSetups({ fencing, nodes }: Watchdogs): NodeSbdSetup[] {
+  const known = fencing === undefined ? [] : sbdNodesOf(fencing);
+  const others = nodes.flatMap(({ node: name, sbd }) => {
+    if (sbd === null || sbd.hasDisk || !(sbd.runs || sbd.isEnabled)) return [];
+    const unknown = { disks: [], startDelayS: 0, startTimeoutS: null, startMode: '' };
+    return { name, sbd: { ...unknown, ...sbd, watchdogS: sbd.timeoutS } };
+  });
+  return [...known, ...others];
+}
+
+function describeLongerWatchdog({ after, before }: ConfStep, watchdogs: Watchdogs): string {
+  const { fencing, keeper } = watchdogs;
+  const nodes = listSetups(watchdogs);
+  if (keeper === 'administrator')
+    return `Increase the watchdog timeout first. ${adviseTimers({ confs: [before, after], fencing, nodes }).watchdog}`;
+  // The command checks the timeout against the running file.
+  const presentS = nodes.map(({ sbd }) => sbd.watchdogS);
+  const timeoutS = Math.max(...[before, after].map((conf) => fencingTimes({ conf, presentS }).watchdogS));
+  return `To increase the watchdog timeout, run "pvecm ha add --fence watchdog timeout=${timeoutS}".`;
+}
+
+export function judgeSelfFencing(ring: Ring, step: ConfStep, watchdogs: Watchdogs): FencingRisk {
+  const { fencing, cib = fencing?.cib, keeper, nodes } = watchdogs;
   // An sbd that is only enabled starts with the next Corosync.
   const [weakest] = nodes
     .flatMap(({ node, sbd }) => (sbd !== null && !sbd.hasDisk && (sbd.runs || sbd.isEnabled) ? [{ node, sbd }] : []))
@@ -63,19 +101,16 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: 
   const refused = (refusal: string): FencingRisk => ({ refusal, warnings: [] });
   const risk = nodes.some(({ sbd }) => isArmed(sbd)) ? quorumRisk(ring, step) : null;
   if (risk !== null)
-    return refused(`This change may cause a loss of quorum: ${risk}. ${cannotBeDisarmed(timeoutS)} ${SWITCH_SBD_OFF}`);
+    return refused(
+      `This change may cause a loss of quorum: ${risk}. ${cannotBeDisarmed(timeoutS)} ${describeSwitchingOff(cib)}`,
+    );
   const old = fencingTimes({ conf: step.before });
-  const next = fencingTimes({ conf: step.after, presentS: nodes.flatMap(({ sbd }) => sbd?.timeoutS ?? []) });
-  const remedy =
-    keeper === 'agent'
-      ? `To increase the watchdog timeout, run "pvecm ha add --fence watchdog timeout=${next.watchdogS}".`
-      : `To increase the watchdog timeout, set stonith-watchdog-timeout=${next.waitS} and stonith-timeout=${next.giveUpS} in Pacemaker, then set SBD_WATCHDOG_TIMEOUT=${next.watchdogS} and restart Corosync on one node at a time.`;
+  const next = fencingTimes({ conf: step.after });
   const watchdog = `the watchdog timeout on ${weakest.node} (${timeoutS} s)`;
   const witnessGrows = (next.witnessS ?? 0) > (old.witnessS ?? 0);
-  // sbd_cpg_membership_health_update in sbd-cluster.c
-  if ((witnessGrows || step.restarts) && (next.witnessS ?? 0) > timeoutS)
+  if ((witnessGrows || step.restarts) && distrustsQDevice(timeoutS, next.witnessS))
     return refused(
-      `All nodes would reset themselves: sbd assumes that quorum is lost when the QDevice sync_timeout (${next.witnessS} s) is longer than ${watchdog}. ${remedy}`,
+      `All nodes would reset themselves: sbd assumes that quorum is lost when the QDevice sync_timeout (${next.witnessS} s) is longer than ${watchdog}. ${describeLongerWatchdog(step, watchdogs)}`,
     );
   const stale = nodes.find(({ sbd }) => isArmed(sbd) && sbd?.isStale === true);
   if (stale !== undefined && witnessGrows)

@@ -3,6 +3,7 @@ import { effectiveTimers } from '../defaults.ts';
 import { restingHost } from '../device.ts';
 import { model, wholeNumber } from '../model.ts';
 import { entryAt, parse } from '../syntax.ts';
+import { DEFAULT_FENCING_TIMEOUT_S } from './fencing-properties.ts';
 
 export interface TimesInput {
   /** The cluster's corosync.conf. */
@@ -35,11 +36,13 @@ export interface FencingTimes {
 const SYNC_TIMEOUT_MS = 30_000;
 /** The margin above sync_timeout and the formula of stonith-timeout are those of crmsh (SBDTimeout in crmsh/sbd.py). */
 const MARGIN_S = 5;
-const USUAL_GIVE_UP_S = 60;
+
+/** msgwait and Pacemaker's wait for a watchdog: the time after which a node with this watchdog timeout may count as fenced. */
+export const leastWaitS = (watchdogS: number): number => 2 * watchdogS;
 
 /** stonith-timeout, where sbd needs `waitS` to fence a node. */
 export const fencingTimeoutS = (waitS: number, ringS: number): number =>
-  Math.max(USUAL_GIVE_UP_S, Math.ceil((waitS * 6) / 5)) + ringS;
+  Math.max(DEFAULT_FENCING_TIMEOUT_S, Math.ceil((waitS * 6) / 5)) + ringS;
 
 export function fencingTimes({ askedS, conf, presentS = [], waitS: presentWaitS = 0 }: TimesInput): FencingTimes {
   const document = parse(conf);
@@ -55,7 +58,7 @@ export function fencingTimes({ askedS, conf, presentS = [], waitS: presentWaitS 
   const watchdogS = askedS ?? Math.max(leastS, ...presentS);
   // Pacemaker ends on a node whose watchdog timeout is longer than this (pcmk__valid_sbd_timeout in lib/common/watchdog.c).
   // Nodes keep their present timeout until they restart.
-  const waitS = Math.max(presentWaitS, 2 * Math.max(watchdogS, ...presentS));
+  const waitS = Math.max(presentWaitS, leastWaitS(Math.max(watchdogS, ...presentS)));
   return { ringS, witnessS, leastS, watchdogS, waitS, giveUpS: fencingTimeoutS(waitS, ringS) };
 }
 

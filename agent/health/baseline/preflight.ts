@@ -2,6 +2,8 @@
 import type { Method } from '../../conf/effects.ts';
 import { encryptionOf, model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import { describeStartTimeout } from '../../conf/watchdogs/timer-advice.ts';
+import { computeStartTimeoutS, outlastsStartTimeout } from '../../conf/watchdogs/timer-limits.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { groupsBy } from '../cluster/inspected.ts';
 import { changesQDevice } from './promises.ts';
@@ -73,8 +75,8 @@ const refuseRestartUnderDlm: Rule = ({ method, nodes }) => {
 const refuseSbdThatCannotStart: Rule = ({ method, nodes }) => {
   for (const { facts, name } of method === 'reload' ? [] : nodes) {
     const { delayS = 0, timeoutS = 0 } = facts.sbdStart ?? {};
-    if (timeoutS > 0 && delayS >= timeoutS)
-      return `This change restarts sbd, which would not start again on ${name}: SBD_DELAY_START is ${delayS} s, but sbd.service times out after ${timeoutS} s. Raise TimeoutStartSec with "systemctl edit sbd" first.`;
+    if (outlastsStartTimeout(delayS, timeoutS))
+      return `This change restarts sbd, which would not start again on ${name}: SBD_DELAY_START is ${delayS} s, but sbd.service times out after ${timeoutS} s. On that node, first ${describeStartTimeout(computeStartTimeoutS(delayS))}.`;
   }
   return null;
 };

@@ -46,6 +46,8 @@ export interface PingedPath {
 export interface PacemakerFacts {
   readonly resources: number;
   readonly isFencingEnabled: boolean;
+  /** The name under which the CIB enables fencing. */
+  readonly enabledProperty: string;
   readonly usesWatchdog: boolean;
   /** It has quorum and is not in maintenance mode, so it would have started its fence devices. */
   readonly isActing: boolean;

@@ -12,7 +12,7 @@ const pacemakerFencing: CheckupRule = ({ examined }) => {
 };
 
 function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readonly Examination[]): Finding[] {
-  const { devices, isActing, isFencingEnabled, resources, unfenced, usesWatchdog } = pacemaker;
+  const { devices, enabledProperty, isActing, isFencingEnabled, resources, unfenced, usesWatchdog } = pacemaker;
   const isOurs = examined.some(({ hasAgent }) => hasAgent);
   const command = isOurs ? 'pvecm ha status' : 'crm_mon --one-shot --inactive';
   const found = (severity: Severity, message: string, text: string, step: string, nodes: readonly string[] = []) =>
@@ -22,11 +22,11 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
       evidence: [{ node, text }],
       remedy: { text: step, command },
     });
-  const setUp = 'Configure a fence device for every node, test it, and set stonith-enabled=true.';
+  const setUp = `Configure a fence device for every node, test it, and set ${enabledProperty}=true.`;
   if (!isFencingEnabled) {
     const message =
       'Fencing is disabled in Pacemaker: if a node is isolated, its resources may run twice and corrupt their data.';
-    return [found('error', message, `stonith-enabled is false. Resources: ${resources}.`, setUp)];
+    return [found('error', message, `${enabledProperty} is false. Resources: ${resources}.`, setUp)];
   }
   if (devices.length === 0 && !usesWatchdog) {
     const message = 'Pacemaker has no way to fence a node, so it cannot recover resources.';

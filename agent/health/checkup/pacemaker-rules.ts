@@ -1,14 +1,17 @@
 /** Rules for the properties, nodes and fence devices of a Pacemaker that our agent does not manage. */
 import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
-import { computeTimers } from '../../conf/watchdogs/dependent-timers.ts';
+import { propertyName } from '../../conf/watchdogs/fencing-properties.ts';
 import { longestDelayS, sbdWaitS, type PacemakerFencing } from '../../conf/watchdogs/fencing-setup.ts';
+import { describeSetProperty } from '../../conf/watchdogs/timer-advice.ts';
+import { computeTimers, mustNotWaitForWatchdog } from '../../conf/watchdogs/timer-limits.ts';
+import { leastWaitS } from '../../conf/watchdogs/times.ts';
 import { finding, type Finding, type Severity } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
 import { fencingSetupOf } from '../observation/fencing.ts';
 import type { CibFencing } from '../observation/settings.ts';
 import type { CheckupFacts, CheckupRule, Examination } from './facts.ts';
-import { listSbdNodes } from './sbd-rules.ts';
+import { adviseOnTimers, lenientRingS, listEarlyNodes, listSbdNodes, ringSOf } from './sbd-timers.ts';
 
 interface Subject {
   readonly facts: CheckupFacts;
@@ -33,9 +36,6 @@ const onCib =
     }
     return [];
   };
-
-const setProperty = (name: string, value: string | number): string =>
-  `Run "crm_attribute --name ${name} --update ${value}".`;
 
 const nodesDiffer = onCib(({ facts: { cluster, members }, found, node }) => {
   const known = valueOf(node.observation.pacemaker)?.nodes.filter(({ nodeId }) => nodeId !== null) ?? [];
@@ -66,47 +66,43 @@ const quorumPolicy = onCib(({ cib, facts, found, node }) => {
       'warning',
       'DLM needs no-quorum-policy=freeze. Without quorum it cannot stop, and the failed stop fences every node.',
       evidence,
-      setProperty('no-quorum-policy', 'freeze'),
+      describeSetProperty('no-quorum-policy', 'freeze'),
     );
   if (policy !== 'ignore') return [];
+  const { quorum } = model(parse(node.conf ?? ''));
+  const needsBoth = facts.members.length === 2 && !quorum.twoNode && quorum.device === null;
   // With two_node each of two nodes has quorum alone, so the policy changes little.
   return found(
     'quorum-ignored',
     facts.members.length > 2 ? 'warning' : 'info',
     'Pacemaker ignores the loss of quorum: a node that is cut off fences the others and starts their resources.',
     evidence,
-    `${setProperty('no-quorum-policy', 'stop')}${facts.members.length > 2 ? '' : ' Two nodes need two_node or a QDevice for that.'}`,
+    `${needsBoth ? 'Set "two_node: 1" or add a QDevice first, so that one node alone keeps quorum. ' : ''}${describeSetProperty('no-quorum-policy', 'stop')}`,
   );
 });
 
-const watchdogWait = onCib(({ facts, fencing: { devices, isEnabled, watchdogWaitS }, found }) => {
-  const [slowest] = listSbdNodes(facts).sort((a, b) => b.sbd.watchdogS - a.sbd.watchdogS);
-  if (slowest === undefined || !isEnabled) return [];
+const watchdogWait = onCib(({ cib, facts, fencing, found }) => {
+  const { isEnabled, watchdogWaitS } = fencing;
+  const nodes = listSbdNodes(facts).sort((a, b) => b.sbd.watchdogS - a.sbd.watchdogS);
+  const [slowest] = nodes;
+  if (slowest === undefined || !isEnabled || watchdogWaitS === 0) return [];
   const { hasDisk, watchdogS } = slowest.sbd;
-  const evidence = `stonith-watchdog-timeout is ${watchdogWaitS} s, and the watchdog timeout on ${slowest.name} is ${watchdogS} s.`;
-  const id = 'watchdog-wait';
-  if (hasDisk) {
-    const message =
-      'stonith-watchdog-timeout is set, although sbd has a disk. A node that still reads the disk does not reset itself.';
-    const remedy = 'Run "crm_attribute --name stonith-watchdog-timeout --delete".';
-    return watchdogWaitS === 0 || devices.length === 0 ? [] : found(id, 'warning', message, evidence, remedy);
-  }
-  if (watchdogWaitS <= 0 || watchdogWaitS >= 2 * watchdogS) return [];
-  const message =
-    'stonith-watchdog-timeout is less than twice the watchdog timeout. A node may count as fenced while it still runs.';
-  return found(id, 'warning', message, evidence, setProperty('stonith-watchdog-timeout', 2 * watchdogS));
+  const name = propertyName(cib, 'watchdog-timeout');
+  const warn = (message: string): Finding[] => {
+    const evidence = `${name} is ${watchdogWaitS} s, and the watchdog timeout on ${slowest.name} is ${watchdogS} s.`;
+    return found('watchdog-wait', 'warning', message, evidence, adviseOnTimers(facts).watchdogWait);
+  };
+  if (mustNotWaitForWatchdog(fencing, hasDisk))
+    return warn(`${name} is set, although sbd has a disk. A node that still reads the disk does not reset itself.`);
+  const harm = 'A node may count as fenced while it still runs.';
+  if (watchdogWaitS < 0)
+    return nodes.some(({ sbd }) => sbd.watchdogS !== watchdogS)
+      ? warn(`Each node computes ${name} from its own watchdog timeout, and these differ. ${harm}`)
+      : [];
+  return watchdogWaitS >= leastWaitS(watchdogS) ? [] : warn(`${name} is less than twice the watchdog timeout. ${harm}`);
 });
 
-/** crmsh leaves out token_coefficient and rounds down. The values that it has set must pass. */
-function lenientRingS({ conf }: Examination): number {
-  const { consensus, token } = model(parse(conf ?? '')).totem;
-  const tokenS = Math.floor((token ?? 0) / 1000);
-  return tokenS + Math.floor(consensus ? consensus / 1000 : (tokenS * 6) / 5);
-}
-
-const ringSOf = ({ timers }: Examination): number => Math.ceil((timers.token + timers.consensus) / 1000);
-
-const fencingTimeout = onCib(({ fencing, found, node }) => {
+const fencingTimeout = onCib(({ facts, fencing, found, node }) => {
   const { isEnabled, sbd, timeout } = fencing;
   const leastS = computeTimers(lenientRingS(node), fencing).fencingTimeoutS;
   // crmsh also rounds its margin down.
@@ -120,26 +116,20 @@ const fencingTimeout = onCib(({ fencing, found, node }) => {
       ? `${timeout.name} ends before sbd can confirm that a node is fenced.`
       : `${timeout.name} leaves less margin than crmsh and SUSE recommend.`,
     `${timeout.name} is ${timeout.seconds} s, token and consensus take ${ringSOf(node)} s${waitS === 0 ? '' : `, and sbd needs ${waitS} s`}.`,
-    setProperty(timeout.name, computeTimers(ringSOf(node), fencing).fencingTimeoutS ?? leastS),
+    adviseOnTimers(facts).fencingTimeout,
   );
 });
 
-/** A physical server boots more slowly than any fencing takes. */
-const startDelay = onCib(({ facts, fencing, found, node }) => {
-  const early = listSbdNodes(facts).filter(({ observation, sbd }) => {
-    // crmsh 5.0 leaves out pcmk_delay_max.
-    const leastS = computeTimers(lenientRingS(node), { ...fencing, devices: [], sbd }).startDelayS ?? 0;
-    return valueOf(observation.hostSettings)?.platform === 'vm' && sbd.startDelayS < leastS;
-  });
+const startDelay = onCib(({ facts, fencing, found }) => {
+  const early = listEarlyNodes(facts, fencing);
   const [first] = early;
   if (first === undefined || !fencing.isEnabled) return [];
-  const wantedS = computeTimers(ringSOf(node), { ...fencing, sbd: first.sbd }).startDelayS;
   return found(
     'sbd-start-delay',
     'info',
     `A fenced VM can boot before its fencing is confirmed, and Pacemaker then exits there: ${listed(early.map(({ name }) => name))}.`,
     `sbd on ${first.name} delays its start by ${first.sbd.startDelayS} s.`,
-    `Set SBD_DELAY_START=${wantedS} on every node, and keep TimeoutStartSec of sbd.service above that.`,
+    adviseOnTimers(facts).startDelay,
   );
 });
 
@@ -153,7 +143,7 @@ const fenceRace = onCib(({ fencing, found, node }) => {
     'info',
     'If the link between the two nodes fails, they can fence each other at the same time.',
     'No fence device has pcmk_delay_max or pcmk_delay_base, and priority-fencing-delay is not set.',
-    'Set pcmk_delay_max=30s on the fence device, or add a QDevice.',
+    'Set pcmk_delay_max=30s on the fence device, or add a QDevice in the app.',
   );
 });
 

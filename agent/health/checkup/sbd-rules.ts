@@ -1,29 +1,16 @@
 /** Rules for sbd on clusters without our agent, which sets sbd up itself. They follow the checks of crmsh, Trento and pcs. */
 import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
-import { describeNewHeader, findShortMsgwait } from '../../conf/watchdogs/dependent-timers.ts';
-import type { SbdSetup } from '../../conf/watchdogs/fencing-setup.ts';
-import { fencingTimes } from '../../conf/watchdogs/times.ts';
 import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
+import { joinSteps, RESTART_IN_TURN } from '../../conf/watchdogs/timer-advice.ts';
+import { distrustsQDevice, findShortMsgwait, outlastsStartTimeout } from '../../conf/watchdogs/timer-limits.ts';
+import { fencingTimes } from '../../conf/watchdogs/times.ts';
 import { quote } from '../../shell-word.ts';
 import { finding, type Finding } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
-import { sbdSetupOf } from '../observation/fencing.ts';
 import type { SbdDetails } from '../observation/settings.ts';
-import type { CheckupFacts, CheckupRule, Examination } from './facts.ts';
-
-interface SbdNode extends Examination {
-  readonly sbd: SbdSetup;
-  readonly details: SbdDetails;
-}
-
-/** The nodes on which sbd runs. */
-export const listSbdNodes = ({ examined }: CheckupFacts): SbdNode[] =>
-  examined.flatMap((node) => {
-    const sbd = sbdSetupOf(node.observation);
-    const details = valueOf(node.observation.sbdDetails);
-    return node.hasAgent || sbd === null || details === null ? [] : { ...node, sbd, details };
-  });
+import type { CheckupFacts, CheckupRule } from './facts.ts';
+import { adviseOnTimers, differsInStartDelay, listSbdNodes, type SbdNode } from './sbd-timers.ts';
 
 const namesOf = (nodes: readonly { readonly name: string }[]): string[] => nodes.map(({ name }) => name);
 
@@ -33,17 +20,21 @@ function warnOf<Node extends { readonly name: string }>(
   nodes: readonly Node[],
   describe: (names: string) => string,
   evidenceOf: (node: Node) => string,
-  remedy: string,
+  remedy: string | (() => string),
 ): Finding[] {
   if (nodes.length === 0) return [];
   const evidence = nodes.map((node) => ({ node: node.name, text: evidenceOf(node) }));
-  return [finding(id, 'warning', describe(listed(namesOf(nodes))), { nodes: namesOf(nodes), evidence, remedy })];
+  const details = { nodes: namesOf(nodes), evidence, remedy: typeof remedy === 'string' ? remedy : remedy() };
+  return [finding(id, 'warning', describe(listed(namesOf(nodes))), details)];
 }
 
-const RESTART = 'then restart Corosync on one node at a time';
+/** A restart must not meet timers with which sbd fails to start, or resets its node. */
+const withRestart = (facts: CheckupFacts, step: string) => (): string =>
+  joinSteps(adviseOnTimers(facts).beforeRestart, `${step}, ${RESTART_IN_TURN}.`);
 
 const sbdMissing: CheckupRule = (facts) => {
-  if (listSbdNodes(facts).length === 0) return [];
+  const [example] = listSbdNodes(facts);
+  if (example === undefined) return [];
   const lacking = facts.examined.filter(({ observation }) => {
     const { processes, sbd, system } = observation;
     if (sbd.state === 'unreadable' || valueOf(processes)?.includes('corosync') !== true) return false;
@@ -55,12 +46,25 @@ const sbdMissing: CheckupRule = (facts) => {
     (names) =>
       `The cluster uses sbd, but it is not both running and enabled on ${names}. A node without sbd does not reset itself.`,
     ({ runsSbd }) => (runsSbd ? 'sbd is running, but will not start with the next Corosync.' : 'sbd is not running.'),
-    `Run "systemctl enable sbd" on the affected nodes, ${RESTART}.`,
+    withRestart(
+      facts,
+      `Give the affected nodes the sbd settings and the drop-ins of sbd.service that ${example.name} has, run "systemctl enable sbd" there`,
+    ),
   );
 };
 
 /** Device names may differ between nodes. The disks are compared by their UUIDs. */
 const PER_NODE = ['SBD_DEVICE', 'SBD_WATCHDOG_DEV', 'SBD_OPTS'];
+
+/** Copying a timeout from one node to another could break the timers that depend on it, so the advice names the values. */
+function describeAlignment(facts: CheckupFacts, differing: readonly string[]): string {
+  const nodes = listSbdNodes(facts);
+  const { beforeRestart, startDelay, watchdog } = adviseOnTimers(facts);
+  const setsWatchdog = watchdog !== '' && (differing.includes('SBD_WATCHDOG_TIMEOUT') || beforeRestart === watchdog);
+  const steps = setsWatchdog ? watchdog : (differsInStartDelay(nodes) && startDelay) || beforeRestart;
+  const rest = differing.filter((name) => !steps.includes(`${name}=`));
+  return joinSteps(steps, rest.length === 0 ? '' : `Use the same ${listed(rest)} on all nodes, ${RESTART_IN_TURN}.`);
+}
 
 const settingsDiffer: CheckupRule = (facts) => {
   const nodes = listSbdNodes(facts);
@@ -72,7 +76,7 @@ const settingsDiffer: CheckupRule = (facts) => {
     differing.length === 0 ? [] : nodes,
     () => `The nodes have different sbd settings: ${listed(differing)}.`,
     ({ details }) => `${differing.map((name) => `${name}=${details.settings[name] ?? '(not set)'}`).join(', ')}.`,
-    `Use the same settings on all nodes, ${RESTART}.`,
+    () => describeAlignment(facts, differing),
   );
 };
 
@@ -83,7 +87,7 @@ const ignoresPacemaker: CheckupRule = (facts) =>
     (names) =>
       `sbd does not watch Pacemaker on ${names}, so it neither notices a lost quorum nor survives the loss of its disks.`,
     ({ details }) => `SBD_PACEMAKER is ${details.settings['SBD_PACEMAKER']}.`,
-    `Set SBD_PACEMAKER=yes, ${RESTART}.`,
+    withRestart(facts, 'Set SBD_PACEMAKER=yes'),
   );
 
 const MAX_DISKS = 3;
@@ -103,8 +107,7 @@ const faultyDisks: CheckupRule = (facts) => {
     sbd.disks.map(({ msgwaitS, watchdogS }) => `${watchdogS} ${msgwaitS}`),
   );
   const [first] = readable;
-  const longestS = Math.max(0, ...(first?.sbd.disks.map(({ watchdogS }) => watchdogS) ?? []));
-  const newHeader = describeNewHeader(first?.sbd.disks ?? [], longestS);
+  const newHeader = (): string => adviseOnTimers(facts).watchdog;
   const short = first && findShortMsgwait(first.sbd.disks);
   return [
     ...warnOf(
@@ -122,14 +125,14 @@ const faultyDisks: CheckupRule = (facts) => {
           ? 'The sbd disks have different timeouts in their headers.'
           : 'The nodes do not use the same sbd disks, so a fencing message may not reach its node.',
       (node) => `Its disks: ${describeDisks(node)}.`,
-      areShared ? newHeader : `Name the same disks in SBD_DEVICE on all nodes, ${RESTART}.`,
+      areShared ? newHeader : withRestart(facts, 'Name the same disks in SBD_DEVICE on all nodes'),
     ),
     ...warnOf(
       'sbd-disk-count',
       nodes.filter(({ details }) => details.disks.length > MAX_DISKS),
       (names) => `sbd supports at most ${MAX_DISKS} disks, and has more on ${names}.`,
       ({ details }) => `SBD_DEVICE names ${details.disks.length} disks.`,
-      `Remove the surplus disks from SBD_DEVICE, ${RESTART}.`,
+      withRestart(facts, 'Remove the surplus disks from SBD_DEVICE'),
     ),
     ...warnOf(
       'sbd-msgwait',
@@ -148,24 +151,23 @@ const disklessQuorum: CheckupRule = (facts) => {
   const conf = nodes.find((node) => node.conf !== null)?.conf;
   if (typeof conf !== 'string') return [];
   const { nodelist, quorum } = model(parse(conf));
-  const { leastS, witnessS } = fencingTimes({ conf });
+  const { witnessS } = fencingTimes({ conf });
   const lacksTieBreaker = nodelist.length % 2 === 0 && quorum.device === null && !quorum.autoTieBreaker;
-  const { giveUpS, waitS } = fencingTimes({ conf, askedS: leastS });
   return [
     ...warnOf(
       'sbd-tie-breaker',
       lacksTieBreaker ? nodes.slice(0, 1) : [],
       () => 'sbd has no disk, and nothing breaks a tie. If half of the nodes fail, the watchdog resets the others too.',
       () => `corosync.conf lists ${nodelist.length} nodes, and has neither a QDevice nor auto_tie_breaker.`,
-      'Add a QDevice or a node, or stop the cluster and set "auto_tie_breaker: 1" in the quorum section.',
+      `Add a node, or add a QDevice in the app, which names the timeouts to raise first. Or stop the cluster, and set "auto_tie_breaker: 1"${quorum.twoNode ? ' in place of "two_node: 1"' : ''} in the quorum section.`,
     ),
     ...warnOf(
       'sbd-qdevice-timeout',
-      nodes.filter(({ sbd }) => sbd.watchdogS < (witnessS ?? 0)),
+      nodes.filter(({ sbd }) => distrustsQDevice(sbd.watchdogS, witnessS)),
       (names) =>
         `The watchdog timeout on ${names} is shorter than sync_timeout of the QDevice (${witnessS} s), so sbd assumes that quorum is lost.`,
       ({ sbd }) => `The watchdog timeout is ${sbd.watchdogS} s.`,
-      `Set stonith-watchdog-timeout=${waitS} and stonith-timeout=${giveUpS}. Set SBD_WATCHDOG_TIMEOUT=${leastS}, ${RESTART}.`,
+      () => adviseOnTimers(facts).watchdog,
     ),
   ];
 };
@@ -202,10 +204,10 @@ const watchdogDevice: CheckupRule = (facts) => {
 const startTimesOut: CheckupRule = (facts) =>
   warnOf(
     'sbd-start-timeout',
-    listSbdNodes(facts).filter(({ sbd }) => sbd.startDelayS >= (sbd.startTimeoutS ?? Infinity)),
+    listSbdNodes(facts).filter(({ sbd }) => outlastsStartTimeout(sbd.startDelayS, sbd.startTimeoutS)),
     (names) => `The cluster will not start again on ${names}: systemd gives up before SBD_DELAY_START has passed.`,
     ({ sbd }) => `sbd sleeps for ${sbd.startDelayS} s, and sbd.service times out after ${sbd.startTimeoutS} s.`,
-    'Run "systemctl edit sbd", and set TimeoutStartSec to 1.2 times the delay.',
+    () => adviseOnTimers(facts).startTimeout,
   );
 
 export const SBD_RULES = [

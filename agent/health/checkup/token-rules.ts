@@ -1,18 +1,31 @@
 /** Rules for the token timeout, which must be longer than the pauses of the nodes and short enough for the watchdog. */
+import { effectiveTimers, parse } from '../../conf/index.ts';
+import { setToken } from '../../conf/token-edit.ts';
 import { finding } from '../finding.ts';
 import { seconds, type CheckupRule, type Examination } from './facts.ts';
 
 const DAY_MS = 86_400_000;
 /** Corosync itself warns of a pause from this share of the token timeout on (timer_function_scheduler_timeout in exec/main.c). */
 const CLOSE = 0.8;
-/** consensus is 1.2 times the token timeout unless it is set (corosync.conf(5)). */
-const RING_PER_TOKEN = 2.2;
 const MAX_EVIDENCE = 6;
 
 const weakestWatchdog = (examined: readonly Examination[]) =>
   examined
     .flatMap(({ name, timers, watchdog }) => (watchdog === null ? [] : { ...watchdog, name, timers }))
     .sort((a, b) => a.mostRingS - b.mostRingS)[0];
+
+/** Null when the file with this token timeout would stall the cluster for too long. An edit of it would then be refused. */
+function adviseToken(examined: readonly Examination[], token: number): string | null {
+  const { lines, text } = setToken(examined.find(({ conf }) => conf !== null)?.conf ?? '', token);
+  const timers = effectiveTimers(parse(text));
+  if (lines.length === 0 || timers.token + timers.consensus > (weakestWatchdog(examined)?.mostRingS ?? 60) * 1000)
+    return null;
+  const values = lines.map((line) => line.replace(':', ' to')).join(' and ');
+  const dependents = examined.some(({ pacemaker, runsSbd }) => pacemaker !== null || runsSbd)
+    ? ' Use the editor, which names the fencing timers that must grow with it.'
+    : '';
+  return `If such pauses cannot be avoided, raise ${values} in corosync.conf.${dependents}`;
+}
 
 const tooShort: CheckupRule = ({ examined }) => {
   const pauses = examined
@@ -24,12 +37,7 @@ const tooShort: CheckupRule = ({ examined }) => {
   const [longest] = pauses;
   if (longest === undefined) return [];
   const { counts, ms, name, token } = longest;
-  const wanted = Math.ceil((ms * 1.25) / 1000) * 1000;
-  const mostS = weakestWatchdog(examined)?.mostRingS ?? 60;
-  const raise =
-    wanted * RING_PER_TOKEN <= mostS * 1000
-      ? `If such pauses cannot be avoided, raise token to ${wanted} in corosync.conf.`
-      : 'A token timeout long enough to cover such a pause would be impractical.';
+  const raise = adviseToken(examined, Math.ceil((ms * 1.25) / 1000) * 1000);
   const message = `The cluster engine on ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}. A node drops out of the cluster if it pauses for longer than the timeout.`;
   return [
     finding('token-short', counts ? 'warning' : 'info', message, {
@@ -39,8 +47,8 @@ const tooShort: CheckupRule = ({ examined }) => {
         text: `The cluster engine was paused for ${one.ms} ms, until ${new Date(one.atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`,
       })),
       remedy: {
-        text: `Find what stalled the node at that time: a backup, swapping, or a snapshot of a virtual node. ${raise}`,
-        ...(wanted * RING_PER_TOKEN <= mostS * 1000 && { action: { kind: 'edit-conf' } }),
+        text: `Find what stalled the node at that time: a backup, swapping, or a snapshot of a virtual node. ${raise ?? 'A token timeout long enough to cover such a pause would be impractical.'}`,
+        ...(raise !== null && { action: { kind: 'edit-conf' } }),
       },
     }),
   ];

@@ -29,6 +29,8 @@ export interface SbdDetails {
 /** The part of the CIB that decides how a node is fenced. It has no passwords. */
 export interface CibFencing {
   readonly properties: Readonly<Record<string, string>>;
+  /** crm_feature_set, which tells whether Pacemaker knows the new names of these properties. */
+  readonly featureSet?: string | undefined;
   readonly devices: readonly Pick<FenceDeviceSetup, 'agent' | 'id' | 'options'>[];
   readonly hasDlm: boolean;
 }

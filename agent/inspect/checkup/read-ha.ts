@@ -6,7 +6,7 @@ import type { PacemakerFacts, ProxmoxFacts, Watchdog } from '../../health/checku
 import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from '../../conf/watchdogs/proxmox-limits.ts';
 import { runsDaemonOf } from '../../health/baseline/from-observation.ts';
 import type { Inspection } from '../../health/observation/inspection.ts';
-import { readWatchdogWait } from '../../health/observation/fencing.ts';
+import { propertyName, readWatchdogWait } from '../../conf/watchdogs/fencing-properties.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 
 /** Null where Pacemaker does not run, or has not responded. */
@@ -15,10 +15,12 @@ export function summarizeFencing(observation: Observation): PacemakerFacts | nul
   const { fenceDevices = [], options } = valueOf(observation.cib) ?? {};
   if (status === null || options === undefined) return null;
   const runs = (id: string): boolean => status.resources.some((found) => found.id === id && found.nodes.length > 0);
+  const cib = options.fencing ?? { properties: {} };
   return {
     resources: status.resources.filter(({ isFenceDevice }) => !isFenceDevice).length,
     isFencingEnabled: options.isFencingEnabled,
-    usesWatchdog: readWatchdogWait(options.fencing?.properties ?? {}) !== 0,
+    enabledProperty: propertyName(cib, 'enabled'),
+    usesWatchdog: readWatchdogWait(cib) !== 0,
     isActing: status.isQuorate && !status.isPaused,
     devices: fenceDevices.map(({ id, targets }) => ({ id, targets, runs: runs(id) })),
     // Pacemaker fences a guest node by stopping its resource.

@@ -1,7 +1,7 @@
 /** Asks a host for the settings that rarely change, and that only the health check and the fencing timers need. Pure. */
 import type { HostSettings, SbdDetails } from '../../health/observation/settings.ts';
 import { NO_FILE } from '../../health/readers/sections.ts';
-import { secondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
+import { secondsOf, systemdSecondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
 import { SBD_FILES, settingsIn } from '../../pacemaker/fencing/sbd.ts';
 
 const TIME_SERVICES = 'chrony chronyd ntpsec ntp ntpd openntpd systemd-timesyncd';
@@ -62,11 +62,9 @@ function readDisk(text: string): SbdDetails['disks'][number] {
 
 export function readSbdDetails(text: string): SbdDetails {
   const [watchdog] = valuesOf(text, 'watchdog');
-  // systemd prints "1min 30s", or "infinity".
-  const parts = valuesOf(text, 'start-timeout').flatMap((timeout) => timeout.split(' '));
   return {
     settings: Object.fromEntries(settingsIn(text)),
-    startTimeoutS: parts.reduce((sum, part) => sum + (secondsOf(part) ?? 0), 0) || null,
+    startTimeoutS: systemdSecondsOf(valuesOf(text, 'start-timeout')[0] ?? ''),
     watchdog:
       watchdog === 'missing' || watchdog === 'softdog' || watchdog === 'softdog-until-reboot' ? watchdog : 'other',
     disks: text

@@ -1,6 +1,7 @@
 /** Decides whether Pacemaker can fence a node. Pure. */
+import { isFencingEnabled } from '../../conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
-import { fenceDevices, fencingOption, readConfiguration, watchdogWaitOf } from '../configuration.ts';
+import { fenceDevices, readConfiguration, watchdogWaitOf } from '../configuration.ts';
 import { allIn, readXml, valueOf } from '../xml.ts';
 
 export interface FenceTarget {
@@ -24,7 +25,7 @@ const WATCHDOG = 'watchdog';
 
 export function judgeFenceability(cib: string, { fencerOutput, name, sbd }: FenceTarget): Fenceability {
   const configuration = readConfiguration(cib);
-  if (!isTrue(fencingOption(configuration, 'enabled'), true)) return { kind: 'disabled' };
+  if (!isFencingEnabled(configuration)) return { kind: 'disabled' };
   const words = fencerOutput.split('\n').map((line) => line.trim());
   const all = fenceDevices(configuration);
   const isStopped = (id: string): boolean =>

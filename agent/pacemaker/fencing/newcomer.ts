@@ -1,7 +1,8 @@
 /** Decides whether a node may join a cluster that fences with watchdogs. Pure. */
 import type { Sbd } from './sbd.ts';
 import type { Watchdogs } from '../../conf/watchdogs/self-fencing.ts';
-import { fencingTimes } from '../../conf/watchdogs/times.ts';
+import { distrustsQDevice } from '../../conf/watchdogs/timer-limits.ts';
+import { fencingTimes, leastWaitS } from '../../conf/watchdogs/times.ts';
 
 export interface NewcomerSbd {
   readonly name: string;
@@ -42,7 +43,11 @@ export function whyNoNewcomer(
   if (startsPacemaker && waitS > 0 && sbd.timeoutS >= waitS)
     return `${has}, but Pacemaker waits only ${waitS} s for fencing. Set the same value as on the other nodes.`;
   const { leastS, witnessS } = fencingTimes({ conf });
-  return !sbd.hasDisk && (witnessS ?? 0) > sbd.timeoutS
-    ? `${has}, which sbd does not accept with this QDevice. Set it to ${leastS} or more.`
-    : null;
+  if (sbd.hasDisk || !distrustsQDevice(sbd.timeoutS, witnessS)) return null;
+  // Pacemaker would count the node as fenced too early, or exit there, with a timeout that the members do not wait for.
+  const fits = !startsPacemaker || waitS === 0 || waitS >= leastWaitS(leastS);
+  const remedy = fits
+    ? `Set it to ${leastS}.`
+    : 'Set the same value as on the other nodes, once theirs is long enough.';
+  return `${has}, which sbd does not accept with this QDevice. ${remedy}`;
 }

@@ -16,24 +16,36 @@ sbd_setting() {
   cat /etc/default/sbd /etc/sysconfig/sbd 2>/dev/null | sed -n "s/^[[:space:]]*$1[[:space:]]*=//p" | tail -n 1 | tr -d "\"'\r"
 }
 
-# Prints the whole seconds of a time as sbd or systemd writes it: "200", "3m", "2min 30s". "infinity" gives 0.
+# The rollback timer runs without the app, so these three repeat agent/conf/watchdogs/pacemaker-values.ts. A test compares them.
+# Prints the whole seconds of a timeout as systemd prints it: "2min 30s". "infinity" gives 0.
 to_seconds() {
   echo "$1" | awk '{
-    for (text = tolower($0); match(text, /[0-9.]+ *[a-z]*/); text = substr(text, RSTART + RLENGTH)) {
-      part = substr(text, RSTART, RLENGTH)
-      total += part * (part ~ /[mu]s/ ? 0 : part ~ /m/ ? 60 : part ~ /h/ ? 3600 : 1)
-    }
-    print int(total) }'
+    count = split("y 31557600 month 2629800 w 604800 d 86400 h 3600 min 60 s 1 ms 0.001", table)
+    for (at = 1; at < count; at += 2) factor[table[at]] = table[at + 1]
+    for (at = 1; at <= NF; at++) if (match($at, /^[0-9.]+/)) total += substr($at, 1, RLENGTH) * factor[substr($at, RLENGTH + 1)]
+    printf "%d\n", total }'
+}
+
+# Prints the whole seconds of a time as sbd reads it: "200", "3m", "90000ms". Any other text gives 0.
+sbd_seconds() {
+  echo "$1" | awk '{
+    text = tolower($0)
+    if (match(text, /^ *[0-9]+/)) count = substr(text, 1, RLENGTH)
+    sub(/^ *[0-9.]+ */, "", text)
+    ms = text ~ /^ms/ ? 1 : text ~ /^us/ ? 0.001 : text ~ /^m/ ? 60000 : text ~ /^h/ ? 3600000 : text ~ /^(s|$)/ ? 1000 : 0
+    printf "%d\n", count * ms / 1000 }'
 }
 
 # Prints the seconds for which sbd sleeps at each start of Corosync, while Pacemaker waits for it (SBD_DELAY_START in sbd(8)).
 sbd_sleep() (
   value=$(sbd_setting SBD_DELAY_START | tr -d ' ' | tr '[:upper:]' '[:lower:]')
-  case $value in yes | y | true | on | 1) ;; *) to_seconds "$value"; exit ;; esac
-  device=$(sbd_setting SBD_DEVICE | cut -d ';' -f 1 | tr -d ' ')
-  [ -n "$device" ] && limited 10 sbd -d "$device" dump 2>/dev/null | awk '/msgwait/ { print $NF }' | grep . && exit
-  watchdog=$(sbd_setting SBD_WATCHDOG_TIMEOUT)
-  echo $(( 2 * $(to_seconds "${watchdog:-5}") ))
+  case $value in yes | y | true | on | 1) ;; *) sbd_seconds "$value"; exit ;; esac
+  for device in $(sbd_setting SBD_DEVICE | tr ';' ' '); do
+    limited 10 sbd -d "$device" dump 2>/dev/null | awk '/msgwait/ { print $NF }' | grep . && exit
+  done
+  watchdog=$(echo " $(sbd_setting SBD_OPTS)" | sed -n 's/.* -1 *\([0-9][0-9]*\).*/\1/p')
+  [ -n "$watchdog" ] || watchdog=$(sbd_setting SBD_WATCHDOG_TIMEOUT)
+  echo $(( 2 * $(sbd_seconds "${watchdog:-5}") ))
 )
 
 # Prints after how many seconds systemd gives up the start of sbd; 0 for never, and where sbd does not start with Corosync.

@@ -4,10 +4,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { reviewChange, setValue, type ConfFacts } from '../../../agent/conf/index.ts';
-import { computeTimers, listTimerChanges } from '../../../agent/conf/watchdogs/dependent-timers.ts';
+import { listTimerChanges } from '../../../agent/conf/watchdogs/dependent-timers.ts';
 import { buildTimeline, formatSpan } from '../../../agent/conf/watchdogs/failure-timeline.ts';
 import { checkProfile } from '../../../agent/conf/profiles.ts';
 import type { PacemakerFencing, SbdSetup } from '../../../agent/conf/watchdogs/fencing-setup.ts';
+import { computeTimers } from '../../../agent/conf/watchdogs/timer-limits.ts';
 import { confOf, factsOf, lineAt } from './sample-designs.ts';
 
 const THREE = confOf([1, 1, 1]);
@@ -99,7 +100,12 @@ test('the timeline shows when the watchdog of Proxmox VE would reset healthy nod
 test('a platform also checks the fencing values of a running cluster', () => {
   const listRules = (fencing: PacemakerFencing): string[] =>
     checkProfile(THREE, 'azure', { fencing }).flatMap(({ rule }) => (/sbd|fenc|stonith/.test(rule) ? rule : []));
-  assert.deepEqual(listRules(DISKLESS), ['profile-sbd-watchdog', 'profile-sbd-startmode', 'profile-stonith-timeout']);
+  assert.deepEqual(listRules(DISKLESS), ['profile-stonith-timeout']);
+  assert.deepEqual(listRules(withDisk(5, 10, 0)), [
+    'profile-sbd-watchdog',
+    'profile-sbd-startmode',
+    'profile-stonith-timeout',
+  ]);
   const device = { id: 'azure', agent: 'fence_azure_arm', leastDelayS: 0, mostDelayS: 0, options: {} };
   const timeout = { name: 'stonith-timeout', written: '900', seconds: 900 };
   const native = { ...DISKLESS, sbd: null, timeout, devices: [device] };

@@ -1,16 +1,21 @@
 /** Tests that a change by the agent which restarts Corosync allows for SBD_DELAY_START. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { confStages } from '../../../agent/changes/edit-conf/apply.ts';
 import { checkConf } from '../../../agent/changes/edit-conf/conf-check.ts';
 import type { ConfPartPorts } from '../../../agent/changes/edit-conf/conf-ports.ts';
 import { askSbdStart } from '../../../agent/changes/edit-conf/sbd-start.ts';
+import { sbdSetupOf } from '../../../agent/health/observation/fencing.ts';
+import { readSbdDetails } from '../../../agent/inspect/observation/settings.ts';
 import type { TreeAccess } from '../../../agent/node/node.ts';
 import { patienceMs, steer, steered, type Progress } from '../../../agent/rollout/decide.ts';
 import type { Said } from '../../../agent/rollout/follower.ts';
 import type { ApplyMethod } from '../../../agent/rollout/kinds/conf-change.ts';
 import { loadTimeOf, type ConfRollout, type Rollout } from '../../../agent/rollout/record.ts';
 import { untilRolledBack } from '../../../agent/rollout/run-rollout.ts';
+import { observe } from '../adopted/recorded-cluster.ts';
 import { confOf } from '../ha/sbd-cluster.ts';
 
 const NODES = [1, 2, 3];
@@ -102,4 +107,58 @@ test('the delay is a time, the msgwait of the disk, or twice the watchdog timeou
   assert.equal((await read('SBD_DELAY_START=yes\nSBD_DEVICE="/dev/a;/dev/b"'))?.delayS, 40);
   assert.equal((await read('SBD_DELAY_START=1\nSBD_WATCHDOG_TIMEOUT=14'))?.delayS, 28);
   assert.equal(await read('SBD_DELAY_START=60', ''), undefined);
+});
+
+/** The functions of the rollback timer's script, on a host whose sbd settings are `settings`. */
+const runOnNode = (call: string, settings = ''): number =>
+  Number(
+    execFileSync(
+      'sh',
+      [
+        '-c',
+        `. "$0"; cat() { printf '%s\\n' "$SETTINGS"; }; ${call}`,
+        join(import.meta.dirname, '../../../electron/host/node-scripts/stack.sh'),
+      ],
+      {
+        env: { ...process.env, SETTINGS: settings },
+      },
+    ),
+  );
+
+test('the agent, the health check and the script on a node read the same delay and the same start timeout', async () => {
+  const delays = {
+    '90000ms': 90,
+    '1500 msec': 1,
+    '2m': 120,
+    '2min': 120,
+    '1.9m': 60,
+    '1H': 3600,
+    '45s': 45,
+    '3000000us': 3,
+    '-5': 0,
+    '5d': 0,
+    off: 0,
+    YES: 24,
+    '1': 24,
+  };
+  for (const [value, delayS] of Object.entries(delays)) {
+    const settings = `SBD_DELAY_START="${value}"\nSBD_WATCHDOG_TIMEOUT=5\nSBD_OPTS="-1 12"`;
+    const sbd = `sbd-runs\nsbd-file\n${settings}\n`;
+    const read = [
+      (await askSbdStart(async () => sbd))?.delayS,
+      sbdSetupOf(observe({ sbd, 'sbd-details': settings }).observation)?.startDelayS,
+      runOnNode('sbd_sleep', settings),
+    ];
+    assert.deepEqual(read, [delayS, delayS, delayS], value);
+  }
+  for (const [value, timeoutS] of Object.entries({
+    '1min 30s': 90,
+    '2h 500ms': 7200,
+    '1d 1s': 86_401,
+    '1.500000s': 1,
+    infinity: 0,
+  })) {
+    const read = [readSbdDetails(`start-timeout ${value}`).startTimeoutS ?? 0, runOnNode(`to_seconds '${value}'`)];
+    assert.deepEqual(read, [timeoutS, timeoutS], value);
+  }
 });

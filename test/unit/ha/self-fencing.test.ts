@@ -174,6 +174,7 @@ void test('on an adopted cluster sbd is never offered for disarming, and a new n
   for (const waitS of [10, -1]) assert.match(unfit(null, THREE, waitS) ?? '', /would exit on n without sbd/);
   assert.match(unfit({ ...idle, timeoutS: 15 }, THREE, 10) ?? '', /waits only 10 s/);
   assert.match(unfit(idle, WITNESSED, 70) ?? '', /Set it to 35/);
+  assert.match(unfit(idle, WITNESSED, 28) ?? '', /same value as on the other nodes, once theirs is long enough/);
 });
 
 void test('on our own cluster a new node needs sbd only if Pacemaker would start there', () => {

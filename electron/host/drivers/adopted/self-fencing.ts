@@ -13,6 +13,7 @@ import { findManager } from '../../../../agent/health/cluster/proxmox-ha.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
 import { isHaArmed } from '../proxmox/fencing.ts';
 import { unconnectedOf, type Survey } from './survey.ts';
+import { findClusterFencing } from './trial/dependent-timers.ts';
 import { graceS } from './trial/timer-settings.ts';
 import type { TrialHost } from './trial/trial-host.ts';
 
@@ -27,8 +28,14 @@ export const askSbd = async ({ manager, nodes }: Survey): Promise<NodeSbd[]> =>
     : Promise.all(nodes.map(async ({ host, name }) => ({ node: name, sbd: await sbdOf(host) })));
 
 export async function judgeFencing(survey: Survey, step: ConfStep, sbd?: readonly NodeSbd[]): Promise<FencingRisk> {
-  if (survey.manager !== 'proxmox')
-    return judgeSelfFencing(survey.status, step, { keeper: 'administrator', nodes: sbd ?? (await askSbd(survey)) });
+  if (survey.manager !== 'proxmox') {
+    const nodes = sbd ?? (await askSbd(survey));
+    return judgeSelfFencing(survey.status, step, {
+      keeper: 'administrator',
+      nodes,
+      fencing: findClusterFencing(survey),
+    });
+  }
   // The new timeouts stay when HA is armed again.
   const usesHa = isHaArmed(survey.nodes) || (findManager(survey.nodes)?.services.length ?? 0) > 0;
   return usesHa ? checkProxmoxTimeouts(step) : SAFE;

@@ -3,8 +3,9 @@ import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
 import type { PacemakerStatus } from '../../../../agent/health/observation/observation.ts';
 import { readManager } from '../../../../agent/health/readers/proxmox-ha.ts';
+import { isFencingEnabled } from '../../../../agent/conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../../../../agent/conf/watchdogs/pacemaker-values.ts';
-import { configurationIn, fencingOption } from '../../../../agent/pacemaker/configuration.ts';
+import { configurationIn } from '../../../../agent/pacemaker/configuration.ts';
 import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/pacemaker/xml.ts';
 import type { HaEvidence, StoreEntry, StoreEvidence } from '../../../../agent/repair/evidence.ts';
 
@@ -110,7 +111,7 @@ export function readCib(xml: string, status: PacemakerStatus | null): ReadStore 
     },
     ha: {
       resources: ids.map((id) => ({ id, nodes: [...new Set(findNodes(id))] })),
-      hasFencing: isTrue(fencingOption(configuration, 'enabled'), true),
+      hasFencing: isFencingEnabled(configuration),
       isWatchdogArmed: false,
       stopsAll: isTrue(configuration.properties.get('stop-all-resources'), false),
     },

@@ -1,13 +1,10 @@
 /** Plans the timers of Pacemaker and sbd that an edit makes too short, and raises them as a step of its trial (node-scripts/timers.sh). */
 import { listed } from '../../../../../agent/conf/named-node.ts';
-import {
-  describeNewHeader,
-  findShortMsgwait,
-  listTimerChanges,
-} from '../../../../../agent/conf/watchdogs/dependent-timers.ts';
-import type { TimerChange } from '../../../../../agent/conf/watchdogs/dependent-timers.ts';
-import type { PacemakerFencing } from '../../../../../agent/conf/watchdogs/fencing-setup.ts';
-import { fencingSetupOf } from '../../../../../agent/health/observation/fencing.ts';
+import { listTimerChanges, type TimerChange } from '../../../../../agent/conf/watchdogs/dependent-timers.ts';
+import { sbdNodesOf, type PacemakerFencing } from '../../../../../agent/conf/watchdogs/fencing-setup.ts';
+import { adviseTimers } from '../../../../../agent/conf/watchdogs/timer-advice.ts';
+import { computeStartTimeoutS, findShortMsgwait } from '../../../../../agent/conf/watchdogs/timer-limits.ts';
+import { clusterFencingOf, fencingSetupOf } from '../../../../../agent/health/observation/fencing.ts';
 import type { Say } from '../../../../../agent/procedure.ts';
 import type { PlannedTimers } from '../../../api.ts';
 import { onAll, onAnyNode } from '../on-nodes.ts';
@@ -19,6 +16,11 @@ type Asked = Pick<Survey, 'nodes' | 'running' | 'status'>;
 function findFencing({ facts }: SurveyedNode): PacemakerFencing | null {
   const fencing = fencingSetupOf(facts.observation);
   return fencing?.manager === 'pacemaker' ? fencing : null;
+}
+
+export function findClusterFencing({ nodes }: Pick<Survey, 'nodes'>): PacemakerFencing | undefined {
+  const fencing = clusterFencingOf(nodes.map(({ facts, name }) => ({ name, observation: facts.observation })));
+  return fencing?.manager === 'pacemaker' ? fencing : undefined;
 }
 
 /** By node ID. */
@@ -48,12 +50,26 @@ export function mergeTimers(timers: ReadonlyMap<number, NodeTimers>): TimerChang
   return [...new Map(all.map((change) => [describeTimerChange(change), change])).values()];
 }
 
+/** The start timeout is named even if the other nodes keep theirs, because it is unknown on a skipped node. */
+function describeSkipped(changes: readonly TimerChange[]): string[] {
+  const longestS = (wanted: TimerChange['timer']): number =>
+    Math.max(0, ...changes.flatMap(({ timer, toS }) => (timer === wanted ? toS : [])));
+  const delayS = longestS('start-delay');
+  const timeoutS = Math.max(longestS('start-timeout'), computeStartTimeoutS(delayS));
+  return [
+    `TimeoutStartSec of sbd.service to at least ${timeoutS}`,
+    ...(delayS > 0 ? [`SBD_DELAY_START to ${delayS}`] : []),
+  ];
+}
+
 /** Undefined when the edit makes no timer too short. */
 export function planTimers(survey: Asked, after: string): PlannedTimers | undefined {
   const changes = mergeTimers(listNodeTimers(survey, after));
   if (changes.length === 0) return undefined;
-  const disks = survey.nodes.map((node) => findFencing(node)?.sbd?.disks ?? []).find(({ length }) => length > 0) ?? [];
-  const short = findShortMsgwait(disks);
+  const fencing = findClusterFencing(survey);
+  const nodes = fencing === undefined ? [] : sbdNodesOf(fencing);
+  const short = findShortMsgwait(nodes.flatMap(({ sbd }) => sbd.disks));
+  const advice = adviseTimers({ confs: [survey.running, after], fencing, nodes });
   const ofSbd = changes.filter(({ timer }) => timer !== 'fencing-timeout');
   const unread = survey.nodes.filter((node) => findFencing(node) === null);
   const skipped = [...new Set([...absentOf(survey), ...unread].map(({ name }) => name))];
@@ -61,12 +77,12 @@ export function planTimers(survey: Asked, after: string): PlannedTimers | undefi
     ...(short === undefined
       ? []
       : [
-          `msgwait of ${short.device} is less than twice its watchdog timeout, and cannot change while sbd runs. ${describeNewHeader(disks, short.watchdogS)}`,
+          `msgwait of ${short.device} is less than twice its watchdog timeout, and cannot change while sbd runs. Do the following after this change. ${advice.watchdog}`,
         ]),
     ...(ofSbd.length === 0 || skipped.length === 0
       ? []
       : [
-          `On ${listed(skipped)}, set ${listed(ofSbd.map(({ name, toS }) => `${name} to ${toS}`))} manually: the present values could not be read there.`,
+          `On ${listed(skipped)}, set ${listed(describeSkipped(ofSbd))} manually: the present values could not be read there.`,
         ]),
   ];
   return { changes, manual };

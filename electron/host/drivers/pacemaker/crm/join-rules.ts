@@ -156,7 +156,7 @@ export function describeRewrites(seed: CrmFacts, settings: readonly Setting[], a
   const changes = isAtLeast(seed, 4, 5) ? predictFenceDelays(settings, isPair(after)) : [];
   return [
     ...describeDelayChanges(changes),
-    'crmsh raises stonith-timeout if it is too short for the token timeout. If sbd is in use, crmsh recalculates the sbd timeouts.',
+    'crmsh raises the fencing timeout if it is too short for the token timeout. If sbd is in use, crmsh recalculates the sbd timeouts.',
     'crmsh reformats corosync.conf. Its comments are kept.',
   ];
 }

@@ -1,5 +1,6 @@
 /** The settings in the CIB that crmsh changes with the number of nodes. Pure. */
 import { isDevice, readConfiguration } from '../../../../../agent/pacemaker/configuration.ts';
+import { ALL_FENCING_NAMES } from '../../../../../agent/conf/watchdogs/fencing-properties.ts';
 import { secondsOf } from '../../../../../agent/conf/watchdogs/pacemaker-values.ts';
 import { allIn, readXml, valueOf } from '../../../../../agent/pacemaker/xml.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
@@ -17,11 +18,7 @@ interface SettingChange extends Setting {
 }
 
 /** With Pacemaker 3.0.2 and later, crmsh 5.1 writes the fencing-* names, and deletes the stonith-* ones that they replace. */
-const PROPERTIES = [
-  'no-quorum-policy',
-  'priority-fencing-delay',
-  ...['timeout', 'watchdog-timeout', 'enabled'].flatMap((name) => [`stonith-${name}`, `fencing-${name}`]),
-];
+const PROPERTIES = ['no-quorum-policy', 'priority-fencing-delay', ...ALL_FENCING_NAMES];
 const PAIR_DELAY_S = 30;
 
 /** `cib`: the output of `cibadmin --query`. */

@@ -48,7 +48,7 @@ export function checkFencing(name: string, verdict: Fenceability, tool: Pacemake
   const check = { id: 'fencing', title: 'The node can be fenced' };
   if (verdict.kind === 'fenceable')
     return { ...check, state: 'pass', detail: `${listed(verdict.devices)} can fence ${name}.` };
-  const disabled = `Fencing is disabled (stonith-enabled=false). Like the other nodes, ${name} will run resources and cannot be fenced.`;
+  const disabled = `Fencing is disabled in Pacemaker. Like the other nodes, ${name} will run resources and cannot be fenced.`;
   return { ...check, state: 'warn', detail: describeStandby(name, verdict, tool) ?? disabled };
 }
 
