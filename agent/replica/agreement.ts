@@ -3,7 +3,7 @@
  * all members decide the same at the same position:
  *   1. Every member multicasts a hello. The hellos together give the view a tag that never repeats. (A ring id does not
  *      identify a view: processes join and leave the group within one ring.)
- *   2. With quorum, every member multicasts a summary of its state. The most advanced member leads, and the next epoch
+ *   2. With quorum, every member multicasts a summary of its state. choose-leader.ts picks the leader, and the next epoch
  *      is higher than any epoch that a member ever promised.
  *   3. Every member stores its promise to use that epoch, and then multicasts the promise. When all promises are
  *      delivered, the epoch begins and operations are applied. Any two quorate views share a member, and its stored
@@ -21,15 +21,18 @@
 import type { NodeId, RingId } from '../totem/ids.ts';
 import { ByteWriter, sameBytes } from '../totem/bytes.ts';
 import type { Hash } from '../tree/codec.ts';
+import { chooseLeader } from './choose-leader.ts';
 import {
   GENERATION,
   PartAssembler,
   toHex,
   type HelloMessage,
   type PromiseMessage,
+  type ProvenanceMessage,
   type RoundId,
   type StateMessage,
 } from './messages.ts';
+import type { Provenance } from './provenance.ts';
 import type { Quorum } from './types.ts';
 
 /** How the next epoch begins. */
@@ -41,6 +44,13 @@ export interface EpochPlan {
   /** Members with another state than the leader. */
   readonly behind: ReadonlySet<NodeId>;
   readonly mayHaveLostWrites: ReadonlySet<NodeId>;
+  /** That of the leader's state; null if only members of older releases have this state. */
+  readonly provenance: Provenance | null;
+  /** The highest choice of any member. */
+  readonly choice: number;
+  readonly hasOlderMembers: boolean;
+  /** A member reports that the administrator has lowered the expected votes. */
+  readonly byHand: boolean;
 }
 
 const TAG_BYTES = 16;
@@ -51,33 +61,31 @@ const isSameState = (left: StateMessage, right: StateMessage): boolean =>
   left.branch === right.branch &&
   sameBytes(left.digest, right.digest);
 
-/**
- * Positive if `left` is more advanced. Within an epoch the confirmed index decides first: a longer history may end in
- * operations that no other member has (replica.ts).
- */
-const compareProgress = (left: StateMessage, right: StateMessage): number =>
-  left.version.epoch - right.version.epoch ||
-  left.confirmed - right.confirmed ||
-  left.version.index - right.version.index;
-
-/** Chooses the leader and the epoch from the summaries of all members. */
-export function planEpoch(ring: RingId, states: ReadonlyMap<NodeId, StateMessage>): EpochPlan | null {
-  let best: { readonly leader: NodeId; readonly state: StateMessage } | null = null;
-  let highest = ring.sequence - 1;
-  for (const [leader, state] of [...states].sort(([left], [right]) => left - right)) {
-    if (best === null || compareProgress(state, best.state) > 0) best = { leader, state };
-    highest = Math.max(highest, state.promised, state.version.epoch);
-  }
-  if (best === null) return null;
-  const { leader, state } = best;
+/** Chooses the leader and the epoch from the summaries of all members. `provenances` lacks the members of older releases. */
+export function planEpoch(
+  ring: RingId,
+  states: ReadonlyMap<NodeId, StateMessage>,
+  provenances: ReadonlyMap<NodeId, ProvenanceMessage>,
+): EpochPlan | null {
+  const copies = [...states]
+    .sort(([left], [right]) => left - right)
+    .map(([node, state]) => ({ ...state, node, provenance: provenances.get(node)?.provenance ?? null }));
+  const state = chooseLeader(copies)?.leader;
+  if (state === undefined) return null;
   const membersWhere = (isTrue: (other: StateMessage) => boolean): ReadonlySet<NodeId> =>
-    new Set([...states].filter(([, other]) => isTrue(other)).map(([node]) => node));
+    new Set(copies.filter(isTrue).map(({ node }) => node));
+  const inherited = [state, ...copies].find((copy) => copy.provenance !== null && isSameState(copy, state));
+  const reported = copies.flatMap(({ provenance }) => provenance ?? []);
   return {
-    leader,
-    epoch: highest + 1,
+    leader: state.node,
+    epoch: Math.max(ring.sequence - 1, ...copies.flatMap(({ promised, version }) => [promised, version.epoch])) + 1,
     state,
     behind: membersWhere((other) => !isSameState(other, state)),
     mayHaveLostWrites: membersWhere((other) => other.mayHaveLostWrites),
+    provenance: inherited?.provenance ?? null,
+    choice: Math.max(0, ...reported.map(({ choice }) => choice)),
+    hasOlderMembers: reported.length < copies.length,
+    byHand: [...provenances.values()].some(({ byHand }) => byHand),
   };
 }
 
@@ -100,6 +108,7 @@ export class Agreement {
   private readonly hellos = new Map<NodeId, HelloMessage>();
   private incompatible: readonly NodeId[] = [];
   private readonly states = new Map<NodeId, StateMessage>();
+  private readonly provenances = new Map<NodeId, ProvenanceMessage>();
   private readonly promises = new Set<NodeId>();
   private readonly incoming = new Map<NodeId, PartAssembler>();
 
@@ -148,12 +157,16 @@ export class Agreement {
       .sort((left, right) => left - right);
   }
 
+  provenance(sender: NodeId, message: ProvenanceMessage): void {
+    if (this.members.includes(sender) && !this.states.has(sender)) this.provenances.set(sender, message);
+  }
+
   /** The plan if this was the last missing summary, otherwise null. */
   state(sender: NodeId, message: StateMessage): EpochPlan | null {
     if (this.plan !== null || !this.members.includes(sender) || this.states.has(sender)) return null;
     this.states.set(sender, message);
     if (this.states.size < this.members.length) return null;
-    this.plan = planEpoch(this.ring, this.states);
+    this.plan = planEpoch(this.ring, this.states, this.provenances);
     return this.plan;
   }
 
@@ -189,6 +202,7 @@ export class Agreement {
     this.epochBegun = false;
     this.announced = false;
     this.states.clear();
+    this.provenances.clear();
     this.promises.clear();
     this.incoming.clear();
   }

@@ -18,6 +18,7 @@ import {
 } from '../totem/bytes.ts';
 import { versionCodec } from '../tree/codec.ts';
 import type { Version } from '../tree/types.ts';
+import { provenanceCodec, type Provenance } from './provenance.ts';
 
 /** Most bytes of an operation in one message; the engine's limit is 1 MiB. */
 export const PART_BYTES = 512 * 1024;
@@ -62,6 +63,13 @@ export interface StateMessage extends RoundId {
   /** The sender may have lost writes that it acknowledged (ReplicaImage). */
   readonly mayHaveLostWrites: boolean;
 }
+/** Comes just before the sender's `state`. Older agents ignore it and do not send it, so it needs no generation. */
+export interface ProvenanceMessage extends RoundId {
+  readonly kind: 'provenance';
+  readonly provenance: Provenance;
+  /** The sender's engine reports that the administrator has lowered the expected votes. */
+  readonly byHand: boolean;
+}
 /** The sender has stored its promise to continue in `epoch`. */
 export interface PromiseMessage extends RoundId {
   readonly kind: 'promise';
@@ -100,7 +108,7 @@ interface AnsweredMessage extends RoundId {
   readonly kind: 'answered';
   readonly floor: number;
 }
-/** The sender has lost quorum: the round ends. */
+/** The sender has lost quorum, or its summary has changed: the round ends. */
 interface UnreadyMessage extends RoundId {
   readonly kind: 'unready';
 }
@@ -119,6 +127,7 @@ export interface DigestMessage extends RoundId {
 export type ReplicaMessage =
   | HelloMessage
   | StateMessage
+  | ProvenanceMessage
   | PromiseMessage
   | DifferenceMessage
   | InventoryMessage
@@ -207,6 +216,7 @@ const anyMessage = oneOf<ReplicaMessage>({
   digest: record({ ...roundId, version, digest }),
   inventory: record(piece),
   answered: record({ ...roundId, floor: count }),
+  provenance: record({ ...roundId, provenance: provenanceCodec, byHand: flag }),
 });
 
 /** Messages are encoded here and then copied: that is faster than a new writer for each. */

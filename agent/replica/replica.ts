@@ -5,7 +5,7 @@
  * Operations are multicast. Once the members of a view have agreed on a state (agreement.ts), every member applies them
  * at their position in the total order, and acknowledges those that it has on disk. The submitting node answers its
  * caller when a majority has acknowledged. Every quorate view contains a member of that majority, and the most advanced
- * state wins, so that no answered write is lost.
+ * state wins, so that no answered write is lost. Only a forced quorum or the administrator's choice overrides that (choose-leader.ts).
  *
  * Messages carry the tag and the round of their view and are ignored elsewhere. When a view ends before the outcome of an
  * operation is known, the submitting node looks it up in the next agreed state, and sends it again if it is missing.
@@ -23,8 +23,10 @@ import { decodeOperation, encodeOperation } from '../tree/codec.ts';
 import type { Tree } from '../tree/tree.ts';
 import { canBeReused, LIMITS, type AnyOperation, type Errno, type Version } from '../tree/types.ts';
 import { PendingStores, type WhenStored } from './acknowledgements.ts';
+import type { CopySummary } from './choose-leader.ts';
 import { decodeMessage, type ReplicaMessage } from './messages.ts';
-import { NodeState, type StateHeader } from './replicated-state.ts';
+import { NodeState } from './node-state.ts';
+import type { StateHeader } from './replicated-state.ts';
 import { Submissions } from './submissions.ts';
 import type {
   Quorum,
@@ -65,8 +67,11 @@ export class Replica {
 
   /** Fails with the reason if the stored image is damaged. */
   static open(config: ReplicaConfig): Result<Replica, string> {
-    const nodeState = NodeState.load(config.image);
-    return nodeState.ok ? ok(new Replica(config, nodeState.value)) : nodeState;
+    const nodeState = NodeState.load(config.image, config);
+    // Sessions must ascend (provenance.ts), also after the clock was set back.
+    const last = config.image.sessions.find(({ node }) => node === config.self)?.session ?? -1;
+    const session = Math.max(config.session, last + 1);
+    return nodeState.ok ? ok(new Replica({ ...config, session }, nodeState.value)) : nodeState;
   }
 
   /** Read-only. The effect `replaced` means that this is another object. */
@@ -91,6 +96,12 @@ export class Replica {
   /** Equal on all members that are in sync. */
   digest(): Uint8Array {
     return this.nodeState.replicated.digest(this.config.hash);
+  }
+
+  /** What this node would report in the next view. */
+  summary(): CopySummary {
+    const { confirmed, mayHaveLostWrites, provenance, version } = this.nodeState.summary();
+    return { version, confirmed, mayHaveLostWrites, provenance };
   }
 
   /** The members whose disks a write of this node waits for; null while this node is not in sync. */
@@ -129,6 +140,9 @@ export class Replica {
         return this.onSubmit(input.id, input.operation, input.mtimeS);
       case 'withdraw':
         return this.submissions.withdraw(input.id);
+      case 'prefer':
+        this.store(this.nodeState.prefer(input.choice), { kind: 'answer', id: input.id });
+        return this.view?.announceAgain();
       case 'compare':
         return this.view?.compare();
       case 'stored':

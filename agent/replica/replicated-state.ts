@@ -1,18 +1,14 @@
-/**
- * The state that all members share (ReplicatedState), and what one node has of it (NodeState): its copy, its promises,
- * and how much of its history another member is known to have.
- */
+/** The state that all members share: the tree, its version and the operations that it contains. */
 import { ok, type Result } from '../result.ts';
 import { nodeId, type NodeId } from '../totem/ids.ts';
 import { applyOperation } from '../tree/apply.ts';
+import { isBookkeeping } from '../tree/bookkeeping.ts';
 import { ByteWriter, count, list, Malformed, record, u32, type Codec } from '../totem/bytes.ts';
 import { digestTree, versionCodec, type Hash } from '../tree/codec.ts';
 import { treeOf, type Tree } from '../tree/tree.ts';
 import type { AnyOperation, Errno, Version } from '../tree/types.ts';
-import type { RoundId, StateMessage } from './messages.ts';
-import type { ClosedEpoch, ReplicaImage, SessionRow, StoreRecord } from './types.ts';
-
-type RecordOf<Kind extends StoreRecord['kind']> = Extract<StoreRecord, { kind: Kind }>;
+import type { FilesMark, LastOperation } from './provenance.ts';
+import type { ClosedEpoch, RecordOf, ReplicaImage, SessionRow } from './types.ts';
 
 // --- applied operations ---
 
@@ -78,11 +74,16 @@ export class ReplicatedState {
   private currentVersion: Version;
   private currentBranch: string;
   private lineage: readonly ClosedEpoch[];
+  /** The last operation that changed more than bookkeeping, or else the version with which this object was created. */
+  private editVersion: Version;
+  /** The operations up to `editVersion`; null while no other has followed. */
+  private editOperations: readonly LastOperation[] | null = null;
 
   constructor(tree: Tree, { version, branch, lineage, sessions }: Omit<StateHeader, 'nextInode'>) {
     this.tree = tree;
     this.sessions = new Sessions(sessions);
     this.currentVersion = version;
+    this.editVersion = version;
     this.currentBranch = branch;
     this.lineage = lineage;
   }
@@ -119,17 +120,40 @@ export class ReplicatedState {
     const outcome = applyOperation(this.tree, operation, stamp);
     if (!outcome.ok) return outcome;
     this.currentVersion = version;
+    if (outcome.value.paths.every(isBookkeeping)) this.editOperations ??= this.lastOperations();
+    else {
+      this.editVersion = version;
+      this.editOperations = null;
+    }
     const row = this.sessions.note(node, session, floor, counter);
     return ok({ kind: 'operation', version, change: outcome.value, nextInode: this.tree.nextInode, session: row });
   }
 
+  lastOperations(): LastOperation[] {
+    return this.sessions
+      .all()
+      .map(({ done, floor, node, session }) => ({ node, session, counter: done.at(-1) ?? floor }));
+  }
+
+  /** A position since which only bookkeeping has changed. */
+  lastEdit(): Omit<FilesMark, 'digest'> {
+    return { version: this.editVersion, operations: this.editOperations ?? this.lastOperations() };
+  }
+
+  /** The first position from `from` on in each epoch of this history. */
+  positionsSince(from: Version): { readonly version: Version; readonly branch: string }[] {
+    return [...this.lineage, { epoch: this.version.epoch, branch: this.branch }]
+      .filter(({ epoch }) => epoch >= from.epoch)
+      .map(({ branch, epoch }) => ({ version: epoch === from.epoch ? from : { epoch, index: 0 }, branch }));
+  }
+
   /** Closes the present epoch and begins the next one. */
-  beginEpoch(epoch: number, branch: string): RecordOf<'epoch'> {
+  beginEpoch(epoch: number, branch: string): Pick<StateHeader, 'version' | 'branch' | 'lineage'> {
     const closed: ClosedEpoch = { epoch: this.version.epoch, branch: this.branch, end: this.version.index };
     this.lineage = [...this.lineage, closed].slice(-MAX_LINEAGE_LENGTH);
     this.currentVersion = { epoch, index: 0 };
     this.currentBranch = branch;
-    return { kind: 'epoch', version: this.version, branch, lineage: this.lineage };
+    return { version: this.version, branch, lineage: this.lineage };
   }
 
   /** Does this state contain every operation of a state with this version? Says no for histories of local mode. */
@@ -155,103 +179,6 @@ export class ReplicatedState {
     out.raw(digestTree(this.tree, hash));
     sessionRows.write(out, this.sessions.all());
     return hash(out.done());
-  }
-}
-
-// --- the state of one node ---
-
-export class NodeState {
-  private current: ReplicatedState;
-  private promised: number;
-  /** Up to this index of its epoch, another member had the same history (replica.ts). */
-  private confirmed: number;
-  private localFrom: number | null;
-  private mayHaveLostWrites: boolean;
-
-  private constructor(replicated: ReplicatedState, image: ReplicaImage) {
-    this.current = replicated;
-    this.promised = Math.max(image.promised, replicated.version.epoch);
-    // This node may have acknowledged everything that it had on disk, except what it wrote in local mode.
-    this.confirmed = image.localFrom ?? replicated.version.index;
-    this.localFrom = image.localFrom;
-    this.mayHaveLostWrites = image.mayHaveLostWrites === true;
-  }
-
-  /** Fails with the reason if the image is damaged. */
-  static load(image: ReplicaImage): Result<NodeState, string> {
-    const replicated = ReplicatedState.load(image);
-    return replicated.ok ? ok(new NodeState(replicated.value, image)) : replicated;
-  }
-
-  get replicated(): ReplicatedState {
-    return this.current;
-  }
-
-  /** The members of a view choose the most advanced state by these summaries. */
-  summary(hash: Hash): Omit<StateMessage, 'kind' | keyof RoundId> {
-    const { current, confirmed, promised, mayHaveLostWrites } = this;
-    const { version, branch } = current;
-    return { version, branch, confirmed, promised, digest: current.digest(hash), mayHaveLostWrites };
-  }
-
-  promise(epoch: number): RecordOf<'promise'> {
-    this.promised = epoch;
-    return { kind: 'promise', promised: epoch };
-  }
-
-  /**
-   * This node has everything up to `index` on disk, and the history is certain: another member of the view acknowledged the
-   * same one, or this node has told a member that waits for it.
-   */
-  confirm(index: number): void {
-    this.confirmed = Math.max(this.confirmed, index);
-  }
-
-  /** Begins an epoch with the state that this node has. */
-  beginEpoch(epoch: number, branch: string): RecordOf<'epoch'> {
-    const record = this.current.beginEpoch(epoch, branch);
-    this.epochBegun();
-    return record;
-  }
-
-  /**
-   * Replaces this node's state by the leader's, `state`. `catchUp` applies to it what was delivered since. `lost` is the
-   * old state if it may have writes that the new one lacks.
-   */
-  adopt(
-    state: ReplicatedState,
-    catchUp: (state: ReplicatedState) => void,
-  ): { record: RecordOf<'adopt'>; lost: ReplicaImage | null; hasAcknowledged: boolean } {
-    const before = this.current;
-    const isIncluded = state.includes(before) && this.confirmed >= before.version.index;
-    const lost = isIncluded ? null : before.image(this.promised, this.localFrom);
-    const confirmed = { ...before.version, index: Math.min(this.confirmed, before.version.index) };
-    const hasAcknowledged = this.localFrom !== null || !state.includes({ version: confirmed, branch: before.branch });
-    catchUp(state);
-    const { nodes, ...rest } = state.image(this.promised, null);
-    // Entries are immutable: the same object has not changed.
-    const put = nodes.filter((node) => before.tree.get(node.inode) !== node);
-    const removed = [...before.tree.all()]
-      .map(({ inode }) => inode)
-      .filter((inode) => state.tree.get(inode) === undefined);
-    this.current = state;
-    this.epochBegun();
-    return { record: { kind: 'adopt', put, removed, rest }, lost, hasAcknowledged };
-  }
-
-  private epochBegun(): void {
-    [this.confirmed, this.localFrom, this.mayHaveLostWrites] = [0, null, false];
-  }
-
-  /** Applies an operation in local mode. Returns what to store, in order. */
-  applyLocally(operation: DeliveredOperation): Result<readonly [...RecordOf<'local'>[], RecordOf<'operation'>], Errno> {
-    const { index } = this.current.version;
-    const done = this.current.apply(operation);
-    if (!done.ok) return done;
-    if (this.localFrom !== null) return ok([done.value]);
-    // Local writes must not make this node the leader of a cluster that continued without it.
-    this.localFrom = index;
-    return ok([{ kind: 'local', from: index }, done.value]);
   }
 }
 

@@ -4,6 +4,7 @@ import type { Predecessor } from '../quorum/succession.ts';
 import type { NodeId, RingId } from '../totem/ids.ts';
 import type { Hash } from '../tree/codec.ts';
 import type { AnyOperation, Change, Errno, TreeNode, Version } from '../tree/types.ts';
+import type { StoredProvenance, VoteTable } from './provenance.ts';
 
 /** Votes, as the engine's status reports them. */
 export interface Quorum {
@@ -16,7 +17,7 @@ export interface Quorum {
   readonly votes: ReadonlyMap<NodeId, number>;
   /** Earlier views that may have written last. Until enough of their members are here, the latest writes may be missing. */
   readonly predecessors?: readonly Predecessor[];
-  /** The administrator lets this part go on alone: its writes prevail when the others return. */
+  /** The administrator has lowered the expected votes. choose-leader.ts decides whose files stay when the others return. */
   readonly byHand?: boolean;
   /** Why this part may not change the tree though the engine counts it as quorate. */
   readonly refused?: string | null;
@@ -60,6 +61,8 @@ export interface ReplicaImage {
    * an epoch begins or another state is adopted.
    */
   readonly mayHaveLostWrites?: true;
+  /** Missing in a new database, and in one of an older release. */
+  readonly provenance?: StoredProvenance;
 }
 
 /** A database that was never written to. */
@@ -91,6 +94,8 @@ export interface ReplicaConfig {
   /** Without it, states are transferred uncompressed. */
   readonly compression?: Compression;
   readonly image: ReplicaImage;
+  /** Reads the votes from the tree's corosync.conf; null if it lists no nodes. Without it, the engine's votes count. */
+  readonly readVotes?: (conf: Uint8Array) => VoteTable | null;
   /** How long an operation with an unknown outcome waits for a quorate view that knows it. Default 3000 ms. */
   readonly outcomeTimeoutMs?: number;
   /** How long an operation waits until the members of a quorate view agree on a state. Default 30000 ms. */
@@ -124,6 +129,8 @@ export type ReplicaInput =
   | { readonly kind: 'submit'; readonly id: number; readonly operation: AnyOperation; readonly mtimeS: number }
   /** The caller was told that the outcome is unknown: the operation is not sent again in another view. */
   | { readonly kind: 'withdraw'; readonly id: number }
+  /** The administrator lets this state win the next merge against all states with a lower `choice`. Answered when that is stored. */
+  | { readonly kind: 'prefer'; readonly id: number; readonly choice: number }
   /** Checks that all replicas are identical; only the member with the lowest id starts a check. */
   | { readonly kind: 'compare' }
   /** Every `store` effect up to this ticket is on stable storage. */
@@ -152,7 +159,10 @@ export type StoreRecord =
       readonly version: Version;
       readonly branch: string;
       readonly lineage: readonly ClosedEpoch[];
+      /** Without it, the stored one stays and no longer applies. */
+      readonly provenance?: StoredProvenance;
     }
+  | { readonly kind: 'provenance'; readonly provenance: StoredProvenance }
   /** Replaces the stored state by another one: the entries that differ, and everything else. */
   | {
       readonly kind: 'adopt';
@@ -161,6 +171,8 @@ export type StoreRecord =
       readonly removed: readonly number[];
       readonly rest: Omit<ReplicaImage, 'nodes'>;
     };
+
+export type RecordOf<Kind extends StoreRecord['kind']> = Extract<StoreRecord, { kind: Kind }>;
 
 export type ReplicaWritability =
   | { readonly kind: 'writable' }
@@ -199,7 +211,7 @@ export type ReplicaEffect =
    * the operation itself, on a state that a majority has stored.
    */
   | { readonly kind: 'answer'; readonly id: number; readonly result: Result<null, Errno> }
-  /** The stored state has writes that no other member has, and is about to be replaced: keep a copy for the administrator. */
+  /** The stored state has changes of files that the leader's lacks, and is about to be replaced: keep a copy for the administrator. */
   | {
       readonly kind: 'setAside';
       readonly image: ReplicaImage;

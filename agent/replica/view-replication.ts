@@ -32,7 +32,8 @@ import {
   type Piece,
   type ReplicaMessage,
 } from './messages.ts';
-import type { NodeState, ReplicatedState } from './replicated-state.ts';
+import type { NextEpoch, NodeState } from './node-state.ts';
+import type { ReplicatedState } from './replicated-state.ts';
 import { StateReceiver, StateSender } from './state-transfer.ts';
 import type { Submissions } from './submissions.ts';
 import type { Quorum, ReplicaConfig, ReplicaEffect, ReplicaInput, StoreRecord } from './types.ts';
@@ -146,12 +147,17 @@ export class ViewReplication {
     this.quorum = quorum;
     this.hasVotes = this.countVotes();
     this.prompt.clear();
-    const { tag, round, announced } = this.view;
     if (this.quorate) {
       this.announce();
       this.promise();
       this.answerStored();
-    } else if (before && tag !== null && announced) this.multicast({ kind: 'unready', tag, round });
+    } else if (before) this.announceAgain();
+  }
+
+  /** This node's summary has changed: a new round tells the members. */
+  announceAgain(): void {
+    const { tag, round, announced } = this.view;
+    if (tag !== null && announced) this.multicast({ kind: 'unready', tag, round });
   }
 
   deliver(sender: NodeId, message: ReplicaMessage): void {
@@ -166,6 +172,8 @@ export class ViewReplication {
       return;
     }
     switch (message.kind) {
+      case 'provenance':
+        return view.provenance(sender, message);
       case 'state': {
         const plan = view.state(sender, message);
         return plan === null ? undefined : this.carryOut(plan);
@@ -227,8 +235,10 @@ export class ViewReplication {
     const { view } = this;
     if (view.tag === null || view.announced || !this.quorate) return;
     view.announced = true;
-    const summary = this.port.nodeState.summary(this.port.config.hash);
-    const promised = this.quorum.byHand ? epochAhead(view.ring, summary.promised) : summary.promised;
+    const { provenance, ...summary } = this.port.nodeState.summary();
+    const byHand = this.quorum.byHand === true;
+    this.multicast({ kind: 'provenance', tag: view.tag, round: view.round, provenance, byHand });
+    const promised = byHand ? epochAhead(view.ring, summary.promised) : summary.promised;
     this.multicast({ kind: 'state', tag: view.tag, round: view.round, ...summary, promised });
   }
 
@@ -272,18 +282,19 @@ export class ViewReplication {
   private beginEpoch(): void {
     this.marks = new HistoryMarks();
     if (this.stateReceiver !== null) return this.adopt(this.stateReceiver);
-    const { epoch, branch } = epochOf(this.view);
-    this.epochBegun(this.port.nodeState.beginEpoch(epoch, branch));
+    this.epochBegun(this.port.nodeState.beginEpoch(nextEpoch(this.view, this.quorum)));
   }
 
   /** Replaces this node's state when the epoch has begun and the leader's state is complete, whichever comes last. */
   private adopt({ state, buffered }: StateReceiver): void {
     if (state === null) return;
-    const { epoch, branch } = epochOf(this.view);
-    const { record, lost, hasAcknowledged } = this.port.nodeState.adopt(state, (replicated) => {
-      replicated.beginEpoch(epoch, branch);
-      for (const { sender, message } of buffered) this.apply(replicated, sender, message);
-    });
+    const { record, lost, hasAcknowledged } = this.port.nodeState.adopt(
+      state,
+      nextEpoch(this.view, this.quorum),
+      (replicated) => {
+        for (const { sender, message } of buffered) this.apply(replicated, sender, message);
+      },
+    );
     if (lost !== null) this.port.effect({ kind: 'setAside', image: lost, hasAcknowledged });
     this.stateReceiver = null;
     this.epochBegun(record);
@@ -531,7 +542,11 @@ export class ViewReplication {
     this.acks.note(this.port.config.self, own);
     nodeState.confirm(own);
     const index = this.acks.majorityIndex(this.view.members, this.quorum);
-    if (index >= 0 && this.ownAcks.storedIndex >= 0) this.keptEpoch = true;
+    if (!this.keptEpoch && index >= 0 && this.ownAcks.storedIndex >= 0) {
+      this.keptEpoch = true;
+      const record = nodeState.dropForks();
+      if (record !== null) this.port.store(record, { kind: 'nothing' });
+    }
     submissions.majorityStored({ epoch: nodeState.replicated.version.epoch, index });
   }
 }
@@ -541,15 +556,25 @@ const LATER_RINGS = 2 ** 44;
 const LATER_VIEWS = 2 ** 24;
 
 /**
- * An epoch that is higher than all that other parts can reach meanwhile. The administrator has let this part go on alone, so
- * its writes prevail when the others return, and theirs are set aside.
+ * An epoch that is higher than all that other parts can reach meanwhile. A view with a member of an older release ranks states by their
+ * epochs alone, and the work of a forced quorum must survive there too.
  */
 const epochAhead = ({ sequence }: RingId, promised: number): number =>
   Math.max(promised, sequence + LATER_RINGS) + LATER_VIEWS;
 
 /** The epoch that the view's plan begins. */
-function epochOf({ plan, tag }: Agreement): { readonly epoch: number; readonly branch: string } {
+function nextEpoch({ members, plan, tag }: Agreement, { votes }: Quorum): NextEpoch {
   if (plan === null || tag === null)
     throw new Error('internal error: a replication epoch was started without a synchronization plan');
-  return { epoch: plan.epoch, branch: tag.slice(0, BRANCH_DIGITS) };
+  const { byHand, choice, epoch, hasOlderMembers, provenance, state } = plan;
+  const intactMembers = members.filter((member) => !plan.mayHaveLostWrites.has(member));
+  const quorum = { byHand, votes, members, intactMembers };
+  return {
+    epoch,
+    branch: tag.slice(0, BRANCH_DIGITS),
+    leader: { ...state, provenance },
+    quorum,
+    choice,
+    hasOlderMembers,
+  };
 }

@@ -77,9 +77,13 @@ export class SimulatedDisk {
       case 'local':
         this.rest = { ...this.rest, localFrom: record.from };
         return;
+      case 'provenance':
+        this.rest = { ...this.rest, provenance: record.provenance };
+        return;
       case 'epoch': {
-        const { branch, lineage, version } = record;
-        this.rest = { ...this.rest, branch, lineage, version, localFrom: null };
+        const { branch, lineage, provenance, version } = record;
+        const { mayHaveLostWrites: _, ...rest } = this.rest;
+        this.rest = { ...rest, branch, lineage, version, localFrom: null, ...(provenance && { provenance }) };
         return;
       }
       case 'adopt': {

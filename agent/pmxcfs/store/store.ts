@@ -31,6 +31,7 @@ import { APPLICATION_ID } from '../../os/database-mark.ts';
 import { ownerOf } from '../../os/check-owner.ts';
 import { nodeId } from '../../totem/ids.ts';
 import { decodeName, encodeName } from '../../tree/names.ts';
+import type { StoredProvenance } from '../../replica/provenance.ts';
 import {
   FRESH_IMAGE,
   type ClosedEpoch,
@@ -83,6 +84,7 @@ const SCHEMA = `
     floor INTEGER NOT NULL,
     done TEXT NOT NULL
   ) STRICT;
+  CREATE TABLE IF NOT EXISTS provenance (only INTEGER PRIMARY KEY CHECK (only = 1), json TEXT NOT NULL) STRICT;
 `;
 /**
  * With a row: writes that this node acknowledged may be missing (ReplicaImage). A separate table, so that it can be
@@ -220,6 +222,7 @@ export class Store {
     const file = join(this.#directory, DATABASE);
     const entries = this.#database.prepare('SELECT * FROM entry').all() as unknown as EntryRow[];
     const sessions = this.#database.prepare('SELECT * FROM session ORDER BY node').all() as unknown as SessionText[];
+    const provenance = this.#database.prepare('SELECT json FROM provenance').get() as { json: string } | undefined;
     try {
       return {
         nodes: entries.map(nodeOf),
@@ -236,6 +239,7 @@ export class Store {
           done: JSON.parse(row.done) as number[],
         })),
         ...lost,
+        ...(provenance && { provenance: JSON.parse(provenance.json) as StoredProvenance }),
       };
     } catch (error) {
       throw new StoreDamaged(damaged(file, messageOf(error)));
@@ -295,7 +299,10 @@ export class Store {
         return this.#set('promised = ?', record.promised);
       case 'local':
         return this.#set('local_from = ?', record.from);
+      case 'provenance':
+        return this.#provenance(record.provenance);
       case 'epoch': {
+        if (record.provenance !== undefined) this.#provenance(record.provenance);
         this.#database.exec('DELETE FROM forgetful');
         const { version, branch, lineage } = record;
         const columns = 'epoch = ?, position = ?, branch = ?, lineage = ?, local_from = NULL';
@@ -309,7 +316,8 @@ export class Store {
   #adopt({ put, removed, rest }: Extract<StoreRecord, { kind: 'adopt' }>): void {
     for (const inode of removed) this.#remove.run(inode);
     for (const node of put) this.#entry(entryColumns(node));
-    this.#database.exec('DELETE FROM session; DELETE FROM state; DELETE FROM forgetful;');
+    this.#database.exec('DELETE FROM session; DELETE FROM state; DELETE FROM forgetful; DELETE FROM provenance;');
+    if (rest.provenance !== undefined) this.#provenance(rest.provenance);
     for (const row of rest.sessions) this.#row(row);
     const { version, branch, promised, localFrom, nextInode } = rest;
     const columns = 'epoch = ?, position = ?, branch = ?, promised = ?, local_from = ?, lineage = ?, next_inode = ?';
@@ -321,6 +329,12 @@ export class Store {
     // A new file has no row yet.
     this.#begin.run(DATABASE_FORMAT, FRESH_IMAGE.nextInode);
     this.#database.prepare(`UPDATE state SET ${columns}`).run(...values);
+  }
+
+  /** It has a table of its own, which older releases ignore, so the format stays the same. */
+  #provenance(provenance: StoredProvenance): void {
+    this.#begin.run(DATABASE_FORMAT, FRESH_IMAGE.nextInode);
+    this.#database.prepare('INSERT OR REPLACE INTO provenance VALUES (1, ?)').run(JSON.stringify(provenance));
   }
 
   #row(row: SessionRow): void {

@@ -6,9 +6,10 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { Store, StoreDamaged } from '../../../agent/pmxcfs/store/store.ts';
 import { runJobs } from '../../../agent/pmxcfs/store/store-thread.ts';
+import { unknownProvenance } from '../../../agent/replica/provenance.ts';
 import { FRESH_IMAGE } from '../../../agent/replica/types.ts';
 import { Tree } from '../../../agent/tree/tree.ts';
-import type { Operation } from '../../../agent/tree/types.ts';
+import { NEVER, type Operation } from '../../../agent/tree/types.ts';
 import { changed, encodeTree, treeBytes } from './mount-store-changes.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'ringmaster-store-'));
@@ -36,9 +37,10 @@ describe('the store', () => {
     const tree = new Tree();
     const store = Store.open(directory);
     const lineage = [{ epoch: 0, branch: '', end: 0 }];
+    const provenance = { ...unknownProvenance({ digest: 2 ** 51, version: NEVER, operations: [] }, 5), epoch: 4 };
     store.commit([
       { kind: 'promise', promised: 4 },
-      { kind: 'epoch', version: { epoch: 4, index: 0 }, branch: 'ab', lineage },
+      { kind: 'epoch', version: { epoch: 4, index: 0 }, branch: 'ab', lineage, provenance },
       ...changed(tree, OPERATIONS),
       { kind: 'local', from: 3 },
     ]);
@@ -53,6 +55,7 @@ describe('the store', () => {
       { branch: 'ab', promised: 4, localFrom: 3, lineage },
     );
     assert.deepEqual(sessions, [{ node: 1, session: 7, floor: 0, done: [4] }]);
+    assert.deepEqual(image.provenance, provenance);
     again.close();
   });
 

@@ -4,6 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { decodeMessage } from '../../../agent/replica/messages.ts';
+import type { VoteTable } from '../../../agent/replica/provenance.ts';
 import { Replica } from '../../../agent/replica/replica.ts';
 import {
   FRESH_IMAGE,
@@ -26,9 +28,12 @@ export function applyRecord(image: ReplicaImage, record: StoreRecord): ReplicaIm
       return { ...image, promised: record.promised };
     case 'local':
       return { ...image, localFrom: record.from };
+    case 'provenance':
+      return { ...image, provenance: record.provenance };
     case 'epoch': {
       const { mayHaveLostWrites: _, ...rest } = image;
-      return { ...rest, version: record.version, branch: record.branch, lineage: record.lineage, localFrom: null };
+      const { branch, lineage, provenance, version } = record;
+      return { ...rest, version, branch, lineage, localFrom: null, ...(provenance && { provenance }) };
     }
     case 'adopt': {
       const nodes = new Map<number, TreeNode>(image.nodes.map((node) => [node.inode, node]));
@@ -87,6 +92,8 @@ export class SimNode {
   at = 0;
   viewMembers: readonly NodeId[] = [];
   quorumSeen = false;
+  /** Like an agent of an older release, it does not report its provenance, and stores none. */
+  isOlder = false;
   readonly asides: ReplicaImage[] = [];
   readonly waiting = new Map<number, string>();
 
@@ -136,12 +143,15 @@ export class Group {
   /** Starts the process from its disk. The ring gets a new view. */
   start(node: SimNode): void {
     node.process += 1;
+    const { provenance: _, ...withoutProvenance } = node.image;
     const opened = Replica.open({
       self: node.id,
       mode: 'cluster',
       session: node.process,
       hash: sha,
-      image: node.image,
+      image: node.isOlder ? withoutProvenance : node.image,
+      // The corosync.conf of these tests has the votes as JSON.
+      readVotes: (conf) => JSON.parse(Buffer.from(conf).toString()) as VoteTable,
     });
     assert.ok(opened.ok, opened.ok ? '' : opened.error);
     node.replica = opened.value;
@@ -268,7 +278,7 @@ export class Group {
   private carryOut(node: SimNode, effect: ReplicaEffect): void {
     switch (effect.kind) {
       case 'multicast':
-        node.outgoing.push(effect.payload);
+        if (!node.isOlder || decodeMessage(effect.payload)?.kind !== 'provenance') node.outgoing.push(effect.payload);
         return;
       case 'direct': {
         const to = this.node(effect.to);
@@ -316,7 +326,10 @@ export class Group {
   store(node: SimNode, most: number): void {
     let ticket = 0;
     for (const each of node.unstored.splice(0, most)) {
-      node.image = applyRecord(node.image, each.record);
+      const { provenance: before } = node.image;
+      const { provenance: after, ...rest } = applyRecord(node.image, each.record);
+      const provenance = node.isOlder ? before : after;
+      node.image = { ...rest, ...(provenance && { provenance }) };
       ticket = each.ticket;
     }
     if (ticket > 0) this.step(node, { kind: 'stored', ticket });
@@ -333,6 +346,12 @@ export class Group {
     this.submissions += 1;
     node.waiting.set(this.submissions, path);
     this.step(node, { kind: 'submit', id: this.submissions, operation, mtimeS: 1000 + this.submissions });
+  }
+
+  prefer(node: SimNode, choice: number): void {
+    this.submissions += 1;
+    node.waiting.set(this.submissions, 'the choice');
+    this.step(node, { kind: 'prefer', id: this.submissions, choice });
   }
 
   tick(milliseconds: number): void {

@@ -137,7 +137,7 @@ describe('the choice of the leader', () => {
   test('no member is more advanced than the leader, and the epoch is new to all', () => {
     fc.assert(
       fc.property(states, (all) => {
-        const plan = planEpoch(ring, all);
+        const plan = planEpoch(ring, all, new Map());
         assert.ok(plan);
         assert.ok(!plan.behind.has(plan.leader));
         assert.ok(plan.epoch >= ring.sequence);
@@ -152,7 +152,7 @@ describe('the choice of the leader', () => {
   test('among equal members the lowest id leads, and none is behind', () => {
     fc.assert(
       fc.property(stateMessage, (state) => {
-        const plan = planEpoch(ring, new Map([3, 2, 5].map((id) => [nodeId(id), state])));
+        const plan = planEpoch(ring, new Map([3, 2, 5].map((id) => [nodeId(id), state])), new Map());
         assert.equal(plan?.leader, 2);
         assert.equal(plan.behind.size, 0);
       }),
@@ -180,6 +180,7 @@ describe('the choice of the leader', () => {
         [nodeId(1), empty],
         [nodeId(2), local],
       ]),
+      new Map(),
     );
     assert.deepEqual([plan?.leader, [...(plan?.behind ?? [])]], [2, [1]]);
   });
