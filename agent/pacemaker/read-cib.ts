@@ -27,11 +27,34 @@ const PUBLIC_NAMES = `${FENCING_PROPERTIES}|${DEVICE_OPTIONS}|pcmk_host_[a-z-]*|
 const pick = (pairs: ReadonlyMap<string, string>, names: string): Record<string, string> =>
   Object.fromEntries([...pairs].filter(([name]) => new RegExp(`^(${names})$`).test(name)));
 
-/** Gets one tag on each line, without its "<". The history of the resources is left out, because it is most of a large CIB. */
-const FILTER = `1d; /^\\/?lrm/d; /^nvpair .*name="(${PUBLIC_NAMES})"/!s/[[:space:]]value=("[^"]*"|'[^']*')//; s/^/</`;
+/** Any other attribute may be free text with a password, such as a description or the options of a bundle. */
+const PUBLIC_ATTRIBUTES = [
+  'id|id-ref|name|uname|type|class|provider|template|role|interval|timeout|on-fail|enabled',
+  'crm_feature_set|validate-with|admin_epoch|epoch|num_updates|have-quorum|dc-uuid|in_ccm|crmd|join|expected',
+  '(with-)?rsc(-role|-pattern)?|(first|then)(-action)?|kind|symmetrical|sequential|score|node|ticket|loss-policy',
+  'attribute|operation|boolean-op|devices|index|target(-pattern|-attribute)?|replicas|promoted-max',
+].join('|');
+const QUOTED = `("[^"]*"|'[^']*')`;
 
-/** Prints the CIB like READ_CIB, but removes every value that could be a password. */
-export const READ_PUBLIC_CIB = `${READ_CIB} | tr '<\\n' '\\n ' | sed -E ${quote(FILTER)}`;
+/**
+ * Gets one tag on each line, without its "<". A line break marks each attribute that stays. The history of the resources is
+ * left out, because it is most of a large CIB. A tag that is not well-formed is replaced, so the result does not parse either.
+ */
+const FILTER = String.raw`1d; /^[?]/d
+/^!--/{ :comment
+  /-->/d; $d; N; b comment
+}
+/^\/?lrm/d
+/^nvpair .*name="(${PUBLIC_NAMES})"/{ /name="[^"]*(passw|secret)/!s/[[:blank:]]+value=/\nvalue=/; }
+s/[[:blank:]]+(${PUBLIC_ATTRIBUTES})[[:blank:]]*=[[:blank:]]*${QUOTED}/\n&/g
+s/\n[[:blank:]]+/\n/g
+s/[[:blank:]]+[[:alnum:]:_-]+[[:blank:]]*=[[:blank:]]*${QUOTED}//g
+s/^(\/?[[:alnum:]_-]+(\n[[:alnum:]_-]+[[:blank:]]*=[[:blank:]]*${QUOTED})*)[[:blank:]]*(\/?>).*/<\1\4/
+/^</!s/.*/<damaged/
+s/\n/ /g`;
+
+/** Prints the CIB like READ_CIB, but without comments and without every value that could be a password. */
+export const READ_PUBLIC_CIB = `${READ_CIB} | tr '<\\n\\r' '\\n  ' | sed -E ${quote(FILTER)}`;
 
 interface CibSummary {
   /** The addresses that Pacemaker moves between the nodes. */

@@ -9,7 +9,7 @@ import { test, type TestContext } from 'node:test';
 import { valueOf } from '../../../agent/health/observation/observation.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { pickQuestions } from '../../../agent/inspect/observation/questions.ts';
-import { READ_CIB } from '../../../agent/pacemaker/read-cib.ts';
+import { READ_CIB, summarizeCib } from '../../../agent/pacemaker/read-cib.ts';
 import { facts, observe, pacemaker, proxmox, said } from './recorded-cluster.ts';
 
 const CIB_PATH = 'var/lib/pacemaker/cib/cib.xml';
@@ -36,6 +36,11 @@ const CONFIGURATION = `<configuration>
       <instance_attributes id="f"><nvpair id="f-1" name="password" value="secret-1"/><nvpair id="f-2"
         value='secret-2' name="passwd"/></instance_attributes>
     </primitive>
+    <!-- secret-4 <nvpair id="secret-5" name="ip" value="secret-6"/>
+         secret-7 -->
+    <bundle id="shop" description="secret-8 id='secret-9' > secret-10">
+      <podman image="ann:secret-11@registry/shop" options="-e DB_PASSWORD=secret-12" run-command = '/bin/shop id="secret-13"'/>
+    </bundle>
   </resources>
   <alerts><alert id="a" path="/bin/true"><recipient id="r" value="https://example.org/secret-3"/></alert></alerts>
 </configuration>`;
@@ -80,11 +85,18 @@ test('the CIB comes from a running Pacemaker, and otherwise from the disk', (t) 
 test('Pacemaker has a standby of the app, of an administrator, and until a reboot. No password leaves the host', (t) => {
   const cib = hostWith(t, withPacemaker(`cat <<'END'\n${RUNNING}\nEND`)).run(commandOf('cib'));
   assert.doesNotMatch(cib.text, /secret|lrm/);
+  assert.match(cib.text, /<bundle id="shop">\n<podman\/>/);
   const standby = valueOf(observe({ ...pacemaker(), cib }).observation.standby);
   assert.deepEqual(
     standby?.map(({ isForeign, nodeId }) => `${nodeId} ${isForeign}`),
     ['1 false', '4 true', '3 true'],
   );
+});
+
+test('a damaged tag of the CIB shows no password, and the CIB still counts as damaged', (t) => {
+  const cib = hostWith(t, { [CIB_PATH]: ON_DISK.replace('secret-1"', 'secret-1') }).run(commandOf('cib'));
+  assert.doesNotMatch(cib.text, /secret/);
+  assert.throws(() => summarizeCib(cib.text), /not valid XML/);
 });
 
 test('the CIB on the disk does not tell the standby, but still names the cluster of a host without corosync.conf', (t) => {
