@@ -23,6 +23,7 @@ import { regularly } from '../os/regularly.ts';
 import { openServices } from '../os/services.ts';
 import { hasGivenUp, isConfirmed, prove, triesAgain, whyNotAgain } from '../rollout/last-good/choose-conf.ts';
 import { storedRecord } from '../node/conf-record.ts';
+import { findRepairedConf, repairedConfStore } from '../node/repaired-conf.ts';
 import { keepLastGood } from '../rollout/last-good/keep-last-good.ts';
 import { restoreMissingConf } from '../rollout/last-good/prepare-engine.ts';
 import { RegainVersion } from '../rollout/last-good/regain-version.ts';
@@ -102,6 +103,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   const joining = joinDisk(layout);
   /** A corosync.conf on trial is rolled back by its own clock, and a node that leaves or joins has no ring to look after. */
   const isUnsettled = (): boolean => trialOn(layout)?.undone === false || isLeaving() || joining.read() !== null;
+  const isRepairing = (): boolean => findRepairedConf(layout) !== null;
   const monotonic = (): number => performance.now();
   const instant = (): Instant => instantOn(layout);
   const changeTo = async (to: EngineKind, placeConf: () => void): Promise<void> => {
@@ -159,6 +161,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     holdWrites,
     log,
     disk: trialDisk(layout),
+    repaired: repairedConfStore(layout),
     witness,
     stack: openStack(layout, services, kind),
     instant,
@@ -333,7 +336,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     status,
     engine: kind,
     record,
-    onTrial: isUnsettled,
+    onTrial: () => isUnsettled() || isRepairing(),
     monotonic,
     instant,
     log,
@@ -381,6 +384,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     own,
     tree,
     isUnsettled,
+    isRepairing,
     fallback,
     monotonic,
     log,

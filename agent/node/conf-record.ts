@@ -10,6 +10,7 @@ import { remembered } from '../conf/index.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile, replaceFileLater } from '../os/durable-file.ts';
 import { steadyDeadline } from '../os/stored-deadline.ts';
+import { repairedConfStore } from './repaired-conf.ts';
 
 const proven = z.object({
   text: z.string(),
@@ -119,4 +120,7 @@ export function storedRecord(layout: Pick<NodeLayout, 'home'>): StoredRecord {
 }
 
 /** Called when the node leaves its cluster. */
-export const forgetConfRecord = (layout: Pick<NodeLayout, 'home'>): void => rmSync(recordFile(layout), { force: true });
+export function forgetConfRecord(layout: Pick<NodeLayout, 'home'>): void {
+  rmSync(recordFile(layout), { force: true });
+  repairedConfStore(layout).remove();
+}

@@ -56,7 +56,7 @@ export class ConfChanged extends Error {
  * still have the given contents. Rejects with ConfChanged otherwise.
  */
 export async function replaceTreeConf(
-  node: Node,
+  node: Pick<Node, 'tree'>,
   base: string | null,
   text: string,
   say: Say,

@@ -11,6 +11,7 @@ import { BeginByHand } from './begin-by-hand.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { whyNotNewer } from './conf-refusal.ts';
 import { noteConfirmed, type ConfTrial } from './conf-trial.ts';
+import { RepairedFollower } from './repaired-follower.ts';
 import type { Look } from '../../rollout/follower.ts';
 import { isByHand, isOfConf, type Rollout } from '../../rollout/record.ts';
 import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
@@ -24,6 +25,7 @@ export class ConfAtRest {
   readonly #ports: ConfPartPorts;
   readonly #trial: ConfTrial;
   readonly #byHand: BeginByHand;
+  readonly #repaired: RepairedFollower | null;
   /** The nodes of the present ring, and since when. */
   #ring: { readonly nodes: string; readonly since: number } | null = null;
   /** The last file that this node took from the others. It does not take it again after it has rolled back to an older one. */
@@ -39,6 +41,7 @@ export class ConfAtRest {
     this.#ports = ports;
     this.#trial = trial;
     this.#byHand = new BeginByHand(ports);
+    this.#repaired = ports.repaired === undefined ? null : new RepairedFollower(ports, ports.repaired);
   }
 
   wroteHere(text: string, writer: Writer): void {
@@ -57,6 +60,11 @@ export class ConfAtRest {
     this.#noteRing(seen.ring);
     const local = disk.readConf();
     this.#noteRefusal(rollout, local);
+    if ((await this.#repaired?.follow(local, seen)) === true) {
+      // Without quorum this may last for days, and the node may still need its QDevice.
+      if (local !== null && treeConf !== null) await this.#ports.witness.keep(local);
+      return seen.treeWritable;
+    }
     if (treeConf === null) return false;
     // Not before this: a new node gets the credentials for the witness with the tree.
     if (local !== null) await this.#ports.witness.keep(local);

@@ -2,6 +2,7 @@
 import { dialectOfEngine } from '../../conf/engines.ts';
 import { diagnoseMachines, refusalOf, type Machine } from '../../conf/index.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
+import { isSameFile } from '../../node/repaired-conf.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { knownMachines } from './known-machines.ts';
 import { runPreflight, type PreflightFacts } from '../../health/baseline/preflight.ts';
@@ -69,13 +70,16 @@ export async function readPreflightFacts(ports: ConfPartPorts, before: string): 
 
 /** Why this node could not run the file, or null. Changes nothing, so the plan of an apply asks it too. */
 export async function whyNotHere(
-  { engine, self, startFault, tree, whyRefused }: ConfPartPorts,
+  { disk, engine, repaired, self, startFault, tree, whyRefused }: ConfPartPorts,
   planned: Pick<ConfRollout['change'], 'before' | 'after' | 'between' | 'engine' | 'method'>,
   own: OwnMachine | undefined,
   isEdit = true,
 ): Promise<string | null> {
   const { after, before, between = [], engine: change, method } = planned;
   const kind = change?.to ?? engine.kind();
+  const pending = repaired?.read()?.text;
+  if (pending !== undefined && isSameFile(pending, disk.readConf()) && !isSameFile(pending, before))
+    return 'a repair has installed a corosync.conf that is not in /etc/pve yet. The nodes complete or discard it within a minute, so try again then';
   const mistake = (machines: readonly Machine[]): string | null => {
     const dialect = dialectOfEngine(kind);
     const found = diagnoseMachines(after, { running: before, dialect, machines });

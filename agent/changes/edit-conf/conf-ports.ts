@@ -3,6 +3,7 @@ import type { EngineKind } from '../../conf/engines.ts';
 import type { EngineStatus, ReloadReport } from '../../engine/engine.ts';
 import type { Fault } from '../../rollout/last-good/choose-conf.ts';
 import type { RefusedConf } from '../../node/conf-record.ts';
+import type { RepairedConfStore } from '../../node/repaired-conf.ts';
 import type { Clock, TreeAccess } from '../../node/node.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
 import type { WitnessClient } from '../witness/client.ts';
@@ -84,6 +85,8 @@ export interface ConfPartPorts {
     /** `isWhole`: all of its settings are in effect. Resolves when it is on disk. */
     add(text: string, engine: EngineKind, isWhole: boolean): Promise<void>;
   };
+  /** The file that a repair has installed. A node of the rollout simulation has no such record. */
+  readonly repaired?: RepairedConfStore;
   /** The newer corosync.conf that this node does not use, and why; null when there is none. */
   refusal(): RefusedConf | null;
   /** Notes the refused file for `pvecm status` and the app. */

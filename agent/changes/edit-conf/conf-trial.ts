@@ -113,7 +113,14 @@ export class ConfTrial {
 
 /** Notes on this node's disk that the file is the cluster's. `isWhole`: all of its settings are in effect. */
 export async function noteConfirmed(
-  { confirmed, engine, log }: Pick<ConfPartPorts, 'confirmed' | 'engine' | 'log'>,
+  {
+    confirmed,
+    engine,
+    log,
+  }: Pick<ConfPartPorts, 'log'> & {
+    readonly confirmed: Pick<ConfPartPorts['confirmed'], 'add'>;
+    readonly engine: Pick<ConfPartPorts['engine'], 'kind'>;
+  },
   text: string,
   kind: EngineKind = engine.kind(),
   isWhole = true,

@@ -22,6 +22,7 @@ import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layo
 import { endSupervisor, GENERATOR, removeUnit, UNITS } from './install.ts';
 import { removeIfEmpty, removeInstalledFiles } from './installed-files.ts';
 import { greet } from './supervise.ts';
+import { REPAIRED_CONF_FILE } from '../../node/repaired-conf.ts';
 import { endGuard } from './upgrade-guard.ts';
 
 /** Kept with --keep-data: what a node needs to continue in its cluster. */
@@ -33,6 +34,7 @@ const DATA = [
   'moves',
   'took-part',
   'last-good-conf.json',
+  REPAIRED_CONF_FILE,
   'root-ssh-key',
   TASKS,
 ];

@@ -8,6 +8,7 @@
  * 3. Only nodes that hear each other return to the file before it, all together (fallback.ts). The next ring with quorum
  *    tries the confirmed file once more.
  * 4. A file that nobody has confirmed gives way after seconds, when the engine cannot run with it or has no quorum.
+ * 5. None of this applies to a file that a repair has installed (changes/edit-conf/repaired-follower.ts).
  *
  * Pure: the simulators (test/sim/last-good, test/sim/rollout) run these rules with nodes that fail.
  */

@@ -22,6 +22,7 @@ import { localAddresses } from '../../node/network.ts';
 import { isClusterConf, versionOf } from '../../node/conf-write.ts';
 import { faultOfStarts, faultWords, isKept, startWith, type Candidate } from './choose-conf.ts';
 import { readConfRecord, writeConfRecord } from '../../node/conf-record.ts';
+import { findRepairedConf } from '../../node/repaired-conf.ts';
 import { joinWithoutVersion } from './outdated-conf.ts';
 import { startFault } from './start-check.ts';
 import { messageOf } from '../../result.ts';
@@ -71,7 +72,8 @@ async function prepareConf(layout: NodeLayout, log: Log): Promise<void> {
   const text = conf.read() ?? found;
   const record = readConfRecord(layout);
   const engine = preferredEngine(layout);
-  if (isKept(record, text)) return engine === 'corosync' ? makeLogFolder(layout, text, log) : undefined;
+  if (isKept(record, text) || findRepairedConf(layout) !== null)
+    return engine === 'corosync' ? makeLogFolder(layout, text, log) : undefined;
   const candidate = async (one: string): Promise<Candidate> => ({
     text: one,
     fault: faultOfStarts(record, one) ?? (await startFault(layout, one, engine)),

@@ -72,6 +72,8 @@ export interface NewsPorts extends Pick<Idle, 'regularly'> {
   readonly tree: TreeAccess;
   /** True while a file is on trial on this node, or while it leaves: it knows nothing for certain then. */
   isUnsettled(): boolean;
+  /** This node has a repaired file that the cluster has not taken yet. That file may leave out a node that is still a member. */
+  isRepairing(): boolean;
   /** The answer that this node gives when others ask why there is no quorum, and the address at which they ask. Null when it gives none. */
   fallback(): { readonly news: FallbackNews; readonly addresses: readonly string[] } | null;
   /** The cluster has a newer corosync.conf, with which this node could meet it again. */
@@ -92,7 +94,7 @@ export function watchNews(ports: NewsPorts): { close(): void } {
   const answer = async (asker: Parameters<typeof newsFor>[0]): Promise<News | null> => {
     const own = ports.own();
     if (own === null) return null;
-    if (ports.isUnsettled()) {
+    if (ports.isUnsettled() || ports.isRepairing()) {
       const { configVersion, nodes } = listedNodes(own.conf);
       if (!nodes.some(({ nodeId }) => nodeId === asker?.nodeId)) return null;
       const version = Math.max(configVersion, status().configVersion ?? 0);
