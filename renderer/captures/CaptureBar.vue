@@ -1,12 +1,16 @@
 <script setup lang="ts">
 import { Camera } from '@lucide/vue';
-import { computed, onScopeDispose } from 'vue';
+import { computed, onScopeDispose, ref } from 'vue';
 import { listed } from '../../agent/conf/named-node.ts';
 import { backend } from '../connection/backend.ts';
+import { useDrafts } from '../drafts/store.ts';
+import { captureOf } from '../routing/address.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
+import Dialog from '../ui/Dialog.vue';
+import { saveFile } from '../ui/save-file.ts';
 import { duration, moment } from '../words/time.ts';
 import { chooseCaptureFiles, openCaptureFiles } from './captures.ts';
 
@@ -29,8 +33,22 @@ const remarks = computed(() => {
   ].join(' ');
 });
 
-const close = (id: string): Promise<boolean> =>
-  toasts.attempt('Could not close the capture', () => backend.closeCapture(id));
+/** A capture gets a new id each time that it is opened, so its drafts end with it. */
+const drafts = useDrafts();
+const edits = computed(() => drafts.all.filter(({ cluster }) => captureOf(cluster) === fleet.capture?.id));
+const isAsking = ref(false);
+
+async function close(id: string): Promise<void> {
+  const keys = edits.value.map(({ key }) => key);
+  isAsking.value = false;
+  if (await toasts.attempt('Could not close the capture', () => backend.closeCapture(id)))
+    for (const key of keys) drafts.remove(key);
+}
+
+/** The capture stays open, because the user can still cancel the download. */
+function saveEdits(): void {
+  for (const { text } of edits.value) saveFile('corosync.conf', new Blob([text]));
+}
 
 function drop(event: DragEvent): void {
   const files = [...(event.dataTransfer?.files ?? [])];
@@ -66,7 +84,18 @@ onScopeDispose(() => listening.abort());
       <span v-else class="muted">{{ remarks }}</span>
     </p>
     <Button v-if="missing.length > 0" size="s" @click="chooseCaptureFiles()">Add files…</Button>
-    <Button size="s" data-testid="close-capture" @click="close(fleet.capture.id)">Close capture</Button>
+    <Button size="s" data-testid="close-capture" @click="edits.length > 0 ? (isAsking = true) : close(fleet.capture.id)"
+      >Close capture</Button
+    >
+    <Dialog v-if="isAsking" title="Close the capture?" data-testid="close-capture-dialog" @close="isAsking = false">
+      <p>Your edit of corosync.conf is discarded with the capture. Save it as a file if you still need it.</p>
+      <template #actions>
+        <Button variant="ghost" @click="saveEdits()">Save as file…</Button>
+        <span class="fills"></span>
+        <Button @click="isAsking = false">Cancel</Button>
+        <Button variant="danger" @click="close(fleet.capture.id)">Discard and close</Button>
+      </template>
+    </Dialog>
   </div>
 </template>
 

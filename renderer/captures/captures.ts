@@ -12,6 +12,7 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { saveFile } from '../ui/save-file.ts';
+import { afterDiscarding } from '../ui/unsaved-dialog.ts';
 
 /** A message to the back end has at most 4 MiB. */
 const MAX_SENT_LENGTH = 4_000_000;
@@ -47,8 +48,10 @@ async function open(listFiles: () => Promise<readonly File[]>): Promise<void> {
     if (packed.reduce((sum, { gzip }) => sum + gzip.length, 0) > MAX_SENT_LENGTH)
       throw new Error('The files are too large to open at once. Open them one after the other.');
     const { clusterId } = await backend.openCapture(packed);
-    useDialogs().close();
-    goTo({ screen: 'topology', rest: '', cluster: clusterId });
+    afterDiscarding(() => {
+      useDialogs().close();
+      goTo({ screen: 'topology', rest: '', cluster: clusterId });
+    });
   });
   isOpening.value = false;
 }

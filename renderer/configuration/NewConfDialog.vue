@@ -27,6 +27,7 @@ const form = reactive({
   subnets: ['10.10.10.0/24', '10.10.20.0/24'],
   nodes: ['node1', 'node2', 'node3'].map((name) => ({ name, addresses: ['', ''] })),
 });
+const emptyForm = JSON.stringify(form);
 // crypto.randomUUID is missing on pages that are served without TLS.
 const uuid = [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, '0')).join('');
 const generated = computed(() => generateConf(form, uuid));
@@ -88,7 +89,7 @@ function create(): void {
     title="New corosync.conf"
     description="Creates a file only. No host is changed."
     :width="Math.max(600, 260 + 180 * form.subnets.length)"
-    ignores-outside-click
+    :has-unsaved="JSON.stringify(form) !== emptyForm"
     data-testid="new-conf-dialog"
     @close="emit('close')"
   >
@@ -168,8 +169,8 @@ function create(): void {
         <p class="faint small-text">Empty fields default to the addresses shown as placeholders.</p>
       </div>
     </div>
-    <template #actions>
-      <Button @click="emit('close')">Cancel</Button>
+    <template #actions="{ close }">
+      <Button @click="close()">Cancel</Button>
       <Button variant="primary" data-testid="new-conf-create" @click="create()">Create</Button>
     </template>
   </Dialog>

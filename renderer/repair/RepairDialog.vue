@@ -40,6 +40,8 @@ const draft = computed(() => {
   return view !== null && view.isChanged && !view.isOvertaken ? announced(view).text : null;
 });
 const hasOwnFile = computed(() => request.value.text !== undefined);
+/** The text exists only in this dialog. A planned draft is still stored under Configuration. */
+const hasEdit = computed(() => isEdited.value || (hasOwnFile.value && request.value.text !== draft.value));
 
 const tab = ref<'steps' | 'nodes' | 'file'>('steps');
 const tabs = [
@@ -81,7 +83,13 @@ async function planWithEdit(): Promise<void> {
 </script>
 
 <template>
-  <Dialog :title="`Repair ${name}`" :width="780" data-testid="repair-dialog" @close="emit('close')">
+  <Dialog
+    :title="`Repair ${name}`"
+    :width="780"
+    :has-unsaved="hasEdit"
+    data-testid="repair-dialog"
+    @close="emit('close')"
+  >
     <div class="stack-3">
       <Banner v-if="starting.error.value !== null" tone="bad">{{ starting.error.value }}</Banner>
       <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
@@ -101,7 +109,7 @@ async function planWithEdit(): Promise<void> {
               This plan installs your edited corosync.conf.
               <template #action><Button size="s" @click="startOver()">Plan without it</Button></template>
             </Banner>
-            <Banner v-else-if="draft !== null">
+            <Banner v-else-if="draft !== null && !isEdited">
               There is an unapplied edit under Configuration.
               <template #action>
                 <Button size="s" data-testid="repair-take-draft" @click="startOver(draft)">Plan with it</Button>
@@ -119,7 +127,7 @@ async function planWithEdit(): Promise<void> {
                 Discard changes
               </Button>
             </div>
-            <!-- Escape in the editor must not close the dialog with the edit. -->
+            <!-- Escape in the editor closes its suggestions, not the dialog. -->
             <div class="frame fills-down" @keydown.esc.stop>
               <EditorPane
                 v-model="text"
@@ -136,7 +144,7 @@ async function planWithEdit(): Promise<void> {
         </template>
       </Tabs>
     </div>
-    <template #actions>
+    <template #actions="{ close }">
       <IconButton
         data-testid="repair-refresh"
         label="Read the nodes again"
@@ -154,7 +162,7 @@ async function planWithEdit(): Promise<void> {
         {{ isCopied ? 'Copied' : 'Copy as shell commands' }}
       </Button>
       <span class="fills"></span>
-      <Button @click="emit('close')">Cancel</Button>
+      <Button @click="close()">Cancel</Button>
       <Button
         v-if="isEdited"
         variant="primary"

@@ -2,6 +2,7 @@
 import { defineStore } from 'pinia';
 import { shallowRef } from 'vue';
 import type { BackupJobView, EngineKind, GuestDetails, GuestView } from '../../electron/host/api.ts';
+import { afterDiscarding } from '../ui/unsaved-dialog.ts';
 
 /** The page asks these questions before it changes guests. Each has a dialog. */
 export type GuestQuestion =
@@ -101,7 +102,7 @@ export const useDialogs = defineStore('dialogs', () => {
   const current = shallowRef<OpenDialog | null>(null);
 
   function open(dialog: OpenDialog): void {
-    current.value = dialog;
+    afterDiscarding(() => (current.value = dialog));
   }
 
   function close(): void {

@@ -19,11 +19,12 @@ function explain(): void {
     title="Analyze pasted log"
     description="Paste log lines from one or more nodes. They may be quoted, numbered or wrapped, and they stay on this computer."
     :width="760"
+    :has-unsaved="text.trim() !== ''"
     @close="emit('close')"
   >
     <textarea v-model="text" class="lines" aria-label="Log lines" rows="14" wrap="off" spellcheck="false" autofocus />
-    <template #actions>
-      <Button @click="emit('close')">Cancel</Button>
+    <template #actions="{ close }">
+      <Button @click="close()">Cancel</Button>
       <Button variant="primary" :disabled="text.trim() === ''" @click="explain()">Analyze</Button>
     </template>
   </Dialog>

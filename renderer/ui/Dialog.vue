@@ -9,25 +9,44 @@ import {
   DialogRoot,
   DialogTitle,
 } from 'reka-ui';
-import { nextTick } from 'vue';
+import { nextTick, onScopeDispose, type VNode } from 'vue';
+import Button from './Button.vue';
 import IconButton from './IconButton.vue';
+import { useUnsavedGuard } from './unsaved-dialog.ts';
 
 defineOptions({ inheritAttrs: false });
 const {
   title,
   description = '',
   width = 480,
-  ignoresOutsideClick = false,
+  hasUnsaved = false,
 } = defineProps<{
   title: string;
   /** One sentence below the title. */
   description?: string;
   /** In CSS pixels; never wider than the window. */
   width?: number;
-  /** For a long form, which a stray click would discard. */
-  ignoresOutsideClick?: boolean;
+  /** Closing would lose typed text. A click beside the dialog is then ignored, and the other ways ask first. */
+  hasUnsaved?: boolean;
 }>();
 const emit = defineEmits<{ close: [] }>();
+
+const { ask, pending } = useUnsavedGuard(() => hasUnsaved);
+const keepPage = (event: Event): void => void (hasUnsaved && event.preventDefault());
+window.addEventListener('beforeunload', keepPage);
+onScopeDispose(() => window.removeEventListener('beforeunload', keepPage));
+
+/** A second Escape withdraws the question, so that it cannot discard anything. */
+function close(): void {
+  if (pending.value === null) ask(() => emit('close'));
+  else pending.value = null;
+}
+
+function discard(): void {
+  const proceed = pending.value;
+  pending.value = null;
+  proceed?.();
+}
 
 /** Focuses the first input, or the dialog itself instead of its close button. */
 function focusFirst(event: Event): void {
@@ -65,7 +84,7 @@ async function submit(event: KeyboardEvent): Promise<void> {
 </script>
 
 <template>
-  <DialogRoot :open="true" @update:open="(open: boolean) => open || emit('close')">
+  <DialogRoot :open="true" @update:open="(open: boolean) => open || close()">
     <DialogPortal>
       <DialogOverlay class="scrim" />
       <DialogContent
@@ -73,7 +92,7 @@ async function submit(event: KeyboardEvent): Promise<void> {
         :style="{ width: `${width}px` }"
         v-bind="{ ...$attrs, onKeydown: submit, ...(description === '' ? { 'aria-describedby': undefined } : {}) }"
         @open-auto-focus="focusFirst"
-        @pointer-down-outside="(event: Event) => ignoresOutsideClick && event.preventDefault()"
+        @pointer-down-outside="(event: Event) => hasUnsaved && event.preventDefault()"
       >
         <header class="head">
           <div class="words fills">
@@ -87,8 +106,15 @@ async function submit(event: KeyboardEvent): Promise<void> {
         <div class="body">
           <slot />
         </div>
-        <footer v-if="$slots['actions'] !== undefined" class="actions">
-          <slot name="actions" />
+        <footer v-if="pending !== null" class="actions" data-testid="discard-question">
+          <strong class="fills" role="alert">Discard your changes?</strong>
+          <Button @click="discard()">Discard</Button>
+          <Button variant="primary" @vue:mounted="({ el }: VNode) => el?.['focus']()" @click="pending = null"
+            >Keep editing</Button
+          >
+        </footer>
+        <footer v-else-if="$slots['actions'] !== undefined" class="actions">
+          <slot name="actions" :close="close" />
         </footer>
       </DialogContent>
     </DialogPortal>

@@ -1,6 +1,7 @@
 /** Reviews recorded clusters in the page, and reads the commands of an apply on the demo. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { text as streamText } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { openPage, type OpenPage } from '../app.ts';
 import { replaceDraft } from '../configuration/replace-draft.ts';
@@ -65,7 +66,24 @@ test('the editor has What if, and cannot apply', async () => {
   await page.getByRole('button', { name: 'What if…' }).click();
   await view.screenshot('captures/editor');
   assert.equal(await page.getByRole('button', { name: /^Apply/ }).isDisabled(), true);
+});
+
+test('closing a capture with an edit asks first, and offers to save the edit', async () => {
+  const { page } = view;
+  const button = (name: string) => page.getByTestId('close-capture-dialog').getByRole('button', { name });
+  await page.locator('.view-line').first().click();
+  await page.keyboard.press('Control+Home');
+  await page.keyboard.insertText('# mine\n');
+  await page.getByRole('button', { name: 'Discard changes' }).waitFor();
   await page.getByTestId('close-capture').click();
+  await button('Cancel').click();
+  await page.locator('.view-line').getByText('# mine').waitFor();
+
+  await page.getByTestId('close-capture').click();
+  const [download] = await Promise.all([page.waitForEvent('download'), button('Save as file…').click()]);
+  assert.match(await streamText(await download.createReadStream()), /^# mine\n[^]*nodelist \{/);
+  await view.screenshot('captures/close-with-edit');
+  await button('Discard and close').click();
   await page.getByTestId('capture-bar').waitFor({ state: 'detached' });
 });
 

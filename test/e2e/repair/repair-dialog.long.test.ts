@@ -105,6 +105,40 @@ test('an edit of the proposed file must be planned, and is refused while it has 
   assert.match(started.pop()?.[0].text ?? '', /^# no typo/m);
 });
 
+test('no way of closing the dialog loses an edit without a question', async () => {
+  const { keyboard, mouse } = view.page;
+  const question = at('discard-question');
+  const button = (name: string): Locator => at('repair-dialog').getByRole('button', { name, exact: true });
+  await onAlarm().click();
+  await planned();
+  await at('repair-file-tab').click();
+  await at('repair-dialog').locator('.view-line').first().click();
+  await keyboard.press('Control+Home');
+  await keyboard.insertText('# mine\n');
+  await at('repair-replan').waitFor();
+  await mouse.click(5, 300);
+  for (const close of [() => button('Close').click(), () => button('Cancel').click()]) {
+    await close();
+    await question.waitFor();
+    await inAllLooks(view, 'repair-discard');
+    await button('Keep editing').click();
+    await at('repair-dialog').locator('.view-line').getByText('# mine').waitFor();
+  }
+
+  // The file exists only in the dialog, also after it has been planned.
+  await at('repair-replan').click();
+  await at('repair-own-file').waitFor();
+  await keyboard.press('Escape');
+  await question.waitFor();
+  await keyboard.press('Escape');
+  await question.waitFor({ state: 'detached' });
+  await at('repair-own-file').waitFor();
+  await button('Cancel').click();
+  await button('Discard').click();
+  await at('repair-dialog').waitFor({ state: 'detached' });
+  assert.deepEqual(started, []);
+});
+
 test('fewer votes need a confirmation for each node, and are refused while one of them runs', async () => {
   simulated = new SimulatedCluster('proxmox', 3);
   for (const index of [1, 2]) simulated.powerOff(simulated.node(index));
