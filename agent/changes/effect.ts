@@ -4,11 +4,13 @@
  */
 import { createHash } from 'node:crypto';
 import { tryLock } from '../guests/gate/process-lock.ts';
+import type { ChangeStage } from '../health/change-gate.ts';
 import { authorOf, type Node } from '../node/node.ts';
 import type { TaskBegun } from '../node/task-log/record-task.ts';
 import { waitAtMost } from '../node/wait-for.ts';
 import { UNWATCHED } from '../procedure.ts';
 import { asNextRollout, withClusterLock, type Waiting } from '../rollout/wait-turn.ts';
+import { checkGate, checkLocalFileSystem } from './check-gate.ts';
 import type { HaRuleRequest } from './ha/ha-requests.ts';
 
 export interface Effect {
@@ -22,21 +24,27 @@ export interface Effect {
    * such changes of this node. Without it, the change is atomic, or must work during another one.
    */
   readonly turn?: 'rollout' | 'cluster' | 'node';
+  /** It is refused on a cluster that cannot carry a change (health/change-gate.ts). */
+  readonly gate?: ChangeStage;
 }
 
 export const READS = { task: 'none' } as const satisfies Effect;
 export const RECORDS_ITSELF = { task: 'own' } as const satisfies Effect;
 
 /** `what` names the work to others who wait for it. */
-export function withEffect<T>(
+export async function withEffect<T>(
   node: Node,
-  { task, turn }: Effect,
+  { gate, task, turn }: Effect,
   asked: Waiting & { readonly what: string; readonly author?: string },
   work: () => Promise<T>,
 ): Promise<T> {
   // A host without a tree has no agent, and may belong to Proxmox VE or Pacemaker: nothing is written there.
   if (!node.files.hasTree()) return work();
-  const recorded = typeof task === 'string' ? work : () => node.tasks.record(task, UNWATCHED, work);
+  // A node that was removed must be able to leave.
+  const isGated = gate !== undefined && node.leftCluster() === null;
+  if (isGated) await checkLocalFileSystem(node);
+  const checked = isGated ? () => checkGate(node, gate).then(work) : work;
+  const recorded = typeof task === 'string' ? checked : () => node.tasks.record(task, UNWATCHED, checked);
   if (turn === undefined) return recorded();
   if (turn === 'node') return withNodeLock(node, asked, recorded);
   return turn === 'rollout'

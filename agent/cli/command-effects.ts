@@ -18,7 +18,7 @@ import { complain } from './terminal.ts';
 type Options = Readonly<Record<string, unknown>>;
 type Declared = Effect | ((args: readonly string[], options: Options) => Effect);
 
-const ROLLOUT: Effect = { task: 'own', turn: 'rollout' };
+const ROLLOUT: Effect = { task: 'own', turn: 'rollout', gate: 'start' };
 const LOCKS_CLUSTER: Effect = { task: 'own', turn: 'cluster' };
 const LOCKS_NODE: Effect = { task: 'own', turn: 'node' };
 /** A plan is refused while a rollout is open, so it waits too. */
@@ -43,14 +43,14 @@ export const COMMAND_EFFECTS: Readonly<Record<string, Declared>> = {
   'pvecm move-engine': ROLLOUT,
   'pvecm install-corosync': LOCKS_NODE,
   'pvecm delnode': ROLLOUT,
-  'pvecm leave': ROLLOUT,
+  'pvecm leave': (_args, { alone }) => (alone === true ? { task: 'own', turn: 'rollout' } : ROLLOUT),
   'pvecm dissolve': ROLLOUT,
   'pvecm restore-tree': onNode('restore-tree', 'Restore /etc/pve to its state before the join'),
   'pvecm removed': READS,
   'pvecm restore-files': ([name]) => ({ task: { kind: 'restore-files', title: `Restore the files of ${name}` } }),
   'pvecm may-stop': READS,
   'pvecm doctor': READS,
-  'pvecm qdevice setup': LOCKS_CLUSTER,
+  'pvecm qdevice setup': { ...LOCKS_CLUSTER, gate: 'start' },
   'pvecm qdevice remove': ROLLOUT,
   'pvecm qdevice status': READS,
   'pvecm ha add': LOCKS_CLUSTER,
@@ -72,7 +72,7 @@ export const COMMAND_EFFECTS: Readonly<Record<string, Declared>> = {
   'pvecm link add': ROLLOUT,
   'pvecm link remove': ROLLOUT,
   'pvecm readdress': ROLLOUT,
-  'pvecm bridge': (_args, { card }) => (card === undefined ? READS : LOCKS_CLUSTER),
+  'pvecm bridge': (_args, { card }) => (card === undefined ? READS : { ...LOCKS_CLUSTER, gate: 'start' }),
   'pvecm probe': READS,
   'pvecm metrics show': READS,
   'pvecm metrics rules': READS,
@@ -92,7 +92,7 @@ export const COMMAND_EFFECTS: Readonly<Record<string, Declared>> = {
   'pvecm firewall rules': READS,
   'pvecm firewall check': READS,
   'pvecm firewall apply': ROLLOUT,
-  'pvecm firewall confirm': RECORDS_ITSELF,
+  'pvecm firewall confirm': { task: 'own', gate: 'keep' },
   'pvecm firewall undo': RECORDS_ITSELF,
   'pvecm firewall reaches': READS,
   'pvecm upgrade': LOCKS_CLUSTER,
@@ -130,6 +130,7 @@ function effectOf(command: Command): Effect {
   const options: Options = command.opts();
   const effect: Effect = typeof declared === 'function' ? declared(command.args, options) : declared;
   if (options['dryRun'] !== true && options['plan'] !== true) return effect;
+  if (effect.gate !== undefined) return { ...PLANS, gate: 'plan' };
   return effect.turn === 'rollout' || effect.turn === 'cluster' ? PLANS : READS;
 }
 

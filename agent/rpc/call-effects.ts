@@ -10,6 +10,7 @@ import {
   type Effect,
 } from '../changes/effect.ts';
 import type { FileOutcome } from '../changes/edit-files/edit-files.ts';
+import type { ChangeStage } from '../health/change-gate.ts';
 import type { Node } from '../node/node.ts';
 import { readStandby } from '../node/standby.ts';
 import { UNWATCHED } from '../procedure.ts';
@@ -23,11 +24,12 @@ type CallEffect = Effect & { readonly what?: string; readonly author?: string };
 
 type CallEffects = {
   readonly [Name in keyof AgentApi]:
-    | (Effect & { readonly task: 'none' | 'own'; readonly turn?: never })
+    | (Effect & { readonly task: 'none' | 'own'; readonly turn?: never; readonly gate?: never })
     | ((node: Node, ...args: Parameters<AgentApi[Name]>) => CallEffect | Promise<CallEffect>);
 };
 
 const onFile = (kind: string, title: string): Effect => ({ task: { kind, title } });
+const gated = (gate: ChangeStage) => (): Effect => ({ task: gate === 'plan' ? 'none' : 'own', gate });
 const locksCluster =
   (what: string) =>
   (_node: Node, _operation: string, { author }: { readonly author: string }): CallEffect => ({
@@ -37,31 +39,34 @@ const locksCluster =
     author,
   });
 
-/** No rollout waits for its turn here: a person has agreed to one plan, and must see the new one. */
+/**
+ * No rollout waits for its turn here: a person has agreed to one plan, and must see the new one. Those that can be canceled ask the gate
+ * inside their operation (server.ts).
+ */
 const CALL_EFFECTS: CallEffects = {
   hello: READS,
   watch: READS,
   reportEvery: READS,
   events: READS,
   readConf: READS,
-  planConf: READS,
+  planConf: gated('plan'),
   applyConf: RECORDS_ITSELF,
-  confirmConf: RECORDS_ITSELF,
+  confirmConf: gated('keep'),
   applyHealth: READS,
   revertConf: RECORDS_ITSELF,
   expectVotes: RECORDS_ITSELF,
   restartEngine: RECORDS_ITSELF,
   installLocalConf: RECORDS_ITSELF,
   publishLocalConf: RECORDS_ITSELF,
-  planMove: READS,
+  planMove: gated('plan'),
   dependents: READS,
   moveEngine: RECORDS_ITSELF,
-  planWitness: READS,
+  planWitness: gated('plan'),
   // The first half of addWitness, whose rollout is the task.
-  greetWitness: RECORDS_ITSELF,
+  greetWitness: gated('start'),
   addWitness: RECORDS_ITSELF,
   removeWitness: RECORDS_ITSELF,
-  planLiveChange: READS,
+  planLiveChange: gated('plan'),
   changeLive: RECORDS_ITSELF,
   confHistory: READS,
   list: READS,
@@ -75,12 +80,12 @@ const CALL_EFFECTS: CallEffects = {
   fileVersion: READS,
   createCluster: RECORDS_ITSELF,
   preflightJoin: READS,
-  preflightAdd: READS,
+  preflightAdd: gated('plan'),
   addNode: RECORDS_ITSELF,
   undoAddNode: RECORDS_ITSELF,
   belongings: READS,
   planArrival: READS,
-  planRemoval: READS,
+  planRemoval: gated('plan'),
   removeNode: RECORDS_ITSELF,
   standAlone: RECORDS_ITSELF,
   dissolveCluster: RECORDS_ITSELF,
@@ -96,7 +101,7 @@ const CALL_EFFECTS: CallEffects = {
   changeGuest: RECORDS_ITSELF,
   firewall: READS,
   applyFirewall: RECORDS_ITSELF,
-  confirmFirewall: RECORDS_ITSELF,
+  confirmFirewall: gated('keep'),
   undoFirewall: RECORDS_ITSELF,
   reaches: READS,
   haState: READS,

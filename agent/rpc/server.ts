@@ -51,7 +51,8 @@ import { restartEngine } from '../changes/engine/restart-engine.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../node/this-node.ts';
 import { preflightAdd, preflightJoin } from '../changes/join/preflight.ts';
-import type { Watcher } from '../procedure.ts';
+import { throwIfCancelled, type Watcher } from '../procedure.ts';
+import { checkGate, checkLocalFileSystem } from '../changes/check-gate.ts';
 import { keepCheckup } from '../inspect/checkup/last-checkup.ts';
 import { nodeInspector } from '../inspect/inspect-node.ts';
 import { TreeClient } from '../node/tree/tree-client.ts';
@@ -163,6 +164,15 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     }
   }
 
+  /** The same for a procedure that changes the cluster. */
+  const change: typeof operate = (operation, work) =>
+    operate(operation, async (watcher) => {
+      await checkLocalFileSystem(node);
+      await checkGate(node, 'start');
+      throwIfCancelled(watcher.signal);
+      return work(watcher);
+    });
+
   /** Network tests use the port that the engine and the checks of a join need. */
   async function endProbes(): Promise<void> {
     for (const operation of probes.keys()) operations.get(operation)?.abort();
@@ -212,7 +222,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     },
     planConf: (request) => planConf(node, request),
     applyConf: (operation, request) =>
-      operate(operation, async (watcher) => void (await startApply(node, request, watcher))),
+      change(operation, async (watcher) => void (await startApply(node, request, watcher))),
     confirmConf: async (author, acceptedLosses) => (await confirmApply(node, author, acceptedLosses ?? [])).words,
     applyHealth: () => readApplyHealth(node),
     revertConf: async (author) => (await rollBackApply(node, author)).words,
@@ -226,16 +236,16 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       return status === null ? [] : consentOfDependents(node, status, [{ kind }]);
     },
     moveEngine: (operation, request) =>
-      operate(operation, async (watcher) => void (await moveEngine(node, request, watcher))),
+      change(operation, async (watcher) => void (await moveEngine(node, request, watcher))),
     planWitness: (request) => planWitness(node, request),
     greetWitness: (request) => greetWitness(node, request),
     addWitness: (operation, request) =>
-      operate(operation, async (watcher) => void (await addWitness(node, request, watcher))),
+      change(operation, async (watcher) => void (await addWitness(node, request, watcher))),
     removeWitness: (operation, author) =>
-      operate(operation, async (watcher) => void (await removeWitness(node, author, watcher))),
+      change(operation, async (watcher) => void (await removeWitness(node, author, watcher))),
     planLiveChange: (request) => planLiveChange(node, request),
     changeLive: (operation, request) =>
-      operate(operation, async (watcher) => void (await changeLive(node, request, watcher))),
+      change(operation, async (watcher) => void (await changeLive(node, request, watcher))),
     confHistory: () => endedApplies(node),
     list: (path) => tree.list(path),
     listPage: (path, query) => pages.page(path, query, watching),
@@ -260,17 +270,17 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       return preflightAdd(node, request, more);
     },
     addNode: (operation, request, more) =>
-      operate(operation, (watcher) => addNodeToCluster(node, request, watcher, more)),
+      change(operation, (watcher) => addNodeToCluster(node, request, watcher, more)),
     belongings: async () => (node.leftCluster() === null ? filePaths(tree) : []),
     planArrival: (paths, guests) => previewArrival(node, paths, guests),
     planRemoval: (wanted, more = []) => planRemovalOf(node, [wanted, ...more]),
     removeNode: (operation, { node: wanted, more = [], ...request }) =>
-      operate(
+      change(
         operation,
         async (watcher) => void (await removeNodes(node, { ...request, nodes: [wanted, ...more] }, watcher)),
       ),
     standAlone: (operation, author) => operate(operation, (watcher) => standAlone(node, watcher, author)),
-    dissolveCluster: (operation, author) => operate(operation, (watcher) => dissolveCluster(node, author, watcher)),
+    dissolveCluster: (operation, author) => change(operation, (watcher) => dissolveCluster(node, author, watcher)),
     undoAddNode: (operation, { nodeId }) =>
       operate(operation, async (watcher) => void (await undoAddNode(node, nodeId, watcher))),
     probeNetwork: (operation, { plan, self, key }) =>
@@ -308,7 +318,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     },
     changeGuest: (operation, request) => operate(operation, (watcher) => carryOut(node, guestPorts, request, watcher)),
     firewall: () => firewallState(node, firewallTrial, surroundings),
-    applyFirewall: (operation, request) => operate(operation, (watcher) => startFirewall(node, request, watcher)),
+    applyFirewall: (operation, request) => change(operation, (watcher) => startFirewall(node, request, watcher)),
     confirmFirewall: (author) => confirmFirewall(node, author, firewallTrial),
     undoFirewall: (author) => rollBackFirewall(node, author),
     reaches: (question) => answerReach(node, surroundings, question),

@@ -10,6 +10,7 @@ import {
   startApply,
   WORDS_OF,
 } from '../../changes/edit-conf/apply.ts';
+import { checkGate } from '../../changes/check-gate.ts';
 import { confirmApply, NotKept, rollBackApply, type Ending } from '../../changes/edit-conf/end-apply.ts';
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
 import { describeLosses, type Loss } from '../../health/baseline/compare.ts';
@@ -162,6 +163,8 @@ async function apply(context: PvecmContext, request: PlanRequest, options: Apply
     if (!(await agreed(`Apply this change? ${capital(WORDS_OF[plan.method])}.`)))
       return print('Nothing was changed.\n');
     context.exitCode = 0;
+    // The question may have been open for a long time.
+    await checkGate(node, 'start');
   }
   const confirmWithinMs = (options.confirmWithin ?? DEFAULT_CONFIRM_S) * SECOND;
   const { text, baseDigest, method } = plan;
@@ -218,6 +221,7 @@ async function confirmOrRollBack(
 
 /** Prints the health before and after, whether or not the change is kept. */
 async function tryToKeep(node: Node, { acceptLoss = [], json = false }: KeepOptions): Promise<Ending | NotKept> {
+  await checkGate(node, 'keep');
   const result = await confirmApply(node, authorOf(node), acceptLoss).catch((error: unknown) => {
     if (error instanceof NotKept) return error;
     throw error;

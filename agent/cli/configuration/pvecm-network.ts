@@ -5,6 +5,7 @@
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
 import { isCidr, isInNetwork } from '../../conf/datacenter.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
+import { checkGate } from '../../changes/check-gate.ts';
 import { proposedIn, type AddressPlan } from '../../changes/addresses-and-names/addresses.ts';
 import {
   changeLive,
@@ -101,6 +102,8 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
           return complain('pvecm: standard input is not a terminal: read the plan above and add --yes\n');
         if (!(await agreed('Change these addresses?'))) return print('Nothing was changed.\n');
         context.exitCode = 0;
+        // The question may have been open for a long time.
+        await checkGate(context.node, 'start');
       }
       return change(context, request, options);
     });

@@ -1,5 +1,6 @@
 /** The commands of pvecm by which nodes leave a cluster. */
 import { Argument, type Command, Option } from 'commander';
+import { checkGate } from '../../changes/check-gate.ts';
 import { answerLines, answersAndWarnings, warningsIn } from '../../changes/dependents/answer-words.ts';
 import {
   dissolveCluster,
@@ -67,6 +68,8 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       if (needsAgreement(plan, isOff)) {
         const word = plan.regainsQuorum === true ? '--off' : '--yes';
         if (!(await isAgreed(plan, options, `pvecm delnode ${quoteAll(nodes)} ${word}`))) return;
+        // The question may have been open for a long time.
+        await checkGate(node, 'start');
       } else warnOfLeftovers(plan);
       // The manual of pvecm says: "If the operation succeeds no output is returned".
       const quiet = { ...node, hostname: node.hostname, log: eventLog(nodeLayout(), 'cluster', true) };
@@ -101,6 +104,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
             : show(options, plan);
         if (plan === null) warn(warningsIn(await planDissolution(node)));
         if (!(await isAgreed(plan, options, 'pvecm leave --yes'))) return;
+        if (options.yes !== true) await checkGate(node, 'start');
         if (plan === null) await dissolveCluster(node, authorOf(node), context.watcher(options));
         else
           await removeNodes(

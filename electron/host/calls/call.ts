@@ -1,9 +1,11 @@
 /** Defines a call of the page. Even a compromised page can do no more than its calls allow (guarded-api.ts). */
 import type { z } from 'zod';
+import type { ChangeStage } from '../../../agent/health/change-gate.ts';
 import type { BackendApi, HostEvent, ProcedureId, Snapshot } from '../api.ts';
 import type { OpenCaptures } from '../captures/open-captures.ts';
 import type { Consoles } from '../consoles.ts';
 import { requireFeature } from '../drivers/capabilities.ts';
+import { checkGate } from '../drivers/check-gate.ts';
 import type { ClusterDriver, DriverContext, Features, Method } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import type { Checkups } from '../fleet/checkups.ts';
@@ -68,6 +70,23 @@ export const byFeature =
   (context, clusterId, ...args) => {
     const cluster = context.fleet.cluster(clusterId);
     return method(requireFeature(driverOf(cluster), id, () => cluster.name, procedure))(context, clusterId, ...args);
+  };
+
+/**
+ * A method that runs only on a cluster that can carry a change (agent/health/change-gate.ts). `leaving` picks the nodes that it removes
+ * from its first argument.
+ */
+export const gated =
+  <Args extends readonly unknown[], Value>(
+    stage: ChangeStage,
+    method: Method<Args, Value | Promise<Value>>,
+    leaving?: (first: NoInfer<Args>[0]) => readonly number[],
+  ): Method<Args, Promise<Value>> =>
+  async (context, clusterId, ...args) => {
+    // A running operation passes through such states. The method refuses a second start, and names that operation.
+    if (stage === 'keep' || context.operations.whyLocked(clusterId) === null)
+      await checkGate(context.fleet, clusterId, stage, leaving?.(args[0]));
+    return method(context, clusterId, ...args);
   };
 
 /** A handler that answers with the operation that `start` has started. */

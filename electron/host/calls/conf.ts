@@ -4,7 +4,7 @@ import { expectVotesOn } from '../drivers/agent/single-host.ts';
 import type { DriverContext } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import { machinesOf } from '../fleet/machines.ts';
-import { byDriver, byFeature, starts, type Calls } from './call.ts';
+import { byDriver, byFeature, gated, starts, type Calls } from './call.ts';
 import {
   address,
   clusterName,
@@ -64,7 +64,7 @@ export const confCalls = {
   planConf: {
     input: z.tuple([id, confText, digest]),
     permission: 'always',
-    run: byDriver((driver) => driver.planConf),
+    run: byDriver((driver) => gated('plan', driver.planConf)),
   },
   planApplyCommands: {
     input: z.tuple([id, applyRequest]),
@@ -74,12 +74,15 @@ export const confCalls = {
   applyConf: {
     input: z.tuple([id, applyRequest]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.applyConf)),
+    run: starts(byDriver((driver) => gated('start', driver.applyConf))),
   },
   confirmConf: {
     input: z.tuple([id, z.array(z.string().max(400)).max(10_000).optional()]),
     permission: 'changes',
-    run: byDriver((driver) => driver.confirmConf),
+    // Without our agent the driver asks the gate itself, after it has held the countdown.
+    run: byDriver(({ confirmConf, type }) =>
+      type === 'agent' || type === 'demo' ? gated('keep', confirmConf) : confirmConf,
+    ),
   },
   revertConf: {
     input: z.tuple([id]),
@@ -99,22 +102,22 @@ export const confCalls = {
   planLiveChange: {
     input: z.tuple([id, liveRequest]),
     permission: 'always',
-    run: byFeature('liveChange', (feature) => feature.planLiveChange),
+    run: byFeature('liveChange', (feature) => gated('plan', feature.planLiveChange)),
   },
   changeLive: {
     input: z.tuple([id, liveRequest]),
     permission: 'changes',
-    run: starts(byFeature('liveChange', (feature) => feature.changeLive)),
+    run: starts(byFeature('liveChange', (feature) => gated('start', feature.changeLive))),
   },
   planMove: {
     input: z.tuple([id, engine]),
     permission: 'always',
-    run: byFeature('engine', (feature) => feature.planMove),
+    run: byFeature('engine', (feature) => gated('plan', feature.planMove)),
   },
   moveEngine: {
     input: z.tuple([id, engine]),
     permission: 'changes',
-    run: starts(byFeature('engine', (feature) => feature.moveEngine)),
+    run: starts(byFeature('engine', (feature) => gated('start', feature.moveEngine))),
   },
   restartEngine: {
     input: z.tuple([id, nodeId]),

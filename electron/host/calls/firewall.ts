@@ -1,6 +1,6 @@
 /** The calls about the firewall of a cluster. */
 import * as z from 'zod';
-import { byFeature, starts, type Calls } from './call.ts';
+import { byFeature, gated, starts, type Calls } from './call.ts';
 import { address, confText, id, presentName, seenFile, TOO_LONG, TOO_SHORT, treePath } from './schemas.ts';
 
 const firewallPath = treePath.regex(
@@ -28,12 +28,12 @@ export const firewallCalls = {
       }),
     ]),
     permission: 'changes',
-    run: starts(byFeature('firewall', (feature) => feature.applyFirewall)),
+    run: starts(byFeature('firewall', (feature) => gated('start', feature.applyFirewall))),
   },
   confirmFirewall: {
     input: z.tuple([id]),
     permission: 'changes',
-    run: byFeature('firewall', (feature) => feature.confirmFirewall),
+    run: byFeature('firewall', (feature) => gated('keep', feature.confirmFirewall)),
   },
   rollBackFirewall: {
     input: z.tuple([id]),

@@ -7,7 +7,7 @@ import type { DriverContext, Features, Method } from '../drivers/driver.ts';
 import { withWork } from '../drivers/stop-work.ts';
 import { driverOf, driverOfHost } from '../drivers/pick-driver.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
-import { byDriver, byFeature, starts, type Calls } from './call.ts';
+import { byDriver, byFeature, gated, starts, type Calls } from './call.ts';
 import { address, clusterName, engine, id, link, nodeId, priority } from './schemas.ts';
 
 const hostIds = z.array(id).min(1).max(400);
@@ -75,32 +75,32 @@ export const membershipCalls = {
   preflightJoin: {
     input: z.tuple([id, hostIds, joinAddresses]),
     permission: 'always',
-    run: unmixed(byFeature('join', (feature) => feature.preflightJoin)),
+    run: unmixed(byFeature('join', (feature) => gated('plan', feature.preflightJoin))),
   },
   join: {
     input: z.tuple([id, hostIds, answers, joinAddresses]),
     permission: 'changes-both',
-    run: starts(unmixed(byFeature('join', (feature) => feature.join))),
+    run: starts(unmixed(byFeature('join', (feature) => gated('start', feature.join)))),
   },
   planRemoval: {
     input: z.tuple([id, nodeIds]),
     permission: 'always',
-    run: byFeature('removal', (feature) => feature.planRemoval),
+    run: byFeature('removal', (feature) => gated('plan', feature.planRemoval, (ids) => ids)),
   },
   removeNodes: {
     input: z.tuple([id, nodeIds, z.boolean(), answers]),
     permission: 'changes',
-    run: starts(byFeature('removal', (feature) => feature.removeNodes)),
+    run: starts(byFeature('removal', (feature) => gated('start', feature.removeNodes, (ids) => ids))),
   },
   planSeparation: {
     input: z.tuple([id, nodeId]),
     permission: 'always',
-    run: byFeature('separation', (feature) => feature.planSeparation),
+    run: byFeature('separation', (feature) => gated('plan', feature.planSeparation, (leaving) => [leaving])),
   },
   separateNode: {
     input: z.tuple([id, nodeId, answers]),
     permission: 'changes',
-    run: starts(byFeature('separation', (feature) => feature.separateNode)),
+    run: starts(byFeature('separation', (feature) => gated('start', feature.separateNode, (leaving) => [leaving]))),
   },
   leftovers: {
     input: z.tuple([id]),
@@ -110,7 +110,7 @@ export const membershipCalls = {
   cleanUp: {
     input: z.tuple([id, z.string().min(1).max(255), z.array(z.string().max(1000)).min(1).max(1000)]),
     permission: 'changes',
-    run: starts(byFeature('leftovers', (feature) => feature.cleanUp)),
+    run: starts(byFeature('leftovers', (feature) => gated('start', feature.cleanUp))),
   },
   standAlone: {
     input: z.tuple([id]),
@@ -120,7 +120,7 @@ export const membershipCalls = {
   dissolve: {
     input: z.tuple([id]),
     permission: 'changes',
-    run: starts(byFeature('dissolution', (feature) => feature.dissolve)),
+    run: starts(byFeature('dissolution', (feature) => gated('start', feature.dissolve))),
   },
   dependents: {
     input: z.tuple([id, z.enum(['dissolve', 'upgrade'])]),
@@ -130,22 +130,22 @@ export const membershipCalls = {
   planWitness: {
     input: z.tuple([id, id]),
     permission: 'always',
-    run: unmixed(byFeature('qdevice', (feature) => feature.planWitness)),
+    run: unmixed(byFeature('qdevice', (feature) => gated('plan', feature.planWitness))),
   },
   addWitness: {
     input: z.tuple([id, id, answers]),
     permission: 'changes-both',
-    run: starts(unmixed(byFeature('qdevice', (feature) => feature.addWitness))),
+    run: starts(unmixed(byFeature('qdevice', (feature) => gated('start', feature.addWitness)))),
   },
   planQDeviceRemoval: {
     input: z.tuple([id]),
     permission: 'always',
-    run: byFeature('qdevice', (feature) => feature.planQDeviceRemoval, 'qdeviceRemoval'),
+    run: byFeature('qdevice', (feature) => gated('plan', feature.planQDeviceRemoval), 'qdeviceRemoval'),
   },
   removeWitness: {
     input: z.tuple([id, answers]),
     permission: 'changes',
-    run: starts(byFeature('qdevice', (feature) => feature.removeWitness, 'qdeviceRemoval')),
+    run: starts(byFeature('qdevice', (feature) => gated('start', feature.removeWitness), 'qdeviceRemoval')),
   },
 } satisfies Partial<Calls>;
 

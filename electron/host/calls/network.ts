@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { MAX_POINTS } from '../../../agent/health/link-history/series.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
 import { checkNetworkBeforeCreate } from '../network/before-changes.ts';
-import { byFeature, starts, type Calls } from './call.ts';
+import { byFeature, gated, starts, type Calls } from './call.ts';
 import { id, presentName } from './schemas.ts';
 
 const numberOrAll = z.union([z.null(), z.number().int().min(0)]);
@@ -56,11 +56,11 @@ export const bridgeCalls = {
   planBridge: {
     input: z.tuple([id, request]),
     permission: 'always',
-    run: byFeature('bridges', (feature) => feature.planBridge),
+    run: byFeature('bridges', (feature) => gated('plan', feature.planBridge)),
   },
   createBridge: {
     input: z.tuple([id, request]),
     permission: 'changes',
-    run: starts(byFeature('bridges', (feature) => feature.createBridge)),
+    run: starts(byFeature('bridges', (feature) => gated('start', feature.createBridge))),
   },
 } satisfies Partial<Calls>;

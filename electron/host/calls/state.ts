@@ -1,5 +1,7 @@
 /** The calls about the app itself: its state, its operations, its events and the log of tasks. */
 import * as z from 'zod';
+import type { OperationKind } from '../api.ts';
+import { checkGate } from '../drivers/check-gate.ts';
 import { findTasks } from '../task-log/find-tasks.ts';
 import type { Calls } from './call.ts';
 import { id, TOO_LONG } from './schemas.ts';
@@ -31,6 +33,16 @@ export const stateCalls = {
   },
 } satisfies Partial<Calls>;
 
+/** The operations that change the cluster and can be repeated. */
+const GATED_KINDS = new Set<OperationKind>([
+  'join',
+  'remove-node',
+  'add-witness',
+  'remove-witness',
+  'live-change',
+  'move-engine',
+]);
+
 /** The calls about operations that have been started. */
 export const operationCalls = {
   cancel: {
@@ -41,7 +53,16 @@ export const operationCalls = {
   retry: {
     input: z.tuple([id]),
     permission: 'changes',
-    run: ({ operations }, operation) => ({ operation: operations.retry(operation) }),
+    run: async ({ fleet, operations }, operation) => {
+      const view = operations.views().find((known) => known.id === operation);
+      if (view?.canRetry === true && view.clusterId !== null && GATED_KINDS.has(view.kind)) {
+        const { members } = fleet.cluster(view.clusterId);
+        const hostIds = view.kind === 'remove-node' ? view.hostIds : [];
+        const leaving = members.flatMap(({ hostId, nodeId }) => (hostIds.includes(hostId ?? '') ? nodeId : []));
+        await checkGate(fleet, view.clusterId, 'start', leaving);
+      }
+      return { operation: operations.retry(operation) };
+    },
   },
   dismiss: {
     input: z.tuple([id]),

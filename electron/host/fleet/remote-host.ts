@@ -196,6 +196,12 @@ export class RemoteHost {
     }
   }
 
+  /** Gets a new report from its agent, or inspects it again. */
+  async reread(): Promise<void> {
+    if (this.#client === null) await this.observe();
+    else this.#takeReport(await this.#client.watch());
+  }
+
   /** Asks the host at once, because somebody looks at the window again. */
   refresh(): void {
     this.#pulse?.beat();

@@ -7,6 +7,7 @@ import type { Inspection } from '../../../../agent/health/observation/inspection
 import type { EndedApply } from '../../api.ts';
 import type { TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
+import { checkGate } from '../check-gate.ts';
 import type { DriverContext } from '../driver.ts';
 import { askFencing, onNodeWithHa } from './fencing.ts';
 import { waitUntilArmed } from '../proxmox/disarm.ts';
@@ -131,7 +132,10 @@ async function verifyAndConfirm(
   by: string,
   acceptedLosses: readonly string[],
 ): Promise<string> {
-  const { baseline, ended, meta, nodes, survey, texts } = await requireOpenTrial(context, clusterId);
+  const [{ baseline, ended, meta, nodes, survey, texts }] = await Promise.all([
+    requireOpenTrial(context, clusterId),
+    checkGate(context.fleet, clusterId, 'keep'),
+  ]);
   if (nodes.some(({ facts }) => facts.trial?.phase === 'effect')) throw new Error(NOT_YET_ON_EVERY_NODE);
   // A node that takes part and is not told would roll back alone.
   const told = new Set(nodes.filter(({ facts }) => isOnTrial(facts)).map(({ nodeId }) => nodeId));

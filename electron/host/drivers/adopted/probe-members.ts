@@ -1,0 +1,129 @@
+/**
+ * Tests /etc/pve on every node of a Proxmox VE cluster, in a limited time. A node that the app is not connected to is tested through
+ * one that it is connected to, with the SSH keys that the nodes have for each other.
+ */
+import type { FileSystemFault } from '../../../../agent/health/change-gate.ts';
+import { withinOr } from '../../../../agent/os/wait.ts';
+import { quote, quoteAll } from '../../../../agent/shell-word.ts';
+import type { ClusterMember } from '../../api.ts';
+import { NODE_SHELL } from '../../node-scripts/scripts.ts';
+import type { SshConnection } from '../../ssh/connection.ts';
+
+const ACCESS_S = 6;
+const LOGIN_S = 12;
+
+/**
+ * `timeout` exits with 124 or 137. A pmxcfs that could not write its database leaves the group pve_dcdb_v1 (dcdb_deliver in
+ * src/pmxcfs/dcdb.c), but still answers reads, and /etc/pve/.members still lists it as online.
+ */
+const probeScript = (writes: boolean): string => `${NODE_SHELL}
+members=$(ring)
+echo "ring $members"
+echo "cluster $(limited 5 corosync-cmapctl -g totem.cluster_name 2>/dev/null | sed 's/^[^=]*= //')"
+echo "group $(limited 5 corosync-cpgtool 2>/dev/null | awk '/^[^ \\t]/ { inside = /^pve_dcdb_v1/; next } inside { printf "%s ", $2 }')"
+limited ${ACCESS_S} cat /etc/pve/corosync.conf >/dev/null 2>&1 </dev/null
+status=$?
+echo "read $status"
+${writes ? WRITE_TEST : ''}`;
+
+/** A write can fail for a moment while the membership changes. */
+const WRITE_TEST = `case $members in yes*) ;; *) exit 0 ;; esac
+[ "$status" = 0 ] || exit 0
+for _ in 1 2 3; do
+  limited ${ACCESS_S} sh -c ': > "$1" && rm -f "$1"' sh "/etc/pve/ringmaster-write-test.$(uname -n).$$" >/dev/null 2>&1 </dev/null
+  status=$?
+  case $status in 0 | 124 | 137) break ;; esac
+  sleep 1
+done
+echo "write $status"`;
+
+/** The host keys are those that pvecm uses (PVE/SSHInfo.pm). "login 0" shows that the node's sshd has let the command run. */
+const RELAY = `probe_node() {
+  node=$1 address=$2
+  set --
+  keys=/etc/pve/nodes/$node/ssh_known_hosts
+  ! limited 3 test -f "$keys" || set -- -o "UserKnownHostsFile=$keys" -o GlobalKnownHostsFile=none
+  printf 'echo login 0\\n%s\\n' "$script" |
+    limited "$seconds" ssh -o BatchMode=yes -o ConnectTimeout=3 -o StrictHostKeyChecking=yes -o UpdateHostKeys=no \\
+      -o ControlMaster=no -o ControlPath=none -o "HostKeyAlias=$node" "$@" "root@$address" sh -s 2>/dev/null
+  echo "ssh $?"
+}`;
+
+export interface MemberProbe {
+  readonly clusterName: string;
+  /** The IDs of the nodes in its partition, if that has quorum. */
+  readonly quorateWith: readonly number[] | null;
+  /** The IDs of the nodes whose pmxcfs takes part in the cluster file system, as this node sees them. Empty when unknown. */
+  readonly group: readonly number[];
+  readonly fault: FileSystemFault | null;
+}
+
+const RESTART =
+  'Check for a full disk with "df -h /var/lib/pve-cluster" there, and then run "systemctl restart pve-cluster".';
+
+export const describePmxcfsFault = (hangs: boolean, evidence: string): FileSystemFault => ({
+  hangs,
+  evidence,
+  remedy: RESTART,
+});
+
+/** Reads the output of the probe on one node. */
+export function readProbe(output: string): MemberProbe {
+  const valueOf = (name: string): string | undefined => new RegExp(`^${name} (.*)$`, 'm').exec(output)?.[1]?.trim();
+  const idsIn = (text = ''): number[] => text.split(' ').map(Number).filter(Boolean);
+  const isLate = (name: string): boolean => /^(124|137)$/.test(valueOf(name) ?? '');
+  const hasFailed = (name: string): boolean => (valueOf(name) ?? '0') !== '0';
+  const findFault = (): FileSystemFault | null => {
+    if (isLate('read')) return describePmxcfsFault(true, `A read did not return within ${ACCESS_S} s.`);
+    if (isLate('write')) return describePmxcfsFault(true, `A write did not return within ${ACCESS_S} s.`);
+    if (hasFailed('read')) return describePmxcfsFault(false, '/etc/pve/corosync.conf cannot be read.');
+    if (hasFailed('write')) return describePmxcfsFault(false, 'A write was refused, although the node has quorum.');
+    // sshd has sent its greeting within ConnectTimeout, or ssh would have exited with 255.
+    if (isLate('ssh') && valueOf('login') === undefined)
+      return describePmxcfsFault(true, "An SSH login from another node hangs, and root's keys are in /etc/pve.");
+    return null;
+  };
+  const ring = valueOf('ring') ?? '';
+  return {
+    clusterName: valueOf('cluster') ?? '',
+    quorateWith: ring.startsWith('yes') ? idsIn(ring) : null,
+    group: idsIn(valueOf('group')),
+    fault: findFault(),
+  };
+}
+
+export interface ProbedMember extends Pick<ClusterMember, 'addresses' | 'name' | 'nodeId'> {
+  /** Null when the app is not connected to it. */
+  readonly ssh: Pick<SshConnection, 'exec'> | null;
+}
+
+/** Resolves to the results by node ID. The first connected member relays. Never rejects. */
+export async function probeMembers(
+  members: readonly ProbedMember[],
+  writes: boolean,
+): Promise<Map<number, MemberProbe>> {
+  const script = probeScript(writes);
+  const seconds = LOGIN_S + (writes ? ACCESS_S : 0);
+  const run = (ssh: ProbedMember['ssh'] | undefined, command: string): Promise<string> => {
+    const printed = ssh?.exec(command).then(({ stdout }) => stdout) ?? Promise.resolve('');
+    return withinOr(
+      printed.catch(() => ''),
+      (seconds + 8) * 1000,
+      '',
+    );
+  };
+  const calls = members.flatMap(({ addresses: [first], name, nodeId, ssh }) =>
+    ssh !== null || first === undefined
+      ? []
+      : `probe_node ${quoteAll([name, first.address])} | while read -r line; do echo "${nodeId}:$line"; done &`,
+  );
+  const relay = calls.length === 0 ? null : members.find(({ ssh }) => ssh !== null)?.ssh;
+  const relayScript = [NODE_SHELL, `script=${quote(script)} seconds=${seconds}`, RELAY, ...calls, 'wait'].join('\n');
+  const relayed = run(relay, relayScript);
+  const results = members.map(async ({ nodeId, ssh }) => {
+    const own = new RegExp(`(?<=^${nodeId}:).*`, 'gm');
+    const output = ssh === null ? ((await relayed).match(own) ?? []).join('\n') : await run(ssh, script);
+    return [nodeId, readProbe(output)] as const;
+  });
+  return new Map(await Promise.all(results));
+}
