@@ -18,11 +18,13 @@ import type {
   ReplicaStatus,
 } from '../replica/types.ts';
 import { treeVotes } from '../quorum/tree-votes.ts';
+import type { CopyReport } from '../replica/copy-report.ts';
 import { Replica } from '../replica/replica.ts';
 import type { Result } from '../result.ts';
 import { sameRing, type NodeId, type RingId } from '../totem/ids.ts';
 import type { Tree } from '../tree/tree.ts';
 import type { AnyOperation, Change, Errno } from '../tree/types.ts';
+import { readVotes } from './conf-votes.ts';
 import { EarlyHashes } from './early-hashes.ts';
 import { DiskRefuses, StoreDamaged } from './store/store.ts';
 import type { StoreDone, StoreJob, StoreThread } from './store/store-thread.ts';
@@ -56,7 +58,7 @@ export const DEFLATE: Compression = {
   },
 };
 
-const sha256 = (bytes: Uint8Array): Uint8Array => hash('sha256', bytes, 'buffer');
+export const sha256 = (bytes: Uint8Array): Uint8Array => hash('sha256', bytes, 'buffer');
 
 interface TreeEvents {
   /** Called before the operation is answered. `writer`: the node that submitted it. */
@@ -127,6 +129,7 @@ export class TreeService {
       session: Date.now(),
       hash: sha256,
       compression: DEFLATE,
+      readVotes,
       agreementTimeoutMs: OPERATION_MS,
       image,
     });
@@ -153,7 +156,7 @@ export class TreeService {
     }, COMPARE_MS);
     engine.onStatus((status) => this.#quorumChanged(status));
     // Hashes each file once. With a full tree that takes half a second, for which the ring would have to wait later.
-    this.#replica.digest();
+    this.#replica.report();
     const group = await engine.group(GROUP, { withDirect: true });
     this.#group = group;
     group.onUnreached?.((members) => {
@@ -197,6 +200,21 @@ export class TreeService {
     return () => {
       if (this.#asked.has(id)) this.#step({ kind: 'withdraw', id });
     };
+  }
+
+  reportCopy(): CopyReport {
+    return this.#replica.report();
+  }
+
+  /** Lets this copy win the next merge. Resolves when that is stored. */
+  async preferCopy(choice: number): Promise<void> {
+    const result = await new Promise<Result<null, Errno> | null>((resolve) => {
+      if (this.#diskFault !== null) return resolve(null);
+      this.#lastId += 1;
+      this.#asked.set(this.#lastId, resolve);
+      this.#step({ kind: 'prefer', id: this.#lastId, choice });
+    });
+    if (result?.ok !== true) throw new Error(`EIO: ${this.#diskFault}`);
   }
 
   /**

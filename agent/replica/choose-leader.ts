@@ -32,10 +32,8 @@ const majorityProgress = (copy: Known): Progress => copy.provenance.forced ?? co
 const best = <T>(copies: readonly T[], compare: (left: T, right: T) => number): T | undefined =>
   copies.reduce<T | undefined>((top, copy) => (top === undefined || compare(copy, top) > 0 ? copy : top), undefined);
 
-/** `copy` has changes from a forced quorum that `other` lacks, and the files of `other` have not changed since they parted. */
-function isAheadOf(copy: Known, other: Known): boolean {
-  const { files, forks } = copy.provenance;
-  const theirs = other.provenance.files;
+/** The first copy has changes from a forced quorum that the second lacks, and the files of the second have not changed since they parted. */
+function isAheadOf({ files, forks }: Provenance, { files: theirs }: Provenance): boolean {
   // The other copy may have had these changes, and have undone them since.
   if (files.digest === theirs.digest || containsOperations(theirs.operations, files.operations)) return false;
   return forks.some(
@@ -54,6 +52,17 @@ function hasOutlasted(copy: Known, other: Known): boolean {
     return false;
   const hasWork = files.digest !== forced.digest;
   return hasWork || containsOperations(files.operations, other.provenance.files.operations);
+}
+
+/** `copy` has changes of files that are lost if `winner` replaces it. Null if an agent is too old to tell. */
+export function hasOwnChanges({ provenance }: CopySummary, winner: CopySummary): boolean | null {
+  if (provenance === null || winner.provenance === null) return null;
+  const { files } = provenance;
+  if (files.digest === winner.provenance.files.digest) return false;
+  return (
+    !containsOperations(winner.provenance.files.operations, files.operations) &&
+    !isAheadOf(winner.provenance, provenance)
+  );
 }
 
 /** `copies` must be in the same order on all members. Undefined only if there are none. */
@@ -80,9 +89,13 @@ export function chooseLeader<Copy extends CopySummary>(
       version.epoch === latest.version.epoch && provenance.files.digest === latest.provenance.files.digest,
   );
   const contenders = eligible.filter(
-    (copy) => !copy.mayHaveLostWrites && (hasOutlasted(copy, latest) || alike.some((other) => isAheadOf(copy, other))),
+    (copy) =>
+      !copy.mayHaveLostWrites &&
+      (hasOutlasted(copy, latest) || alike.some((other) => isAheadOf(copy.provenance, other.provenance))),
   );
-  const unbeaten = contenders.filter((copy) => !contenders.some((other) => isAheadOf(other, copy)));
+  const unbeaten = contenders.filter(
+    (copy) => !contenders.some((other) => isAheadOf(other.provenance, copy.provenance)),
+  );
   const forced = best(unbeaten.length > 0 ? unbeaten : contenders, compareProgress);
   return result(forced ?? latest, isChosen ? 'chosen' : forced === undefined ? 'most-advanced' : 'forced-work');
 }

@@ -14,12 +14,21 @@ const numbers = new WeakMap<TreeNode, number>();
 
 export function digestFiles(tree: Tree, hash: Hash): number {
   let sum = 0;
-  for (const node of tree.all()) {
-    let number = numbers.get(node);
-    if (number === undefined) numbers.set(node, (number = digestEntry(tree, node, hash)));
-    sum = (sum + number) % RANGE;
-  }
+  for (const node of tree.all()) sum = (sum + numberOf(tree, node, hash)) % RANGE;
   return sum;
+}
+
+/** The path and the digest of each entry that is not bookkeeping. */
+export const listFiles = (tree: Tree, hash: Hash): [string, number][] =>
+  [...tree.all()].flatMap((node): [string, number][] => {
+    const number = numberOf(tree, node, hash);
+    return number === 0 ? [] : [[tree.pathOf(node.inode) ?? '', number]];
+  });
+
+function numberOf(tree: Tree, node: TreeNode, hash: Hash): number {
+  let number = numbers.get(node);
+  if (number === undefined) numbers.set(node, (number = digestEntry(tree, node, hash)));
+  return number;
 }
 
 function digestEntry(tree: Tree, { data, inode, kind }: TreeNode, hash: Hash): number {

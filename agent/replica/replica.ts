@@ -23,7 +23,8 @@ import { decodeOperation, encodeOperation } from '../tree/codec.ts';
 import type { Tree } from '../tree/tree.ts';
 import { canBeReused, LIMITS, type AnyOperation, type Errno, type Version } from '../tree/types.ts';
 import { PendingStores, type WhenStored } from './acknowledgements.ts';
-import type { CopySummary } from './choose-leader.ts';
+import { MAX_REPORTED_FILES, type CopyReport } from './copy-report.ts';
+import { listFiles } from './files-digest.ts';
 import { decodeMessage, type ReplicaMessage } from './messages.ts';
 import { NodeState } from './node-state.ts';
 import type { StateHeader } from './replicated-state.ts';
@@ -98,10 +99,11 @@ export class Replica {
     return this.nodeState.replicated.digest(this.config.hash);
   }
 
-  /** What this node would report in the next view. */
-  summary(): CopySummary {
+  /** What this node would tell the members of the next view, and its files. */
+  report(): CopyReport {
     const { confirmed, mayHaveLostWrites, provenance, version } = this.nodeState.summary();
-    return { version, confirmed, mayHaveLostWrites, provenance };
+    const files = this.tree.entries > MAX_REPORTED_FILES ? null : listFiles(this.tree, this.config.hash);
+    return { version, confirmed, mayHaveLostWrites, provenance, files };
   }
 
   /** The members whose disks a write of this node waits for; null while this node is not in sync. */
