@@ -9,17 +9,16 @@ import type { Dialect, Subject } from './rules/report.ts';
 
 export type BundledTransport = 'udp' | 'udpu' | 'knet';
 
+const isForCorosync2 = (document: ConfDocument): boolean =>
+  entryAt(document, 'totem', 'rrp_mode') !== null || entryAt(document, 'totem.interface', 'ringnumber') !== null;
+
 /**
  * Without `transport` the default is knet, as in Corosync 3. A file with `rrp_mode` or `ringnumber` was written for
  * Corosync 2, whose default is multicast (corosync.conf(5) of each version).
  */
 export function bundledTransport(document: ConfDocument): BundledTransport | null {
   const given = entryAt(document, 'totem', 'transport')?.value ?? null;
-  if (given === null) {
-    const old =
-      entryAt(document, 'totem', 'rrp_mode') !== null || entryAt(document, 'totem.interface', 'ringnumber') !== null;
-    return old ? 'udp' : 'knet';
-  }
+  if (given === null) return isForCorosync2(document) ? 'udp' : 'knet';
   return given === 'udp' || given === 'udpu' || given === 'knet' ? given : null;
 }
 
@@ -181,7 +180,7 @@ export const transportOf = ({ document, dialect }: Pick<Subject, 'document' | 'd
 
 /** Defaults that differ from those of Corosync 3, which `KeyFact.standard` has. */
 const OTHER_STANDARDS: Readonly<Partial<Record<Dialect, Readonly<Record<string, string>>>>> = {
-  corosync2: { 'totem.token': String(DEFAULT_TOKEN_2), 'totem.netmtu': '1500' },
+  corosync2: { 'totem.token': String(DEFAULT_TOKEN_2), 'totem.netmtu': '1500', 'totem.transport': 'udp' },
   bundled: {
     'totem.token': String(TOKEN),
     'totem.token_coefficient': String(TOKEN_COEFFICIENT),
@@ -222,6 +221,12 @@ export function derivedValues(document: ConfDocument, dialect: Dialect): Readonl
     void found.set(key, { value: String(value), from });
   const standards = ofTransport(dialect, conf.totem.transport ?? 'knet');
   for (const [key, value] of Object.entries(standards)) put(key, value, 'totem.transport');
+  if (dialect === 'bundled' && isForCorosync2(document))
+    put(
+      'totem.transport',
+      'udp',
+      entryAt(document, 'totem', 'rrp_mode') === null ? 'totem.interface.ringnumber' : 'totem.rrp_mode',
+    );
   put('totem.token_retransmit', timers.retransmit, 'totem.token');
   put('totem.hold', timers.hold, dialect === 'bundled' ? 'totem.token' : 'totem.token_retransmit');
   put('totem.consensus', timers.consensus, 'totem.token');

@@ -1,11 +1,22 @@
 /** Finds out which program a corosync.conf was written for. Corosync 2 and 3 read the same syntax, and differ in their keys. */
 import { visibleText } from '../visible-text.ts';
 import { storedEntries } from './cmap.ts';
-import { findEngineErrors, isRejection, syntaxErrorOf } from './diagnose.ts';
+import { collector, findEngineErrors, isRejection, parses, syntaxErrorOf } from './diagnose.ts';
+import { model, type CorosyncConf } from './model.ts';
 import { remembered } from './remembered.ts';
 import { isNewKey, OLD_SECTIONS } from './rules/corosync2.ts';
+import { checkProxmox } from './rules/proxmox.ts';
 import type { Diagnostic, Dialect } from './rules/report.ts';
-import { allSections, entryAt, nameRange, parse, sectionsAt, type ConfDocument, type Range } from './syntax.ts';
+import {
+  allSections,
+  entryAt,
+  nameRange,
+  parse,
+  placeOfSection,
+  sectionsAt,
+  type ConfDocument,
+  type Range,
+} from './syntax.ts';
 
 function signOfThree(document: ConfDocument): string | undefined {
   for (const { entry, path } of storedEntries(document)) {
@@ -54,24 +65,91 @@ export const recogniseDialect = remembered((text): { readonly dialect: Dialect; 
   return { dialect: 'corosync2', why: `because it has ${two.words}; ${other} (--dialect corosync3)` };
 });
 
-/**
- * Was the file written by Proxmox VE? Its writer sorts the sections by name and gives every node quorum_votes, which pcs and crmsh
- * do not. Our agent uses the same layout, but always adds `transport`.
- */
-export const isFromProxmox = remembered((text): boolean => {
-  const document = parse(text);
-  const order = new Set(document.root.sections.map(({ name }) => name).filter((name) => PROXMOX_ORDER.includes(name)));
+const PROXMOX_ORDER = ['logging', 'nodelist', 'quorum', 'totem'];
+
+/** The writer of Proxmox VE gives every node quorum_votes, which pcs and crmsh do not. */
+function hasProxmoxNodes(document: ConfDocument): boolean {
   const nodes = sectionsAt(document, 'nodelist.node');
   const written = nodes.filter(({ entries }) => entries.some(({ name }) => name === 'quorum_votes'));
-  return (
-    [...order].join() === PROXMOX_ORDER.join() &&
-    written.length > 0 &&
-    written.length * 2 >= nodes.length &&
-    entryAt(document, 'totem', 'transport') === null
-  );
+  return written.length > 0 && written.length * 2 >= nodes.length;
+}
+
+/** It also sorts the sections by name. */
+function hasProxmoxLayout(document: ConfDocument): boolean {
+  const order = new Set(document.root.sections.map(({ name }) => name).filter((name) => PROXMOX_ORDER.includes(name)));
+  return [...order].join() === PROXMOX_ORDER.join() && hasProxmoxNodes(document);
+}
+
+/** Was the file written by Proxmox VE? Our agent uses the same layout, but always adds `transport`. */
+export const isFromProxmox = remembered((text): boolean => {
+  const document = parse(text);
+  return hasProxmoxLayout(document) && entryAt(document, 'totem', 'transport') === null;
 });
 
-const PROXMOX_ORDER = ['logging', 'nodelist', 'quorum', 'totem'];
+/** An administrator may have added `transport`, or moved or removed a section. */
+export function mayBeFromProxmox(text: string): boolean {
+  const document = parse(text);
+  return hasProxmoxNodes(document) && entryAt(document, 'totem', 'config_version') !== null;
+}
+
+/** For a file that was not taken for one of Proxmox VE, but may be one. A wrong guess must not hide the harm that it would do there. */
+export function listProxmoxDoubts(text: string): Diagnostic[] {
+  if (!mayBeFromProxmox(text)) return [];
+  const document = parse(text);
+  const { found, report } = collector();
+  const subject = { document, dialect: 'corosync3', environment: null, pacemaker: false, hasTree: false } as const;
+  checkProxmox({ ...subject, proxmox: true }, report);
+  return found
+    .filter(
+      ({ rule, severity }) => severity !== 'info' && (rule === 'proxmox-recovery-time' || hasProxmoxLayout(document)),
+    )
+    .map((doubt) => ({
+      ...doubt,
+      severity: 'warning',
+      timeBomb: false,
+      why: `This applies if the cluster runs Proxmox VE. ${doubt.why}`,
+    }));
+}
+
+/** A text without nodes may be half typed. */
+function isOfOtherCluster(baseline: ConfDocument, document: ConfDocument): boolean {
+  const listMarks = ({ nodelist, totem }: CorosyncConf): string[] =>
+    [totem.clusterName, ...nodelist.flatMap(({ addresses }) => addresses.map(({ address }) => address))].filter(
+      (mark) => mark !== null,
+    );
+  const old = listMarks(model(baseline));
+  const conf = model(document);
+  return conf.nodelist.length > 0 && !listMarks(conf).some((mark) => old.includes(mark));
+}
+
+/**
+ * The program that a file is validated for while it is edited. An edit does not change the cluster that will read it, so the
+ * baseline decides, unless that cannot be parsed or the text has been replaced by the file of another cluster.
+ */
+export function detectProgram(baseline: string, text: string): Dialect | 'proxmox' {
+  const old = parse(baseline);
+  const isUsable = sectionsAt(old, 'totem').length > 0 && isParsable(baseline) && !isOfOtherCluster(old, parse(text));
+  const source = isUsable ? baseline : text;
+  const { dialect } = recogniseDialect(source);
+  return dialect === 'corosync3' && isFromProxmox(source) ? 'proxmox' : dialect;
+}
+
+const isParsable = remembered((text): boolean => parses(parse(text), 'corosync2'));
+
+/** Explains the errors of a text that an edit has turned into a file for Corosync 3. */
+export function noteKeptDialect(text: string, dialect: Dialect): Diagnostic[] {
+  const document = parse(text);
+  const sign = dialect === 'corosync2' ? signOfThree(document) : undefined;
+  if (sign === undefined) return [];
+  const { found, report } = collector();
+  report.info({
+    rule: 'dialect-kept',
+    at: placeOfSection(sectionsAt(document, 'totem')[0]),
+    message: 'This file is validated for Corosync 2, like the file that it is compared with.',
+    why: `Only Corosync 3 has ${sign}. If the nodes are being upgraded, validate the file for Corosync 3.`,
+  });
+  return found;
+}
 
 /** Warns when the file was taken for one of Corosync 2, and Corosync 3 would reject it. For a dialect of `recogniseDialect` only. */
 export function dialectWarning(text: string): Diagnostic | null {

@@ -194,8 +194,12 @@ function valuesOf(document: ConfDocument): Map<string, Value> {
 }
 
 const NODE_KEYS = new Set(['name', 'nodeid', 'quorum_votes']);
-const linkOf = (section: Section): number =>
-  wholeNumber(section.entries.findLast(({ name }) => name === 'linknumber')?.value ?? null) ?? 0;
+
+/** Corosync 2 and the bundled engine number an interface section with `ringnumber`. */
+function linkOf({ entries }: Section): number {
+  const [entry] = ['linknumber', 'ringnumber'].flatMap((key) => entries.findLast(({ name }) => name === key) ?? []);
+  return wholeNumber(entry?.value ?? null) ?? 0;
+}
 
 function valueChanges(before: ConfDocument, after: ConfDocument): Change[] {
   const olds = valuesOf(before);
@@ -219,7 +223,7 @@ const nameOf = (node: ConfNode): string => node.name ?? `with nodeid ${node.node
 const addressesOf = (node: ConfNode): string => node.addresses.map(({ address }) => address).join(', ');
 const votes = (count: number): string => `${count} ${count === 1 ? 'vote' : 'votes'}`;
 
-/** `dialect` and `transport`: whose defaults count. */
+/** `dialect` and `transport`, which the new file results in, decide the defaults. */
 export function sentenceOf(change: Change, dialect: Dialect, transport: string): string {
   switch (change.kind) {
     case 'node-added': {
@@ -277,7 +281,8 @@ function valueSentence(
   const unit = section === 'totem' && MILLISECONDS.has(name) ? ' ms' : '';
   const label = SPOKEN[`${where}.${name}`] ?? `${where}: ${name}`;
   const fact = keyFact(section, name);
-  const standard = fact === null ? null : standardOf(fact, dialect, transport);
+  // The default transport of the bundled engine depends on the rest of the file.
+  const standard = fact?.name === 'transport' ? transport : fact && standardOf(fact, dialect, transport);
   if (before === null) return `${label} is set to ${after}${unit}.`;
   if (after === null)
     return `${label} ${before}${unit} is removed${standard === null ? '' : ` (default: ${standard})`}.`;

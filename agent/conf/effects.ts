@@ -4,7 +4,7 @@
  * most changes that it ignores.
  */
 import { afterFailures, type Votes } from '../quorum/failures.ts';
-import { bundledTransport, derivedValues, standardOf } from './defaults.ts';
+import { bundledTransport, derivedValues, standardOf, transportOf as effectiveTransport } from './defaults.ts';
 import { cmapOf } from './cmap.ts';
 import { type Change, type Edit, editOf, isKeyOf, sentenceOf } from './difference.ts';
 import type { ConfFacts, KnownMember, KnownRing } from './facts.ts';
@@ -72,7 +72,7 @@ function planChanges(documents: Edit, dialect: Dialect): PlannedChange[] {
     const own = outcomes[index] ?? NONE;
     const outcome = restartsTogether && own === QDEVICE ? { ...own, effect: WHOLE.effect } : own;
     return {
-      sentence: sentenceOf(change, dialect, transportOf(documents.after)),
+      sentence: sentenceOf(change, dialect, effectiveTransport({ document: documents.after, dialect })),
       effect: outcome.effect,
       reload: outcome.reload,
       advice: outcome.advice ?? null,

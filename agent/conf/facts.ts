@@ -37,6 +37,8 @@ export interface KnownRing {
 export interface ConfFacts {
   /** The file that the nodes run; null for a file that belongs to no cluster. */
   readonly running: string | null;
+  /** `running` is a new design that no cluster has ever run, so its nodes can change freely. */
+  readonly isDesign?: boolean;
   readonly dialect: Dialect;
   /** The nodes have our agent and its /etc/pve. */
   readonly hasTree: boolean;

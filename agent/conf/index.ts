@@ -70,5 +70,5 @@ export type { Diagnostic, Dialect, Environment, PathFact } from './rules/report.
 export { reviewChange, type Review, type ReviewFacts } from './review.ts';
 export { remembered } from './remembered.ts';
 export { parse, print } from './syntax.ts';
-export { isFromProxmox, recogniseDialect } from './dialect.ts';
+export { detectProgram, isFromProxmox, recogniseDialect } from './dialect.ts';
 export { confTextOf, MAX_CONF_BYTES } from './bytes.ts';

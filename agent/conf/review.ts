@@ -3,13 +3,14 @@ import type { Advice, DesignFacts } from './advice/advice.ts';
 import { reviewDesign } from './advice/review-design.ts';
 import { consequencesOf, type Consequence } from './consequences/consequences.ts';
 import { syntaxErrorOf } from './diagnose.ts';
-import { dialectWarning } from './dialect.ts';
+import { dialectWarning, listProxmoxDoubts, noteKeptDialect } from './dialect.ts';
 import { editOf } from './difference.ts';
 import { editProblems } from './edit-problems.ts';
 import { withoutVersion } from './edits.ts';
 import { plannedChanges, reloadFindings, SECOND_RELOAD, type PlannedChange } from './effects.ts';
 import { guardFixes } from './guard-fixes.ts';
 import { checkProfile, type ProfileId } from './profiles.ts';
+import { isFileWarning } from './refusals/file-warnings.ts';
 import type { Diagnostic, Environment } from './rules/report.ts';
 import { parse } from './syntax.ts';
 import { checkVersionStep } from './version-step.ts';
@@ -25,13 +26,18 @@ export interface ReviewFacts extends DesignFacts {
   readonly profile?: ProfileId | undefined;
 }
 
+export interface ReviewedChange extends PlannedChange {
+  /** An apply refuses the change, or may do so on the cluster of this file. Its effect then says nothing about its safety. */
+  readonly obstacle?: 'refused' | 'doubtful';
+}
+
 export interface Review {
   /** Errors first, then warnings and notes, each in the order of the file. */
   readonly problems: readonly Diagnostic[];
   /** False when the text cannot be parsed. Then there is nothing but problems. */
   readonly isComplete: boolean;
   /** Without that of config_version. Null when there is nothing to compare with. */
-  readonly changes: readonly PlannedChange[] | null;
+  readonly changes: readonly ReviewedChange[] | null;
   readonly consequences: readonly Consequence[];
   readonly timeline: FailureTimeline | null;
   readonly advice: readonly Advice[];
@@ -52,30 +58,51 @@ export function reviewChange(text: string, facts: ReviewFacts): Review {
   const found = editProblems(text, facts);
   if (findFatalError(found) !== null)
     return { problems: found, isComplete: false, changes: null, consequences: [], timeline: null, advice: [] };
-  const inferred = facts.isInferred === true && facts.dialect === 'corosync2' ? dialectWarning(text) : null;
   const problems = [
     ...weighByChange(found, text, facts),
-    ...(inferred === null ? [] : [inferred]),
+    ...(facts.isInferred === true ? listDoubts(text, facts, found) : []),
     ...(facts.running === null ? [] : checkChange(facts.running, text, facts, found)),
     ...(facts.profile === undefined ? [] : checkProfile(text, facts.profile, facts)),
   ].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || a.line - b.line);
   return {
     problems: guardFixes(problems, text, facts),
     isComplete: true,
-    changes: facts.running === null ? null : listChanges(facts.running, text, facts),
+    changes: facts.running === null ? null : listChanges(facts.running, text, facts, problems),
     consequences: consequencesOf(text, facts).rows,
     timeline: buildTimeline(text, facts),
     advice: reviewDesign(text, facts, problems),
   };
 }
 
+/** The findings that a wrongly detected program would hide. */
+function listDoubts(text: string, { dialect, proxmox }: ReviewFacts, found: readonly Diagnostic[]): Diagnostic[] {
+  const ofThree = dialect === 'corosync2' ? dialectWarning(text) : null;
+  const ofProxmox = proxmox === true ? [] : listProxmoxDoubts(text);
+  return [
+    ...(ofThree === null ? [] : [ofThree]),
+    ...noteKeptDialect(text, dialect),
+    ...ofProxmox.filter(({ line }) => !found.some((problem) => problem.severity === 'error' && problem.line === line)),
+  ];
+}
+
+/** The same change on several nodes is explained once. */
+const explainOnce = (found: readonly Diagnostic[]): Diagnostic[] =>
+  found.map((problem) => {
+    const first = found.find(({ why }) => why === problem.why);
+    return first === undefined || first.line === problem.line
+      ? problem
+      : { ...problem, why: `See line ${first.line}.` };
+  });
+
 function checkChange(running: string, text: string, facts: ReviewFacts, found: readonly Diagnostic[]): Diagnostic[] {
   // An error on a line makes the effect of that line irrelevant.
   const isFree = ({ line }: Diagnostic): boolean =>
     !found.some((problem) => problem.severity === 'error' && problem.line === line);
   return [
-    ...reloadFindings(running, text, facts.dialect).filter(
-      (problem) => isFree(problem) || problem.rule === 'reload-refused',
+    ...explainOnce(
+      reloadFindings(running, text, facts.dialect).filter(
+        (problem) => isFree(problem) || problem.rule === 'reload-refused',
+      ),
     ),
     ...(facts.raisesVersion === true ? [] : checkVersionStep(running, text)),
     ...checkDependentTimers(running, text, facts),
@@ -104,9 +131,20 @@ function weighByChange(found: readonly Diagnostic[], text: string, { ring, runni
 }
 
 /** An apply reloads twice, and so does Proxmox VE where its Corosync needs that. */
-function listChanges(running: string, text: string, facts: ReviewFacts): PlannedChange[] {
+function listChanges(
+  running: string,
+  text: string,
+  facts: ReviewFacts,
+  problems: readonly Diagnostic[],
+): ReviewedChange[] {
   const reloadsTwice = facts.ring !== undefined || facts.proxmox === true || facts.hasTree;
   return plannedChanges(running, text, facts.dialect)
     .filter(({ sentence }) => !sentence.startsWith('totem: config_version '))
-    .map((change) => (reloadsTwice && change.advice?.endsWith(SECOND_RELOAD) ? { ...change, advice: null } : change));
+    .map((change) => (reloadsTwice && change.advice?.endsWith(SECOND_RELOAD) ? { ...change, advice: null } : change))
+    .map((change): ReviewedChange => {
+      const own = problems.filter(({ line }) => line === change.at.line);
+      // The advice of such a change tells how to make it, which would contradict the problem.
+      if (own.some(({ isRefusal }) => isRefusal === true)) return { ...change, advice: null, obstacle: 'refused' };
+      return own.some(isFileWarning) ? { ...change, advice: null, obstacle: 'doubtful' } : change;
+    });
 }

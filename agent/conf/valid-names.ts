@@ -25,14 +25,14 @@ export const checkPlainName = (name: string): Result<null, string> =>
       );
 
 /**
- * Says why a corosync.conf must not be used: it gives a node or the cluster a name that no command would give it. Corosync takes
+ * Finds a name of a node or of the cluster that no command would give it. Corosync takes
  * any text, so a name that one of the earlier files has is no reason. Null when it may be used.
  */
-export function whyNotNamed(
+export function findRefusedName(
   text: string,
   earlier: readonly string[],
   { hasTree = true }: { readonly hasTree?: boolean } = {},
-): string | null {
+): { readonly kind: 'nodes' | 'cluster'; readonly name: string; readonly reason: string } | null {
   if (earlier.length === 0) return null;
   const [checkNode, checkCluster] = hasTree ? [checkNodeName, checkClusterName] : [checkPlainName, checkPlainName];
   const { nodes, cluster } = namesIn(text);
@@ -42,8 +42,12 @@ export function whyNotNamed(
   ].flatMap(({ checked, ...one }) => (checked.ok ? [] : [{ ...one, reason: checked.error }]));
   if (refusals.length === 0) return null;
   const former = earlier.map(namesIn);
-  return refusals.find(({ kind, name }) => !former.some((one) => one[kind].includes(name)))?.reason ?? null;
+  return refusals.find(({ kind, name }) => !former.some((one) => one[kind].includes(name))) ?? null;
 }
+
+/** Says why a corosync.conf must not be used because of a name in it, or returns null. */
+export const whyNotNamed = (...given: Parameters<typeof findRefusedName>): string | null =>
+  findRefusedName(...given)?.reason ?? null;
 
 function namesIn(text: string): { readonly nodes: readonly string[]; readonly cluster: readonly string[] } {
   const { nodelist, totem } = model(parse(text));

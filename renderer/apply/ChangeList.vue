@@ -1,6 +1,6 @@
 <script setup lang="ts">
-import { EFFECT_TAGS } from '../../agent/conf/change-report/outline.ts';
-import type { Effect } from '../../agent/conf/index.ts';
+import { tagOfChange } from '../../agent/conf/change-report/outline.ts';
+import type { ReviewedChange } from '../../agent/conf/review.ts';
 import Badge from '../ui/Badge.vue';
 
 /** The changes in plain sentences, each with its effect on the running nodes. */
@@ -9,7 +9,7 @@ const {
   fromVersion = 0,
   toVersion = null,
 } = defineProps<{
-  differences: readonly { readonly sentence: string; readonly effect: Effect; readonly advice: string | null }[];
+  differences: readonly Pick<ReviewedChange, 'advice' | 'effect' | 'obstacle' | 'sentence'>[];
   fromVersion?: number;
   /** Null where the version is shown elsewhere. */
   toVersion?: number | null;
@@ -23,7 +23,7 @@ const {
         {{ one.sentence }}
         <span v-if="one.advice !== null" class="muted">{{ one.advice }}</span>
       </span>
-      <Badge :tone="EFFECT_TAGS[one.effect].tone">{{ EFFECT_TAGS[one.effect].text }}</Badge>
+      <Badge :tone="tagOfChange(one).tone">{{ tagOfChange(one).text }}</Badge>
     </li>
     <li v-if="differences.length === 0" class="change">
       <span class="sentence">Only comments, order or spacing change.</span>

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { FileCog, FilePlus, RotateCcw, Save } from '@lucide/vue';
 import { computed, useTemplateRef, watch } from 'vue';
-import { configVersionOf, diagnose, isFromProxmox, recogniseDialect, reviewChange } from '../../agent/conf/index.ts';
+import { configVersionOf, detectProgram, diagnose, reviewChange } from '../../agent/conf/index.ts';
 import type { Dialect, ReviewFacts } from '../../agent/conf/index.ts';
 import type { ProfileId } from '../../agent/conf/profiles.ts';
 import { findFatalError } from '../../agent/conf/review.ts';
@@ -54,10 +54,7 @@ const chosen = computed({
   get: () => document.value?.target ?? '',
   set: (target: ValidationTarget) => send({ kind: 'target-chosen', target }),
 });
-const detected = computed(() => {
-  const found = recogniseDialect(text.value).dialect;
-  return found === 'corosync3' && isFromProxmox(text.value) ? 'proxmox' : found;
-});
+const detected = computed(() => detectProgram(document.value?.baseline ?? '', text.value));
 const program = computed(() => chosen.value || detected.value);
 const programs = computed(() => [
   { value: '' as const, text: `${PROGRAMS[detected.value]} (detected)` },
@@ -76,6 +73,7 @@ const facts = steady((): ReviewFacts => ({
     hasTree: dialect.value === 'bundled',
     proxmox: program.value === 'proxmox',
     isInferred: chosen.value === '',
+    isDesign: document.value?.onlyCopy === 'new' && comparedWith.value === '',
   }),
   running: running.value,
   raisesVersion:

@@ -38,9 +38,9 @@ const PROGRAMS: Readonly<Record<Dialect, string>> = {
   bundled: 'the bundled engine',
 };
 
-/** `text`: the running file if one is given, because a reload does not change the program. */
+/** `text`: the running file if one is given, because a reload does not change the program. Then its path counts too. */
 export function chooseTarget(
-  file: string,
+  given: readonly string[],
   text: string,
   options: DialectOption,
   { engine, files, paths }: Node,
@@ -58,13 +58,14 @@ export function chooseTarget(
   // The nodes of Proxmox VE and Pacemaker have their file at the same path.
   const isOwn =
     files.hasTree() &&
-    [paths.conf, join(paths.mount, 'corosync.conf')].some(
-      (own) => isSameFile(file, own) || isSameFile(file, `${own}.new`),
+    [paths.conf, join(paths.mount, 'corosync.conf')].some((own) =>
+      given.some((file) => isSameFile(file, own) || isSameFile(file, `${own}.new`)),
     );
   if (isOwn) return target(dialectOfEngine(engine.choice()), 'which this node runs');
   const { dialect, why } = recogniseDialect(text);
   if (dialect !== 'corosync3' || files.hasTree()) return target(dialect, why, true);
-  if (resolve(file).startsWith('/etc/pve/')) return target(dialect, 'because the file is in /etc/pve', false, true);
+  if (given.some((file) => resolve(file).startsWith('/etc/pve/')))
+    return target(dialect, 'because the file is in /etc/pve', false, true);
   return isFromProxmox(text) ? target(dialect, "based on the file's layout", true, true) : target(dialect, why, true);
 }
 

@@ -76,12 +76,14 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
     } catch (error) {
       worst = EXIT_UNREADABLE;
       const unreadable = { rule: 'unreadable', severity: 'error', ...FILE_START, message: messageOf(error) };
-      if (options.json === true) answer(options, { file, errors: [unreadable], warnings: [], live: false }, '');
+      if (options.json === true)
+        answer(options, { file, errors: [unreadable], warnings: [], notes: [], live: false }, '');
       else complain(`${file}: cannot be read: ${messageOf(error)}\n`);
       continue;
     }
     const read = confTextOf(bytes);
-    const { description, ...target } = chooseTarget(file, running ?? (read.ok ? read.value : ''), options, node);
+    const given = options.against === undefined ? [file] : [file, options.against];
+    const { description, ...target } = chooseTarget(given, running ?? (read.ok ? read.value : ''), options, node);
     const { advice, consequences, found } = read.ok
       ? evaluate(read.value, {
           ...target,
@@ -104,6 +106,7 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
         file,
         errors: errors.map(asJson),
         warnings: warnings.map(asJson),
+        notes: found.filter(({ severity }) => severity === 'info').map(asJson),
         live,
         dialect: target.dialect,
         consequences,

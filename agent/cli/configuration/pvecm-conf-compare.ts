@@ -33,7 +33,7 @@ export function compareFiles(oldFile: string, newFile: string, options: CompareO
     complain(`pvecm: ${messageOf(error)}\n`);
     return EXIT_USAGE;
   }
-  const { description: _, ...target } = chooseTarget(oldFile, before, options, node);
+  const { description: _, ...target } = chooseTarget([oldFile, newFile], before, options, node);
   const names = [displayName(oldFile), displayName(newFile)] as const;
   const report = buildChangeReport({ before, after, names, facts: { ...target, profile: options.profile } });
   answer(options, { dialect: target.dialect, ...report }, FORMATS[options.format ?? 'text'](report));

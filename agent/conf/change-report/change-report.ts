@@ -7,7 +7,7 @@ import { configVersionOf } from '../edits.ts';
 import { isSilent, methodOfChange, type Effect, type Method } from '../effects.ts';
 import { createKeyFilter } from '../inline-key.ts';
 import { model } from '../model.ts';
-import { findFatalError, reviewChange, type ReviewFacts } from '../review.ts';
+import { findFatalError, reviewChange, type ReviewedChange, type ReviewFacts } from '../review.ts';
 import type { Diagnostic } from '../rules/report.ts';
 import { parse } from '../syntax.ts';
 import type { FailureTimeline } from '../watchdogs/failure-timeline.ts';
@@ -58,6 +58,7 @@ export interface ChangeReport {
     readonly effect: Effect;
     readonly silent: boolean;
     readonly advice: string | null;
+    readonly obstacle?: ReviewedChange['obstacle'];
   }[];
   readonly consequences: readonly Consequence[];
   readonly timeline: FailureTimeline | null;
@@ -108,6 +109,7 @@ export function buildChangeReport({ after, before, facts: known, live, names }: 
       effect: change.effect,
       silent: isSilent(change),
       advice: change.advice,
+      ...(change.obstacle !== undefined && { obstacle: change.obstacle }),
     })),
     consequences: canCompare ? consequences : [],
     timeline: canCompare ? timeline : null,

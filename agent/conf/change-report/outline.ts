@@ -26,12 +26,20 @@ export interface Outline {
   readonly sections: readonly Section[];
 }
 
-export const EFFECT_TAGS: Readonly<Record<Effect, { readonly text: string; readonly tone: Tone }>> = {
+const EFFECT_TAGS: Readonly<Record<Effect, { readonly text: string; readonly tone: Tone }>> = {
   live: { text: 'applies live', tone: 'good' },
   'rolling-restart': { text: 'rolling restart', tone: 'warn' },
   'whole-restart': { text: 'restart of all nodes', tone: 'bad' },
   none: { text: 'no effect', tone: 'quiet' },
 };
+
+const OBSTACLE_TAGS = {
+  refused: { text: 'refused', tone: 'bad' },
+  doubtful: { text: 'may be refused', tone: 'warn' },
+} as const;
+
+export const tagOfChange = ({ effect, obstacle }: Pick<ChangeReport['changes'][number], 'effect' | 'obstacle'>) =>
+  obstacle === undefined ? EFFECT_TAGS[effect] : OBSTACLE_TAGS[obstacle];
 
 const SEVERITY_TONES = { error: 'bad', warning: 'warn', info: 'quiet' } as const;
 
@@ -46,11 +54,18 @@ function summarize({ findings, fromVersion, method, names, version }: ChangeRepo
   ].join(' ');
 }
 
-function listChanges({ changes, diff, method }: ChangeReport): Item[] {
+function listChanges({ changes, diff, findings, method }: ChangeReport): Item[] {
   if (method === null) return [];
   if (changes.length === 0)
     return [{ text: diff.length === 0 ? 'The files are identical.' : 'No settings are changed.' }];
-  return changes.map(({ advice, effect, sentence }) => ({ text: sentence, detail: advice, tag: EFFECT_TAGS[effect] }));
+  const isNew = (advice: string | null, index: number): boolean =>
+    changes.findIndex((change) => change.advice === advice) === index &&
+    !findings.some(({ why }) => why.includes(advice ?? ''));
+  return changes.map((change, index) => ({
+    text: change.sentence,
+    detail: isNew(change.advice, index) ? change.advice : null,
+    tag: tagOfChange(change),
+  }));
 }
 
 const listConsequences = ({ consequences }: ChangeReport): Item[] =>

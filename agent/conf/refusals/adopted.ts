@@ -29,25 +29,32 @@ export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmo
   return { rule: 'proxmox-node-away', reason, causes: [] };
 };
 
-/** A file without a cluster may be a design, in which nodes and the QDevice can change freely. */
-const isRunningProxmox = ({ proxmox, ring }: Proposal['facts']): boolean => proxmox === true && ring !== undefined;
-
 /** `qdevice setup` and `qdevice remove` of Proxmox VE do more than change the file (PVE/CLI/pvecm.pm). */
-export const changesProxmoxWitness: RefusalRule = ({ before, after, changes, facts }) => {
+export function describeProxmoxQDevice({ before, after, changes, facts }: Proposal) {
   const old = model(before).quorum.device?.host;
   const next = model(after).quorum.device?.host;
-  if (!isRunningProxmox(facts) || old === next) return null;
+  if (facts.proxmox !== true || old === next) return null;
   return {
-    rule: 'proxmox-qdevice',
-    reason: `A QDevice cannot be set up or removed by editing corosync.conf, because its certificates and its service must change too. Use the QDevice action in the app, or run "pvecm qdevice setup ${quote(next ?? old ?? '')}" or "pvecm qdevice remove" on any node.`,
+    remedy: `Use the QDevice action in the app, or run "pvecm qdevice setup ${quote(next ?? old ?? '')}" or "pvecm qdevice remove" on any node.`,
     causes: changes.filter(
       (one) => isKeyOf(one, 'quorum.device.net', 'host') || isKeyOf(one, 'quorum.device', 'model'),
     ),
   };
+}
+
+export const changesProxmoxWitness: RefusalRule = (proposal) => {
+  const change = proposal.facts.ring === undefined ? null : describeProxmoxQDevice(proposal);
+  return (
+    change && {
+      rule: 'proxmox-qdevice',
+      reason: `A QDevice cannot be set up or removed by editing corosync.conf, because its certificates and its service must change too. ${change.remedy}`,
+      causes: change.causes,
+    }
+  );
 };
 
 export const renamesProxmoxNode: RefusalRule = ({ before, after, changes, facts }) => {
-  if (!isRunningProxmox(facts)) return null;
+  if (facts.proxmox !== true || facts.isDesign === true) return null;
   const names = new Map(model(before).nodelist.map((node) => [node.nodeId, proxmoxName(node)]));
   const renamed = model(after).nodelist.find(
     (node) => names.has(node.nodeId) && names.get(node.nodeId) !== proxmoxName(node),

@@ -3,18 +3,21 @@ import { cmapOf } from '../cmap.ts';
 import { deviceOf, restingHost } from '../device.ts';
 import { isKeyOf, type Change } from '../difference.ts';
 import { print } from '../syntax.ts';
-import { whyNotNamed } from '../valid-names.ts';
+import { findRefusedName } from '../valid-names.ts';
 import type { RefusalRule } from './refusal.ts';
 
 const renamesCluster = (change: Change): boolean => isKeyOf(change, 'totem', 'cluster_name');
 
 export const hasStrangeName: RefusalRule = ({ before, after, changes, earlier, facts }) => {
   const hasTree = facts.hasTree || facts.proxmox === true;
-  const reason = whyNotNamed(print(after), [print(before), ...earlier], { hasTree });
-  const causes = changes.filter(
-    (one) => one.kind === 'node-renamed' || one.kind === 'node-added' || renamesCluster(one),
+  const refused = findRefusedName(print(after), [print(before), ...earlier], { hasTree });
+  if (refused === null) return null;
+  const causes = changes.filter((change) =>
+    refused.kind === 'cluster'
+      ? renamesCluster(change)
+      : (change.kind === 'node-renamed' || change.kind === 'node-added') && change.node.name === refused.name,
   );
-  return reason === null ? null : { rule: 'name-refused', reason, causes };
+  return { rule: 'name-refused', reason: refused.reason, causes };
 };
 
 export const guestsStayWords = (from: string, to: string): string =>

@@ -22,3 +22,7 @@ export interface Proposal extends Edit {
 }
 
 export type RefusalRule = (proposal: Proposal) => Refusal | null;
+
+/** The old file comes without the state of its cluster. A cluster is assumed to run it, unless it is known to be a design. */
+export const isOfRunningFile = ({ isDesign, ring }: Proposal['facts']): boolean =>
+  ring === undefined && isDesign !== true;

@@ -9,6 +9,7 @@ import { parse, placeOfKey, print } from '../syntax.ts';
 import { checkProxmoxTimeouts } from '../watchdogs/proxmox-limits.ts';
 import { judgeSelfFencing } from '../watchdogs/self-fencing.ts';
 import { changesProxmoxWitness, locksAbsentNodeOut, renamesPacemakerNode, renamesProxmoxNode } from './adopted.ts';
+import { listFileWarnings } from './file-warnings.ts';
 import { leavesMemberBehind } from './links.ts';
 import { hasStrangeName, outdatesQDeviceCertificate, strandsDependent } from './names.ts';
 import { findQDeviceWarning, lacksQDeviceSetup } from './qdevice.ts';
@@ -96,7 +97,8 @@ export function refusalErrors(running: string, text: string, facts: ConfFacts): 
   }
   const warning = findQDeviceWarning(proposal);
   if (warning !== null) report.warn(warning);
-  return found;
+  for (const ofFile of listFileWarnings(proposal)) report.warn(ofFile);
+  return found.map((problem) => (problem.severity === 'error' ? { ...problem, isRefusal: true } : problem));
 }
 
 /** A reason may begin with the name of a node, which keeps its spelling. */

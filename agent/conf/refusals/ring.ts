@@ -8,13 +8,19 @@ import type { KnownRing } from '../facts.ts';
 import { model } from '../model.ts';
 import { listed, nameOrId } from '../named-node.ts';
 import { describeQuorumRecovery } from '../repair-advice.ts';
-import type { RefusalRule } from './refusal.ts';
+import { isOfRunningFile, type RefusalRule } from './refusal.ts';
 
-export const cutsMemberOff: RefusalRule = ({ changes, facts: { hasTree, proxmox, ring } }) => {
+export const cutsMemberOff: RefusalRule = ({ changes, facts }) => {
+  const { hasTree, pacemaker, proxmox, ring } = facts;
+  // Both know a node by its ID, also across a restart of the whole cluster.
+  const keepsIds = isOfRunningFile(facts) && (proxmox === true || pacemaker === true);
   for (const change of changes) {
     if (change.kind !== 'node-removed' && change.kind !== 'node-renumbered') continue;
     const { nodeId } = 'before' in change ? change.before : change.node;
-    const member = ring?.members.find((one) => one.nodeId === nodeId && one.state === 'member');
+    const member =
+      keepsIds && change.kind === 'node-renumbered' && nodeId !== null
+        ? { name: change.before.name, nodeId }
+        : ring?.members.find((one) => one.nodeId === nodeId && one.state === 'member');
     if (member === undefined) continue;
     const name = member.name ?? `node ${member.nodeId}`;
     const alternative = hasTree || proxmox === true ? `, or run "pvecm delnode ${quote(nameOrId(member))}"` : '';

@@ -50,6 +50,8 @@ export interface Diagnostic extends Range {
   readonly timeBomb: boolean;
   /** Set for an error with which Corosync itself runs. */
   readonly rejectedBy?: OtherReader;
+  /** Set for an error that lies in the change, and not in the file: an apply refuses it. */
+  readonly isRefusal?: true;
 }
 
 export interface Mistake {

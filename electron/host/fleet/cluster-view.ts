@@ -1,5 +1,5 @@
 /** Turns the assessment of a cluster into the view that the page gets. Pure. */
-import { fencingSetupOf } from '../../../agent/health/observation/fencing.ts';
+import { clusterFencingOf } from '../../../agent/health/observation/fencing.ts';
 import { counted } from '../../../agent/counted.ts';
 import type { Departure, EngineStatus } from '../../../agent/engine/engine.ts';
 import { assessCluster, type Assessment } from '../../../agent/health/cluster/assess.ts';
@@ -144,7 +144,9 @@ export function clusterView(
   const [watchdog] = reachable
     .flatMap((host) => host.report.armedWatchdog ?? [])
     .sort((a, b) => a.timeoutS - b.timeoutS);
-  const [fencing] = reachable.flatMap(({ observation }) => fencingSetupOf(observation) ?? []);
+  const fencing = clusterFencingOf(
+    reachable.map(({ observation, report }) => ({ name: report.hostname, observation })),
+  );
   const confirming = listConfirming(assessment);
   // Our agents read a trial from /etc/pve, where it never ends for a node that is cut off. Any other host tells of its own timer.
   const onTrial = reachable.filter((host) => host.observation.agent.state !== 'known' || confirming.includes(host));

@@ -1,6 +1,7 @@
 /** A corosync.conf of this computer as a state machine: the text, its last saved state, and the file on disk. Pure. */
 import {
   configVersionOf,
+  detectProgram,
   parse,
   raiseConfigVersion,
   setConfigVersion,
@@ -11,7 +12,7 @@ import { entryAt, sectionsAt } from '../../../agent/conf/syntax.ts';
 import type { LocalFile, ReadOutcome } from '../../../electron/host/api.ts';
 import { decodeFile, isSameFormat, savedFormatOf, UNIX_FORMAT, type FileText } from './file-format.ts';
 
-/** The program that the file is validated for; '' detects it from the text. */
+/** The program that the file is validated for; '' detects it from the baseline. */
 export type ValidationTarget = '' | 'corosync3' | 'proxmox' | 'corosync2' | 'bundled';
 
 /** How the file on disk differs from the last read or save. */
@@ -83,7 +84,7 @@ export function step(document: LocalDocument, event: DocumentEvent): LocalDocume
     case 'profile-chosen':
       return { ...document, profile: event.profile };
     case 'baseline-reset':
-      return { ...document, baseline: document.saved.text };
+      return resetBaseline(document);
     case 'discarded':
       return reload(document) ?? { ...document, ...document.saved };
     case 'disk-read':
@@ -107,6 +108,14 @@ export function step(document: LocalDocument, event: DocumentEvent): LocalDocume
       };
     }
   }
+}
+
+/** The file stays validated for the same program, also if its new baseline suggests another. */
+function resetBaseline(document: LocalDocument): LocalDocument {
+  const { baseline, saved, target, text } = document;
+  const detected = detectProgram(baseline, text);
+  const isKept = target !== '' || detected === detectProgram(saved.text, text);
+  return { ...document, baseline: saved.text, target: isKept ? target : detected };
 }
 
 function noteDisk(document: LocalDocument, outcome: ReadOutcome): LocalDocument {

@@ -1,5 +1,5 @@
 /** Open, Save and Close for the local documents. All input and output goes through `FileEdges`, so this runs without a page. */
-import { findEngineErrors, recogniseDialect } from '../../../agent/conf/index.ts';
+import { detectProgram, findEngineErrors } from '../../../agent/conf/index.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { LocalFile, LocalFilesApi, ReadOutcome } from '../../../electron/host/api.ts';
 import {
@@ -65,8 +65,9 @@ interface FileActions {
 }
 
 /** The first error that a save would newly put on the disk. A file that was broken before is saved without a question. */
-function findNewError(text: string, { saved, target }: LocalDocument): string | null {
-  const dialect = target === '' ? recogniseDialect(text).dialect : target === 'proxmox' ? 'corosync3' : target;
+function findNewError(text: string, { baseline, saved, target }: LocalDocument): string | null {
+  const program = target || detectProgram(baseline, text);
+  const dialect = program === 'proxmox' ? 'corosync3' : program;
   const [error] = findEngineErrors(text, { dialect });
   if (error === undefined || findEngineErrors(saved.text, { dialect }).length > 0) return null;
   return `Line ${error.line}: ${error.message}`;

@@ -139,6 +139,20 @@ test('a file in the layout of Proxmox VE is validated for it', async () => {
   }`);
   await page.getByText('Proxmox VE would read config_version 15').first().waitFor();
   assert.equal(await at('file-dialect').locator('option:checked').textContent(), 'Proxmox VE (detected)');
+  await page.locator('.monaco-editor').first().click();
+  await page.keyboard.press('Control+a');
+  const edited = conf(1)
+    .replace('transport: knet', '$&\n  token: 30000')
+    .replace(/name: (?=\w+\n +nodeid)/, '$&new');
+  await page.evaluate(`{
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', ${JSON.stringify(edited)});
+    document.activeElement.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+  }`);
+  await page.getByText('cannot be renamed here').first().waitFor();
+  await page.getByText('A new membership takes').first().waitFor();
+  assert.equal(await at('file-dialect').locator('option:checked').textContent(), 'Proxmox VE (detected)');
+  await inAllLooks(view, 'local-file-proxmox-rename');
 });
 
 test('without that API, Open uploads and Save downloads, and Close still asks', async () => {
