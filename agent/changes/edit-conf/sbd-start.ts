@@ -12,6 +12,22 @@ type Ask = (program: string, args: readonly string[]) => Promise<string>;
 
 const askProgram: Ask = (program, args) => runProgram(program, args, { timeoutMs: ASK_MS }).catch(() => '');
 
+const askStartTimeout = (ask: Ask): Promise<string> =>
+  ask('systemctl', ['show', '--value', '--property=TimeoutStartUSec', 'sbd']);
+
+export interface SbdStartSettings {
+  readonly delay: ReturnType<typeof readStartDelay>;
+  /** Null without a limit. */
+  readonly timeoutS: number | null;
+}
+
+/** The settings of the next start, also while sbd does not run. Null when it is not installed. */
+export async function readSbdStartSettings(): Promise<SbdStartSettings | null> {
+  if (!SBD_FILES.some((file) => existsSync(file))) return null;
+  const [printed, timeout] = await Promise.all([askProgram('sh', ['-c', SBD_SHELL]), askStartTimeout(askProgram)]);
+  return { delay: readStartDelay(settingsIn(printed).get('SBD_DELAY_START')), timeoutS: systemdSecondsOf(timeout) };
+}
+
 export const readSbdStart = async (): Promise<PreflightFacts['sbdStart']> =>
   SBD_FILES.some((file) => existsSync(file)) ? askSbdStart(askProgram) : undefined;
 
@@ -23,7 +39,7 @@ export async function askSbdStart(ask: Ask): Promise<PreflightFacts['sbdStart']>
   const delay = readStartDelay(settings.get('SBD_DELAY_START'));
   const devices = delay === 'auto' ? (settings.get('SBD_DEVICE')?.match(/[^;\s]+/g) ?? []) : [];
   const [timeout, ...headers] = await Promise.all([
-    sbd.isEnabled ? ask('systemctl', ['show', '--value', '--property=TimeoutStartUSec', 'sbd']) : '',
+    sbd.isEnabled ? askStartTimeout(ask) : '',
     ...devices.map((device) => ask('sbd', ['-d', device, 'dump'])),
   ]);
   const msgwaitS = secondsOf(/\(msgwait\)\s*:(.*)/.exec(headers.join('\n'))?.[1]) ?? undefined;

@@ -2,6 +2,7 @@
  * Prepares one node for Pacemaker. The node that carries out a request calls this on every node. Each call may be repeated.
  */
 import { existsSync } from 'node:fs';
+import { readSbdStartSettings, type SbdStartSettings } from '../edit-conf/sbd-start.ts';
 import { restartEngine } from '../engine/restart-engine.ts';
 import { guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
 import { installGuestPrograms } from '../../guests/needs/install-programs.ts';
@@ -40,6 +41,8 @@ export interface HaNodeFacts {
   readonly cannotStart?: Readonly<Record<number, string>>;
   /** Null without sbd. An older agent does not say. */
   readonly sbd?: Sbd | null;
+  /** Null without sbd. An older agent does not say. */
+  readonly sbdStart?: SbdStartSettings | null;
 }
 
 export interface HaNodePart {
@@ -94,6 +97,7 @@ export function nodePart(node: Node, say: Say): HaNodePart {
       missingServices: services.supervision === 'systemd' ? await missing(wanted) : wanted,
       cannotStart: await whyNotEach(node, vmids),
       sbd: await ownSbd(),
+      sbdStart: await readSbdStartSettings(),
     }),
     installForGuests: async (vmids) => {
       for (const guest of await guestsAmong(node, vmids)) await installGuestPrograms(node, guest, say, null);

@@ -2,6 +2,9 @@
 import { watchdogWaitOf, type Configuration } from '../../pacemaker/configuration.ts';
 import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
 import { isSoftdog, SOFTDOG_LIMIT, whyNoSoftdog } from '../../pacemaker/fencing/softdog.ts';
+import { sbdSleepS } from '../../conf/watchdogs/pacemaker-values.ts';
+import { describeStartTimeout } from '../../conf/watchdogs/timer-advice.ts';
+import { computeStartTimeoutS, outlastsStartTimeout } from '../../conf/watchdogs/timer-limits.ts';
 import { fencingTimes, type FencingTimes } from '../../conf/watchdogs/times.ts';
 import type { Check } from '../../procedure.ts';
 import type { FencingRequest } from './ha-requests.ts';
@@ -61,6 +64,8 @@ export function planWatchdogs(
       'fail',
       `sbd is not running with a suitable timeout. ${needs} To set the timeout, choose watchdog fencing in the app, or use --fence watchdog.`,
     );
+  const [noStart] = wanted.flatMap((node) => whyNoStart(node, watchdogS) ?? []);
+  if (noStart !== undefined) return said('fail', noStart);
   const effect = `A node resets itself ${watchdogS} s after losing quorum, and the others take over after ${times.waitS} s.`;
   if (wanted.length === 0) return said('pass', effect);
   const names = wanted.map(({ node }) => node);
@@ -84,6 +89,15 @@ export function planWatchdogs(
 export const acceptsSoftdog = (request: FencingRequest | null, nodes: readonly HaNodeFacts[]): boolean =>
   (request?.kind === 'watchdog' && request.softdog === true) ||
   nodes.some(({ sbd, watchdog }) => isSoftdog(watchdog) && sbd?.runs === true);
+
+/** With SBD_DELAY_START=yes, the delay grows with the watchdog timeout. */
+function whyNoStart({ node, sbdStart }: HaNodeFacts, watchdogS: number): string | null {
+  if (!sbdStart) return null;
+  const delayS = sbdSleepS(sbdStart.delay, watchdogS, undefined);
+  return outlastsStartTimeout(delayS, sbdStart.timeoutS)
+    ? `sbd and Corosync would not start on ${node}: SBD_DELAY_START would be ${delayS} s, but sbd.service times out after ${sbdStart.timeoutS} s. On that node, first ${describeStartTimeout(computeStartTimeoutS(delayS))}.`
+    : null;
+}
 
 function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts, mayLoad: boolean): string | null {
   if (sbd === undefined) return `${node} has an older agent, which would choose its own timeout: upgrade it first.`;

@@ -340,6 +340,10 @@ void test('the timeouts of the watchdogs follow from the witness, and from what 
   assert.equal(times({}, { ...WATCHDOG, timeoutS: 35 }), '35 70');
   assert.equal(times({ nodes: withSbd(sbd({ timeoutS: 60 })) }, { ...WATCHDOG, timeoutS: 20 }), '20 120');
   assert.match(times({ conf }, { ...WATCHDOG, timeoutS: 20 }), /too short: choose 35 s/);
+  const delayed = (timeoutS: number) =>
+    withSbd().map((node) => ({ ...node, sbdStart: { delay: 'auto', timeoutS } as const }));
+  assert.match(times({ nodes: delayed(90) }, { ...WATCHDOG, timeoutS: 45 }), /would not start.*TimeoutStartSec=108 /);
+  assert.equal(times({ nodes: delayed(108) }, { ...WATCHDOG, timeoutS: 45 }), '45 90');
   assert.match(times({ nodes: withSbd(sbd({ hasDisk: true })) }), /uses a disk/);
   assert.match(times({ nodes: withSbd(sbd({ hasTimeoutOption: true })) }), /SBD_OPTS/);
   assert.match(times({ nodes: withSbd().map(({ sbd: _, ...older }) => older) }), /older.*upgrade it/);
