@@ -48,8 +48,17 @@ export function readBackCorosync(text: string, status: EngineStatus, cmap: (key:
 /** Compares the keys of a file with those of the running Corosync. */
 export const differingSettings = (keys: ReadonlyMap<string, string>, cmap: (key: string) => string | null): string[] =>
   [...keys].flatMap(([key, value]) =>
-    !COMPARED.test(key) || OVERWRITTEN.test(key) || isIdle(key) ? [] : compare(key, value, cmap),
+    !COMPARED.test(key) || OVERWRITTEN.test(key) || isIdle(key) || isOfRing(key, keys) ? [] : compare(key, value, cmap),
   );
+
+/**
+ * Corosync 2 does not store `ringnumber`, and files the keys of an interface section under that number. `keys` has them as Corosync 3
+ * does, which ignores the number, so the keys of several rings cannot be compared.
+ */
+const isOfRing = (key: string, keys: ReadonlyMap<string, string>): boolean =>
+  key === RING_NUMBER || (key.startsWith('totem.interface.') && (keys.get(RING_NUMBER) ?? '0') !== '0');
+
+const RING_NUMBER = 'totem.interface.ringnumber';
 
 function compare(key: string, should: string, cmap: (key: string) => string | null): string[] {
   const is = cmap(key);

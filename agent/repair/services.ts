@@ -108,9 +108,12 @@ export function checkServices(
         ]
       : []),
   ]);
+  // crmsh enables only Pacemaker, whose unit starts Corosync.
   const disabled = members.filter(
     (member) =>
-      member.node.services.corosync?.boot === 'disabled' && !shouldEnable(member, 'corosync', members, evidence),
+      member.node.services.corosync?.boot === 'disabled' &&
+      member.node.services.pacemaker?.boot !== 'enabled' &&
+      !shouldEnable(member, 'corosync', members, evidence),
   );
   const notes =
     disabled.length === 0

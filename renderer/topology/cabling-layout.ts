@@ -194,7 +194,8 @@ export function layOutCabling({
         parts: [box.key, own?.key ?? ''],
         state: own === undefined ? 'unknown' : hasCarrier ? 'up' : 'down',
       });
-      ports.push({ labelX: portX + (own ? 8 : GAP + 4), x: own?.x ?? null, y, label: neighbor?.port ?? reason, links });
+      const label = neighbor?.isNode ? `direct to ${neighbor.name}` : (neighbor?.port ?? reason);
+      ports.push({ labelX: portX + (own ? 8 : GAP + 4), x: own?.x ?? null, y, label, links });
     }
     for (const [index, { device, ...start }] of starts.entries()) {
       const y =

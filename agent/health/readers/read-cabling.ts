@@ -3,10 +3,14 @@ import * as z from 'zod';
 import { plainAddress } from '../../conf/address.ts';
 import type { Cabling, Device, Neighbor } from '../topology/cabling.ts';
 
+/** The firmware of AWS, Google Cloud and Azure. */
+const CLOUD_SIGNS = 'Amazon EC2|Google|7783-7084-3265-9085-8269-3286-77';
+
 /** Changes nothing, and starts no daemon. `host` is a key of the QDevice only (corosync-qdevice(8)). */
 export const CABLING_SHELL = `ip -d -j address show || exit
 echo '#speed'
 grep -sH . /sys/class/net/*/speed 2>/dev/null
+! grep -qsxE '${CLOUD_SIGNS}' /sys/class/dmi/id/sys_vendor /sys/class/dmi/id/chassis_asset_tag || echo 'in a cloud'
 echo '#lldp'
 ! command -v lldpcli >/dev/null || timeout 2 lldpcli -f json0 show neighbors 2>/dev/null
 echo '#route'
@@ -125,9 +129,17 @@ export function readCabling(output: string): Cabling {
     };
   }
 
-  const addresses = all.flatMap(({ addr_info: own, ifname: device }) =>
+  // A cloud binds the address to the NIC, and hands it out by DHCP.
+  const isInCloud = /^in a cloud$/m.test(speedLines);
+  const addresses = all.flatMap(({ addr_info: own, ifname: device, linkinfo }) =>
     own.flatMap(({ dynamic = false, local, scope }) =>
-      local === undefined || scope !== 'global' ? [] : { address: plainAddress(local), device, isDynamic: dynamic },
+      local === undefined || scope !== 'global'
+        ? []
+        : {
+            address: plainAddress(local),
+            device,
+            isDynamic: dynamic && !(isInCloud && linkinfo?.info_kind === undefined),
+          },
     ),
   );
   const [route] = parseOrNull(routes, routeText) ?? [];

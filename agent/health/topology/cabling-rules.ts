@@ -110,7 +110,7 @@ const dynamicAddresses: CablingRule = (nodes) =>
       ),
     ),
     (names) => `A link address comes from DHCP or SLAAC on ${names}. The link fails if the address expires or changes.`,
-    'Configure the address statically.',
+    'Configure the address statically. In a cloud, keep DHCP, and reserve the address with the provider instead.',
   );
 
 const sharedSwitches: CablingRule = (nodes) =>
@@ -206,7 +206,7 @@ export const findCablingFaults = (nodes: readonly CabledNode[]): Finding[] => ap
 export const cablingRule: Rule<Facts> = ({ nodes }) =>
   findCablingFaults(
     nodes.flatMap((node) => {
-      const cabling = nodes.length > 1 ? findCabling(node) : null;
+      const cabling = nodes.length > 1 ? findCabling(node, nodes) : null;
       return cabling === null
         ? []
         : { ...cabling, nodeId: node.nodeId, name: node.name, linkCount: node.addresses.length };

@@ -6,6 +6,8 @@ export interface Neighbor {
   readonly id: string;
   readonly name: string;
   readonly port: string;
+  /** The cable leads directly to another node of the cluster, and not to a switch. */
+  readonly isNode?: true;
 }
 
 export interface Device {
@@ -25,7 +27,7 @@ export interface Device {
 
 /** The network devices of a host. */
 export interface Cabling {
-  /** `isDynamic`: the address has a limited lifetime, as with DHCP. */
+  /** `isDynamic`: the address has a limited lifetime and may change, as with DHCP outside a public cloud. */
   readonly addresses: readonly { readonly address: string; readonly device: string; readonly isDynamic: boolean }[];
   /** The devices that have an address. */
   readonly devices: readonly Device[];
@@ -62,7 +64,11 @@ export function isCutBy(failed: readonly string[], nodeId: number, device: Devic
 
 /** Each switch appears once. */
 export const listSwitches = (devices: readonly Device[]): Neighbor[] => [
-  ...new Map(devices.flatMap(listNics).flatMap(({ neighbor }) => (neighbor ? [[neighbor.id, neighbor]] : []))).values(),
+  ...new Map(
+    devices
+      .flatMap(listNics)
+      .flatMap(({ neighbor }) => (neighbor && !neighbor.isNode ? [[neighbor.id, neighbor]] : [])),
+  ).values(),
 ];
 
 export const formatSpeed = (mbit: number): string => (mbit >= 1000 ? `${mbit / 1000} Gbit/s` : `${mbit} Mbit/s`);

@@ -4,10 +4,26 @@ import type { AssessedNode } from '../cluster/nodes.ts';
 import { inspectionOf } from '../observation/inspection.ts';
 import { valueOf } from '../observation/observation.ts';
 import { runtimeMembers } from '../readers/read-cmap.ts';
-import type { NodeCabling } from './cabling.ts';
+import type { Device, NodeCabling } from './cabling.ts';
+
+const shortName = (name: string): string => name.toLowerCase().replace(/\..*/, '');
+
+/** A node that runs lldpd announces its host name. */
+function markNodes(device: Device, names: readonly string[]): Device {
+  const { below, neighbor } = device;
+  const isNode = neighbor !== undefined && names.some((name) => shortName(name) === shortName(neighbor.name));
+  return {
+    ...device,
+    ...(isNode && { neighbor: { ...neighbor, isNode } }),
+    below: below.map((lower) => markNodes(lower, names)),
+  };
+}
 
 /** Null unless the node answers now, and has told of its devices. */
-export function findCabling({ addresses, host, nodeId }: AssessedNode): NodeCabling | null {
+export function findCabling(
+  { addresses, host, nodeId }: AssessedNode,
+  all: readonly AssessedNode[],
+): NodeCabling | null {
   const cabling = host?.isLive === true && host.observation.cabling ? valueOf(host.observation.cabling) : null;
   if (cabling === null || host === undefined) return null;
   // Corosync knows the address behind a host name.
@@ -15,7 +31,9 @@ export function findCabling({ addresses, host, nodeId }: AssessedNode): NodeCabl
     runtimeMembers(inspectionOf(host.observation).cmap)
       .find((member) => member.nodeId === nodeId)
       ?.addresses.find((entry) => entry.link === link)?.address;
-  const findDevice = (wanted?: string) => cabling.devices.find(({ name }) => name === wanted);
+  const names = all.map(({ name }) => name);
+  const devices = cabling.devices.map((device) => markNodes(device, names));
+  const findDevice = (wanted?: string) => devices.find(({ name }) => name === wanted);
   const links = addresses.flatMap(({ address, link }) => {
     const ip = plainAddress(familyOf(address) === null ? (resolve(link) ?? address) : address);
     const own = cabling.addresses.find((entry) => entry.address === ip);

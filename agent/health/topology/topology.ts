@@ -58,6 +58,6 @@ export function describeTopology(assessment: Assessment): Topology {
     policy: findPolicy(primary),
     linksInUse: inUse.length === 0 ? null : [...new Set(inUse)].sort((a, b) => a - b),
     ...services,
-    nodes: nodes.map((node) => ({ nodeId: node.nodeId, cabling: findCabling(node), ...ofNode(node) })),
+    nodes: nodes.map((node) => ({ nodeId: node.nodeId, cabling: findCabling(node, nodes), ...ofNode(node) })),
   };
 }

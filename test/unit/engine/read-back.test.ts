@@ -46,6 +46,20 @@ test('ip_dscp is read back as a number since 3.1.10, and as written before', () 
   assert.equal(differences('010', '10').length, 1);
 });
 
+test('the rings of Corosync 2 are no difference', () => {
+  // Written by hand: Corosync 2 files the keys of an interface section under its ringnumber.
+  const running = new Map([
+    ['totem.token', '5000'],
+    ['totem.interface.0.ttl', '1'],
+    ['totem.interface.1.ttl', '2'],
+  ]);
+  const ring = (number: number): string => `interface {\nringnumber: ${number}\nttl: ${number + 1}\n}\n`;
+  const differences = (lines: string): string[] =>
+    differingSettings(cmapOf(`totem {\n${lines}}\n`), (key) => running.get(key) ?? null);
+  assert.deepEqual([...differences(ring(0)), ...differences(ring(0) + ring(1))], []);
+  assert.deepEqual(differences(`token: 3000\n${ring(0)}`), ['totem.token is 5000 instead of 3000']);
+});
+
 test('an ip_dscp that Corosync refuses is an error', () => {
   const errors = (value: string) =>
     diagnose(setValue(conf, 'totem', 'ip_dscp', value)).filter(({ severity }) => severity === 'error');

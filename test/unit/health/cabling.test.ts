@@ -35,6 +35,25 @@ test('two links on one switch or one NIC are not redundant, and an unknown switc
   assert.deepEqual(listTolerance(withoutLldp), ['Any one NIC: yes', 'Any one switch: unknown']);
 });
 
+test('direct cables between two nodes are no switch', () => {
+  const direct = (node: number): Cabling => {
+    const neighbor = { id: `chassis ${3 - node}`, name: `pve${3 - node}.example.org`, port: 'eno1' };
+    return cablingOf(node, nic('eno1', null, 1, { neighbor }), nic('eno2', null, 1, { neighbor }));
+  };
+  assert.deepEqual(
+    listFindings(direct, 2).filter((found) => found.includes('switch')),
+    [],
+  );
+});
+
+test('an address that a cloud leases to a NIC cannot change', () => {
+  const listed = JSON.stringify([
+    { ifname: 'eth0', addr_info: [{ local: '10.0.0.5', scope: 'global', dynamic: true }] },
+  ]);
+  const isDynamic = (sign: string) => readCabling(`${listed}\n#speed\n${sign}#lldp\n#route\n`).addresses[0]?.isDynamic;
+  assert.deepEqual([isDynamic(''), isDynamic('in a cloud\n')], [true, false]);
+});
+
 test('swapped cables name the odd node, and the loss of one switch cuts it off', () => {
   const swapped = (node: number): Cabling =>
     node === 2 ? cablingOf(node, nic('eno1', 'b'), nic('eno2', 'a')) : separate(node);

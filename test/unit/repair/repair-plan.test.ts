@@ -182,6 +182,19 @@ test('a cluster with our agent gets a warning about HA only if it has HA', () =>
   assert.doesNotMatch(cluster.plan({ missingNodes: 'temporary' }).warnings.join(), /HA/);
 });
 
+test('a cluster starts at boot if Pacemaker alone is enabled, as crmsh leaves it', () => {
+  const cluster = deadPeer('pacemaker');
+  const mentionsBoot = (boot: 'enabled' | 'disabled'): boolean => {
+    const services = { corosync: { isRunning: true, boot: 'disabled' }, pacemaker: { isRunning: true, boot } } as const;
+    const plan = cluster.plan(
+      { missingNodes: 'temporary' },
+      cluster.evidence(() => ({ services })),
+    );
+    return JSON.stringify(plan).includes('does not start at boot');
+  };
+  assert.deepEqual([mentionsBoot('disabled'), mentionsBoot('enabled')], [true, false]);
+});
+
 test('each kind of cluster gets only its own commands', () => {
   const scriptOf = (kind: 'pacemaker' | 'proxmox' | 'agent'): string =>
     deadPeer(kind).plan({ missingNodes: 'permanent' }).script;
