@@ -1,5 +1,6 @@
 /** Puts an episode into words, with what ran at the time, what followed, and what to do. Each clause brings its own evidence. */
-import type { EvidenceLine, EvidenceSilence, Incident, IncidentCause, RingState } from './incident.ts';
+import { chosen, evidenceLine, evidenceSilence, iso, unusualLines } from './evidence-lines.ts';
+import type { EvidenceLine, Incident, IncidentCause, RingState } from './incident.ts';
 import { withoutSecrets } from './lines/secrets.ts';
 import type { Entry } from './log-file.ts';
 import { recoveries } from './recoveries.ts';
@@ -16,7 +17,7 @@ import {
 } from './rules/episode.ts';
 import { isBlocked } from './rules/hangs.ts';
 import { inSequence, partOf, sentencesOf, stepOf } from './sequence.ts';
-import type { Silence } from './timeline/coverage.ts';
+import { findSetAside, findSplitBrain, SET_ASIDE_ADVICE, SPLIT_BRAIN_ADVICE } from './split-brain.ts';
 import type { Rings } from './timeline/splits.ts';
 import { byTime, distinct, within } from './timeline/by-time.ts';
 import type { Timeline } from './timeline/timeline.ts';
@@ -39,40 +40,9 @@ const DOWN: readonly IncidentCause[] = ['power-loss', 'restart', 'crash', 'out-o
 /** These causes do not say what brought them about, so a command or a kernel error of the last half minute is quoted too. */
 const SHALLOW: readonly IncidentCause[] = ['link-down', 'stall', 'power-loss'];
 
-const iso = (ms: number): string => new Date(Math.round(ms)).toISOString();
 const capital = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 const sentences = (texts: readonly (string | null | undefined)[]): string | null =>
   distinct(texts.filter((text) => typeof text === 'string')).join(' ') || null;
-
-/** The first line of each kind and node, then the last ones. */
-function chosen(lines: readonly Entry[], most: number): Entry[] {
-  if (lines.length <= most) return [...lines];
-  const firsts: Entry[] = [];
-  for (const line of lines) {
-    const { kind } = line.sign;
-    if (firsts.some(({ node, sign }) => node === line.node && sign.kind === kind)) continue;
-    if (firsts.push(line) === most) return firsts;
-  }
-  return distinct([...firsts, ...lines.slice(-2)]).slice(0, most);
-}
-
-const evidenceLine = ({ node, timeMs, program, text }: KeptLine, count = 1): EvidenceLine => ({
-  time: iso(timeMs),
-  node,
-  program,
-  text,
-  ...(count > 1 && { count }),
-});
-
-export const unusualLines = (lines: readonly Unusual[]): EvidenceLine[] =>
-  lines.toSorted(byTime).map((line) => evidenceLine(line, line.count));
-
-const evidenceSilence = ({ node, source, fromMs, toMs }: Silence): EvidenceSilence => ({
-  node,
-  source,
-  from: iso(fromMs),
-  to: iso(toMs),
-});
 
 /** Where there are too many, the alternatives of an open reason give way: all but the first, and `unknown` where it is one. */
 function fewCauses(reasons: readonly Reason[]): IncidentCause[] {
@@ -130,10 +100,12 @@ export class Describer {
     const parts = chain.map((one, at) =>
       partOf(one, headlines[at]?.text ?? '', one === episode ? jobs?.text : undefined),
     );
-    const quorum = causes.includes('planned') ? null : this.#quorum(episode, during, untilMs);
+    const split = findSplitBrain(timeline, this.#rings, this.#states, episode);
+    const setAside = findSetAside(timeline, episode, nextMs);
+    const quorum = split !== null || causes.includes('planned') ? null : this.#quorum(episode, during, untilMs);
     const hung = chain.some(({ isHang }) => isHang) ? null : this.#hung(episode, untilMs);
     const guests = this.#guests(episode, untilMs);
-    const effects = [quorum, hung, guests].filter((clause) => clause !== null);
+    const effects = [quorum, split, hung, guests, setAside].filter((clause) => clause !== null);
     const nodes = this.#inOrder(distinct(chain.flatMap((one) => one.nodes)));
     const decide = sentences(reasons.map((reason) => reason.decide));
     const cited = isBrief
@@ -170,12 +142,13 @@ export class Describer {
       begin: iso(beginMs),
       end: iso(Math.max(beginMs, endMs === Infinity ? timeline.endMs : endMs)),
       ongoing: endMs === Infinity,
-      severity: causes.includes('planned') ? 'info' : ifUnplanned,
+      severity:
+        split !== null || setAside?.isLoss === true ? 'error' : causes.includes('planned') ? 'info' : ifUnplanned,
       nodes: episode.peer === undefined || nodes.includes(episode.peer) ? nodes : [...nodes, episode.peer],
-      headline: headlines.at(-1)?.text ?? '',
+      headline: `${headlines.at(-1)?.text ?? ''}${split === null ? '' : ', with a split brain'}`,
       summary: [
         sentencesOf(parts),
-        followed && `${followed.replace(/^(?:the|any|no|quorum|writes) /, capital)}.`,
+        followed && `${followed.replace(/^(?:the|there|any|no|quorum|writes) /, capital)}.`,
         ...gaps.map(
           ({ node, kind, first }) => kind === 'boot' && first === null && `The log of ${node} ends with a boot marker.`,
         ),
@@ -184,12 +157,16 @@ export class Describer {
         .filter(Boolean)
         .join(' '),
       causes,
-      remedy: this.#remedy(
-        chain,
-        jobs !== null && causes.some((cause) => ['stall', 'packet-loss', 'one-way'].includes(cause)),
-        hasLostQuorum && !isHarmless,
-        leads !== null,
-      ),
+      remedy: sentences([
+        setAside?.isLoss === true ? SET_ASIDE_ADVICE : null,
+        split && SPLIT_BRAIN_ADVICE,
+        this.#remedy(
+          chain,
+          jobs !== null && causes.some((cause) => ['stall', 'packet-loss', 'one-way'].includes(cause)),
+          hasLostQuorum && !isHarmless,
+          leads !== null,
+        ),
+      ]),
       decide: decide && sentences([decide, this.#command(chain, beginMs, untilMs)]),
       evidence: distinct(lines.flatMap((own) => (isBrief ? (own[0] ?? []) : chosen(own, MOST_LINES))))
         .sort(byTime)

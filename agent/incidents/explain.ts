@@ -1,6 +1,7 @@
 /** From the logs of a cluster's nodes to its incidents. */
 import type { ConfNode } from '../conf/index.ts';
-import { Describer, unusualLines } from './describe.ts';
+import { Describer } from './describe.ts';
+import { unusualLines } from './evidence-lines.ts';
 import type { ExplainedNode, Explanation } from './incident.ts';
 import type { LogFile } from './log-file.ts';
 import { withChanges } from './rules/changes.ts';

@@ -89,7 +89,7 @@ export interface Incident {
   readonly end: string;
   /** The logs end before it does. */
   readonly ongoing: boolean;
-  /** `error`: quorum was lost, writes hung, or a node was reset. `info`: a stop in order that did no harm. */
+  /** `error`: quorum was lost, the cluster had a split brain or lost files, writes hung, or a node was reset. `info`: a stop in order that did no harm. */
   readonly severity: Severity;
   /** The names of the nodes that it struck. */
   readonly nodes: readonly string[];

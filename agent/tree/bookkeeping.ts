@@ -4,7 +4,7 @@ const BOOKKEEPING = new RegExp(
   [
     // The records of the agents. Only an administrator puts a node in standby.
     String.raw`^ringmaster($|/(?!standby/))`,
-    String.raw`^priv/(lock|ringmaster/(former-keys|new-keys))($|/)`,
+    String.raw`^priv/(lock|ringmaster/(former-keys|new-keys|set-aside))($|/)`,
     String.raw`^(ha/(manager_status|crm_commands)|nodes/[^/]+/lrm_status)$`,
     // The copies that an apply or a repair leaves beside corosync.conf.
     String.raw`^corosync\.conf\.(bak|refused|repair)$`,

@@ -160,6 +160,12 @@ export const RINGMASTER: readonly Pattern[] = [
     }),
   ],
   [/^(?:\/etc\/pve is writable|the tree can be written to)/, { kind: 'writes', work: true }],
+  [
+    /^(?:this node's local changes were replaced by|what this node had written alone gives way to) .* in (\S+)$/,
+    (file) => ({ kind: 'set-aside', file, state: 'saved' }),
+  ],
+  [/^changes to (.+) were set aside in (\S+); /, (paths, file) => ({ kind: 'set-aside', file, state: 'lost', paths })],
+  [/^no files were lost when (\S+) was set aside/, (file) => ({ kind: 'set-aside', file, state: 'harmless' })],
   [/^the (?:QDevice|witness) \S+ is (?:unreachable|away)/, { kind: 'witness', isUp: false }],
   [/^the (?:QDevice is reachable again|witness is back)/, { kind: 'witness', isUp: true }],
   [

@@ -98,6 +98,8 @@ export type Sign =
   | { kind: 'sbd-late'; device: string | null; seconds: number | null }
   /** pmxcfs cannot send, or can write again. `isLong`: it has tried for seconds. */
   | { kind: 'writes'; work: boolean; isLong?: boolean }
+  /** A merge has replaced this node's /etc/pve, and `file` is its former database. Only `lost` has `paths`, as a phrase. */
+  | { kind: 'set-aside'; file: string; state: 'saved' | 'lost' | 'harmless'; paths?: string }
   /** The process that had stopped feeding the watchdog feeds it again. */
   | { kind: 'fed' }
   /** The node's watchdog is no longer fed (`armed`), resets it now, or has caused the last boot. `why` is a clause. */

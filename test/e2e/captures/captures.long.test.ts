@@ -27,7 +27,7 @@ test('the first screen has the script, and takes its dropped outputs', async () 
   await view.screenshot('captures/dialog');
   const download = page.waitForEvent('download');
   await page.getByTestId('save-script').click();
-  assert.match(readFileSync(await (await download).path(), 'utf8'), /^#!\/bin\/sh\n[^]*hide_secrets\n$/);
+  assert.match(readFileSync(await (await download).path(), 'utf8'), /^#!\/bin\/sh\n[^]*add_checksums\n$/);
 
   const sample = readFileSync(new URL('../../../renderer/captures/samples/proxmox.capture', import.meta.url), 'utf8');
   const [first = '', ...others] = sample.split(/^(?=ringmaster-capture )/m);

@@ -30,6 +30,10 @@ const LINES: readonly (readonly [current: string, released: string])[] = [
   ['this node is leaving the membership', 'this node leaves the ring in order'],
   ['this node has left the membership', 'this node has left the ring'],
   ['pmxcfs is running in cluster mode, mounted at /etc/pve', 'pmxcfs runs in cluster mode, mounted at /etc/pve'],
+  [
+    "this node's local changes were replaced by the cluster's state; the local changes are backed up in /x/config.db.1",
+    "what this node had written alone gives way to the cluster's; it is kept in /x/config.db.1",
+  ],
   ['pmxcfs is shutting down', 'pmxcfs ends in order'],
   ['the supervisor has started, version 0.2.0', 'the supervisor runs, version 0.1.0'],
   ['the supervisor has stopped', 'the supervisor ended'],
