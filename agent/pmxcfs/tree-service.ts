@@ -65,6 +65,8 @@ interface TreeEvents {
   changed(change: Change, writer: NodeId): void;
   /** The whole tree was replaced. */
   replaced(tree: Tree): void;
+  /** The database has been copied to `file`, because it had writes that the new state lacks. See ReplicaEffect. */
+  setAside?(file: string, hasAcknowledged: boolean): void;
   status(status: ReplicaStatus): void;
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;
   /** The replica has failed: this process must end. */
@@ -95,6 +97,8 @@ export class TreeService {
   /** The ring in which the engine was told last that this node's tree is in sync. */
   #syncedRing: RingId | null = null;
   #jobs: StoreJob[] = [];
+  /** `hasAcknowledged` of each copy that the store has yet to make. */
+  readonly #pendingCopies: boolean[] = [];
   #unstored = 0;
   #ticket = 0;
   #isCommitting = false;
@@ -139,6 +143,9 @@ export class TreeService {
 
   get tree(): Tree {
     return this.#replica.tree;
+  }
+  get header(): Replica['header'] {
+    return this.#replica.header;
   }
   status(): ReplicaStatus {
     const status = this.#replica.status();
@@ -278,7 +285,10 @@ export class TreeService {
   #toDisk(effect: ForDisk): void {
     if (effect.kind !== 'store' || effect.urgent) this.#isAwaited = true;
     if (effect.kind === 'flush') return;
-    if (effect.kind === 'setAside') return this.#enqueue({ kind: 'set-aside' });
+    if (effect.kind === 'setAside') {
+      this.#pendingCopies.push(effect.hasAcknowledged);
+      return this.#enqueue({ kind: 'set-aside' });
+    }
     this.#ticket = effect.ticket;
     this.#enqueue({ kind: 'record', record: effect.record });
   }
@@ -382,6 +392,7 @@ export class TreeService {
     for (const file of stored.value.aside) {
       const reason = "this node's local changes were replaced by the cluster's state";
       this.#options.events.log('warning', `${reason}; the local changes are backed up in ${file}`);
+      this.#options.events.setAside?.(file, this.#pendingCopies.shift() ?? true);
     }
     if (!this.#closed) this.#step({ kind: 'stored', ticket });
   }
