@@ -36,7 +36,10 @@ function findEnd(member: Member, link: number, keys: ReadonlyMap<string, string>
   if (own === undefined || node.network === null || specialOf(address) === 'loopback') return [];
   if (keys.get(`totem.interface.${link}.knet_transport`) === 'sctp') return [];
   const portKey = `totem.interface.${link}.mcastport`;
-  const readPort = (from: ReadonlyMap<string, string>): number => Number(from.get(portKey) ?? DEFAULT_PORT + link);
+  const isKnet = (keys.get('totem.transport') ?? 'knet') === 'knet';
+  // Without knet, all rings use the same port.
+  const defaultPort = DEFAULT_PORT + (isKnet ? link : 0);
+  const readPort = (from: ReadonlyMap<string, string>): number => Number(from.get(portKey) ?? defaultPort);
   const cmap = node.ring?.cmap ?? new Map<string, string>();
   const bound = runtimeMembers(cmap).find(({ nodeId }) => nodeId === node.ring?.nodeId)?.addresses ?? [];
   const port = readPort(keys);
@@ -45,7 +48,6 @@ function findEnd(member: Member, link: number, keys: ReadonlyMap<string, string>
     cmap.has('nodelist.node.1.nodeid') &&
     readPort(cmap) === port &&
     bound.some((used) => used.link === link && plainAddress(used.address) === address);
-  const isKnet = (keys.get('totem.transport') ?? 'knet') === 'knet';
   const { interface: device, isMissing = false, prefix } = own;
   return {
     member,
@@ -62,9 +64,9 @@ function findEnd(member: Member, link: number, keys: ReadonlyMap<string, string>
   };
 }
 
-/** Without knet there is only one link, and the membership shows whether it works. */
+/** Without knet, Corosync reports no links, and the membership shows whether its only link works. The bundled engine reports each ring. */
 function isConnected({ isKnet, node: { ring } }: End, { member: { nodeId } }: End, link: number): boolean {
-  if (!isKnet) return ring?.members.includes(nodeId) === true;
+  if (!isKnet && ring?.connectedLinks.length === 0) return ring.members.includes(nodeId);
   return ring?.connectedLinks.some((found) => found.peer === nodeId && found.link === link) === true;
 }
 

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
+import { matchNodes } from '../../../agent/repair/members.ts';
+import { diagnoseNetwork } from '../../../agent/repair/network/diagnose.ts';
 import { findIptablesDrop } from '../../../agent/repair/network/iptables.ts';
 import { findNftDrops } from '../../../agent/repair/network/nftables.ts';
 import type { Packet } from '../../../agent/repair/network/packet-filter.ts';
@@ -111,6 +113,26 @@ test('a split without a failed check stays unknown, and says what was checked', 
   const [cause] = planWith({}).causes;
   assert.deepEqual([cause?.kind, cause?.commands], ['unknown', undefined]);
   assert.match(cause?.details.join() ?? '', /These checks found nothing: carrier/);
+});
+
+test('the second ring of the bundled engine is diagnosed on its own port while the first one works', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  const text = cluster.conf
+    .replace(/ring0_addr: 192\.0\.2\.(\d)/g, '$&\n    ring1_addr: 198.51.100.$1')
+    .replace('secauth: on', '$&\n  rrp_mode: passive\n  transport: udpu');
+  const evidence = cluster.evidence(({ addresses, hostname }) => {
+    const id = Number(hostname.slice(1));
+    const outputs = { nics: nic(id), ...(id === 3 && { iptables: DROP_ALL }) };
+    const answers = Object.entries(outputs).map(
+      ([name, output]) => [`network-${name}`, { kind: 'said', code: 0, text: output }] as const,
+    );
+    const second = { address: `198.51.100.${id}`, interface: 'eth0', prefix: 24, isFloating: false };
+    return { addresses: [...addresses, second], network: readNetwork(new Map(answers), []) };
+  });
+  assert.deepEqual(
+    diagnoseNetwork(text, matchNodes(text, evidence.nodes).members).causes.map(({ title }) => title),
+    ['Link 1: The firewall drops incoming packets to UDP port 5405 on n3'],
+  );
 });
 
 test('a node with changes of its own is stopped before the network is fixed', () => {
