@@ -1,13 +1,21 @@
-/** The two test clusters as the generated faults know them. Pure. */
+/** The test clusters as the generated faults know them. Pure. */
 
+/** The clusters without our agent. */
 export type ClusterType = 'pcs' | 'proxmox';
+export type AgentType = 'agent-bundled' | 'agent-corosync';
+export type TargetType = AgentType | ClusterType;
+
+export const isAgent = (type: TargetType): type is AgentType => type.startsWith('agent');
 
 export const NODES = ['hp1', 'hp2', 'hp3'] as const;
 export type NodeName = (typeof NODES)[number];
+/** With our agent: a host outside the cluster, which can become the clone of a node. */
+export const SPARE = 'hp4';
 
 export const CONF = '/etc/corosync/corosync.conf';
 export const AUTHKEY = '/etc/corosync/authkey';
-const CLUSTER_NAMES = { pcs: 'web', proxmox: 'virt' } as const;
+export const SHARED_CONF = '/etc/pve/corosync.conf';
+export const CLUSTER_NAMES = { pcs: 'web', proxmox: 'virt', 'agent-bundled': 'lab', 'agent-corosync': 'lab' } as const;
 
 /** SSH uses a third network, so a fault of these links leaves the app connected. */
 export const LINKS = [
@@ -34,7 +42,7 @@ function section(name: string, lines: readonly string[]): string[] {
 }
 
 /** The file of the intact cluster, with the options that pcs or pvecm writes. */
-export function formatConf(type: ClusterType, nodes: readonly NodeName[] = NODES): string {
+export function formatConf(type: TargetType, nodes: readonly NodeName[] = NODES): string {
   const isPcs = type === 'pcs';
   const nodelist = nodes.flatMap((node) =>
     section('node', [
@@ -49,9 +57,9 @@ export function formatConf(type: ClusterType, nodes: readonly NodeName[] = NODES
     : [
         'config_version: 10',
         ...LINKS.flatMap((_, number) => section('interface', [`linknumber: ${number}`])),
-        'ip_version: ipv4-6',
-        'link_mode: passive',
+        ...(type === 'agent-bundled' ? ['rrp_mode: passive'] : ['ip_version: ipv4-6', 'link_mode: passive']),
         'secauth: on',
+        ...(isAgent(type) ? [`transport: ${type === 'agent-bundled' ? 'udpu' : 'knet'}`] : []),
       ];
   return [
     section('logging', ['to_syslog: yes', isPcs ? 'timestamp: on' : 'debug: off']),

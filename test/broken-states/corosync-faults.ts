@@ -1,8 +1,29 @@
-/** The faults that both types of cluster can have: files, keys, names, services, networks and votes. Pure. */
+/** The faults that all types of cluster can have: files, keys, names, services, networks and votes. Pure. */
+import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
 import { pick, shuffle } from './choose.ts';
-import { addressOf, AUTHKEY, CONF, formatConf, LINKS, NODES, type Link } from './cluster.ts';
+import {
+  addressOf,
+  AUTHKEY,
+  CONF,
+  formatConf,
+  isAgent,
+  LINKS,
+  NODES,
+  type Link,
+  type NodeName,
+  type TargetType,
+} from './cluster.ts';
 import { damageConf } from './conf-damage.ts';
-import { pickNodes, restartCorosync, stopUnit, writeFile, type FaultGenerator } from './fault.ts';
+import {
+  pickNodes,
+  restartCorosync,
+  stopCorosync,
+  stopUnit,
+  waitFor,
+  writeFile,
+  type FaultGenerator,
+  type Step,
+} from './fault.ts';
 
 export const damageFile: FaultGenerator = (chance, type) => {
   const { label, text } = damageConf(chance, formatConf(type));
@@ -12,7 +33,8 @@ export const damageFile: FaultGenerator = (chance, type) => {
   const then = pick(chance, ['nothing', 'reload', 'restart', 'restart'] as const);
   if (then === 'nothing') return { label: damaged, steps: [write], recovery: 'none' };
   const restarted = chance.happens(0.7) ? nodes : nodes.slice(0, 1);
-  const reload = { nodes: nodes.slice(0, 1), script: 'timeout 5 corosync-cfgtool -R' };
+  const command = type === 'agent-bundled' ? `${AGENT_PROGRAM} service reload engine` : 'corosync-cfgtool -R';
+  const reload = { nodes: nodes.slice(0, 1), script: `timeout 5 ${command}` };
   return {
     label: `${damaged}, ${then === 'reload' ? 'reloaded' : `${restarted.join(' ')} restarted`}`,
     steps: [write, ...(then === 'reload' ? [reload] : restartCorosync(type, restarted))],
@@ -60,6 +82,8 @@ export const damageName: FaultGenerator = (chance, type) => {
 const UNITS = {
   pcs: ['corosync', 'pacemaker'],
   proxmox: ['corosync', 'corosync', 'pve-cluster', 'pve-cluster', 'pve-ha-crm', 'pve-ha-lrm'],
+  'agent-bundled': ['ringmaster-pmxcfs'],
+  'agent-corosync': ['corosync', 'corosync', 'ringmaster-pmxcfs'],
 } as const;
 
 export const breakService: FaultGenerator = (chance, type) => {
@@ -106,18 +130,32 @@ export const breakNetwork: FaultGenerator = (chance, type) => {
   };
 };
 
-/** What `pvecm expected 1` does, on a node that is cut off or is the last one that runs. */
+export const cutOff = (node: NodeName): Step => ({
+  nodes: [node],
+  script: ['input', 'output'].map((hook) => dropPackets(hook, 'udp dport 5405-5412')).join('\n'),
+});
+
+/** With our agent. */
+export const waitForMembers = (count: number): string =>
+  waitFor(`[ "$(timeout 3 grep -c '"online": 1' /etc/pve/.members)" = ${count} ]`, 30);
+
+/** Waits until the node is alone, and then does what `pvecm expected 1` does. */
+export const expectOneVote = (type: TargetType, node: NodeName): Step => ({
+  nodes: [node],
+  script: isAgent(type)
+    ? `${waitForMembers(1)}\ntimeout 30 pvecm expected 1`
+    : `timeout 20 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *1"; do sleep 0.3; done'
+corosync-quorumtool -e 1`,
+});
+
+/** On a node that is cut off or is the last one that runs. */
 export const forceQuorum: FaultGenerator = (chance, type) => {
   const [node = 'hp1', ...others] = shuffle(chance, NODES);
   const isCutOff = chance.happens(0.7);
-  const isolate = isCutOff
-    ? { nodes: [node], script: ['input', 'output'].map((hook) => dropPackets(hook, 'udp dport 5405-5412')).join('\n') }
-    : { nodes: others, script: `${type === 'pcs' ? stopUnit('pacemaker') : ''}\n${stopUnit('corosync')}` };
-  const force = `timeout 20 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *1"; do sleep 0.3; done'
-corosync-quorumtool -e 1`;
+  const isolate = isCutOff ? cutOff(node) : { nodes: others, script: stopCorosync(type) };
   return {
     label: `quorum forced on ${node}, which is ${isCutOff ? 'cut off' : 'the last node'}`,
-    steps: [isolate, { nodes: [node], script: force }],
+    steps: [isolate, expectOneVote(type, node)],
     recovery: 'reset',
   };
 };

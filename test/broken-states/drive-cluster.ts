@@ -44,8 +44,8 @@ export async function waitUntilStill(target: Target): Promise<Reading> {
   return last;
 }
 
-export async function runStep(target: Target, { nodes, script }: Step, log: Log): Promise<void> {
-  const hosts = target.nodes.filter((host) => nodes.some((name) => name === host.name));
+export async function runStep({ lab }: Pick<Target, 'lab'>, { nodes, script }: Step, log: Log): Promise<void> {
+  const hosts = lab.hosts.filter((host) => nodes.some((name) => name === host.name));
   await Promise.all(
     hosts.map(async (host) => {
       // A command that hangs in /etc/pve cannot be killed. It ends with the next reset.
@@ -55,10 +55,14 @@ export async function runStep(target: Target, { nodes, script }: Step, log: Log)
   );
 }
 
+export async function runFaults(target: Pick<Target, 'lab'>, { faults }: BrokenState, log: Log): Promise<void> {
+  for (const { steps } of faults) for (const step of steps) await runStep(target, step, log);
+  if (faults.some(({ changesMembership }) => changesMembership === true)) await sleep(MEMBERSHIP_MS);
+}
+
 export async function breakCluster(target: Target, state: BrokenState, log: Log): Promise<void> {
   await target.prepare(state);
-  for (const { steps } of state.faults) for (const step of steps) await runStep(target, step, log);
-  if (state.faults.some(({ changesMembership }) => changesMembership === true)) await sleep(MEMBERSHIP_MS);
+  await runFaults(target, state, log);
 }
 
 async function waitUntilIntact(target: Target, timeoutMs: number, log: Log): Promise<Reading | null> {

@@ -2,11 +2,11 @@
 import { quote } from '../../agent/shell-word.ts';
 import type { Chance } from '../../electron/simulator/chance.ts';
 import { pick, shuffle } from './choose.ts';
-import { NODES, type ClusterType, type NodeName } from './cluster.ts';
+import { NODES, type NodeName, type SPARE, type TargetType } from './cluster.ts';
 
 /** Runs on these nodes at once. Its exit code is ignored, because a broken cluster refuses many commands. */
 export interface Step {
-  readonly nodes: readonly NodeName[];
+  readonly nodes: readonly (NodeName | typeof SPARE)[];
   readonly script: string;
 }
 
@@ -23,9 +23,12 @@ export interface Fault {
   readonly undo?: Step;
   /** The fault of a resource itself, which no cluster tool can know. The administrator fixes it once the app names the resource. */
   readonly application?: { readonly id: string; readonly fix: Step };
+  /** A fault outside the cluster's software, such as a full disk. The administrator fixes it once the app's text matches. */
+  readonly external?: { readonly named: RegExp; readonly fix: Step };
+  readonly destroysDatabase?: true;
 }
 
-export type FaultGenerator = (chance: Chance, type: ClusterType) => Fault;
+export type FaultGenerator = (chance: Chance, type: TargetType) => Fault;
 
 /** One node in half of the cases, otherwise two or all. */
 export const pickNodes = (chance: Chance): NodeName[] =>
@@ -43,14 +46,14 @@ export const waitFor = (command: string, seconds: number): string =>
 export const stopUnit = (unit: string): string => `timeout 6 systemctl stop ${unit} ||
   { systemctl kill --signal=KILL ${unit}; timeout 10 systemctl stop ${unit}; }`;
 
-export const stopCorosync = (type: ClusterType): string =>
+export const stopCorosync = (type: TargetType): string =>
   `${type === 'pcs' ? stopUnit('pacemaker') : ''}\n${stopUnit('corosync')}`;
 
 /** Corosync reports to systemd only after it has started, and with some files it hangs before that. */
-export const startCorosync = (type: ClusterType): string =>
+export const startCorosync = (type: TargetType): string =>
   `timeout 10 systemctl start corosync${type === 'pcs' ? ' && systemctl start --no-block pacemaker' : ''}`;
 
-export const restartCorosync = (type: ClusterType, nodes: readonly NodeName[]): Step[] => [
+export const restartCorosync = (type: TargetType, nodes: readonly NodeName[]): Step[] => [
   { nodes, script: stopCorosync(type) },
   { nodes, script: startCorosync(type) },
 ];

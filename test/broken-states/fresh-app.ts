@@ -5,27 +5,27 @@ import { join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
 import type { HostApp } from '../../electron/host/app.ts';
 import { appWith } from '../hosts/app-on-host.ts';
+import type { HostLab } from '../hosts/lab/host-lab.ts';
 import type { AppView } from './claims.ts';
 import type { Frame } from './recording.ts';
-import type { Target } from './target.ts';
 
 const CONNECT_MS = 60_000;
 
 export class FreshApp {
   readonly app: HostApp;
   readonly #settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
-  readonly #target: Target;
+  readonly #lab: HostLab;
   /** The node of each host ID. */
   readonly #names = new Map<string, string>();
 
-  constructor(target: Target) {
-    this.#target = target;
-    this.app = appWith(target.lab, this.#settings);
+  constructor({ bundleDirectory, lab }: { readonly lab: HostLab; readonly bundleDirectory?: string }) {
+    this.#lab = lab;
+    this.app = appWith(lab, this.#settings, bundleDirectory);
   }
 
   async addHosts(names: readonly string[]): Promise<void> {
-    const { lab, nodes } = this.#target;
-    for (const { address, name } of names.flatMap((wanted) => nodes.filter((node) => node.name === wanted))) {
+    const lab = this.#lab;
+    for (const { address, name } of names.flatMap((wanted) => lab.hosts.filter((host) => host.name === wanted))) {
       const { id } = await this.app.api.addHost({
         name,
         address,

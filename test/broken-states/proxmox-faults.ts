@@ -1,12 +1,11 @@
 /** The faults that only Proxmox VE can have. Pure. */
 import { pick } from './choose.ts';
-import { AUTHKEY, CONF, formatConf, GUESTS, NODES } from './cluster.ts';
+import { AUTHKEY, CONF, formatConf, GUESTS, NODES, SHARED_CONF } from './cluster.ts';
 import { damageConf } from './conf-damage.ts';
 import { pickNodes, restartCorosync, stopUnit, waitFor, writeFile, type FaultGenerator } from './fault.ts';
 
 /** A copy of root's keys outside /etc/pve, with which the app can log in while pmxcfs is down. */
 export const SPARE_KEYS = '/root/.ssh/spare_keys';
-const SHARED_CONF = '/etc/pve/corosync.conf';
 
 const waitForManager = (pattern: string): string => waitFor(`grep -q '${pattern}' /etc/pve/ha/manager_status`, 70);
 

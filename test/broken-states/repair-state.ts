@@ -2,32 +2,26 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/result.ts';
-import type { ReviewedRepair } from '../../electron/host/api.ts';
 import { findContradiction } from '../node/repair/status-agrees.ts';
 import { GUESTS, NODES, type ClusterType } from './cluster.ts';
-import { readTools, runStep, type Log } from './drive-cluster.ts';
+import { readTools, type Log } from './drive-cluster.ts';
 import type { FreshApp } from './fresh-app.ts';
 import { findDoubleStarts, findProblems, hasSplitBrain } from './oracle.ts';
+import {
+  describePlan,
+  followCommands,
+  MAX_ACTIONS,
+  MAX_FAILURES,
+  planRepair,
+  runPlan,
+  type RepairReport,
+} from './repair-plan.ts';
 import type { BrokenState } from './states.ts';
 import type { Target } from './target.ts';
 import type { NodeReading } from './tool-output.ts';
 
-/** `repaired`: by the plans alone. `manual`: with printed commands. `unknown`: it is not healthy. */
-export const REPAIR_RESULTS = ['repaired', 'manual', 'unknown', 'harmed'] as const;
-
-export interface RepairReport {
-  readonly result: (typeof REPAIR_RESULTS)[number];
-  readonly details: readonly string[];
-  /** How the cluster status and the first repair plan contradict each other; null if they agree. */
-  readonly contradiction: string | null;
-}
-
-const MAX_ACTIONS = 8;
-/** A plan is refused when the cluster has changed since, so a failed repair is planned again. */
-const MAX_FAILURES = 2;
 /** How long the test waits for the cluster to recover. On Proxmox VE, a stale HA manager lock takes 120 s to expire. */
 const IDLE_MS = { pcs: 45_000, proxmox: 170_000 } as const;
-const OPERATION_MS = 300_000;
 const BOOT_MS = 120_000;
 
 /** The majority writes this while the cluster is broken. No repair may lose it, or the resources. */
@@ -49,11 +43,6 @@ export const CLEAN_UP: Readonly<Record<ClusterType, string>> = {
   proxmox: 'rm -f /etc/pve/marker',
 };
 
-const describePlan = ({ blockers, causes, steps }: ReviewedRepair): string =>
-  [...causes.map(({ title }) => title), ...blockers.map((text) => `blocker: ${text}`), `${steps.length} steps`].join(
-    ' | ',
-  );
-
 const runsHaGuests = (nodes: readonly NodeReading[]): boolean =>
   GUESTS.every(({ isHa, vmid }) => !isHa || nodes.some(({ running }) => running.includes(`vm:${vmid}`)));
 
@@ -61,37 +50,6 @@ const isHealthy = (type: ClusterType, nodes: readonly NodeReading[]): boolean =>
   nodes.every(({ corosync, timedOut }) => timedOut.length === 0 && corosync?.members.length === NODES.length) &&
   findProblems(type, nodes).length === 0 &&
   (type === 'pcs' || runsHaGuests(nodes));
-
-async function planRepair({ app }: FreshApp): Promise<{ clusterId: string; plan: ReviewedRepair }> {
-  const [cluster] = app.snapshot().clusters.toSorted((a, b) => b.members.length - a.members.length);
-  if (cluster === undefined) throw new Error('The app shows no cluster.');
-  return { clusterId: cluster.id, plan: await app.api.planRepair(cluster.id, {}) };
-}
-
-async function runPlan({ app }: FreshApp, clusterId: string, plan: ReviewedRepair): Promise<string> {
-  const approval = { planId: plan.id, confirmed: plan.confirmations.map(({ id }) => id) };
-  const { operation } = await app.api.repair(clusterId, {}, approval);
-  const find = () => app.snapshot().operations.find(({ id }) => id === operation);
-  await until(() => (find()?.state ?? 'running') !== 'running', OPERATION_MS, 250);
-  const step = find()?.steps.find(({ state }) => state === 'running');
-  return find()?.error ?? (step === undefined ? 'done' : `still at ${step.where}: ${step.title}`);
-}
-
-/** Returns false when the plan has no command that is new. */
-async function followCommands(target: Target, state: BrokenState, plan: ReviewedRepair, done: Set<string>, log: Log) {
-  const commands = plan.causes.flatMap((cause) => cause.commands ?? []);
-  const signature = JSON.stringify(commands);
-  if (commands.length === 0 || done.has(signature)) return false;
-  done.add(signature);
-  for (const { application } of state.faults)
-    if (application && plan.causes.some(({ title }) => title.includes(application.id)))
-      await runStep(target, application.fix, log);
-  for (const { command, where } of commands) {
-    log(`${where}# ${command}`);
-    await runStep(target, { nodes: NODES.filter((name) => name === where), script: command }, log);
-  }
-  return true;
-}
 
 async function repairUntilHealthy(target: Target, state: BrokenState, session: FreshApp, log: Log) {
   const followed = new Set<string>();

@@ -1,5 +1,6 @@
 /** Shell scripts that save and restore what the faults change on a node: files, networks and units. Pure. */
 import { addressOf, AUTHKEY, CONF, LINKS, type NodeName } from './cluster.ts';
+import { waitFor } from './fault.ts';
 
 const ARCHIVE = '/root/intact.tar';
 
@@ -19,6 +20,13 @@ export const HAS_INTACT_FILES = [CONF, AUTHKEY]
   .join(' && ');
 
 export const RESTORE_FILES = `tar -xmPf ${ARCHIVE}`;
+
+/** A clean stop of the HA services waits for the master, and a kill alone makes systemd restart pmxcfs. */
+export const killUnits = (units: string): string => `
+systemctl kill --signal=KILL ${units} 2> /dev/null
+systemctl stop --no-block ${units}
+${waitFor(`systemctl kill --signal=KILL ${units} 2> /dev/null; [ -z "$(systemctl list-jobs --no-legend)" ]`, 30)}
+systemctl reset-failed`;
 
 export const restoreNode = (node: NodeName): string => `
 ${RESTORE_FILES}

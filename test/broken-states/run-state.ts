@@ -14,10 +14,10 @@ import {
 import type { Log, Reading } from './drive-cluster.ts';
 import { FreshApp } from './fresh-app.ts';
 import { findProblems, hasHeldStill } from './oracle.ts';
-import type { Frame, Phase, Recording } from './recording.ts';
-import { CLEAN_UP, repairState, type RepairReport } from './repair-state.ts';
+import { packRecordings, saveRecording, type Frame, type Phase, type Recording } from './recording.ts';
+import { CLEAN_UP, repairState } from './repair-state.ts';
 import { describeState, type BrokenState } from './states.ts';
-import type { Target } from './target.ts';
+import type { Report, Runner, Target } from './target.ts';
 
 const ATTEMPTS = 3;
 /** A false claim counts at once, so the app is watched for this time even if its first view is right. */
@@ -29,16 +29,6 @@ interface Check {
   readonly phase: Phase;
   readonly view: AppView;
   readonly mistakes: readonly string[];
-}
-
-interface Report {
-  readonly recording: Recording;
-  /** What the tools found on all nodes of the broken cluster. */
-  readonly problems: readonly string[];
-  /** What the app said about it. */
-  readonly headlines: readonly string[];
-  readonly mistakes: readonly string[];
-  readonly repair: RepairReport | null;
 }
 
 /** Watches the app until `evaluate` has a final result, or the time is over. */
@@ -92,7 +82,12 @@ async function checkRestored(target: Target, session: FreshApp, intact: Reading,
 }
 
 /** The cluster must be intact, and is so afterwards unless this rejects. Without `repairs`, the test undoes the faults itself. */
-export async function runState(target: Target, state: BrokenState, repairs: boolean, log: Log): Promise<Report> {
+async function runState(
+  target: Target,
+  state: BrokenState,
+  repairs: boolean,
+  log: Log,
+): Promise<Report & { readonly recording: Recording }> {
   await breakCluster(target, state, log);
   log('broken');
   let session = new FreshApp(target);
@@ -132,6 +127,7 @@ export async function runState(target: Target, state: BrokenState, repairs: bool
         broken: broken?.phase ?? null,
         restored: restored.phase,
       },
+      isSteady: broken !== null,
       repair,
       problems: findProblems(type, reading.nodes),
       headlines: broken?.view.clusters.map(({ health }) => health.headline) ?? [],
@@ -144,4 +140,25 @@ export async function runState(target: Target, state: BrokenState, repairs: bool
   } finally {
     session.close();
   }
+}
+
+/** `directory` gets the recordings, unless it is empty. */
+export function createRunner(target: Target, directory: string): Runner {
+  let isIntact = false;
+  let hasRecorded = false;
+  return {
+    async run(state, log) {
+      if (!isIntact) await resetCluster(target, log);
+      isIntact = false;
+      const report = await runState(target, state, !process.env['BROKEN_STATES_UNDO'], log);
+      isIntact = true;
+      if (directory !== '') saveRecording(directory, report.recording);
+      hasRecorded = directory !== '';
+      return report;
+    },
+    async close() {
+      await target.close();
+      if (hasRecorded) packRecordings(directory, target.type);
+    },
+  };
 }

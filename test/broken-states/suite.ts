@@ -4,17 +4,18 @@ import { relative } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { messageOf } from '../../agent/result.ts';
 import { whyNoHosts } from '../hosts/lab/host-lab.ts';
-import type { ClusterType } from './cluster.ts';
-import { resetCluster } from './drive-cluster.ts';
-import { packRecordings, saveRecording } from './recording.ts';
-import { REPAIR_RESULTS } from './repair-state.ts';
-import { runState } from './run-state.ts';
+import { isAgent, type TargetType } from './cluster.ts';
+import { REPAIR_RESULTS } from './repair-plan.ts';
 import { describeState, generateState, type BrokenState } from './states.ts';
-import type { Target } from './target.ts';
+import type { Runner } from './target.ts';
 
-/** Each has a double start and a quick state. They are fixed, because a new state may find a fault that the commit has not caused. */
-const DEFAULT_STATES = { pcs: '1.21,1.12', proxmox: '1.41,1.13' } as const;
-const DEFAULT_COUNT = 18;
+/** They are fixed, because a new state may find a fault that the commit has not caused. */
+const DEFAULT_STATES = {
+  pcs: '1.21,1.12',
+  proxmox: '1.41,1.13',
+  'agent-bundled': '1.3,1.10',
+  'agent-corosync': '1.3,1.9',
+} as const;
 
 function readNumber(name: string, defaultValue: number): number {
   const text = process.env[name] ?? '';
@@ -22,7 +23,7 @@ function readNumber(name: string, defaultValue: number): number {
   return text === '' ? defaultValue : Number(text);
 }
 
-function selectStates(type: ClusterType): BrokenState[] {
+function selectStates(type: TargetType): BrokenState[] {
   const isSeeded = Boolean(process.env['BROKEN_STATES_SEED'] || process.env['BROKEN_STATES_COUNT']);
   const only = process.env['BROKEN_STATES_ONLY'] || (isSeeded ? '' : DEFAULT_STATES[type]);
   if (only !== '')
@@ -32,34 +33,32 @@ function selectStates(type: ClusterType): BrokenState[] {
       return generateState(type, Number(seed), Number(number));
     });
   const seed = readNumber('BROKEN_STATES_SEED', 1);
-  const length = readNumber('BROKEN_STATES_COUNT', DEFAULT_COUNT);
+  const length = readNumber('BROKEN_STATES_COUNT', isAgent(type) ? 20 : 18);
   return Array.from({ length }, (_, index) => generateState(type, seed, index + 1));
 }
 
-export function describeBrokenStates(type: ClusterType, open: () => Promise<Target>): void {
+export function describeBrokenStates(type: TargetType, open: (directory: string) => Promise<Runner>): void {
   const states = selectStates(type);
   const directory = process.env['BROKEN_STATES_RECORD'] ?? '';
   describe(`broken states on ${type}`, { skip: whyNoHosts() }, () => {
-    let target: Target | undefined;
-    let isIntact = false;
+    let runner: Runner | undefined;
     const counts = { right: 0, wrong: 0, unsteady: 0, aborted: 0 };
     const repairs: string[] = [];
 
     before(async () => {
-      target = await open();
+      runner = await open(directory);
     });
     after(async () => {
       const summary = Object.entries(counts).map(([result, count]) => `${count} ${result}`);
       console.log(`broken states on ${type}: ${states.length} states, ${summary.join(', ')}`);
       const results = REPAIR_RESULTS.map((result) => `${repairs.filter((found) => found === result).length} ${result}`);
       if (repairs.length > 0) console.log(`repairs on ${type}: ${results.join(', ')}`);
-      await target?.close();
-      if (directory !== '' && counts.aborted < states.length) packRecordings(directory, type);
+      await runner?.close();
     });
 
     for (const state of states)
       test(`${state.id} ${describeState(state)}`, async () => {
-        assert.ok(target);
+        assert.ok(runner);
         const startedMs = performance.now();
         const elapsed = (): string => `${((performance.now() - startedMs) / 1000).toFixed(0)} s`;
         const steps: string[] = [];
@@ -72,24 +71,17 @@ export function describeBrokenStates(type: ClusterType, open: () => Promise<Targ
           console.log(`${result} ${state.id} (${elapsed()}) ${describeState(state)} | ${details}`);
           if (mistakes.length === 0) return;
           console.log(mistakes.map((mistake) => `    ! ${mistake}`).join('\n'));
-          const replay = `BROKEN_STATES_ONLY=${state.id} node build/runtime.cjs ${relative('.', process.argv[1] ?? '')}`;
+          const engine = isAgent(type) ? `BROKEN_STATES_ENGINE=${type.replace('agent-', '')} ` : '';
+          const replay = `${engine}BROKEN_STATES_ONLY=${state.id} node build/runtime.cjs ${relative('.', process.argv[1] ?? '')}`;
           assert.fail([...mistakes, ...steps, `Replay: ${replay}`].join('\n'));
         };
-        const run = async (cluster: Target) => {
-          if (!isIntact) await resetCluster(cluster, log);
-          isIntact = false;
-          const report = await runState(cluster, state, !process.env['BROKEN_STATES_UNDO'], log);
-          isIntact = true;
-          return report;
-        };
-        const report = await run(target).catch(messageOf);
+        const report = await runner.run(state, log).catch(messageOf);
         if (typeof report === 'string') return finish('aborted', 'the test cluster failed', [report]);
-        const { headlines, mistakes, problems, recording, repair } = report;
+        const { headlines, isSteady, mistakes, problems, repair } = report;
         repairs.push(...(repair === null ? [] : [repair.result]));
         const failures =
           repair === null || repair.details.length === 0 ? [] : [`${repair.result}: ${repair.details.join('; ')}`];
-        if (directory !== '') saveRecording(directory, recording);
-        const result = mistakes.length > 0 ? 'wrong' : recording.broken === null ? 'unsteady' : 'right';
+        const result = mistakes.length > 0 ? 'wrong' : isSteady ? 'right' : 'unsteady';
         const tools = problems.length > 0 ? `${problems.length} problems, such as ${problems[0]}` : 'no problem';
         const details = `tools: ${tools} | app: ${headlines.join(' / ') || 'no cluster'} | repair: ${repair?.result ?? 'none'}`;
         finish(result, details, [...mistakes, ...failures]);

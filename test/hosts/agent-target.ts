@@ -6,6 +6,7 @@ import { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 import { mapNodes, setEnabled, toTargetNode, unitFacts, unitLogs } from './matrix-hosts.ts';
 
+export const COROSYNC_PACKAGES = ['corosync', 'corosync-qdevice', 'corosync-qnetd'];
 const STACK = 'ringmaster-pmxcfs corosync-qdevice corosync';
 const HOME = '/var/lib/ringmaster';
 const SHARED_CONF = '/etc/pve/corosync.conf';
@@ -39,18 +40,24 @@ const WRITE_SHARED_CONF = `timeout 90 sh -c 'until corosync-quorumtool -s | grep
 const LOWER_EXPECTED_VOTES = `timeout 90 sh -c 'until ! corosync-cmapctl quorum.device.net. | grep -q .; do sleep 0.5; done'
 corosync-quorumtool -s | grep -q '^Expected votes: *3 *$' || corosync-quorumtool -e 3`;
 
-/** Resolves to corosync.conf as it was before the QDevice was set up. Its certificates stay in the database. */
-async function createCluster(lab: HostLab, nodes: readonly [Host, Host, Host], qnetd: Host): Promise<string> {
-  const [first, ...others] = nodes;
+/** `hasCorosync`: the hosts have `COROSYNC_PACKAGES`. */
+export async function installOnHosts(lab: HostLab, hosts: readonly Host[], hasCorosync: boolean): Promise<void> {
   const bundle = await presentAgent();
   const install = async (host: Host): Promise<void> => {
-    await host.run(`${STOP_EXAMPLE}; systemctl disable --quiet --now corosync-qnetd`);
+    if (hasCorosync) await host.run(`${STOP_EXAMPLE}; systemctl disable --quiet --now corosync-qnetd`);
     const connection = await connect(lab, host);
     assert.ok(connection.ok, JSON.stringify(connection));
     await installAgent(connection.value, bundle);
     connection.value.close();
   };
-  await Promise.all([...lab.hosts.filter((host) => host !== qnetd).map(install), qnetd.run(STOP_EXAMPLE)]);
+  await Promise.all(hosts.map(install));
+}
+
+/** Resolves to corosync.conf as it was before the QDevice was set up. Its certificates stay in the database. */
+async function createCluster(lab: HostLab, nodes: readonly [Host, Host, Host], qnetd: Host): Promise<string> {
+  const [first, ...others] = nodes;
+  const members = lab.hosts.filter((host) => host !== qnetd);
+  await Promise.all([installOnHosts(lab, members, true), qnetd.run(STOP_EXAMPLE)]);
   await first.run(`pvecm create lab --engine corosync --link0 ${first.address}`);
   for (const host of others) {
     await lab.allowLogin(host, first);
@@ -65,7 +72,7 @@ async function createCluster(lab: HostLab, nodes: readonly [Host, Host, Host], q
 }
 
 export async function openAgentTarget(hasSpare = false): Promise<Target> {
-  const lab = await HostLab.up(hasSpare ? 5 : 4, ['corosync', 'corosync-qdevice', 'corosync-qnetd']);
+  const lab = await HostLab.up(hasSpare ? 5 : 4, COROSYNC_PACKAGES);
   try {
     const [hp1, hp2, hp3, qnetd, spare] = lab.hosts;
     assert.ok(hp1 && hp2 && hp3 && qnetd);

@@ -1,5 +1,6 @@
 /** What the app says about generated broken states of Proxmox VE. */
+import { createRunner } from '../../broken-states/run-state.ts';
 import { describeBrokenStates } from '../../broken-states/suite.ts';
 import { openProxmoxTarget } from './proxmox-states-target.ts';
 
-describeBrokenStates('proxmox', openProxmoxTarget);
+describeBrokenStates('proxmox', async (directory) => createRunner(await openProxmoxTarget(), directory));

@@ -2,7 +2,7 @@
 import { CONF, formatConf, GUESTS } from '../../broken-states/cluster.ts';
 import { waitFor, writeFile } from '../../broken-states/fault.ts';
 import { SPARE_KEYS } from '../../broken-states/proxmox-faults.ts';
-import { PREPARE_NODE, RESTORE_FILES, saveFiles } from '../../broken-states/restore.ts';
+import { killUnits, PREPARE_NODE, RESTORE_FILES, saveFiles } from '../../broken-states/restore.ts';
 import type { Target } from '../../broken-states/target.ts';
 import { PveCluster } from '../proxmox/pve-cluster.ts';
 
@@ -26,15 +26,8 @@ const FORGET_EXPIRED_WATCHDOG = `mkdir -p /etc/systemd/system/watchdog-mux.servi
 printf '[Service]\\nExecStopPost=-/bin/rmdir /run/watchdog-mux.active\\n' > /etc/systemd/system/watchdog-mux.service.d/no-reset.conf
 systemctl daemon-reload`;
 
-/** A clean stop of the HA services waits for the master, and a kill alone makes systemd restart pmxcfs. */
-const kill = (units: string): string => `
-systemctl kill --signal=KILL ${units} 2> /dev/null
-systemctl stop --no-block ${units}
-${waitFor(`systemctl kill --signal=KILL ${units} 2> /dev/null; [ -z "$(systemctl list-jobs --no-legend)" ]`, 30)}
-systemctl reset-failed`;
-
 /** Until its end, pmxcfs may install the damaged corosync.conf again. */
-const RESET = `${kill(UNITS)}
+const RESET = `${killUnits(UNITS)}
 umount --lazy /etc/pve 2> /dev/null
 systemctl kill ${GUESTS.map(({ vmid }) => `${vmid}.scope`).join(' ')} 2> /dev/null
 rm -rf ${DATABASE} /run/watchdog-mux.active /run/pve-ha-*.pid /dev/shm/qb-*
@@ -64,7 +57,7 @@ async function saveIntactCluster(cluster: PveCluster): Promise<void> {
   await cluster.addGuests(
     GUESTS.flatMap((guest) => nodes.filter(({ name }) => name === guest.node).map((node) => ({ ...guest, node }))),
   );
-  await runOnAll(`${DISCONNECT_WATCHDOG}\n${kill(HA_UNITS)}`);
+  await runOnAll(`${DISCONNECT_WATCHDOG}\n${killUnits(HA_UNITS)}`);
   // Without restarts and relocations, a guest that fails to start is in the error state after one round.
   await first.runOnConsole(String.raw`set -e
 rmdir /etc/pve/priv/lock/ha_*
@@ -92,7 +85,7 @@ export async function openProxmoxTarget(): Promise<Target> {
       nodes,
       prepare: () => Promise.resolve(),
       async resume({ faults }) {
-        if (faults.some(({ recovery }) => recovery === 'restart-corosync')) await attemptOnAll(kill('corosync'));
+        if (faults.some(({ recovery }) => recovery === 'restart-corosync')) await attemptOnAll(killUnits('corosync'));
         await attemptOnAll('systemctl reset-failed; timeout 30 systemctl start corosync pve-cluster');
         return true;
       },

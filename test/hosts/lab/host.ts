@@ -121,6 +121,12 @@ export class Host {
     return key.public;
   }
 
+  /** Gives a directory a small disk of its own, which a test may fill. It keeps its files across boots. The host must be off. */
+  async addDisk(directory: string, megabytes: number): Promise<void> {
+    const path = `/run/hosts/${this.name}/root${directory}`;
+    await this.#rack.run(`mkdir -p ${path}; mount -t tmpfs -o mode=755,size=${megabytes}m small-disk ${path}`);
+  }
+
   /** The path by which this process reaches a file on the host's disk, also while the host is off. */
   path(file: string): string {
     return this.#rack.path(`/run/hosts/${this.name}/root${file}`);
