@@ -25,6 +25,7 @@ const WAYS_OUT = {
   stopped: 'repair',
   stranded: 'repair',
   'tree-drift': 'repair',
+  'tree-emptied': 'repair',
   'witness-no-vote': 'repair',
   'ha-frozen': 'commands',
   'no-ha-manager': 'commands',
@@ -37,6 +38,7 @@ const WAYS_OUT = {
   'ring-faulty': 'commands',
   'running-twice': 'commands',
   'mixed-majors': 'remedy',
+  'store-failed': 'remedy',
 } as const;
 
 type Id = keyof typeof WAYS_OUT;

@@ -5,7 +5,7 @@ import { STANDS_STILL } from '../engine/corosync/corosync-engine.ts';
 import { readKeys } from '../engine/bundled/cipher.ts';
 import type { MachineFacts, ProcessFacts } from '../health/node/facts.ts';
 import { fault, type NodeFinding } from '../health/node/fault.ts';
-import { nodeFindings } from '../health/node/machine.ts';
+import { failedBackup, nodeFindings } from '../health/node/machine.ts';
 import { outageOf } from '../health/node/outage.ts';
 import { endpointFault } from '../health/node/ring.ts';
 import { readEvents } from '../os/event-log.ts';
@@ -92,7 +92,7 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
   return async (look) => {
     if (look.status === null) return [];
     const [outage, machine] = await Promise.all([find(look).catch(() => null), lookAtMachine().catch(() => null)]);
-    return nodeFindings(outage, machine);
+    return [...nodeFindings(outage, machine), ...(outage === null ? failedBackup(look.fileSystem) : [])];
   };
 }
 

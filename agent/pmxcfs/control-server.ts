@@ -253,7 +253,7 @@ export class ControlServer {
       watcher = { socket, events, isBehind: false };
       this.#watchers.add(watcher);
     };
-    const { changeEngine, engineState, linkReading, membership, unwrittenLinkRows } = this.#engine;
+    const { changeEngine, engineState, linkReading, membership, pollStores, unwrittenLinkRows } = this.#engine;
     const { entriesOf, ...calls } = treeCalls(this.#port);
     const lists = new OpenLists();
     const control = {
@@ -265,6 +265,7 @@ export class ControlServer {
       changeEngine,
       engineState,
       membership,
+      pollStores,
       linkReading,
       unwrittenLinkRows,
     };

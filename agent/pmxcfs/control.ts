@@ -3,6 +3,7 @@ import type { EngineStatus } from '../engine/engine.ts';
 import type { LinkReading } from '../health/link-history/reading.ts';
 import type { Row } from '../health/link-history/row.ts';
 import type { StoreHealth } from '../health/node/store-fault.ts';
+import type { EmptiedTree } from '../health/observation/observation.ts';
 
 export interface TreeEntry {
   readonly name: string;
@@ -42,6 +43,8 @@ export interface FileSystemStatus {
   readonly synced: boolean;
   /** The members that cannot store writes. Missing in local mode, and in reports of older agents. */
   readonly stores?: StoreHealth;
+  /** Set while the tree has lost its files (emptied-watch.ts). Nothing on the node may follow the tree meanwhile. */
+  readonly emptied?: EmptiedTree;
   /** Why the last backup of the database failed. */
   readonly backupFailure?: string;
   /** The position in the replicated history. */
@@ -107,6 +110,8 @@ export interface FileSystemControl {
 export interface MembershipControl {
   /** Members and quorum as pmxcfs knows them, with either engine. Null in local mode. */
   membership(): EngineStatus | null;
+  /** Asks the pmxcfs of all members for a sign of life. Resolves when `stores` of the status has the result. */
+  pollStores?(): Promise<void>;
 }
 
 /** The calls for the history of links and the metrics. Missing in older versions, and in local mode. */

@@ -4,17 +4,20 @@ import type { EngineStatus, GroupEngine } from '../engine/engine.ts';
 import { tellReady } from '../os/service-ready.ts';
 import type { EngineInPmxcfs } from '../os/engine-in-pmxcfs.ts';
 import type { NodeLayout } from '../os/layout.ts';
+import { localConf } from '../os/local-conf.ts';
 import { takeRestart } from '../os/planned-restart.ts';
 import { processorShare } from '../os/processor-share.ts';
 import { regularly } from '../os/regularly.ts';
 import type { ReplicaImage } from '../replica/types.ts';
 import type { NodeId } from '../totem/ids.ts';
+import { EMPTIED_FILE } from '../tree/own-files.ts';
 import type { Tree } from '../tree/tree.ts';
 import { LIMITS, type AnyOperation } from '../tree/types.ts';
 import { messageOf } from '../result.ts';
 import { CheckedTree, CONF, type CheckedErrno, type ConfAttempt } from './checked-tree.ts';
 import type { FileSystemStatus, LinkControl } from './control.ts';
 import { ControlServer, treeCalls, type ControlPort } from './control-server.ts';
+import { EmptiedWatch } from './emptied-watch.ts';
 import { FuseMount, type MountPort } from './fuse/fuse-mount.ts';
 import { FORMAT, takeHandedOver, writeHandedOver } from './fuse/handover.ts';
 import { takeFromKeeper } from './fuse/mount-keeper.ts';
@@ -23,7 +26,7 @@ import { HistoryArchive, historyFolder } from './history/archive.ts';
 import { HistoryRecorder } from './history/recorder.ts';
 import { watchTurns } from './missed-turns.ts';
 import { PausedWrites } from './paused-writes.ts';
-import { noteTookPart, replaceMissing } from './store/restore.ts';
+import { hasTakenPart, noteTookPart, replaceMissing } from './store/restore.ts';
 import { countUp, reasonOfEnd } from './standstill.ts';
 import { StatusGroup } from './status-group.ts';
 import { BackupSchedule } from './store/backup-schedule.ts';
@@ -71,12 +74,17 @@ export class PmxcfsProcess {
   readonly #checkedTree: CheckedTree;
   readonly #statusGroup: StatusGroup;
   readonly #stores: StoreMonitor;
+  /** Null in local mode. */
+  readonly #emptied: EmptiedWatch | null;
   readonly #backups: BackupSchedule;
   readonly #history: HistoryRecorder;
   readonly #pausedWrites = new PausedWrites(() => this.#mount?.setWritable(this.#service.status().accepting));
   readonly #v8 = new V8Options(setFlagsFromString);
   readonly #share = processorShare();
-  readonly #endShares = regularly(1_000, () => this.#v8.used(this.#share()));
+  readonly #endTicks = regularly(1_000, () => {
+    this.#v8.used(this.#share());
+    this.#emptied?.tick();
+  });
   readonly #warmUp = new WarmUp(
     () => this.#options.engine?.status().members.length ?? 1,
     (operation, done) => {
@@ -146,11 +154,13 @@ export class PmxcfsProcess {
           this.#history.changed(change, writer);
           this.#mount?.changed(change, writer === self);
           for (const path of change.paths) this.#changed(path);
+          if (change.paths.includes(EMPTIED_FILE)) this.#emptied?.status();
           if (!change.paths.includes(CONF)) return;
           this.#confRefused = undefined;
           this.#confChanged();
         },
         replaced: (tree) => {
+          this.#emptied?.replaced();
           this.#backups.noteChange(true);
           this.#virtual.noteAll(tree);
           this.#checkedTree.replaced();
@@ -194,6 +204,10 @@ export class PmxcfsProcess {
     this.calls = treeCalls(port);
     this.#control = new ControlServer(layout.fileSystemSocket, port, {
       ...options.ownEngine,
+      pollStores: async () => {
+        await this.#statusGroup.poll();
+        this.#stores.update();
+      },
       membership: () => (engine === null ? null : quorateWithTree(engine.status(), this.status())),
     });
     this.#checkedTree = new CheckedTree({
@@ -232,6 +246,18 @@ export class PmxcfsProcess {
       },
       now: () => performance.now(),
     });
+    this.#emptied =
+      engine &&
+      new EmptiedWatch({
+        wasMember: hasTakenPart(layout.home),
+        tree: () => this.#service.tree,
+        isSynced: () => this.#service.status().synced,
+        submit: (operation, done) => this.#service.submit(operation, done),
+        listBackups: () => store.listBackups(),
+        localConf: localConf(layout).read,
+        log: (message) => log('error', message),
+        changed: () => this.#control.statusChanged(this.status()),
+      });
     this.#stores = new StoreMonitor({
       layout,
       engine,
@@ -266,6 +292,7 @@ export class PmxcfsProcess {
     const { accepting, writability, synced, version } = this.#service.status();
     const { tree } = this.#service;
     const stores = this.#stores.health;
+    const emptied = this.#emptied?.status() ?? null;
     return {
       mode: this.#options.engine === null ? 'local' : 'cluster',
       pid: process.pid,
@@ -277,6 +304,7 @@ export class PmxcfsProcess {
       accepting,
       synced,
       ...(stores !== null && { stores }),
+      ...(emptied !== null && { emptied }),
       ...(this.#backupFailure !== null && { backupFailure: this.#backupFailure }),
       version,
       entries: tree.entries,
@@ -289,7 +317,7 @@ export class PmxcfsProcess {
   async close(): Promise<void> {
     const { layout } = this.#options;
     this.#endTurns();
-    this.#endShares();
+    this.#endTicks();
     this.#stores.close();
     this.#pausedWrites.resume();
     const handsOver = this.#mount?.leaveToKeeper(layout) === true;

@@ -2,6 +2,7 @@
 import * as z from 'zod/mini';
 import type { Group, GroupEngine } from '../engine/engine.ts';
 import type { StoreProblem } from '../health/node/store-fault.ts';
+import { until } from '../os/wait.ts';
 import { nodeStatusReader, rrdLine } from './node-status.ts';
 import { SharedStatus } from './virtual/shared-status.ts';
 import type { VersionFacts } from './virtual/formats.ts';
@@ -21,6 +22,8 @@ const RRD = 'node-status';
 /** The key of the reason why a node cannot store writes. The value is JSON, or empty once the problem is gone. */
 const STORE = 'store-problem';
 const storeProblem = z.object({ cause: z.string(), step: z.string() });
+/** A node that changes the value of this key asks all others to send at once. Older agents have no such key, and do not answer. */
+const POLL = 'poll';
 /** A node that owes a message and has sent none for this time is not responding. */
 const SILENT_MS = 6_000;
 /** The priorities of syslog(3). */
@@ -56,6 +59,9 @@ export class StatusGroup {
   readonly #heardAt = new Map<number, number>();
   readonly #owesSince = new Map<number, number>();
   #problem = '';
+  #polls = 0;
+  /** The last value of POLL from each member. */
+  readonly #polledBy = new Map<number, string>();
 
   constructor(options: StatusGroupOptions) {
     this.#options = options;
@@ -66,6 +72,7 @@ export class StatusGroup {
   async start(): Promise<void> {
     const { engine } = this.#options;
     this.note('info', 'starting cluster log', 'cluster');
+    this.#shared.set(POLL, '');
     this.#publishStatus();
     if (engine === null) return;
     const group = await engine.group(GROUP);
@@ -83,7 +90,8 @@ export class StatusGroup {
       this.#hear(sender);
       if (sender === this.#options.self) this.#expectAnswers();
       if (this.#shared.take(sender, Buffer.from(payload).toString('utf8'))) this.#report();
-      if (this.#measuring !== null && performance.now() - this.#measuredAt >= EARLY_MS) this.#publishStatus();
+      const isDue = this.#takePoll(sender) || performance.now() - this.#measuredAt >= EARLY_MS;
+      if (this.#measuring !== null && isDue) this.#publishStatus();
     });
   }
 
@@ -109,6 +117,26 @@ export class StatusGroup {
   silentMembers(): number[] {
     const now = performance.now();
     return (this.members ?? []).filter((node) => now - (this.#owesSince.get(node) ?? now) >= SILENT_MS);
+  }
+
+  /** Resolves when all members have answered, or count as silent. */
+  async poll(): Promise<void> {
+    const asked = this.#shared.values(POLL).flatMap(({ nodeId }) => (nodeId === this.#options.self ? [] : nodeId));
+    const begun = performance.now();
+    this.#polls += 1;
+    this.#send(this.#shared.set(POLL, String(this.#polls)));
+    const isHeard = (node: number): boolean => (this.#heardAt.get(node) ?? 0) >= begun;
+    const listMissing = (): number[] => asked.filter((node) => !isHeard(node) && !this.silentMembers().includes(node));
+    await until(() => listMissing().length === 0, SILENT_MS, 20);
+    // A ring that has not delivered the question proves nothing against its members.
+    if (isHeard(this.#options.self)) for (const node of listMissing()) this.#owesSince.set(node, begun - SILENT_MS);
+  }
+
+  #takePoll(sender: number): boolean {
+    const value = this.#shared.values(POLL).find(({ nodeId }) => nodeId === sender)?.value ?? '';
+    const isNew = value !== '' && value !== this.#polledBy.get(sender) && sender !== this.#options.self;
+    this.#polledBy.set(sender, value);
+    return isNew;
   }
 
   #hear(node: number): void {
@@ -158,7 +186,7 @@ export class StatusGroup {
         const rrd = this.#shared.values(RRD).map(({ value }) => `${value}\n`);
         const log = this.#shared.logChanges === this.#reportedLog ? null : () => this.#shared.logText;
         this.#reportedLog = this.#shared.logChanges;
-        this.#options.changed({ log, rrd: rrd.join(''), keyValues: this.#shared.versions() });
+        this.#options.changed({ log, rrd: rrd.join(''), keyValues: this.#shared.versions([POLL, STORE]) });
       },
       ((this.members?.length ?? 1) - 1) * REPORT_PER_NODE_MS,
     );

@@ -1,7 +1,7 @@
 /** The input of the repair planner: what each reachable host reports about itself. It holds no key, only digests. */
 import type { Dialect } from '../conf/index.ts';
 import type { StrayRole } from '../health/cluster/identify.ts';
-import type { PacemakerStatus } from '../health/observation/observation.ts';
+import type { EmptiedTree, PacemakerStatus } from '../health/observation/observation.ts';
 import type { InterfaceAddress } from '../health/readers/machine-questions.ts';
 import type { HaManager } from '../health/readers/proxmox-ha.ts';
 import type { NetworkEvidence } from './network/evidence.ts';
@@ -134,6 +134,10 @@ export interface NodeEvidence extends HostLogin {
   /** The addresses of unreachable nodes that respond to this node. */
   readonly respondingAddresses: readonly string[];
   readonly store: StoreEvidence | null;
+  /** Why pmxcfs of our agent refuses its config.db. */
+  readonly databaseDamage?: string;
+  /** Set while /etc/pve of our agent has lost its files. `clockMs`: the time on the node. */
+  readonly emptied?: EmptiedTree & { readonly clockMs: number };
   readonly ha: HaEvidence | null;
   /** What Pacemaker, or the HA manager of Proxmox VE, reports there now. */
   readonly pacemaker: PacemakerStatus | null;

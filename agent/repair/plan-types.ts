@@ -41,6 +41,8 @@ export type CauseKind =
   | 'service-hung'
   | 'no-majority'
   | 'qdevice'
+  | 'tree-emptied'
+  | 'database-damaged'
   | 'unreachable'
   /** A finding of the assessment. */
   | 'finding'
@@ -124,6 +126,7 @@ type SubjectAction =
         | 'update-certificates';
     }
   | { readonly kind: 'request-certificate' | 'sign-certificate' | 'import-certificate' | 'copy-certificates' }
+  | { readonly kind: 'restore-files' | 'reset-database' }
   | { readonly kind: 'remove-qdevice-client' };
 
 /** The app runs these with a timer on each node, which arms HA again if the app dies. `hostIds`: the quorate nodes. */

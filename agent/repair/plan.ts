@@ -8,6 +8,8 @@ import { fitVersion, fixQDeviceVotes } from './choose-conf.ts';
 import { compareNodes } from './compare-nodes.ts';
 import { findErrors, haveSameSettings, isCopyOf, isValid } from './conf-files.ts';
 import { planDisarming } from './disarm.ts';
+import { withDamagedDatabases } from './damaged-database.ts';
+import { withEmptiedTree } from './emptied-tree.ts';
 import { isRunning, type ClusterEvidence } from './evidence.ts';
 import { findFileCauses } from './file-causes.ts';
 import { forecastHa } from './ha-forecast.ts';
@@ -38,7 +40,10 @@ import { describeEdits } from './unloaded-edit.ts';
 
 const NOTHING_TO_DO = { steps: [], confirmations: [], script: '' } as const;
 
-export function planRepair(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan {
+export const planRepair = (all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan =>
+  withEmptiedTree(withDamagedDatabases(planCluster(all, request, backupDirectory), all), all);
+
+function planCluster(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan {
   const survey = surveyCluster(all, request.strayNodes ?? 'rejoin');
   const proposed = planWith(survey, { ...request, text: undefined }, backupDirectory);
   if (request.text === undefined || request.text === proposed.conf.text) return proposed;

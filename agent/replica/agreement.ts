@@ -183,8 +183,15 @@ export class Agreement {
     const { plan } = this;
     if (plan === null || this.epochBegun || plan.mayHaveLostWrites.size === 0) return false;
     const votesOf = (nodes: readonly NodeId[]): number => nodes.reduce((sum, node) => sum + (votes.get(node) ?? 0), 0);
+    if (this.isEmptyWithAbsentNodes(votes)) return true;
     if (votesOf(this.members) >= expected) return false;
     return votesOf(this.members.filter((node) => !plan.mayHaveLostWrites.has(node))) < needed;
+  }
+
+  /** No member has any file. Under a forced quorum, their empty tree would replace the files of the absent nodes. */
+  isEmptyWithAbsentNodes(votes: Quorum['votes']): boolean {
+    const { epoch, index } = this.plan?.state.version ?? {};
+    return epoch === 0 && index === 0 && [...votes.keys()].some((node) => !this.members.includes(node));
   }
 
   /** Joins the sender's operations that arrive in parts. */
@@ -222,6 +229,8 @@ export function whyReadOnly(view: Agreement, quorum: Quorum, accepting: boolean,
   if (plan !== null && view.awaitsMoreMembers(quorum)) {
     const nodes = [...plan.mayHaveLostWrites].sort((left, right) => left - right);
     const who = `${nodes.length === 1 ? 'Node' : 'Nodes'} ${nodes.join(', ')}`;
+    if (view.isEmptyWithAbsentNodes(quorum.votes))
+      return `${who} may have lost writes, and no online node has the files of /etc/pve. Start the other nodes. If they are lost, stop pmxcfs and restore a backup with "pmxcfs restore FILE".`;
     return `${who} may have lost writes, because the local pmxcfs database is new or was restored from a backup. Writing resumes when all nodes are online, or when enough nodes that were not restored are online.`;
   }
   if (plan?.behind.has(self) === true) return `This node is receiving the state of node ${plan.leader}.`;

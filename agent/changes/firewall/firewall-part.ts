@@ -21,6 +21,8 @@ export interface FirewallPartPorts {
   /** The name of this node, and its id in the ring. */
   readonly self: { readonly nodeId: number; readonly name: string };
   readonly tree: Pick<TreeAccess, 'read'>;
+  /** /etc/pve has lost its files, which does not mean that the firewall was switched off. */
+  isEmptied?(): Promise<boolean>;
   readonly rules: NodeRules;
   /** The addresses that others could use. */
   addresses(): readonly NetworkAddress[];
@@ -255,7 +257,7 @@ export class FirewallPart implements Part {
       );
     }
     // Without quorum the files may be old ones.
-    if (treeWritable) await this.#followTree();
+    if (treeWritable && (await this.#ports.isEmptied?.()) !== true) await this.#followTree();
   }
 
   async #followTree(): Promise<void> {

@@ -104,6 +104,7 @@ export function openFirewall(layout: NodeLayout, { idle, log, self, status, tree
     rules,
     self,
     tree,
+    isEmptied: async () => (await tree.status())?.emptied !== undefined,
     addresses: networkAddresses,
     ring: () => status().members.flatMap(({ nodeId, state }) => (state === 'member' ? [nodeId] : [])),
     nameOf: (node) => status().members.find(({ nodeId }) => nodeId === node)?.name ?? `node ${node}`,

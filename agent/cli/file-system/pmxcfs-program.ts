@@ -11,6 +11,8 @@ export interface ServeOptions {
 export interface RestoreOptions {
   readonly list?: boolean;
   readonly fromCluster?: boolean;
+  readonly missing?: boolean;
+  readonly acceptEmpty?: boolean;
 }
 
 /** The work of the commands. Each returns the exit code. */
@@ -42,6 +44,8 @@ export function pmxcfsProgram(actions: PmxcfsActions, end: (exitCode: number) =>
     .description("restore this node's database from a backup, keeping a copy of the current one")
     .option('--list', "list this node's backups, newest first")
     .option('--from-cluster', 'start with an empty database and resynchronize from the other nodes')
+    .option('--missing', 'after /etc/pve has lost all its files, write those of the backup to the running cluster')
+    .option('--accept-empty', 'after /etc/pve has lost all its files, continue without them')
     .allowExcessArguments(false)
     .action(async (file: string | undefined, options: RestoreOptions) => end(await actions.restore(file, options)));
   return program;

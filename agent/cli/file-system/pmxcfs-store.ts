@@ -10,6 +10,7 @@ import type { NodeLayout } from '../../os/layout.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import { ownTaskLog } from '../../node/task-log/record-task.ts';
 import { RESTORE_FROM_CLUSTER, RESTORE_IN_CLUSTER, type RestoreOptions } from './pmxcfs-program.ts';
+import { continueWithoutFiles, restoreMissing } from './restore-missing.ts';
 import * as terminal from '../terminal.ts';
 
 const EXIT = { good: 0, bad: 1, usage: 2, missing: 3, inUse: 4 } as const;
@@ -29,14 +30,18 @@ export function checkFile(given: string | undefined, layout: NodeLayout): number
 
 export async function restore(
   backup: string | undefined,
-  { list = false, fromCluster = false }: RestoreOptions,
+  { list = false, fromCluster = false, missing: onlyMissing = false, acceptEmpty = false }: RestoreOptions,
   layout: NodeLayout,
 ): Promise<number> {
-  if ([list, fromCluster, backup !== undefined].filter(Boolean).length !== 1) {
-    complain('pmxcfs restore: specify exactly one of FILE, --list and --from-cluster');
+  if ([list, fromCluster, acceptEmpty, onlyMissing || backup !== undefined].filter(Boolean).length !== 1) {
+    complain(
+      'pmxcfs restore: specify exactly one of FILE, --list, --from-cluster, --missing [FILE] and --accept-empty',
+    );
     return EXIT.usage;
   }
   if (list) return showBackups(layout);
+  if (onlyMissing) return restoreMissing(backup, layout);
+  if (acceptEmpty) return continueWithoutFiles(layout);
   const file = join(layout.treeState, DATABASE);
   const holder = holderOf(file);
   if (holder !== null) return inUse(file, holder);

@@ -3,6 +3,7 @@ import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts'
 import { describeLosses } from '../../health/baseline/compare.ts';
 import { loginsRefused } from '../../health/checkup/ssh-rules.ts';
 import { assessReports } from '../../health/cluster/assess.ts';
+import { emptiedTreeRule } from '../../health/cluster/emptied-tree.ts';
 import type { Facts } from '../../health/cluster/facts.ts';
 import { clusterFindings } from '../../health/cluster/rules.ts';
 import type { Finding } from '../../health/finding.ts';
@@ -69,7 +70,7 @@ async function findApplyLosses(node: Node): Promise<Finding[]> {
   return [{ id: 'rollback-incomplete', severity: 'error', message, nodes: [], evidence: [], remedy: null }];
 }
 
-/** The verdict as this node sees it, with the findings of the last check-up. `refusing`: the nodes that let no other in, and an incomplete rollback. */
+/** The verdict as this node sees it, with the findings of the last check-up. `refusing`: an emptied /etc/pve, the nodes that let no other in, and an incomplete rollback. */
 export async function ownVerdict(
   node: Node,
   state: NodeState,
@@ -91,7 +92,7 @@ export async function ownVerdict(
     .filter((name) => !examined.some(({ id, nodes }) => id === 'ssh-refused' && nodes.includes(name)))
     .map(loginsRefused);
   const verdict = verdictOf(facts.cluster, [...clusterFindings(facts), ...refusing], [...harm, ...examined]);
-  return { verdict, checkup, refusing: [...refusing, ...harm] };
+  return { verdict, checkup, refusing: [...emptiedTreeRule(facts), ...refusing, ...harm] };
 }
 
 const ON_TRIAL = 'A cluster change is waiting for confirmation. Wait until it is confirmed or rolled back.';

@@ -19,6 +19,9 @@ import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { ownStorages } from '../../guests/storages/own-storages.ts';
 import { settingsOf } from '../../guests/reports/report-guests.ts';
+import { nodeLayout } from '../../os/layout.ts';
+import { connectSocket } from '../../os/socket-client.ts';
+import type { MembershipControl } from '../../pmxcfs/control.ts';
 import { failureOf, runProgram } from '../../os/run-program.ts';
 import { publishedBy } from '../../guests/reports/published-guests.ts';
 import { stopFacts, type ListedGuest } from '../../may-stop/collect.ts';
@@ -40,6 +43,7 @@ export function addMayStopCommand(program: Command, context: PvecmContext): void
     .addOption(jsonOption)
     .action(async (wanted: string, options: JsonOption) => {
       try {
+        await pollStores();
         const state = await context.look();
         if (state.status.state.kind !== 'operational') throw downError(state);
         const found = nodeNamed(state.status.members, wanted);
@@ -58,6 +62,17 @@ export function addMayStopCommand(program: Command, context: PvecmContext): void
         context.exitCode = EXIT_USAGE;
       }
     });
+}
+
+const POLL_MS = 10_000;
+
+/** By itself, pmxcfs takes up to 16 s to notice that another one is frozen. If this one does not respond, the status says so. */
+async function pollStores(): Promise<void> {
+  const client = await connectSocket<Required<MembershipControl>>(nodeLayout().fileSystemSocket, {}, POLL_MS).catch(
+    () => null,
+  );
+  await client?.remote.pollStores().catch(() => undefined);
+  client?.close();
 }
 
 /**

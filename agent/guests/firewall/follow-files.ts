@@ -49,7 +49,7 @@ export class FirewallFollower {
     }
     const status = await tree.status();
     // Without quorum the files may be old ones.
-    if (status?.synced !== true || status.writability.kind !== 'writable') return;
+    if (status?.synced !== true || status.writability.kind !== 'writable' || status.emptied !== undefined) return;
     if (!(await this.#host.holdEarlierFiles())) return;
     this.#hasChanged = false;
     const firewalls = await alone(() => this.#follow());

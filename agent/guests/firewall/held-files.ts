@@ -9,6 +9,7 @@ import { replaceFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { makeFoldersAbove, namesIn, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
+import type { Tree } from '../../tree/tree.ts';
 import { allPublished, type PublishedRefusal } from '../reports/published-guests.ts';
 import { digestOf } from './digest.ts';
 
@@ -35,6 +36,19 @@ function versionOf(tree: TreeAccess, vmid: number): Promise<string | null> {
 export async function isHeld(tree: TreeAccess, vmid: number): Promise<boolean> {
   const noted = await readOrNull(tree, noteOf(vmid));
   return noted !== null && noted === (await versionOf(tree, vmid));
+}
+
+/** A restore gives the files new times. The notes must follow, or the rules that were held back would become active. */
+export async function renewHeldNotes(tree: TreeAccess, backup: Tree): Promise<void> {
+  for (const vmid of (await namesIn(tree, 'firewall/held')).map(Number)) {
+    const file = backup.find(guestFile(vmid));
+    if (!file.ok) continue;
+    const contents = Buffer.from(file.value.data).toString('base64');
+    const version = await versionOf(tree, vmid);
+    const wasHeld = { path: noteOf(vmid), contents: toBase64(digestOf([file.value.mtimeS * 1000, contents])) };
+    if (version !== null)
+      await tree.changeIf([wasHeld, { path: guestFile(vmid), contents }], { ...wasHeld, contents: toBase64(version) });
+  }
 }
 
 /** For a node without a tree, which has no files from an earlier agent. */

@@ -73,7 +73,7 @@ export async function endMigration(ports: GuestPorts, vmid: number, calls: Recei
 async function lookAt(ports: GuestPorts, journal: StoredMigration, copy: SeenMigration['copy']): Promise<Look> {
   const { node, tree } = ports;
   const status = await tree.status();
-  const isCurrent = status?.synced === true && status.writability.kind === 'writable';
+  const isCurrent = status?.synced === true && status.writability.kind === 'writable' && status.emptied === undefined;
   const guest = isCurrent ? await findGuest(tree, journal.vmid) : null;
   const record = isCurrent ? await readRecord(tree, journal.id) : null;
   return {

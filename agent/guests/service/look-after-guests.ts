@@ -22,6 +22,7 @@ import {
 } from '../reports/published-guests.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { guestSteps, strayGuests, type StrayGuests } from './end-strays.ts';
+import { noteRunningGuests } from './note-running.ts';
 import { BootStarter, guestsToStart } from './start-at-boot.ts';
 
 export interface ServicePorts extends GuestPorts {
@@ -49,6 +50,7 @@ export class GuestCare {
   #quorateSinceMs: number | null = null;
   #epoch: number | null = null;
   #lookedMs = -Infinity;
+  #notedMs = -Infinity;
   #hasChanged = true;
   /** The name under which this node has last reported its guests. */
   #reportedAs: string;
@@ -74,6 +76,8 @@ export class GuestCare {
     if (!isReady) this.#quorateSinceMs = null;
     // pmxcfs does not answer yet, or restarts.
     if (status === null) return;
+    // A missing file does not mean that its guest was removed, and the starts at boot wait for the restore.
+    if (status.emptied !== undefined) return isReady ? this.#noteRunning() : undefined;
     const starts = await this.#bootStarts();
     if (!isReady) {
       return showWaiting(guestsWaiting(this.#ports, this.#ports.engine()));
@@ -92,6 +96,14 @@ export class GuestCare {
     }
     if (isNewLife) changeBootStarts(this.#ports, (present) => ({ ...present, isSettled: true }));
     if (await this.#starter.look(epoch, nowMs - this.#quorateSinceMs)) this.#hasChanged = true;
+  }
+
+  async #noteRunning(): Promise<void> {
+    this.#quorateSinceMs = null;
+    this.#hasChanged = true;
+    if (monotonicMs() - this.#notedMs < POLL_MS) return;
+    this.#notedMs = monotonicMs();
+    await noteRunningGuests(this.#ports, await this.#local());
   }
 
   /** Before there is quorum, the list comes from the tree that this node had when it went off. */

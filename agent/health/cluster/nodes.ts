@@ -4,9 +4,9 @@ import { storeFinding, type StoreFault } from '../node/store-fault.ts';
 import type { MemberStatus } from '../observation/engine-status.ts';
 import { faultsOf } from '../observation/inspection.ts';
 import { valueOf, type NodeStandby } from '../observation/observation.ts';
+import { findStoreFault } from './find-store-fault.ts';
 import { findHostOf, findStray, roleOf, type ObservedHost, type Reporter, type StrayRole } from './identify.ts';
 import type { Partition } from './partitions.ts';
-import { findStoreFault } from './store-faults.ts';
 
 /** An entry of the app's host list. */
 export interface HostEntry {

@@ -4,6 +4,7 @@ import type { NodeFinding } from '../node/fault.ts';
 import { STORE_FAILED } from '../node/store-fault.ts';
 import { cablingRule } from '../topology/cabling-rules.ts';
 import { CONF_RULES } from './conf-rules.ts';
+import { emptiedTreeRule } from './emptied-tree.ts';
 import { EVIDENCE_RULES, withoutExpected } from './evidence.ts';
 import type { Facts, HostFacts } from './facts.ts';
 import { HA_RULES } from './ha-rules.ts';
@@ -15,6 +16,7 @@ import { VERSION_RULES } from './version-rules.ts';
 
 const RULES = [
   ...PARTITION_RULES,
+  emptiedTreeRule,
   ...HA_RULES,
   ...HOST_RULES,
   storeFaultRule,

@@ -3,36 +3,9 @@ import type { Votes } from '../../quorum/failures.ts';
 import { hasEnoughStores, hasFrozenMember } from '../../quorum/storing.ts';
 import { finding, type Rule } from '../finding.ts';
 import { adviseOnStoreFaults, describeStoreFaults, explainStoreFaults, type StoreFault } from '../node/store-fault.ts';
-import { valueOf, type Observation } from '../observation/observation.ts';
+import { valueOf } from '../observation/observation.ts';
 import type { ClusterFacts, Facts, NodeFacts } from './facts.ts';
 import type { Reporter } from './identify.ts';
-
-type Member = Pick<StoreFault, 'name' | 'nodeId'>;
-
-/** Older agents report a failed disk only in the reason why they are read-only. */
-const STOPPED_WRITING = /^This node has stopped writing: (.*)\. (Writing resumes|Fix the disk)/;
-
-function findOwnFault(node: Member, observation: Observation | null): StoreFault | undefined {
-  const { fileSystem = null, findings = [] } = valueOf(observation?.agent) ?? {};
-  const reported = fileSystem?.stores?.faults.find(({ nodeId }) => nodeId === node.nodeId);
-  if (reported !== undefined) return reported;
-  const [outage] = findings;
-  if (outage?.part === 'files') {
-    const step = outage.remedy?.text.replace(/^./, (letter) => letter.toLowerCase()).replace(/\.$/, '') ?? '';
-    const cause = step === '' ? outage.summary : outage.summary.slice(0, -`: ${step}`.length);
-    return { ...node, cause, step, ...(outage.id === 'silent' && { isFrozen: true }) };
-  }
-  const reason = fileSystem?.writability.kind === 'read-only' ? fileSystem.writability.reason : '';
-  const [, cause, way] = STOPPED_WRITING.exec(reason) ?? [];
-  const step = way === 'Fix the disk' ? 'fix the disk, and restart pmxcfs' : 'free up space on that disk';
-  return cause === undefined ? undefined : { ...node, cause, step };
-}
-
-/** A node knows its own cause best. The others see that it does not take part, also when the app cannot log in there. */
-export function findStoreFault(node: Member, own: Observation | null, primary: Reporter): StoreFault | undefined {
-  const seen = valueOf(primary.observation.agent)?.fileSystem?.stores?.faults ?? [];
-  return findOwnFault(node, own) ?? seen.find(({ nodeId }) => nodeId === node.nodeId);
-}
 
 export const listStoreFaults = (nodes: readonly NodeFacts[]): StoreFault[] =>
   nodes.flatMap(({ state, storeFault }) => (state === 'away' ? [] : (storeFault ?? [])));

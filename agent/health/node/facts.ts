@@ -44,7 +44,7 @@ export interface ProgramFacts {
   /** False on a node of a lab without root. */
   readonly needsMount: boolean;
   /** The shell command for a service. */
-  command(verb: 'start' | 'restart', name: 'engine' | 'pmxcfs'): string;
+  command(verb: 'start' | 'stop' | 'restart', name: 'engine' | 'pmxcfs'): string;
 }
 
 /** To be heard, the engine needs one of its addresses, and its port. */

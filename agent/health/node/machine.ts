@@ -59,6 +59,12 @@ const lostLogins: MachineRule = ({ hasLostLogins, hostname }) => {
     : [];
 };
 
+export function failedBackup(fileSystem: { readonly backupFailure?: string } | null): NodeFinding[] {
+  if (fileSystem?.backupFailure === undefined) return [];
+  const cause = `the database of /etc/pve cannot be backed up, because ${fileSystem.backupFailure}`;
+  return [fault('machine', 'backup-failed', cause, 'check that disk and its free space')];
+}
+
 const RULES: readonly MachineRule[] = [otherName, unwritableDisks, unfitForConf, lostLogins];
 
 /** All findings of a node. The faults of its machine may be the cause of its outage. `machine` is null when it is unknown. */

@@ -28,6 +28,8 @@ export async function outageOf(facts: ProgramFacts, questions: Questions): Promi
   const silence = silenceOf(part, 'pmxcfs', pmxcfs, facts);
   if (silence !== null) return silence;
   const isMissing = corosync === null ? status.state.kind === 'down' : fileSystem === null;
+  const damage = isMissing && fileSystem === null ? damagedDatabase(part, facts, questions) : null;
+  if (damage !== null) return damage;
   if (isMissing && pmxcfs.service !== null && pmxcfs.service.state !== 'running')
     return pmxcfsDown(part, pmxcfs.service, facts, questions);
   if (status.state.kind === 'down') return bundledEngineDown(facts, questions);
@@ -48,6 +50,14 @@ function whyNoFiles(facts: ProgramFacts, ask: Questions): NodeFinding | null {
   // Without quorum it is read-only everywhere, which is no fault of this node.
   const isOwnFault = status.quorum.quorate && synced && writability.kind === 'read-only' && !stores?.faults.length;
   return isOwnFault ? fault('files', 'read-only', writability.reason.replace(/\.$/, '')) : null;
+}
+
+/** pmxcfs exits at each start, so the state of its service changes all the time and tells nothing. */
+function damagedDatabase(part: Part, { command }: ProgramFacts, { lastError }: Questions): NodeFinding | null {
+  const [, cause] = /^(\S+ is damaged \(.*\))\. Run "pmxcfs check"/s.exec(lastError() ?? '') ?? [];
+  if (cause === undefined) return null;
+  const step = `to resynchronize from the other nodes, run "${command('stop', 'pmxcfs')}", "pmxcfs restore --from-cluster" and "${command('start', 'pmxcfs')}"`;
+  return fault(part, 'database-damaged', `${PMXCFS} does not start, because ${cause.replaceAll('\n', ' ')}`, step);
 }
 
 function pmxcfsStarts(part: Part, { lastError }: Questions): NodeFinding {

@@ -125,6 +125,20 @@ export interface NodeStandby {
   readonly isForeign?: boolean;
 }
 
+/** The newest backup on a node that has the files of its cluster. */
+export interface OfferedBackup {
+  readonly file: string;
+  /** Milliseconds since 1970, by the node's clock. */
+  readonly madeMs: number;
+  readonly files: number;
+  readonly version: { readonly epoch: number; readonly index: number };
+}
+
+/** /etc/pve has lost all its files. `backup` is null if the node has none, and missing while it reads its backups. */
+export interface EmptiedTree {
+  readonly backup?: OfferedBackup | null;
+}
+
 export interface AgentFacts {
   /** The findings of the node itself, an outage first. */
   readonly findings: readonly NodeFinding[];
@@ -135,6 +149,7 @@ export interface AgentFacts {
     readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };
     /** Missing in reports of older agents. */
     readonly stores?: StoreHealth;
+    readonly emptied?: EmptiedTree;
   } | null;
   /** A sentence about the open change of the cluster. */
   readonly underWay: string | null;

@@ -30,7 +30,7 @@ export function followKeys(
     const status = await tree.status();
     // Before that the tree may be empty, or that of another time.
     if (closed) return;
-    if (status === null || !status.synced) return later(RETRY_MS);
+    if (status === null || !status.synced || status.emptied !== undefined) return later(RETRY_MS);
     for (const file of await copyKeys(layout, tree)) log('notice', `${file} was updated with the cluster's SSH keys`);
     said = '';
   }

@@ -106,6 +106,19 @@ export async function copyKeys(place: Place, tree: Pick<TreeAccess, 'read'>): Pr
   return changed;
 }
 
+/** The lines that this node has copied from the tree, by the path of their file there. */
+export function readCopiedKeys(place: Place): Map<string, string> {
+  const copies = new Map<string, string>();
+  for (const { file, path } of place.root === '' ? copiesOf(place) : []) {
+    const real = behindLinks(file, place.mountPoint);
+    const lines = (real === null ? null : readFileOrNull(real))?.toString('utf8').split('\n') ?? [];
+    const begin = lines.findIndex((line) => line.startsWith(beginOf(sourceOf(place, path))));
+    const end = lines.indexOf(endOf(sourceOf(place, path)), begin);
+    if (begin >= 0 && end > begin) copies.set(path, lines.slice(begin + 1, end).join('\n'));
+  }
+  return copies;
+}
+
 /** Finds whether somebody has replaced root's authorized_keys, so that a node of the cluster cannot log in here any more. */
 export async function hasLostLogins(place: Place, tree: Pick<TreeAccess, 'read'>): Promise<boolean> {
   const [logins = null, hosts = null] = copiesOf(place).map(({ file, path }) => {

@@ -29,12 +29,17 @@ const ROWS = `SELECT inode, parent, name, directory,
   concat_ws(' ', inode, parent, hex(name), mtime, epoch, position, writer, length(data)) AS stamp FROM entry ORDER BY inode`;
 
 /** Null when the file cannot be read. */
-export function summarizeBackup(file: string): BackupSummary | null {
+export const summarizeBackup = (file: string): BackupSummary | null => readBackup(file, summarize);
+
+export const isIntact = (file: string): boolean =>
+  readBackup(file, (database) => database.prepare('PRAGMA quick_check(1)').get()?.['quick_check']) === 'ok';
+
+function readBackup<T>(file: string, read: (database: DatabaseSync) => T): T | null {
   let database: DatabaseSync | null = null;
   try {
     // Otherwise SQLite would create a log and an index beside the file.
     database = new DatabaseSync(`${pathToFileURL(file).href}?immutable=1`, { readOnly: true });
-    return summarize(database);
+    return read(database);
   } catch {
     return null;
   } finally {

@@ -6,7 +6,7 @@ import type { StoreThread } from './store-thread.ts';
 
 const CHECK_EVERY_MS = 10_000;
 const BACKUP_EVERY_MS = 15 * 60_000;
-const RETRY_MS = 60_000;
+const RETRY_MS = 20_000;
 /** A stop waits this long for its backup. Otherwise the next start makes it. */
 const CLOSE_MS = 3_000;
 

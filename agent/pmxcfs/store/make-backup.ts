@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmSync, statfsSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { setImmediate as yieldToCommits } from 'node:timers/promises';
 import { moveFile, nextFileStamp } from '../../os/durable-file.ts';
-import { summarizeBackup, type BackupSummary } from './backup-contents.ts';
+import { isIntact, summarizeBackup, type BackupSummary } from './backup-contents.ts';
 import { backupsDirectory, DATABASE, listRegularBackups, type Backup } from './backups.ts';
 import { chooseBackups } from './retention.ts';
 
@@ -20,6 +20,8 @@ export interface Space {
   readonly freeBytes: number;
   readonly totalBytes: number;
 }
+
+export type UsefulBackup = Backup & BackupSummary;
 
 function measureSpace(folder: string): Space {
   const { bavail, blocks, bsize } = statfsSync(folder);
@@ -71,12 +73,13 @@ export class BackupFolder {
     return file;
   }
 
-  /** The backups that can be read and have files, the newest first. */
-  async listUseful(): Promise<(Backup & BackupSummary)[]> {
+  /** The backups that are undamaged and have files, the newest first. */
+  async listUseful(): Promise<UsefulBackup[]> {
     const useful = [];
     for (const backup of listRegularBackups(this.#directory).reverse()) {
       const summary = await this.#summarize(backup);
-      if (summary !== null && summary.files > 0) useful.push({ ...backup, ...summary });
+      await yieldToCommits();
+      if (summary !== null && summary.files > 0 && isIntact(backup.file)) useful.push({ ...backup, ...summary });
     }
     return useful;
   }

@@ -1,5 +1,5 @@
 /** Replaces the database by a backup, and keeps the former one beside it. */
-import { copyFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { moveFile, syncDirectory, syncFile } from '../../os/durable-file.ts';
 import { DATABASE } from './backups.ts';
@@ -29,9 +29,11 @@ export function restoreFrom(backup: string | null, directory: string): string | 
 /** In the agent's home, not beside the database: it must survive the loss of that directory. */
 const tookPartFile = (home: string): string => join(home, 'took-part');
 
+export const hasTakenPart = (home: string): boolean => existsSync(tookPartFile(home));
+
 /** Remembers that this node has had the state of a cluster, and so may have acknowledged writes. */
 export function noteTookPart(home: string): void {
-  if (existsSync(tookPartFile(home))) return;
+  if (hasTakenPart(home)) return;
   mkdirSync(home, { recursive: true });
   writeFileSync(tookPartFile(home), 'This node has taken part in the tree of a cluster.\n');
   syncFile(tookPartFile(home));
@@ -46,8 +48,10 @@ export const forgetTookPart = (home: string): void => rmSync(tookPartFile(home),
  * accordingly. True when the database was missing.
  */
 export function replaceMissing(home: string, directory: string): boolean {
-  const isThere = [DATABASE, UNFINISHED_RESTORE].some((name) => existsSync(join(directory, name)));
-  if (isThere || !existsSync(tookPartFile(home))) return false;
+  // SQLite would take a truncated file for a new database.
+  const bytes = statSync(join(directory, DATABASE), { throwIfNoEntry: false })?.size ?? 0;
+  const isThere = bytes > 0 || existsSync(join(directory, UNFINISHED_RESTORE));
+  if (isThere || !hasTakenPart(home)) return false;
   restoreFrom(null, directory);
   return true;
 }

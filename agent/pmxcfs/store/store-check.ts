@@ -3,7 +3,7 @@ import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync }
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { ownerOf } from '../../os/check-owner.ts';
-import { treeOf } from '../../tree/tree.ts';
+import { treeOf, type Tree } from '../../tree/tree.ts';
 import { messageOf } from '../../result.ts';
 import { DATABASE } from './backups.ts';
 import { DAMAGE_ADVICE, Store } from './store.ts';
@@ -13,6 +13,7 @@ export interface CheckReport {
   readonly problems: readonly string[];
   /** Null if it cannot be read. */
   readonly holds: {
+    readonly tree: Tree;
     readonly entries: number;
     readonly bytes: number;
     readonly version: { readonly epoch: number; readonly index: number };
@@ -46,7 +47,7 @@ function check(folder: string, copy: string): CheckReport {
       if (!tree.ok)
         return { problems: [...problems, `the directory structure is invalid: ${tree.error}`], holds: null };
       const { entries, bytes } = tree.value;
-      return { problems, holds: { entries, bytes, version: image.version } };
+      return { problems, holds: { tree: tree.value, entries, bytes, version: image.version } };
     } finally {
       store.close();
     }

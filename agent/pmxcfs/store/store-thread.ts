@@ -7,7 +7,7 @@ import { withinOr } from '../../os/wait.ts';
 import { BriefMap } from '../../totem/brief-map.ts';
 import type { ReplicaImage, StoreRecord } from '../../replica/types.ts';
 import { unmountAtStandstill, type SharedCount } from '../standstill.ts';
-import { BackupFolder } from './make-backup.ts';
+import { BackupFolder, type UsefulBackup } from './make-backup.ts';
 import { removeOldestAside } from './replaced-databases.ts';
 import { openDoorbell, ringDoorbell } from '../../os/doorbell.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
@@ -36,13 +36,14 @@ interface Request {
   readonly id: number;
   readonly ask:
     | { readonly kind: 'jobs'; readonly jobs: readonly ThreadJob[] }
-    | { readonly kind: 'backup' | 'space' | 'disk' | 'close' }
+    | { readonly kind: 'backup' | 'list' | 'space' | 'disk' | 'close' }
     | { readonly kind: 'watch'; readonly count: SharedCount; readonly mountPoint: string };
 }
 type Reply =
   | { readonly kind: 'opened'; readonly image: ReplicaImage }
   | ({ readonly kind: 'done' } & StoreDone)
   | { readonly kind: 'backup'; readonly backup: StoreBackup }
+  | { readonly kind: 'list'; readonly backups: readonly UsefulBackup[] }
   | { readonly kind: 'disk'; readonly problem: DiskProblem | null }
   | { readonly kind: 'failed'; readonly failure: Failure };
 /** A number alone says that the jobs with this id are done. */
@@ -145,6 +146,12 @@ export class StoreThread {
   async backUp(): Promise<StoreBackup> {
     const reply = await this.#ask({ kind: 'backup' });
     return reply.kind === 'backup' ? reply.backup : { kind: 'none' };
+  }
+
+  /** The backups that are undamaged and have files, the newest first. */
+  async listBackups(): Promise<readonly UsefulBackup[]> {
+    const reply = await this.#ask({ kind: 'list' });
+    return reply.kind === 'list' ? reply.backups : [];
   }
 
   async checkDisk(): Promise<DiskProblem | null> {
@@ -259,6 +266,11 @@ export function serveStore({ directory, sharedRows, doorbell }: StoreThreadData)
         send(id, { kind: 'backup', backup });
       });
     }
+    if (ask.kind === 'list')
+      return void folder.listUseful().then(
+        (useful) => send(id, { kind: 'list', backups: useful }),
+        (error: unknown) => send(id, { kind: 'failed', failure: failureOf(error) }),
+      );
     guarded(id, () => {
       if (ask.kind === 'jobs') return commit(ask.jobs);
       if (ask.kind === 'disk') return { kind: 'disk', problem: findDiskProblem(directory, inode) };

@@ -87,11 +87,13 @@ export class SharedStatus {
   get logText(): string {
     return clusterLogFile(this.#log);
   }
-  /** By node and key, how often the value was set. */
-  versions(): Record<string, Record<string, number>> {
+  /** By node and key, how often the value was set. `hidden`: keys to leave out. */
+  versions(hidden: readonly string[] = []): Record<string, Record<string, number>> {
     const found: Record<string, Record<string, number>> = {};
     for (const { node, values } of this.#inOrder())
-      found[node] = Object.fromEntries([...values].map(([key, [version]]) => [key, version]));
+      found[node] = Object.fromEntries(
+        [...values].flatMap(([key, [version]]) => (hidden.includes(key) ? [] : [[key, version]])),
+      );
     return found;
   }
   /** The values under one key, in order of node id. */

@@ -100,6 +100,7 @@ export function newsIn({ clockMs: _, load: __, observation, engine, fileSystem, 
     fileSystem.writability,
     fileSystem.synced,
     fileSystem.stores,
+    fileSystem.emptied,
   ];
   return JSON.stringify([rest, engine && { ...engine, links }, files, valueOf(observation?.pacemaker)]);
 }

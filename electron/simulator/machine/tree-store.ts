@@ -53,6 +53,7 @@ export class StoreThread implements Pick<RealStore, keyof RealStore> {
     });
 
   readonly backUp: RealStore['backUp'] = async () => ({ kind: 'none' });
+  readonly listBackups: RealStore['listBackups'] = async () => [];
   readonly checkDisk: RealStore['checkDisk'] = async () => null;
   readonly hasSpace: RealStore['hasSpace'] = async () => true;
   readonly watch: RealStore['watch'] = async () => undefined;

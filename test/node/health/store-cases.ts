@@ -7,19 +7,25 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../../agent/conf/engines.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { HostApp } from '../../../electron/host/app.ts';
+import { containerScript } from '../../../electron/lab/guests/tiny-guests.ts';
 import type { LabStatus } from '../../../electron/lab/lab.ts';
 import { NO_FAILURE, outcomeOf } from '../../../renderer/topology/outcome.ts';
+import { whyNoGuests } from '../guest-nodes.ts';
 import { IN_THE_MOUNT, until, type LabNodes } from '../lab-nodes.ts';
 import { PMXCFS } from '../pmxcfs-alone.ts';
+import { RepairThroughApp } from '../repair/repair-through-app.ts';
 import { emptyTreeDisk, fillTreeDisk, putTreeOnSmallDisk } from '../small-tree-disk.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'];
 const FOLDER = '/var/lib/ringmaster/tree';
 const WAIT_MS = 60_000;
+const LOST = /^At risk\. \/etc\/pve has lost all its files/;
+const FIREWALL = '[OPTIONS]\\nenable: 1\\npolicy_in: ACCEPT\\n[RULES]\\nIN DROP -p tcp -dport 4711\\n';
 
 export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabStatus): void {
   describe('the database of /etc/pve', () => {
@@ -73,6 +79,14 @@ export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabS
       }
     }
 
+    const repairs = (): RepairThroughApp => new RepairThroughApp(app, cluster()?.name ?? '');
+
+    async function wipeAll(script: string): Promise<void> {
+      for (const node of NODES) service(node, 'stop pmxcfs');
+      for (const node of NODES) lab.run(node, `rm ${FOLDER}/config.db*; ${script}`);
+      await lab.atOnce(Object.fromEntries(NODES.map((node) => [node, `${AGENT_PROGRAM} service start pmxcfs`])));
+    }
+
     before(async () => {
       const { identityFile, knownHostsFile, nodes, user } = formed();
       const bundleDirectory = join(settings, 'no-bundle');
@@ -120,6 +134,94 @@ export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabS
       lab.run('pve3', /On pve3, run "([^"]+)"/.exec(cluster()?.health.headline ?? '')?.[1] ?? assert.fail());
       await waitUntilHealthy();
       assert.equal(lab.run('pve3', 'cat /etc/pve/kept'), 'kept\n');
+    });
+
+    test('a damaged database is named, and Repair lets its node resynchronize', async () => {
+      service('pve2', 'stop pmxcfs');
+      lab.run(
+        'pve2',
+        `rm -f ${FOLDER}/config.db-wal; dd if=/dev/urandom of=${FOLDER}/config.db bs=1k seek=4 count=8 conv=notrunc 2> /dev/null`,
+      );
+      lab.run('pve1', 'echo later > /etc/pve/after-damage');
+      lab.on('pve2', `${AGENT_PROGRAM} service start pmxcfs`);
+      await commandShows('pve2', 'pvecm status', /config\.db is damaged .*"pmxcfs restore --from-cluster"/);
+      await repairs().repair(['database-damaged']);
+      await waitUntilHealthy();
+      assert.equal(lab.run('pve2', 'cat /etc/pve/after-damage'), 'later\n');
+    });
+
+    test('a wiped node with a forced quorum stays read-only, and gets the files from the others', async () => {
+      lab.run('pve1', 'echo theirs > /etc/pve/theirs');
+      for (const node of NODES) service(node, 'stop pmxcfs');
+      if (engine === 'corosync') for (const node of ['pve2', 'pve3']) service(node, 'stop engine');
+      lab.run('pve1', `: > ${FOLDER}/config.db`);
+      service('pve1', 'start pmxcfs');
+      await until('the forced quorum', WAIT_MS, () => lab.on('pve1', 'pvecm expected 1').code === 0);
+      await commandShows('pve1', 'pvecm status', /no online node has the files/);
+      assert.ok(!writes('pve1'));
+      for (const node of ['pve2', 'pve3']) for (const name of ['pmxcfs', 'engine']) service(node, `start ${name}`);
+      await waitUntilHealthy();
+      for (const node of NODES) assert.equal(lab.run(node, 'cat /etc/pve/theirs'), 'theirs\n');
+    });
+
+    test('databases that are deleted on all nodes are an alarm, harm nothing, and Repair restores the files', async () => {
+      const isRunning = (vmid: number): boolean => lab.on('pve2', `pgrep -f 'lxc monito[r].*${vmid}'`).code === 0;
+      const hasRule = (): boolean => lab.on('pve3', 'nft list ruleset').out.includes('4711');
+      const keys = (): string => lab.run('pve3', 'cat /root/.ssh/authorized_keys /etc/ssh/ssh_known_hosts');
+      const files = (node: string): string =>
+        lab.run(
+          node,
+          "cd /etc/pve && find . -type f ! -path './.*' ! -path './ringmaster/*' ! -name probe | sort | xargs md5sum",
+        );
+      lab.run('pve1', `mkdir -p /etc/pve/firewall && printf '${FIREWALL}' > /etc/pve/firewall/cluster.fw`);
+      await until('the firewall', WAIT_MS, hasRule);
+      // A node rolls new rules back if another one goes offline within twelve seconds.
+      await sleep(15_000);
+      // A guest is restored from the backup, and one that is newer than any backup from its running state.
+      const guests = whyNoGuests === false ? [301, 302] : [];
+      const start = (vmid: number): string =>
+        lab.run('pve2', `${containerScript('pve2', vmid, [])}\npct start ${vmid}`);
+      guests.slice(0, 1).forEach(start);
+      lab.run('pve1', 'echo precious > /etc/pve/precious');
+      for (const node of NODES) service(node, 'restart pmxcfs');
+      await waitUntilHealthy();
+      lab.run('pve2', `cp -a ${FOLDER}/backup /root/backup`);
+      guests.slice(1).forEach(start);
+      const before = { files: files('pve1'), keys: keys() };
+      await wipeAll(`rm -rf ${FOLDER}/backup; [ ! -d /root/backup ] || mv /root/backup ${FOLDER}/`);
+      await appShows(LOST);
+      lab.run('pve1', 'echo new > /etc/pve/probe');
+      for (const node of NODES) service(node, 'restart pmxcfs');
+      await until('writes on all nodes', WAIT_MS, () => NODES.every(writes));
+      await commandShows(
+        'pve3',
+        'pvecm status',
+        /At risk\. \/etc\/pve has lost all its files[^]*pmxcfs restore --missing/,
+      );
+      assert.match(lab.on('pve1', 'pvecm doctor').out, /^Error: \/etc\/pve has lost all its files/m);
+      // A node ends a guest ten seconds after its configuration is gone.
+      await sleep(12_000);
+      assert.deepEqual([guests.filter(isRunning), hasRule(), keys()], [guests, true, before.keys]);
+
+      const plan = await repairs().repair(['tree-emptied']);
+      assert.match(plan.causes[0]?.details[0] ?? '', /^The newest backup is on pve2\. It is \d+ minutes? old/);
+      await waitUntilHealthy();
+      for (const node of NODES) assert.equal(files(node), before.files, node);
+      assert.deepEqual([guests.filter(isRunning), hasRule(), keys()], [guests, true, before.keys]);
+      for (const vmid of guests) lab.run('pve2', `pct stop ${vmid} && rm /etc/pve/nodes/pve2/lxc/${vmid}.conf`);
+      lab.run('pve1', 'rm /etc/pve/firewall/cluster.fw');
+    });
+
+    test('without a backup, the command that Repair prints accepts the loss', async () => {
+      await wipeAll(`rm -rf ${FOLDER}/backup`);
+      await appShows(LOST);
+      const { causes, steps } = await repairs().plan(['tree-emptied']);
+      const { command, where } = causes[0]?.commands?.[0] ?? assert.fail();
+      assert.deepEqual(steps, []);
+      lab.run(where, command);
+      await waitUntilHealthy();
+      assert.equal(lab.run('pve2', 'grep -c root@pve /etc/pve/priv/authorized_keys'), '3\n');
+      assert.match(lab.on('pve1', 'pmxcfs restore --missing').err, /has not lost its files/);
     });
 
     // The bundled engine is a part of pmxcfs, and leaves the ring with it.

@@ -115,6 +115,22 @@ describe('a replica that may have lost writes', () => {
     group.checkAgreement();
   });
 
+  test('a wiped node that is forced to run alone stays read-only, so its empty tree replaces nothing', () => {
+    const { group, path } = withLostWrite(() => NEW_DATABASE);
+    const one = group.node(1);
+    for (const id of [2, 3]) group.kill(group.node(id));
+    group.strict = false;
+    group.special.set(one, { quorate: true, needed: 1, expected: 1, byHand: true });
+    group.start(one);
+    group.partition([[one]], 0);
+    group.settle();
+    assert.match(reason(one), /no online node has the files.*pmxcfs restore FILE/);
+    group.special.clear();
+    for (const id of [2, 3]) group.start(group.node(id));
+    group.heal();
+    for (const node of group.nodes) assert.ok(has(node, path), `node ${node.id}`);
+  });
+
   test('the administrator can lower the expected votes to continue with the present nodes', () => {
     const { group } = withLostWrite(() => NEW_DATABASE);
     const one = group.node(1);

@@ -71,6 +71,14 @@ describe('the health of a node', () => {
     const whyNotStart = () => Promise.resolve(fault('ring', 'port-taken', 'the program nc has UDP port 5405'));
     assert.equal(await said({ bundledEngine }, { whyNotStart }), 'engine: the program nc has UDP port 5405');
   });
+  test('is a damaged database, also while systemd is starting pmxcfs again', async () => {
+    const lastError = () => '/tree/config.db is damaged (page 2). Run "pmxcfs check" for details.';
+    for (const state of ['stopped', 'failed', 'running'] as const)
+      assert.match(
+        (await said({ pmxcfs: { service: service('pmxcfs', state), ...works } }, { lastError })) ?? '',
+        /because \/tree\/config\.db is damaged \(page 2\): .*"stop pmxcfs", "pmxcfs restore --from-cluster" and "start pmxcfs"$/,
+      );
+  });
   test('names the command that starts what somebody has stopped', async () => {
     assert.match(
       (await said({ bundledEngine: service('engine', 'stopped') })) ?? '',

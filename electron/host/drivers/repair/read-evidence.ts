@@ -209,9 +209,15 @@ export function readEvidence(
   const data = pve ?? readCib(textOf(answers, 'whole-cib') ?? '', valueOf(pacemaker));
   const hide = (text: string | null): string | null => (text === null ? null : hideInlineKey(text));
   const check = answers.get('check');
+  const damage = report?.findings?.find(({ id }) => id === 'database-damaged');
   return {
     ...login,
     ...state,
+    // Its supervisor starts it again every second.
+    ...(damage && {
+      databaseDamage: damage.message,
+      services: { ...state.services, pmxcfs: { isRunning: false, boot: null } },
+    }),
     hostname,
     root: textOf(answers, 'root') ?? '',
     diskConf: valueOf(diskConf),
@@ -249,6 +255,7 @@ export function readEvidence(
     reachesQnetd: readPortProbe(textOf(answers, 'qnetd') ?? ''),
     respondingAddresses: linesOf(outputOf(answers, 'responding')),
     store: data?.store ?? null,
+    ...(report?.fileSystem?.emptied && { emptied: { ...report.fileSystem.emptied, clockMs: report.clockMs } }),
     ha: data?.ha ?? null,
     pacemaker: valueOf(pacemaker),
     haManager: valueOf(proxmoxHa)?.manager ?? null,

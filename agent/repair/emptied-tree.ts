@@ -1,0 +1,78 @@
+/** Restores an /etc/pve of our agent that has lost all its files, from the newest backup of the reachable nodes. */
+import { counted } from '../counted.ts';
+import { ACCEPT_EMPTY, AFTER_ACCEPTING, RESTORE_MISSING } from '../health/cluster/emptied-tree.ts';
+import { shortName } from '../health/observation/configured-cluster.ts';
+import { quote } from '../shell-word.ts';
+import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
+import type { RepairCause, RepairPlan } from './plan-types.ts';
+import { formatScript } from './script.ts';
+import { stepOn } from './step.ts';
+
+const TITLE = '/etc/pve has lost all its files';
+
+function describeAge(ms: number): string {
+  const minutes = Math.max(1, Math.round(ms / 60_000));
+  if (minutes < 120) return counted(minutes, 'minute');
+  return minutes < 48 * 60 ? counted(Math.round(minutes / 60), 'hour') : counted(Math.round(minutes / 1440), 'day');
+}
+
+/** The versions decide, because a node that was offline for long has a recent backup of old files. */
+function findNewestBackup(nodes: readonly NodeEvidence[]) {
+  const offers = nodes.flatMap((node) => (node.emptied?.backup ? { ...node.emptied.backup, node } : []));
+  return offers.sort((a, b) => b.version.epoch - a.version.epoch || b.version.index - a.version.index)[0];
+}
+
+export function withEmptiedTree(plan: RepairPlan, evidence: ClusterEvidence): RepairPlan {
+  const nodes = evidence.nodes.filter(({ emptied }) => emptied !== undefined);
+  const [first] = nodes;
+  if (first === undefined) return plan;
+  // The missing corosync.conf is a symptom. The restore writes it last, when the keys that it refers to are back.
+  const others = plan.steps.filter(({ action }) => action.kind !== 'publish-file' || first.sharedConf !== null);
+  const steps = others.every(({ action }) => action.kind === 'back-up') ? [] : others;
+  const causes = steps.length > 0 ? plan.causes : plan.causes.filter(({ advice }) => advice !== null);
+  const cause = { kind: 'tree-emptied', nodes: [], title: TITLE } as const;
+  const finish = (own: RepairCause, changes: Partial<RepairPlan>): RepairPlan => {
+    const next = { ...plan, steps, causes: [own, ...causes], ...changes };
+    return { ...next, script: next.steps.length === 0 ? '' : formatScript(evidence.name, next, evidence.nodes) };
+  };
+  if (nodes.some(({ emptied }) => emptied?.backup === undefined))
+    return finish(
+      { ...cause, details: [], advice: null },
+      { steps: [], blockers: ['The nodes are still reading their backups. Check again in a moment.'] },
+    );
+  const newest = findNewestBackup(nodes);
+  if (newest === undefined) {
+    const advice = `No reachable node has a backup. If you have a copy of config.db, run "${RESTORE_MISSING} FILE". The command below continues without the files. ${AFTER_ACCEPTING}`;
+    return finish(
+      { ...cause, details: [], advice, commands: [{ where: shortName(first.hostname), command: ACCEPT_EMPTY }] },
+      {},
+    );
+  }
+  const { file, files, madeMs, node } = newest;
+  const name = shortName(node.hostname);
+  const age = describeAge((node.emptied?.clockMs ?? madeMs) - madeMs);
+  const details = [`The newest backup is on ${name}. It is ${age} old and has ${counted(files, 'file')}: ${file}`];
+  if (plan.blockers.length > 0 || (steps.length === 0 && node.ring?.isQuorate !== true))
+    return finish(
+      { ...cause, details, advice: `The restore needs a writable /etc/pve on ${name}. Fix the other causes first.` },
+      {},
+    );
+  const restore = stepOn(
+    { name, node },
+    { kind: 'restore-files' },
+    'Restore the files of /etc/pve from the newest backup',
+    `${evidence.agentProgram} ${RESTORE_MISSING} ${quote(file)}`,
+  );
+  const absent = plan.nodes.filter(({ state }) => state === 'unreachable').map((row) => row.name);
+  return finish(
+    { ...cause, details, advice: null },
+    {
+      steps: [...steps, { id: `${steps.length + 1}-restore-files`, ...restore }],
+      warnings: [...plan.warnings, ...absent.map((other) => `${other} is unreachable, and may have a newer backup.`)],
+      notes: [
+        ...plan.notes,
+        'Changes made after the backup are not restored. The current corosync.conf and files written after the loss are kept, and running guests stay on their nodes.',
+      ],
+    },
+  );
+}

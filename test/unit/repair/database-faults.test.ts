@@ -1,0 +1,59 @@
+/** The repair of our agent's config.db: an /etc/pve that has lost its files, and a damaged database. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
+import { findRemainingFaults } from '../../../agent/repair/outcome.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+const HOUR_MS = 3_600_000;
+
+/** `backups`: the position of each node's newest backup in the history, and its age in hours. */
+function emptied(cluster: SimulatedCluster, backups: Readonly<Record<string, readonly [number, number]>>) {
+  return cluster.evidence(({ hostname }): Partial<NodeEvidence> => {
+    const [index, hours = 0] = backups[hostname] ?? [];
+    const backup =
+      index === undefined
+        ? null
+        : { file: `/${hostname}.db`, madeMs: -hours * HOUR_MS, files: 9, version: { epoch: 5, index } };
+    return { sharedConf: null, emptied: { backup, clockMs: 0 } };
+  });
+}
+
+test('an emptied tree is restored from the backup with the latest files, and nothing else is changed', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  const evidence = emptied(cluster, { n1: [10, 1], n2: [30, 3] });
+  const plan = cluster.plan({}, evidence);
+  assert.deepEqual(
+    plan.causes.map(({ details, kind }) => [kind, details]),
+    [['tree-emptied', ['The newest backup is on n2. It is 3 hours old and has 9 files: /n2.db']]],
+  );
+  assert.deepEqual(
+    plan.steps.map(({ command, where }) => [where, command.replace(/^\S+ /, '')]),
+    [['n2', 'pmxcfs restore --missing /n2.db']],
+  );
+  assert.match(plan.script, /restore --missing/);
+  assert.deepEqual(findRemainingFaults(plan, evidence, evidence), ['/etc/pve has lost all its files.']);
+  assert.deepEqual(findRemainingFaults(plan, evidence, cluster.evidence()), []);
+});
+
+test('without a backup the repair has no steps, so it cannot end as complete', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  const { causes, steps } = cluster.plan({}, emptied(cluster, {}));
+  assert.deepEqual([steps, causes[0]?.commands], [[], [{ where: 'n1', command: 'pmxcfs restore --accept-empty' }]]);
+});
+
+test('a damaged database is set aside before its pmxcfs starts', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  const evidence = cluster.evidence(({ hostname, services }) =>
+    hostname === 'n2'
+      ? { databaseDamage: 'config.db is damaged.', services: { ...services, pmxcfs: { isRunning: false, boot: null } } }
+      : {},
+  );
+  const { causes, steps } = cluster.plan({}, evidence);
+  assert.deepEqual(
+    causes.map(({ kind, nodes }) => [kind, nodes]),
+    [['database-damaged', ['n2']]],
+  );
+  const changes = steps.flatMap(({ action, where }) => (action.kind === 'back-up' ? [] : `${action.kind} ${where}`));
+  assert.deepEqual(changes, ['reset-database n2', 'start n2']);
+});
