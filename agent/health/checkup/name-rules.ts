@@ -1,6 +1,7 @@
 /** Rules for names that do not resolve, mean loopback, or mean different machines on different nodes. */
 import { familyOf, plainAddress, specialOf } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
+import { ADOPT_NODE_ADDRESS } from '../../conf/repair-advice.ts';
 import { finding, type Evidence, type Finding } from '../finding.ts';
 import { isKnown, type CheckupFacts, type CheckupRule, type Examination } from './facts.ts';
 
@@ -89,7 +90,7 @@ const namesOfNodes: CheckupRule = (facts) => {
       finding(id, isProxmox ? 'warning' : 'info', `${subject} ${WORDS[id]} on ${listed(nodes)}. ${harm}`, {
         nodes,
         evidence: cases.slice(0, 6).map(({ name, node }) => evidenceOf(node, name)),
-        remedy: 'Map the name to its network address in /etc/hosts on the affected nodes.',
+        remedy: `Map the name to its network address in /etc/hosts on the affected nodes.${isProxmox ? ` If the address has changed, then ${ADOPT_NODE_ADDRESS}` : ''}`,
       }),
     ];
   });

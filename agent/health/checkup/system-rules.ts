@@ -1,6 +1,7 @@
 /** Rules for the operating systems of the nodes: time, versions, names of interfaces, and the programs that corosync.conf needs. */
 import { plainAddress, specialOf } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
+import { ADOPT_NODE_ADDRESS } from '../../conf/repair-advice.ts';
 import { groupsBy } from '../cluster/inspected.ts';
 import { hasGhostMemberBug } from '../cluster/missed-change.ts';
 import { finding, type Finding, type Severity } from '../finding.ts';
@@ -77,7 +78,7 @@ const hostNameAddress = onNodes(
     const holders = addresses.flatMap(holdersOf);
     return `${name} resolves to ${listed(resolved.get(name) ?? [])}, which is on ${listed(holders) || 'no interface'}.`;
   },
-  'Map the host name to the address of the node in /etc/hosts, and assign that address only once.',
+  `Map the host name to the address of the node in /etc/hosts, and assign that address only once. If the address has changed, then ${ADOPT_NODE_ADDRESS}`,
 );
 
 /** The oldest versions that SUSE's Trento accepts, and the two builds that it excludes. */

@@ -122,15 +122,16 @@ test('versions and interface names that differ between the nodes are noted', () 
 });
 
 test('on Proxmox VE, a host name must resolve to an address of its node', () => {
-  const isFound = (address: string): boolean =>
-    ids(
-      checked((id) => ({
-        'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0',
-        packages: 'pve-cluster 9.1.6 install ok installed\n',
-        names: `db${id} ${id === 3 ? address : `10.243.114.${id}`}\n`,
-      })),
-    ).includes('warning host-name-address');
+  const findingsWith = (address: string) =>
+    checked((id) => ({
+      'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0',
+      packages: 'pve-cluster 9.1.6 install ok installed\n',
+      names: `db${id} ${id === 3 ? address : `10.243.114.${id}`}\n`,
+    }));
+  const isFound = (address: string): boolean => ids(findingsWith(address)).includes('warning host-name-address');
   assert.deepEqual([isFound('10.243.114.3'), isFound('10.243.114.33')], [false, true]);
+  for (const address of ['10.243.114.33', '127.0.1.1'])
+    assert.match(JSON.stringify(findingsWith(address)), /systemctl restart pve-cluster && pvecm updatecerts --force/);
 });
 
 test('quorum settings that do not fit the fencing are found', () => {

@@ -129,7 +129,10 @@ async function askGuests(nodes: readonly SurveyedNode[]): Promise<Workloads['wor
   const members = nodes.flatMap(({ facts, link: { ssh }, name }): Member[] =>
     ssh !== null && facts.quorum?.quorate === true ? [{ name, ssh }] : [],
   );
-  const guests = await askMembers(members, LIST_GUESTS, (printed) => readResources(printed, new Set()));
+  // pvesh repeats the last report of an offline node for five minutes. Its end would look like a stop of those guests.
+  const ring = nodes.find(({ name }) => name === members[0]?.name)?.facts.status?.members ?? [];
+  const offline = new Set(ring.flatMap(({ name, state }) => (state === 'member' ? [] : (name ?? []))));
+  const guests = await askMembers(members, LIST_GUESTS, (printed) => readResources(printed, offline));
   const running = guests.filter(({ state }) => state === 'running' || state === 'paused');
   return listWorkloads(
     running.map((guest) => ({ ...guest, name: guestName(guest) })),
