@@ -10,6 +10,7 @@ import {
   withEffect,
   type Effect,
 } from '../changes/effect.ts';
+import { dismissalTask } from '../changes/set-aside/review.ts';
 import type { Node } from '../node/node.ts';
 import { TURN_MS } from '../rollout/wait-turn.ts';
 import { fullName } from './manual/add-help.ts';
@@ -106,6 +107,13 @@ export const COMMAND_EFFECTS: Readonly<Record<string, Declared>> = {
     typeof restore === 'string' && show === undefined
       ? { task: { kind: 'restore-file', title: `Restore version ${restore} of ${file}` } }
       : READS,
+  'pvecm set-aside list': READS,
+  'pvecm set-aside show': READS,
+  'pvecm set-aside diff': READS,
+  'pvecm set-aside restore': ([id, file]) => ({
+    task: { kind: 'restore-file', title: `Restore ${file} from the set-aside changes ${id}` },
+  }),
+  'pvecm set-aside dismiss': ([id = '']) => ({ task: dismissalTask(id) }),
   'pvecm log': READS,
   'pvecm explain': READS,
   'pvecm report': READS,

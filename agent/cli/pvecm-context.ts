@@ -1,5 +1,7 @@
 /** Shared by the commands of pvecm: the node they act on, their output, and the parsing of numbers. */
 import { InvalidArgumentError, Option } from 'commander';
+import { readOpenSummaries } from '../changes/set-aside/record.ts';
+import type { SetAsideSummary } from '../health/set-aside.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { withinOr } from '../os/wait.ts';
@@ -59,6 +61,8 @@ export interface NodeState {
   readonly guestsWaiting: string | null;
   /** Sentences on how a node without quorum gets out of that. */
   readonly waysOut: readonly string[];
+  /** The merges whose discarded changes are not dismissed. Missing when /etc/pve cannot be read. */
+  readonly setAside?: readonly SetAsideSummary[];
 }
 
 /** The reason why an engine is down. */
@@ -112,7 +116,10 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
     const findings = await nodeInspector(layout, node)({ status, services, fileSystem });
     const trouble = healthProblemOf(findings);
     const present = quorateWithTree(presentStatus(status, trouble), fileSystem);
+    const summaries = fileSystem === null ? null : readOpenSummaries(tree).catch(() => null);
+    const setAside = summaries && (await withinOr(summaries, ANSWER_MS, null));
     return {
+      ...(setAside !== null && { setAside }),
       status: present,
       tree: fileSystem,
       findings,

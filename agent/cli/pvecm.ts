@@ -15,6 +15,7 @@ import { addExplainCommand } from './health/pvecm-explain.ts';
 import { addFirewallCommands } from './firewall/pvecm-firewall.ts';
 import { addHaCommands } from './ha/pvecm-ha.ts';
 import { addHistoryCommand } from './file-system/pvecm-history.ts';
+import { addSetAsideCommands } from './file-system/pvecm-set-aside.ts';
 import { addLogCommand } from './health/pvecm-log.ts';
 import { addKeyCommands } from './configuration/pvecm-key.ts';
 import { addReportCommand } from './health/pvecm-report.ts';
@@ -71,6 +72,7 @@ export function pvecmProgram(context: PvecmContext): Command {
   addUpgradeCommand(program, context);
   addRollingCommands(program, context);
   addHistoryCommand(program, context);
+  addSetAsideCommands(program, context);
   addLogCommand(program, context);
   addExplainCommand(program, context);
   addReportCommand(program, context);

@@ -34,6 +34,7 @@ import type { RemovalRequest } from '../changes/remove/remove-node.ts';
 import type { MachineLoad } from '../health/readers/machine-questions.ts';
 import type { NetworkAddress } from '../os/network-addresses.ts';
 import type { ArmedWatchdog } from '../health/cluster/facts.ts';
+import type { SetAsideSummary } from '../health/set-aside.ts';
 import type { Finding } from '../health/finding.ts';
 import type { NodeFinding } from '../health/node/fault.ts';
 import type { HealthProblem } from '../health/node/reported.ts';
@@ -142,6 +143,8 @@ export interface NodeReport {
   readonly guestsWaiting?: string | null;
   /** The nodes of the cluster that are in standby. Missing from older agents, and while it cannot be read. */
   readonly standby?: readonly Standby[];
+  /** The merges whose discarded changes are not dismissed. Missing from older agents, and while /etc/pve cannot be read. */
+  readonly setAside?: readonly SetAsideSummary[];
   /** Only while the node lacks the votes for quorum, and has a watchdog that resets it then. Missing from older agents. */
   readonly watchdog?: ArmedWatchdog;
   /** The same watchdog, also while the node has quorum. Missing from older agents. */

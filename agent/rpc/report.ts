@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { BUNDLED } from '../conf/engines.ts';
 import { watchdogOfSbd } from '../conf/watchdogs/self-fencing.ts';
 import { openApply } from '../changes/edit-conf/apply.ts';
+import { readOpenSummaries } from '../changes/set-aside/record.ts';
 import type { FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
 import { err, messageOf, ok } from '../result.ts';
@@ -52,6 +53,8 @@ export async function composeReport(
   const isClustered = latest?.mode === 'cluster';
   // The observation is read in parallel with the other facts, so a hung pmxcfs delays the report only once.
   const sharedConf = latest === null ? null : withDeadline(node.clock, readTreeConf(node).then(ok, err));
+  const summaries = isClustered ? readOpenSummaries(node.tree).catch(() => null) : null;
+  const setAsideRead = summaries && withDeadline(node.clock, summaries);
   const [apply, firewallChange, underWay, services, standby] = await Promise.all([
     isClustered ? withDeadline(node.clock, openApply(node)) : null,
     isClustered ? withDeadline(node.clock, openFirewallChange(node, firewallTrial())) : null,
@@ -69,6 +72,7 @@ export async function composeReport(
         )
       : null,
   ]);
+  const setAside = await setAsideRead;
   const told = apply === 'late' ? null : latest;
   const status = node.engine.status();
   const findings = await inspect({ status, services, fileSystem: told });
@@ -99,6 +103,7 @@ export async function composeReport(
     firewallChange: firewallChange === 'late' ? null : firewallChange,
     underWay: underWay === 'late' ? null : underWay,
     ...(Array.isArray(standby) && { standby }),
+    ...(Array.isArray(setAside) && { setAside }),
     ...(watchdog !== null && watchdog !== 'late' && { watchdog }),
     ...(armed !== null && { armedWatchdog: armed }),
     ...measured,

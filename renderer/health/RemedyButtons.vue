@@ -4,6 +4,7 @@ import type { Action, Finding } from '../../agent/health/finding.ts';
 import { isRepairable } from '../../agent/health/ways-out.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
+import { reviewSetAside } from '../routing/set-aside-link.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -51,6 +52,8 @@ function offerFor(action: Action): Offer | null {
     case 'add-witness':
       if (!capabilities.changeWitness) return null;
       return { text: 'Add a QDevice…', changes: true, run: () => dialogs.open({ kind: 'add-witness', clusterId }) };
+    case 'review-set-aside':
+      return { text: 'Review files…', changes: false, run: () => reviewSetAside(action.id) };
     case 'edit-conf':
       return editConf;
   }

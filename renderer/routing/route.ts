@@ -57,8 +57,10 @@ export type PageAction =
   | 'apply'
   | 'check-up'
   | 'file-history'
+  | 'load-set-aside'
   | 'new-file'
   | 'new-folder'
+  | 'review-set-aside'
   | 'upload';
 
 /** A page that is not ready within so many milliseconds must not open a dialog long after the request. */

@@ -16,6 +16,7 @@ import { rejectedConf } from '../../rpc/report.ts';
 import { ownFacts, ownVerdict } from '../health/own-facts.ts';
 import { findingText } from '../../health/finding.ts';
 import { visibleLine } from '../../visible-text.ts';
+import { formatSetAside } from '../file-system/pvecm-set-aside.ts';
 import { dryRun } from '../members/pvecm-members.ts';
 import {
   answer,
@@ -78,6 +79,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
         formatRejectedConf(rejected, node.hostname),
         formatWaysOut(seen.waysOut),
         formatVerdict(verdict, checkup, watchdog),
+        formatSetAside(seen.setAside ?? []),
         ...refusing.map((one) => `${visibleLine(findingText(one))}\n`),
       ];
       answer(options, found, text.join(''));

@@ -38,7 +38,7 @@ export function addHistoryCommand(program: Command, { node }: PvecmContext): voi
 }
 
 /** The path below /etc/pve of a file as it is typed: absolute, or below /etc/pve. */
-function pathIn({ hostname, paths }: Node, file: string): string {
+export function pathIn({ hostname, paths }: Node, file: string): string {
   const path = relative(paths.mount, resolve(paths.mount, file));
   if (path === '' || path.startsWith('..')) throw new Error(`${file} is not a file in ${paths.mount}`);
   return followLinks(path, hostname);

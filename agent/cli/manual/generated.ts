@@ -9,6 +9,7 @@ import { TABLES } from '../../guests/conf/guest-options.ts';
 import { JOB_TABLE } from '../../guests/conf/tables/job-table.ts';
 import { STORAGE_TABLE } from '../../guests/conf/tables/storage-table.ts';
 import type { Handling, Table } from '../../guests/conf/tables/table.ts';
+import { SET_ASIDE_FORMAT } from '../../changes/set-aside/record.ts';
 import { CHECKUP_FORMAT } from '../../inspect/checkup/last-checkup.ts';
 import { MAX_AGE_MS, MAX_BYTES } from '../../pmxcfs/history/archive.ts';
 import { DATABASE_FORMAT } from '../../pmxcfs/store/store.ts';
@@ -78,6 +79,7 @@ const facts = (): Record<string, string> => ({
       ['rolling update record', `${RUN_FORMAT}`],
       ['task log', `${TASK_FORMAT}`],
       ['last health check', `${CHECKUP_FORMAT}`],
+      ['record of set-aside changes', `${SET_ASIDE_FORMAT}`],
     ]),
   ),
 });

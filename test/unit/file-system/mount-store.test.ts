@@ -101,13 +101,13 @@ describe('the store', () => {
     store.close();
   });
 
-  test('keeps the newest five databases that were set aside', () => {
+  test('keeps the newest twenty databases that were set aside and that nobody has reviewed', () => {
     const directory = fresh();
     const store = Store.open(directory);
-    const aside = Array.from({ length: 8 }, () => runJobs(store, [{ kind: 'set-aside' }])[0] ?? '');
+    const aside = Array.from({ length: 23 }, () => runJobs(store, [{ kind: 'set-aside' }])[0] ?? '');
     store.close();
     const left = readdirSync(directory).filter((name) => name.includes('set-aside'));
-    assert.deepEqual(left.map((name) => join(directory, name)).sort(), aside.slice(-5));
+    assert.deepEqual(left.map((name) => join(directory, name)).sort(), aside.slice(-20));
   });
 
   test('refuses a second process', () => {

@@ -95,6 +95,8 @@ export class SimNode {
   /** Like an agent of an older release, it does not report its provenance, and stores none. */
   isOlder = false;
   readonly asides: ReplicaImage[] = [];
+  /** Of the last `setAside` effect. */
+  hasSetAsideAcknowledged = false;
   readonly waiting = new Map<number, string>();
 
   constructor(id: number) {
@@ -301,6 +303,7 @@ export class Group {
         return;
       case 'setAside':
         node.asides.push(effect.image);
+        node.hasSetAsideAcknowledged = effect.hasAcknowledged;
         return;
       case 'fault':
         assert.fail(effect.reason);

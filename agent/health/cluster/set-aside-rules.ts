@@ -1,0 +1,23 @@
+/** Changes to /etc/pve that a merge has discarded are a finding until an administrator dismisses it. Only our agent keeps them. */
+import { listed } from '../../conf/named-node.ts';
+import { finding, type Finding } from '../finding.ts';
+import { describeMissingCopy, describePaths, type SetAsideSummary } from '../set-aside.ts';
+
+export function setAsideFinding(summary: SetAsideSummary): Finding {
+  const { copies, id, isCertain } = summary;
+  const losers = listed([...new Set(copies.map(({ node }) => node))]);
+  const cause = isCertain
+    ? `Changes to /etc/pve on ${losers} were set aside when the cluster merged`
+    : `Changes to /etc/pve on ${losers} may have been lost when an outdated copy was set aside`;
+  const advice = copies.every(({ isGone }) => isGone)
+    ? `${describeMissingCopy(copies)} Repeat the changes that you need, then dismiss this warning.`
+    : 'Compare the files, restore those that you need, then dismiss this warning.';
+  // It names no nodes, because it would otherwise count as explained while they are offline.
+  return finding('set-aside', 'warning', `${cause}: ${describePaths(summary)}.`, {
+    evidence: copies.map(({ file, isGone, node }) => ({
+      node,
+      text: isGone ? `${file} has been deleted.` : `The previous database is saved as ${file}.`,
+    })),
+    remedy: { text: advice, action: { kind: 'review-set-aside', id }, command: `pvecm set-aside list ${id}` },
+  });
+}
