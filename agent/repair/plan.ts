@@ -17,6 +17,7 @@ import { planMajority, reachesMajority, removeNodes } from './majority.ts';
 import { findPartitions, matchNodes, nodeNames, type Member } from './members.ts';
 import { planMerge } from './merge.ts';
 import { planNames } from './names.ts';
+import { checkNodeAddresses } from './node-address.ts';
 import { diagnoseNetwork } from './network/diagnose.ts';
 import { describeSplit } from './network/split.ts';
 import type { Findings, RepairPlan, RepairRequest } from './plan-types.ts';
@@ -144,6 +145,7 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
     describeEdits(edits, base, text, request.text === undefined ? fileEdit : 'undo', evidence),
     { causes: [...describeRefusals(refused), ...known], confirmations: names.confirmations ?? [] },
     checkAddresses(text, members),
+    checkNodeAddresses(survey, members, file.moved.causes),
     { warnings: base.isFallback === true && request.text === undefined ? [describeFallback(base.source)] : [] },
     // The agents of a quorate partition would put the file of /etc/pve back.
     evidence.kind === 'agent' && restarts.anchor?.hasMajority === true && !haveSameSettings(original, draft)

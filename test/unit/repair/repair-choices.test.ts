@@ -284,3 +284,19 @@ test('a guest that HA has moved is no loss of the fenced node', () => {
     'nodes/n3/lxc/102.conf',
   ]);
 });
+
+test('a Proxmox VE node whose host name gets another address is told to restart pve-cluster and renew its certificate', () => {
+  const warn = (kind: 'proxmox' | 'pacemaker', address: string): string => {
+    const cluster = new SimulatedCluster(kind, 3);
+    FAULTS['one address'](cluster, cluster.node(2));
+    const management = { interface: 'eth1', address: '198.51.100.3', prefix: 24, isFloating: false };
+    const evidence = cluster.evidence(({ addresses, hostname }) =>
+      hostname === 'n3' ? { resolved: new Map([['n3', address]]), addresses: [...addresses, management] } : {},
+    );
+    return cluster.plan({}, evidence).warnings.join();
+  };
+  // /etc/hosts has the old address, or already the new one.
+  for (const address of ['192.0.2.3', '192.0.2.103'])
+    assert.match(warn('proxmox', address), /old address of n3\. .*restart pve-cluster && pvecm updatecerts --force/);
+  assert.doesNotMatch(warn('proxmox', '198.51.100.3') + warn('pacemaker', '192.0.2.3'), /updatecerts/);
+});
