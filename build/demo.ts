@@ -117,7 +117,7 @@ const simulatedMachine: Plugin = {
       importer === standIns.path ? undefined : standIns,
     );
     build.onResolve({ filter: /\/test-socket\.ts$/ }, () => own('test-socket.ts'));
-    build.onResolve({ filter: /\/store-thread\.ts$/ }, () => own('tree-store.ts'));
+    build.onResolve({ filter: /\/(store-thread|read-database)\.ts$/ }, () => own('tree-store.ts'));
     build.onResolve({ filter: /^\.\/store\.ts$/ }, ({ importer }) =>
       importer === join(project, 'agent', 'pmxcfs', 'store', 'restore.ts') ? own('tree-store.ts') : undefined,
     );

@@ -10,6 +10,7 @@ import { knownFactsOf } from '../apply/known-facts.ts';
 import { rollbackCause, whyVersionSkips } from '../apply/last-rollback.ts';
 import EarlierDraft from '../drafts/EarlierDraft.vue';
 import { goTo, onAsked, route } from '../routing/route.ts';
+import { onOfferedConf } from '../routing/set-aside-link.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { canRepair, openRepair } from '../stores/repair-offer.ts';
 import Badge from '../ui/Badge.vue';
@@ -160,6 +161,8 @@ async function loadVersion(old: string): Promise<void> {
   showHistory.value = false;
   if (await importText(old)) await editor.value?.show('compare');
 }
+
+onOfferedConf(loadVersion, () => opened.value !== null && editor.value !== null);
 
 function apply(): void {
   // An apply that was refused elsewhere has used up a version, and has changed nothing else.

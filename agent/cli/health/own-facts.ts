@@ -29,6 +29,7 @@ export function ownReport(node: Node, state: NodeState, underWay: string | null 
     trouble,
     findings,
     underWay,
+    ...(state.setAside !== undefined && { setAside: state.setAside }),
   };
 }
 

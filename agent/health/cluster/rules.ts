@@ -12,6 +12,7 @@ import { HOST_RULES } from './host-rules.ts';
 import { LINK_RULES } from './link-rules.ts';
 import { PARTITION_RULES } from './partition-rules.ts';
 import { storeFaultRule } from './store-faults.ts';
+import { setAsideRule } from './set-aside-rules.ts';
 import { VERSION_RULES } from './version-rules.ts';
 
 const RULES = [
@@ -24,6 +25,7 @@ const RULES = [
   ...VERSION_RULES,
   ...LINK_RULES,
   cablingRule,
+  setAsideRule,
   ...EVIDENCE_RULES,
 ];
 

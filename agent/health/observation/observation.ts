@@ -4,6 +4,7 @@
  */
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
+import type { SetAsideSummary } from '../set-aside.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import type { StoreHealth } from '../node/store-fault.ts';
 import type { InterfaceAddress, LoadCounters, MachineLoad } from '../readers/machine-questions.ts';
@@ -155,6 +156,8 @@ export interface AgentFacts {
   readonly underWay: string | null;
   /** The number of guests of each node that has some; null when it is unknown. */
   readonly guestCounts: readonly { readonly node: string; readonly guests: number }[] | null;
+  /** The merges whose discarded changes are not dismissed. Missing when that is unknown, and from older agents. */
+  readonly setAside?: readonly SetAsideSummary[] | undefined;
 }
 
 export interface Observation {

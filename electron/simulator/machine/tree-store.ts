@@ -1,14 +1,15 @@
 /**
  * The database of the tree on a simulated machine, which has no SQLite: build/demo.ts puts this in place of
- * agent/pmxcfs/store/store-thread.ts. The image of the simulated disk is kept as the database's file, so that the agent can copy it
+ * agent/pmxcfs/store/store-thread.ts and read-database.ts. The image of the simulated disk is kept as the database's file, so that the agent can copy it
  * and set it aside.
  */
-import { copyFileSync } from 'node:fs';
+import { readFileSync, copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
 import { readFileOrNull, replaceFile } from '../../../agent/os/durable-file.ts';
 import { DATABASE } from '../../../agent/pmxcfs/store/backups.ts';
 import { asideName, removeOldestAside } from '../../../agent/pmxcfs/store/replaced-databases.ts';
+import type { readDatabase as realRead } from '../../../agent/pmxcfs/store/read-database.ts';
 import type { StoreThread as RealStore } from '../../../agent/pmxcfs/store/store-thread.ts';
 import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/replica/types.ts';
 import { ok } from '../../../agent/result.ts';
@@ -20,6 +21,8 @@ function imageIn(file: string): ReplicaImage {
   const bytes = readFileOrNull(file);
   return bytes === null ? FRESH_IMAGE : (deserialize(bytes) as ReplicaImage);
 }
+
+export const readDatabase: typeof realRead = async (file) => deserialize(readFileSync(file)) as ReplicaImage;
 
 export const markLostWrites = (file: string): void =>
   replaceFile(file, serialize({ ...imageIn(file), mayHaveLostWrites: true } satisfies ReplicaImage));
