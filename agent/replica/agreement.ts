@@ -75,10 +75,11 @@ export function planEpoch(
   const membersWhere = (isTrue: (other: StateMessage) => boolean): ReadonlySet<NodeId> =>
     new Set(copies.filter(isTrue).map(({ node }) => node));
   const inherited = [state, ...copies].find((copy) => copy.provenance !== null && isSameState(copy, state));
+  const highest = Math.max(ring.sequence - 1, ...copies.flatMap(({ promised, version }) => [promised, version.epoch]));
   const reported = copies.flatMap(({ provenance }) => provenance ?? []);
   return {
     leader: state.node,
-    epoch: Math.max(ring.sequence - 1, ...copies.flatMap(({ promised, version }) => [promised, version.epoch])) + 1,
+    epoch: highest + 1,
     state,
     behind: membersWhere((other) => !isSameState(other, state)),
     mayHaveLostWrites: membersWhere((other) => other.mayHaveLostWrites),

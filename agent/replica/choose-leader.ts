@@ -37,8 +37,7 @@ function isAheadOf({ files, forks }: Provenance, { files: theirs }: Provenance):
   // The other copy may have had these changes, and have undone them since.
   if (files.digest === theirs.digest || containsOperations(theirs.operations, files.operations)) return false;
   return forks.some(
-    ({ digest, operations }) =>
-      digest !== files.digest && (digest === theirs.digest || containsOperations(operations, theirs.operations)),
+    ({ digest, operations }) => digest === theirs.digest || containsOperations(operations, theirs.operations),
   );
 }
 

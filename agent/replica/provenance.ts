@@ -129,8 +129,7 @@ export function provenanceOfEpoch(origin: EpochOrigin, quorum: EpochQuorum): Pro
     forced === null
       ? listed
       : { nodes: forced.votes.nodes.filter(isListed), device: Math.min(forced.votes.device, listed.device) };
-  if (!isForced(quorum, votes))
-    return { ...provenance, forced: null, forks: forks.filter((fork) => fork.digest !== digest) };
+  if (!isForced(quorum, votes)) return { ...provenance, forced: null };
   // With changed votes the members may go on for years as a majority of their own, and their epochs need no ranking.
   if (forced !== null && (!quorum.byHand || forks.at(-1)?.digest === digest)) return provenance;
   const all = [...forks, { digest, operations: forced === null ? origin.operations : [] }];

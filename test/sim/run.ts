@@ -1,11 +1,12 @@
 /**
  * `npm run sim -- --seeds N --nodes K [--seed S]`: runs the ring in the simulator, and with `--paths` on broken paths. The replicas
- * above it run with `--replica`, with a witness (`--witness`), or with rules by which less than a majority goes on (`--rules`). The first
- * breach of an invariant ends a seed. With `--seed` the trace before it is printed.
+ * above it run with `--replica`, with a witness (`--witness`), or with rules by which less than a majority goes on (`--rules`), or
+ * with a forced quorum (`--forced`). The first breach of an invariant ends a seed. With `--seed` the trace before it is printed.
  */
 import { parseArgs } from 'node:util';
 import { brokenPathsPlanOf, weatherOfPaths } from './totem/links/broken-paths.ts';
 import { planOf } from './plan.ts';
+import { forcedWeather } from './replica/forced.ts';
 import { replicaPlanOf, replicaWeather } from './replica/replica-storm.ts';
 import { rulesPlanOf } from './replica/rules.ts';
 import { weather } from './storm.ts';
@@ -15,6 +16,8 @@ type Trace = ((line: string) => void) | null;
 type Breach = { readonly invariant: string; readonly text: string; readonly at: number } | null;
 
 const KINDS = {
+  forced: (seed: number, nodes: number, trace: Trace): Breach =>
+    forcedWeather(replicaPlanOf(seed, nodes), trace).breach,
   paths: (seed: number, nodes: number, trace: Trace): Breach => weatherOfPaths(brokenPathsPlanOf(seed, nodes), trace),
   replica: (seed: number, nodes: number, trace: Trace): Breach =>
     replicaWeather(replicaPlanOf(seed, nodes), trace).breach,
@@ -28,6 +31,7 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: '200' },
     nodes: { type: 'string', default: '5' },
     seed: { type: 'string' },
+    forced: { type: 'boolean', default: false },
     paths: { type: 'boolean', default: false },
     replica: { type: 'boolean', default: false },
     rules: { type: 'boolean', default: false },
@@ -40,7 +44,7 @@ const { values } = parseArgs({
 });
 
 const nodes = Number(values.nodes);
-const kind = (['paths', 'replica', 'rules', 'witness'] as const).find((name) => values[name]);
+const kind = (['forced', 'paths', 'replica', 'rules', 'witness'] as const).find((name) => values[name]);
 const again = `npm run sim -- ${kind === undefined ? '' : `--${kind} `}--nodes ${nodes}`;
 const play = (seed: number, trace: Trace): Breach =>
   kind === undefined ? weather(planOf(seed, nodes), trace) : KINDS[kind](seed, nodes, trace);

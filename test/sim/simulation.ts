@@ -76,6 +76,7 @@ export class Simulation {
   private readonly trace: ((line: string) => void) | null;
   private readonly application: Application | null;
   private steps = 0;
+  private isForced = false;
   private holderDiesIn: RingPhase | null = null;
   /** The node that `killHolder` killed last. */
   killedHolder: NodeId | null = null;
@@ -137,7 +138,7 @@ export class Simulation {
   }
 
   report(invariant: Invariant, text: string): void {
-    if (this.breach !== null) return;
+    if (this.breach !== null || (this.isForced && invariant === 'quorum-unique')) return;
     this.breach = { invariant, text, at: this.now };
     this.note(`BREACH of ${invariant}: ${text}`);
   }
@@ -158,6 +159,14 @@ export class Simulation {
     this.application?.started(node);
     if (node.mesh !== null) this.meshed(node, node.mesh.start(node.clock(this.now)));
     this.feed(node, { kind: 'start' });
+  }
+
+  /** `pvecm expected` in the ring of these nodes, with one vote each. From now on two partitions may have quorum. */
+  expectVotes(nodes: readonly SimulatedNode[]): void {
+    this.isForced = true;
+    this.note(`quorum is forced on {${nodes.map(({ id }) => id).join(' ')}}`);
+    for (const node of nodes) node.stepQuorum({ kind: 'expected', votes: nodes.length });
+    for (const node of nodes) this.standing(node);
   }
 
   /** Like kill -9. */

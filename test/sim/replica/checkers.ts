@@ -1,4 +1,5 @@
 /** The promises of the replicas. Each checker sees only what callers and disks see, and reports a broken promise. */
+import type { ReplicaImage } from '../../../agent/replica/types.ts';
 import type { NodeId } from '../../../agent/totem/ids.ts';
 import { sameVersion, type Errno, type TreeNode, type Version } from '../../../agent/tree/types.ts';
 
@@ -13,7 +14,13 @@ export type ReplicaInvariant =
   | 'quorum-only'
   | 'queues-bounded'
   | 'quorate-writes'
-  | 'everybody-answered';
+  | 'everybody-answered'
+  // merge-checker.ts
+  | 'majority-beats-forced'
+  | 'forced-work-kept'
+  | 'choice-decides'
+  | 'lost-is-set-aside'
+  | 'only-loss-is-set-aside';
 
 /** An operation of a caller: a new file, the lock that all callers want, or new contents for the file that all change. */
 export interface Asked {
@@ -52,24 +59,23 @@ interface Stored {
 
 export interface ReplicaChecker {
   answered?(asked: Asked, errno: Errno | null, by: Look, stored: Stored): void;
+  setAside?(node: NodeId, image: ReplicaImage, hasAcknowledged: boolean): void;
   /** Called from time to time with all running nodes. */
   looked?(all: readonly Look[]): void;
   /** The faults are over, and the nodes had time to recover. */
   healed?(all: readonly Look[]): void;
 }
 
-type Report = (invariant: ReplicaInvariant, text: string) => void;
+export type Report = (invariant: ReplicaInvariant, text: string) => void;
 
 const show = ({ epoch, index }: Version): string => `${epoch}.${index}`;
 
-export const replicaCheckers = (report: Report): readonly ReplicaChecker[] => [
-  acknowledgedKept(report),
+/** With a forced quorum there are two histories, of which one is given up. */
+export const replicaCheckers = (report: Report, isForced: boolean): readonly ReplicaChecker[] => [
+  ...(isForced ? [] : [acknowledgedKept(report)]),
   refusedNotDone(report),
   quorumOnly(report),
-  storedByMajority(report),
-  oneWinner(report),
-  oneSuccessor(report),
-  oneOrder(report),
+  ...(isForced ? [] : [storedByMajority(report), oneWinner(report), oneSuccessor(report), oneOrder(report)]),
   replicasIdentical(report),
   queuesBounded(report),
   everybodyAnswered(report),

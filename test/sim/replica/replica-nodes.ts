@@ -62,6 +62,8 @@ export interface ReplicaNodesOptions {
   /** The first contents of the disks; other disks are empty. */
   readonly images?: ReadonlyMap<NodeId, ReplicaImage>;
   readonly checkers?: readonly ReplicaChecker[];
+  /** The run forces quorum, so it does not promise to keep every acknowledged write. */
+  readonly isForced?: boolean;
   /** Use the sizes of production instead of small ones. */
   readonly largePieces?: boolean;
 }
@@ -93,7 +95,7 @@ export class ReplicaNodes implements Application {
     this.votes = simulation.plan.quorum.votes;
     this.isBesideCorosync = options.largePieces !== true && simulation.plan.seed % 3 === 0;
     const report = (invariant: ReplicaInvariant, text: string): void => this.report(invariant, text);
-    this.checkers = [...replicaCheckers(report), ...(options.checkers ?? [])];
+    this.checkers = [...replicaCheckers(report, options.isForced === true), ...(options.checkers ?? [])];
     for (const node of simulation.nodes) {
       node.hasTree = true;
       this.disks.set(node.id, new SimulatedDisk(options.images?.get(node.id)));
@@ -115,6 +117,15 @@ export class ReplicaNodes implements Application {
     running.asked.set(this.asks, { ...asked, sawQuorum: running.quorum.quorate, at: this.simulation.now });
     this.step(node, running, { kind: 'submit', id: this.asks, operation, mtimeS: 1_000 });
     return true;
+  }
+
+  /** `pmxcfs prefer` on a running node. */
+  prefer(node: SimulatedNode, choice: number): void {
+    const running = this.runningOn(node);
+    if (running === null) throw new Error(`node ${node.id} is down`);
+    this.asks += 1;
+    running.asked.set(this.asks, { node: node.id, name: '', kind: 'file', sawQuorum: true, at: this.simulation.now });
+    this.step(node, running, { kind: 'prefer', id: this.asks, choice });
   }
 
   /** The contents of a file on this node; null if there is no such file, or the node is down. */
@@ -251,6 +262,7 @@ export class ReplicaNodes implements Application {
       case 'fault':
         return this.report('replicas-identical', effect.reason);
       case 'setAside':
+        for (const checker of this.checkers) checker.setAside?.(node.id, effect.image, effect.hasAcknowledged);
         return this.simulation.note(`node ${node.id} sets its state aside`);
       case 'status':
         if (effect.status.kept) this.laterOn(node, running, 0.01, () => this.kept(node, running));

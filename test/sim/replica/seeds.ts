@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seedsInTurn } from '../../turns.ts';
+import { forcedWeather } from './forced.ts';
 import { replicaPlanOf, replicaWeather } from './replica-storm.ts';
 import { rulesInWords, rulesPlanOf } from './rules.ts';
 
@@ -18,6 +19,19 @@ export function replicasHold(nodes: number, seeds: number): void {
       acknowledged > 50 * inTurn.length,
       `only ${acknowledged} operations were acknowledged: the storm is too strong`,
     );
+  });
+}
+
+export function mergesHold(nodes: number, seeds: number): void {
+  const inTurn = seedsInTurn(`${nodes} nodes`, seeds);
+  test(`${nodes} nodes with a forced quorum, ${inTurn.length} seeds: the right side wins, and only losses are set aside`, () => {
+    let tested = 0;
+    for (const seed of inTurn) {
+      const { breach, outcomes } = forcedWeather(replicaPlanOf(seed, nodes));
+      assert.equal(breach, null, `to repeat it: npm run sim -- --forced --nodes ${nodes} --seed ${seed}`);
+      for (const count of outcomes.values()) tested += count;
+    }
+    assert.ok(tested >= inTurn.length, `only ${tested} merges had files that must be kept`);
   });
 }
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { inTurn } from '../../../turns.ts';
 import { mutatedCopy, removeCopy } from '../../defects/mutant.ts';
+import type * as ForcedModule from '../forced.ts';
 import type * as RulesModule from '../rules.ts';
 import type * as StormModule from '../replica-storm.ts';
 import { defects } from './defects.ts';
@@ -10,16 +11,18 @@ import { defects } from './defects.ts';
 const MAX_SEEDS = 240;
 const table: string[] = [];
 
-for (const { name, nodes, caughtBy, rules, ...change } of inTurn('defects', defects, 1)) {
+for (const { name, nodes, caughtBy, forced, rules, ...change } of inTurn('defects', defects, 1)) {
   test(`${name}: caught`, async () => {
     const { directory, load } = mutatedCopy(change);
     const others = new Set<string>();
     try {
       const { replicaPlanOf, replicaWeather } = (await load('replica/replica-storm.ts')) as typeof StormModule;
       const { rulesPlanOf } = (await load('replica/rules.ts')) as typeof RulesModule;
+      const { forcedWeather } = (await load('replica/forced.ts')) as typeof ForcedModule;
+      const weather = forced === true ? forcedWeather : replicaWeather;
       const planOf = rules === true ? rulesPlanOf : replicaPlanOf;
       for (let seed = 1; seed <= MAX_SEEDS; seed += 1) {
-        const { breach } = replicaWeather(planOf(seed, nodes));
+        const { breach } = weather(planOf(seed, nodes));
         // With other seeds another checker may notice the defect first; the expected one must notice it too.
         if (breach?.invariant !== caughtBy) {
           if (breach !== null) others.add(`${breach.invariant} (seed ${seed})`);

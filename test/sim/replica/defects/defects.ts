@@ -9,6 +9,8 @@ export interface ReplicaDefect extends Mutation {
   readonly nodes: number;
   /** The defect shows only with rules that let less than a majority go on. */
   readonly rules?: true;
+  /** The defect shows only with a forced quorum. */
+  readonly forced?: true;
 }
 
 const core = (file: string): string => `agent/replica/${file}.ts`;
@@ -75,9 +77,9 @@ export const defects: readonly ReplicaDefect[] = [
   },
   {
     name: 'the least advanced state wins',
-    file: core('agreement'),
-    find: 'compareProgress(state, best.state) > 0',
-    replace: 'compareProgress(state, best.state) < 0',
+    file: core('choose-leader'),
+    find: 'compare(copy, top) > 0',
+    replace: 'compare(copy, top) < 0',
     caughtBy: 'acknowledged-kept',
     nodes: 3,
   },
@@ -91,7 +93,7 @@ export const defects: readonly ReplicaDefect[] = [
   },
   {
     name: 'an adopted state is not stored',
-    file: core('replicated-state'),
+    file: core('node-state'),
     find: "record: { kind: 'adopt', put,",
     replace: "record: { kind: 'adopt', put: [],",
     caughtBy: 'acknowledged-kept',
@@ -123,7 +125,7 @@ export const defects: readonly ReplicaDefect[] = [
   },
   {
     name: 'members that are behind keep their own state',
-    file: core('replicated-state'),
+    file: core('node-state'),
     find: 'this.current = state;',
     replace: '',
     caughtBy: 'replicas-identical',
@@ -202,5 +204,77 @@ export const defects: readonly ReplicaDefect[] = [
     replace: 'if (at.value.node !== undefined) return ok(NOTHING);',
     caughtBy: 'one-winner',
     nodes: 3,
+  },
+  {
+    name: 'a forced quorum always wins',
+    file: core('choose-leader'),
+    find: 'known.length < copies.length',
+    replace: 'true',
+    caughtBy: 'majority-beats-forced',
+    nodes: 3,
+    forced: true,
+  },
+  {
+    name: 'a majority wins without changes of its own',
+    file: core('choose-leader'),
+    find: 'alike.some(',
+    replace: '[].some(',
+    caughtBy: 'forced-work-kept',
+    nodes: 3,
+    forced: true,
+  },
+  {
+    name: 'bookkeeping counts as a change',
+    file: 'agent/tree/bookkeeping.ts',
+    find: 'BOOKKEEPING.test(path)',
+    replace: 'false',
+    caughtBy: 'forced-work-kept',
+    nodes: 3,
+    forced: true,
+  },
+  {
+    name: 'a restart forgets the forced quorum',
+    file: core('node-state'),
+    find: 'provenance.epoch === version.epoch',
+    replace: 'false',
+    caughtBy: 'majority-beats-forced',
+    nodes: 3,
+    forced: true,
+  },
+  {
+    name: 'the forced work is forgotten before a majority has stored it',
+    file: core('provenance'),
+    find: '{ ...provenance, forced: null }',
+    replace: '{ ...provenance, forced: null, forks: [] }',
+    caughtBy: 'forced-work-kept',
+    nodes: 3,
+    forced: true,
+  },
+  {
+    name: 'the choice is ignored',
+    file: core('choose-leader'),
+    find: 'isChosen ? chosen : known',
+    replace: 'known',
+    caughtBy: 'choice-decides',
+    nodes: 3,
+    forced: true,
+  },
+  {
+    name: 'the losing copy is dropped',
+    file: core('node-state'),
+    find: 'files.digest === theirs.digest',
+    replace: 'true',
+    caughtBy: 'lost-is-set-aside',
+    nodes: 3,
+    forced: true,
+  },
+  {
+    name: 'every replaced copy is set aside',
+    file: core('node-state'),
+    find: 'this.areFilesKeptIn(state, next.leader.provenance)',
+    replace: 'false',
+    caughtBy: 'only-loss-is-set-aside',
+    nodes: 3,
+    forced: true,
   },
 ];

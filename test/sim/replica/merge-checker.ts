@@ -1,0 +1,70 @@
+/** The promises about a merge after a forced quorum. The checker sees only what callers and the administrator see. */
+import type { ReplicaImage } from '../../../agent/replica/types.ts';
+import type { NodeId } from '../../../agent/totem/ids.ts';
+import type { Errno } from '../../../agent/tree/types.ts';
+import type { Asked, Look, ReplicaChecker, Report } from './checkers.ts';
+
+export type Side = 'forced' | 'others';
+
+/** The names of the agents' own records begin like this. */
+export const BOOKKEEPING = 'ringmaster';
+
+/** One split, from the healthy cluster before it to the healed one after it. */
+export class MergeChecker implements ReplicaChecker {
+  /** The other nodes have been asked to change a file, and have formed a majority, which may have carried that out. */
+  mayMajorityHaveChanged = false;
+  /** A node lost power with bookkeeping that the others lack. It cannot prove that its last writes changed no file. */
+  mayCopyBeNeedless = false;
+  chosen: Side | null = null;
+  /** How often each promise was put to the test. */
+  readonly outcomes = new Map<string, number>();
+  private readonly report: Report;
+  private readonly sides = new Map<string, Side | 'both'>();
+  private acknowledged = new Set<string>();
+  private unanswered = new Set<string>();
+  private asides: { readonly node: NodeId; readonly names: readonly string[]; readonly isReported: boolean }[] = [];
+
+  constructor(report: Report) {
+    this.report = report;
+  }
+
+  /** `both`: the file is written while the cluster is whole. */
+  asked(name: string, side: Side | 'both'): void {
+    this.sides.set(name, side);
+    this.unanswered.add(name);
+  }
+
+  answered({ name }: Asked, errno: Errno | null): void {
+    if (errno === null && this.sides.has(name)) this.acknowledged.add(name);
+    if (errno === null || errno === 'EACCES') this.unanswered.delete(name);
+  }
+
+  setAside(node: NodeId, { nodes }: ReplicaImage, hasAcknowledged: boolean): void {
+    const names = nodes.map(({ name }) => name).filter((name) => this.sides.has(name));
+    this.asides.push({ node, names, isReported: hasAcknowledged });
+  }
+
+  healed(all: readonly Look[]): void {
+    const isKept = (name: string): boolean => all.every((look) => look.find(name) !== null);
+    const writtenBy = (side: Side | 'both'): string[] =>
+      [...this.acknowledged].filter((name) => this.sides.get(name) === side);
+    const [common] = writtenBy('both').filter((name) => !isKept(name));
+    if (common !== undefined) this.report('acknowledged-kept', `${common} was written before the split, and is lost`);
+    const winner = this.chosen ?? (this.mayMajorityHaveChanged ? 'others' : 'forced');
+    const [lost] = writtenBy(winner).filter((name) => !isKept(name));
+    const promise = this.chosen ? 'choice-decides' : winner === 'others' ? 'majority-beats-forced' : 'forced-work-kept';
+    if (lost !== undefined) this.report(promise, `${lost} was acknowledged on the side that must win, and is lost`);
+    for (const name of this.acknowledged)
+      if (!isKept(name) && !this.asides.some(({ isReported, names }) => isReported && names.includes(name)))
+        this.report('lost-is-set-aside', `${name} was acknowledged, and no copy has it`);
+    // A write without an answer may be on one disk only when that copy is replaced, and yet come back from another.
+    for (const { names, node } of this.unanswered.size > 0 || this.mayCopyBeNeedless ? [] : this.asides)
+      if (names.every(isKept))
+        this.report('only-loss-is-set-aside', `node ${node} set a copy aside, and nothing is lost`);
+
+    if (writtenBy(winner).length > 0) this.outcomes.set(promise, (this.outcomes.get(promise) ?? 0) + 1);
+    this.acknowledged = new Set([...this.acknowledged].filter(isKept));
+    for (const name of this.acknowledged) this.sides.set(name, 'both');
+    [this.asides, this.unanswered, this.mayMajorityHaveChanged, this.chosen] = [[], new Set(), false, null];
+  }
+}
