@@ -15,6 +15,7 @@ import type { AnyOperation, Condition, Errno, Operation } from '../tree/types.ts
 import type { CheckedErrno } from './checked-tree.ts';
 import { listAsJson, OpenLists, wholeList } from './directory-parts.ts';
 import type {
+  CopyControl,
   ExpectedFile,
   FormerContents,
   FileSystemControl,
@@ -171,7 +172,7 @@ function tellChanges(watcher: Watcher, paths: readonly string[]): void {
   });
 }
 
-type EngineCalls = EngineInPmxcfs & MembershipControl & Partial<LinkControl>;
+type EngineCalls = EngineInPmxcfs & MembershipControl & Partial<LinkControl & CopyControl>;
 
 export class ControlServer {
   readonly #port: ControlPort;
@@ -254,6 +255,7 @@ export class ControlServer {
       this.#watchers.add(watcher);
     };
     const { changeEngine, engineState, linkReading, membership, pollStores, unwrittenLinkRows } = this.#engine;
+    const { preferCopy, reportCopy } = this.#engine;
     const { entriesOf, ...calls } = treeCalls(this.#port);
     const lists = new OpenLists();
     const control = {
@@ -268,6 +270,8 @@ export class ControlServer {
       pollStores,
       linkReading,
       unwrittenLinkRows,
+      reportCopy,
+      preferCopy,
     };
     const rpc = createBirpc<FileSystemEvents, typeof control>(control, channel);
     socket.once('close', () => {

@@ -4,6 +4,7 @@ import type { LinkReading } from '../health/link-history/reading.ts';
 import type { Row } from '../health/link-history/row.ts';
 import type { StoreHealth } from '../health/node/store-fault.ts';
 import type { EmptiedTree } from '../health/observation/observation.ts';
+import type { CopyReport } from '../replica/copy-report.ts';
 
 export interface TreeEntry {
   readonly name: string;
@@ -112,6 +113,13 @@ export interface MembershipControl {
   membership(): EngineStatus | null;
   /** Asks the pmxcfs of all members for a sign of life. Resolves when `stores` of the status has the result. */
   pollStores?(): Promise<void>;
+}
+
+/** The calls that forecast and decide a merge. Missing in older versions. */
+export interface CopyControl {
+  reportCopy(): CopyReport;
+  /** Lets this node's copy win against those with a lower choice. Resolves when that is stored. */
+  preferCopy(choice: number): Promise<void>;
 }
 
 /** The calls for the history of links and the metrics. Missing in older versions, and in local mode. */

@@ -204,6 +204,8 @@ export class PmxcfsProcess {
     this.calls = treeCalls(port);
     this.#control = new ControlServer(layout.fileSystemSocket, port, {
       ...options.ownEngine,
+      reportCopy: () => this.#service.reportCopy(),
+      preferCopy: (choice) => this.#service.preferCopy(choice),
       pollStores: async () => {
         await this.#statusGroup.poll();
         this.#stores.update();

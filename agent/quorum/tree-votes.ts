@@ -39,6 +39,10 @@ export interface TreeVotes {
   readonly refused: string | null;
 }
 
+/** Wherever a quorum is forced, the administrator is told this. replica/choose-leader.ts has the rule. */
+export const WHO_WINS_LATER =
+  'Changes that you make in /etc/pve are kept when the missing nodes return, unless those nodes have changed files as a majority. In that case their files win and yours are set aside. To keep yours anyway, run "pmxcfs prefer" on your side before the nodes reconnect.';
+
 export function treeVotes(engine: EngineKind, quorum: Counted, voters: readonly Voter[]): TreeVotes {
   const sum = (some: readonly Voter[]): number => some.reduce((total, { votes }) => total + votes, 0);
   const members = voters.filter(({ state }) => state === 'member');

@@ -6,6 +6,7 @@ import { listed } from '../conf/named-node.ts';
 import { couldHaveQuorum, twoQuorumsOf } from '../conf/two-quorums.ts';
 import { counted, isOrAre } from '../counted.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
+import { WHO_WINS_LATER } from '../quorum/tree-votes.ts';
 import { isValid, listChanges } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import {
@@ -105,6 +106,7 @@ export function planMajority(situation: Situation): Majority {
   const { device } = model(parse(text)).quorum;
   const isHeldByQDevice =
     lowers && !hasQDeviceVote && evidence.dialect !== 'bundled' && device !== null && device.votes >= votes;
+  const regainsByEdit = isLost && hasVotes && choice !== 'permanent';
   const isForced = staysQuorate && restarts.anchor?.hasMajority === false && choice !== 'permanent';
   return {
     willBeQuorate: hasVotes || lowers,
@@ -139,7 +141,9 @@ export function planMajority(situation: Situation): Majority {
             `The reduced number of expected votes applies only until the cluster engine restarts or ${listed(names)} ${isOrAre(names)} back online. After a reboot, the cluster will be without quorum again.`,
           ]
         : []),
-      ...(lowers && choice === 'temporary' ? describeReturn(names, evidence) : []),
+      ...((lowers && choice === 'temporary') || (evidence.kind === 'agent' && regainsByEdit)
+        ? describeReturn(names, evidence)
+        : []),
       ...(hasVotes || lowers ? [] : ['The cluster will still have no quorum after these steps.']),
     ],
   };
@@ -147,7 +151,8 @@ export function planMajority(situation: Situation): Majority {
 
 /** The missing nodes may hold changes that no reachable node has, and the repair cannot read them. */
 function describeReturn(names: readonly string[], { kind }: ClusterEvidence): string[] {
-  if (kind !== 'proxmox' && kind !== 'pacemaker') return [];
+  if (kind === 'agent') return [WHO_WINS_LATER];
+  if (kind === 'plain') return [];
   const [subject, measure] = kind === 'proxmox' ? ['config.db', 'most writes'] : ['CIB', 'highest epoch'];
   return [
     `When ${listed(names)} ${isOrAre(names)} back, the ${subject} with the ${measure} replaces all others. If both sides have made changes, one side's changes are lost.`,

@@ -12,12 +12,15 @@ import type { Verdict } from '../../health/verdict.ts';
 import type { ArmedWatchdog } from '../../health/cluster/facts.ts';
 import type { LastCheckup } from '../../inspect/checkup/last-checkup.ts';
 import { armedWatchdog } from '../../pacemaker/fencing/own-sbd.ts';
+import { isMajority } from '../../quorum/majority.ts';
+import { WHO_WINS_LATER } from '../../quorum/tree-votes.ts';
 import { rejectedConf } from '../../rpc/report.ts';
 import { ownFacts, ownVerdict } from '../health/own-facts.ts';
 import { findingText } from '../../health/finding.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { formatSetAside } from '../file-system/pvecm-set-aside.ts';
 import { dryRun } from '../members/pvecm-members.ts';
+import { complain } from '../terminal.ts';
 import {
   answer,
   downError,
@@ -111,6 +114,9 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
           ? `The cluster currently expects ${counted(quorum.expectedVotes, 'vote')}. Nothing was changed.\n`
           : '';
       answer(options, { changed: changed && options.dryRun !== true, expectedVotes }, said);
+      // Standard output stays empty, as with Proxmox VE.
+      if (!isMajority(quorum.totalVotes, quorum.expectedVotes) && isMajority(quorum.totalVotes, expectedVotes))
+        complain(`${WHO_WINS_LATER}\n`);
     });
 }
 

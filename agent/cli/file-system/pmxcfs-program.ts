@@ -1,6 +1,7 @@
 /** The commands of pmxcfs. */
 import { Command } from 'commander';
 import { addManualHelp } from '../manual/add-help.ts';
+import { addCopyCommands } from './pmxcfs-copy.ts';
 
 export interface ServeOptions {
   readonly local?: boolean;
@@ -48,6 +49,7 @@ export function pmxcfsProgram(actions: PmxcfsActions, end: (exitCode: number) =>
     .option('--accept-empty', 'after /etc/pve has lost all its files, continue without them')
     .allowExcessArguments(false)
     .action(async (file: string | undefined, options: RestoreOptions) => end(await actions.restore(file, options)));
+  addCopyCommands(program, end);
   return program;
 }
 
