@@ -152,8 +152,9 @@ export class Group {
       session: node.process,
       hash: sha,
       image: node.isOlder ? withoutProvenance : node.image,
-      // The corosync.conf of these tests has the votes as JSON.
-      readVotes: (conf) => JSON.parse(Buffer.from(conf).toString()) as VoteTable,
+      // The corosync.conf of these tests has the votes as JSON, or none.
+      readVotes: (conf) =>
+        conf[0] === '{'.charCodeAt(0) ? (JSON.parse(Buffer.from(conf).toString()) as VoteTable) : null,
     });
     assert.ok(opened.ok, opened.ok ? '' : opened.error);
     node.replica = opened.value;

@@ -4,11 +4,14 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { examineCopy, readCopy } from '../../../agent/changes/set-aside/examine-copy.ts';
 import { releaseAllCopies } from '../../../agent/changes/set-aside/publish-copies.ts';
 import { fitFiles, readOpenSummaries, recordFile, RECORDS } from '../../../agent/changes/set-aside/record.ts';
 import { restoreSetAside } from '../../../agent/changes/set-aside/restore.ts';
 import { setAsideCalls } from '../../../agent/changes/set-aside/review.ts';
-import { setAsideFinding } from '../../../agent/health/cluster/set-aside-rules.ts';
+import type { Facts } from '../../../agent/health/cluster/facts.ts';
+import { setAsideFinding, setAsideRule } from '../../../agent/health/cluster/set-aside-rules.ts';
+import { known, type AgentFacts } from '../../../agent/health/observation/observation.ts';
 import { describeLostFile } from '../../../agent/health/set-aside.ts';
 import { namesIn, readOrNull, removeAll } from '../../../agent/node/tree/tree-files.ts';
 import { setAsideDatabases } from '../../../agent/pmxcfs/store/replaced-databases.ts';
@@ -148,6 +151,20 @@ describe('the finding', () => {
     assert.equal(await read(cluster, 'note'), 'second');
   });
 
+  test('follows the writable nodes, because an isolated one may have missed the dismissal', async () => {
+    const open = await readOpenSummaries((await merged({}, { note: 'lost' })).node(5).tree);
+    const count = (...agents: Partial<AgentFacts>[]): number => {
+      const nodes = agents.map((agent) => ({ host: { isLive: true, observation: { agent: known(agent, 0) } } }));
+      return setAsideRule({ nodes } as unknown as Facts).length;
+    };
+    const writable = { fileSystem: { synced: true, writability: { kind: 'writable' } } } as const;
+    const isolated = { fileSystem: { synced: false, writability: { kind: 'read-only', reason: '' } } } as const;
+    assert.equal(count({ ...writable, setAside: open }, { ...writable, setAside: open }), 1);
+    assert.equal(count({ ...isolated, setAside: open }, { ...writable, setAside: [] }), 0);
+    // An older agent reports nothing, which is no dismissal.
+    assert.equal(count({ ...isolated, setAside: open }, writable), 1);
+  });
+
   test('leaves the record of a newer agent alone', async () => {
     const cluster = await merged({}, { note: 'lost' });
     const path = recordFile((await newest(cluster)).id);
@@ -177,6 +194,15 @@ describe('a copy that nobody has examined, such as one of an older release', () 
     await cluster.write(3, { later: '1', gone: null, repeated: 'x', added: 'x' });
     await cluster.publish();
     assert.deepEqual(await listing(cluster), ['note: missing']);
+  });
+
+  // The replicas and the store of release ca6ff8d6 wrote both databases. In that release a forced quorum beat the majority.
+  test('is read as that release wrote it', async () => {
+    const folder = join(import.meta.dirname, '../../fixtures/formats/set-aside-ca6ff8d6');
+    const present = await readCopy(join(folder, 'merged.db'));
+    const self = { nodeId: 2, name: 'pve2' };
+    const record = await examineCopy({ file: join(folder, 'lost.db'), self, present: () => present, isFresh: false });
+    assert.deepEqual([record?.files.map(({ path }) => path), record?.isCertain], [['majority', 'user.cfg'], true]);
   });
 
   test('is reported as uncertain when the cluster no longer remembers the fork', async () => {
