@@ -7,42 +7,48 @@ import type { Diagnostic } from './rules/report.ts';
 import { parse, parseUncached } from './syntax.ts';
 import { checkProxmoxTimeouts } from './watchdogs/proxmox-limits.ts';
 
-/** The refusal that the text has beyond the known ones. One without a cause, such as an offline node, holds for every edit. */
-function findNewRefusal(text: string, fixed: string, facts: ConfFacts): string | null {
+/** Returns a function that tells the refusal which a fixed text has beyond those of `text`. */
+function prepareRefusals(text: string, facts: ConfFacts): (fixed: string) => string | null {
   const { running } = facts;
-  if (running === null || withoutVersion(fixed) === withoutVersion(running)) return null;
+  // The refusals need a valid file.
+  if (running === null || findEngineErrors(text, facts).length > 0) return () => null;
   const known = new Set(listRefusals(running, text, facts).map(({ rule }) => rule));
-  const refusals = listRefusals(running, fixed, facts);
-  return refusals.find(({ causes, rule }) => causes.length > 0 && !known.has(rule))?.reason ?? null;
+  return (fixed) => {
+    const refusals = withoutVersion(fixed) === withoutVersion(running) ? [] : listRefusals(running, fixed, facts);
+    // A refusal without a cause, such as an offline node, holds for every edit.
+    return refusals.find(({ causes, rule }) => causes.length > 0 && !known.has(rule))?.reason ?? null;
+  };
 }
 
-function whyNotOffered(text: string, fixed: string, facts: ConfFacts): string | null {
-  return (
+/** Returns a function that takes a harmful fix out of a problem or a piece of advice, and says why. */
+export function createFixGuard(text: string, facts: ConfFacts) {
+  let findRefusal: ReturnType<typeof prepareRefusals> | undefined;
+  const findHarm = (fixed: string): string | null =>
     findNewError(parse(text), parseUncached(fixed), facts)?.message ??
-    // The refusals need a valid file.
-    (findEngineErrors(text, facts).length === 0 ? findNewRefusal(text, fixed, facts) : null) ??
+    (findRefusal ??= prepareRefusals(text, facts))(fixed) ??
     // A file does not tell whether HA is in use.
-    (facts.proxmox === true ? checkProxmoxTimeouts({ before: text, after: fixed }).refusal : null)
-  );
+    (facts.proxmox === true ? checkProxmoxTimeouts({ before: text, after: fixed }).refusal : null);
+  return <Found extends Pick<Diagnostic, 'fix' | 'why'>>(found: Found): Found => {
+    const harm = found.fix && findHarm(applyEdits(text, found.fix.edits));
+    if (harm === null) return found;
+    const why = `${found.why} No quick fix is offered, because it would cause this: ${harm.replace(/\.?$/, '.')}`;
+    return { ...found, fix: null, why };
+  };
 }
 
-/** In characters, because the editor reviews the text at every keystroke. Fixes beyond it appear once earlier problems are gone. */
-const BUDGET = 200_000;
+/** In characters, because the editor reviews the text at every keystroke. It still reviews the result of a fix beyond this. */
+const BUDGET = 40_000;
 
-/** A problem whose fix is withheld says why. The fix of an error stays, because its own rule has tested it, and the file needs it. */
-export function guardFixes(problems: readonly Diagnostic[], text: string, facts: ConfFacts): Diagnostic[] {
+/** The fix of an error stays, because its own rule has tested it, and the file needs it. */
+export function guardProblems(
+  problems: readonly Diagnostic[],
+  text: string,
+  guard: ReturnType<typeof createFixGuard>,
+): Diagnostic[] {
   let budget = BUDGET;
   return problems.map((problem) => {
-    const { fix, severity, why } = problem;
-    if (fix === null || severity === 'error') return problem;
-    if (budget < 0) return { ...problem, fix: null };
+    if (problem.fix === null || problem.severity === 'error' || budget < 0) return problem;
     budget -= text.length;
-    const harm = whyNotOffered(text, applyEdits(text, fix.edits), facts);
-    if (harm === null) return problem;
-    return {
-      ...problem,
-      fix: null,
-      why: `${why} No quick fix is offered, because it would cause this: ${harm.replace(/\.?$/, '.')}`,
-    };
+    return guard(problem);
   });
 }

@@ -8,7 +8,7 @@ import { editOf } from './difference.ts';
 import { editProblems } from './edit-problems.ts';
 import { withoutVersion } from './edits.ts';
 import { plannedChanges, reloadFindings, SECOND_RELOAD, type PlannedChange } from './effects.ts';
-import { guardFixes } from './guard-fixes.ts';
+import { createFixGuard, guardProblems } from './guard-fixes.ts';
 import { checkProfile, type ProfileId } from './profiles.ts';
 import { isFileWarning } from './refusals/file-warnings.ts';
 import type { Diagnostic, Environment } from './rules/report.ts';
@@ -58,19 +58,23 @@ export function reviewChange(text: string, facts: ReviewFacts): Review {
   const found = editProblems(text, facts);
   if (findFatalError(found) !== null)
     return { problems: found, isComplete: false, changes: null, consequences: [], timeline: null, advice: [] };
-  const problems = [
+  const guard = createFixGuard(text, facts);
+  const ofFile = [
     ...weighByChange(found, text, facts),
     ...(facts.isInferred === true ? listDoubts(text, facts, found) : []),
     ...(facts.running === null ? [] : checkChange(facts.running, text, facts, found)),
-    ...(facts.profile === undefined ? [] : checkProfile(text, facts.profile, facts)),
-  ].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || a.line - b.line);
+  ];
+  const ofProfile = facts.profile === undefined ? [] : checkProfile(text, facts.profile, facts);
+  const problems = [...guardProblems(ofFile, text, guard), ...ofProfile.map(guard)].sort(
+    (a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity) || a.line - b.line,
+  );
   return {
-    problems: guardFixes(problems, text, facts),
+    problems,
     isComplete: true,
     changes: facts.running === null ? null : listChanges(facts.running, text, facts, problems),
     consequences: consequencesOf(text, facts).rows,
     timeline: buildTimeline(text, facts),
-    advice: reviewDesign(text, facts, problems),
+    advice: reviewDesign(text, facts, problems).map(guard),
   };
 }
 

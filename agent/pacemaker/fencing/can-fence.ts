@@ -1,6 +1,5 @@
 /** Decides whether Pacemaker can fence a node. Pure. */
 import { isFencingEnabled } from '../../conf/watchdogs/fencing-properties.ts';
-import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
 import { fenceDevices, readConfiguration, watchdogWaitOf } from '../configuration.ts';
 import { allIn, readXml, valueOf } from '../xml.ts';
 

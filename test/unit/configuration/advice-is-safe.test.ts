@@ -171,6 +171,21 @@ test('the advice to disable sbd names the properties that Pacemaker reads', () =
   });
 });
 
+test('design advice has no fix that sbd forbids', () => {
+  const [cluster] = fc.sample(
+    fencedClusters.filter(({ disks, nodes }) => disks.length === 0 && nodes[2]?.settings != null),
+    { seed: 7, numRuns: 1 },
+  );
+  assert.ok(cluster);
+  const conf = setValue(cluster.conf, 'quorum', 'last_man_standing', '1');
+  const facts = readFacts({ ...cluster, conf });
+  const findAdvice = (known: ReviewFacts) =>
+    reviewChange(conf, known).advice.find(({ rule }) => rule === 'last-man-without-wait');
+  assert.ok(findAdvice({ ...facts, watchdog: null })?.fix);
+  assert.equal(findAdvice(facts)?.fix, null);
+  assert.match(findAdvice(facts)?.why ?? '', /No quick fix is offered.*loss of quorum/);
+});
+
 test('no platform offers a token timeout with which the HA watchdog of Proxmox VE would reset healthy nodes', () => {
   const findToken = (profile: 'azure' | 'suse') =>
     reviewChange(confOf([1, 1, 1]), { ...factsOf(null, { proxmox: true }), profile }).problems.find(

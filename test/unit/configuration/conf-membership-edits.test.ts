@@ -73,13 +73,13 @@ describe('findings on a running cluster', () => {
       .filter(({ severity }) => severity !== 'info')
       .map(({ rule, severity }) => `${severity} ${rule}`);
 
-  test('a typed QDevice is never green, except in a file without a cluster', () => {
+  test('a typed QDevice is never green, except in a new design', () => {
     const draft = withDevice(TWO, 'q');
     assert.deepEqual(listFindings(draft, { hasTree: true }), ['error qdevice-not-set-up']);
     assert.deepEqual(listFindings(draft, { proxmox: true }), ['error proxmox-qdevice']);
     assert.deepEqual(listFindings(draft, { pacemaker: true }), ['warning qdevice-not-set-up']);
     for (const proxmox of [false, true])
-      assert.deepEqual(listFindings(draft.replace('n2', 'm2'), { proxmox, ring: undefined }), []);
+      assert.deepEqual(listFindings(draft.replace('n2', 'm2'), { proxmox, ring: undefined, isDesign: true }), []);
   });
 
   test('a node is not renamed under Pacemaker, but without a resource manager it is', () => {

@@ -183,6 +183,16 @@ test('fencing counts as not checked when the process list is missing', () => {
   assert.deepEqual([checked(), checked(() => ({ running: { kind: 'late' } }))].map(lacksFencing), [false, true]);
 });
 
+test('the advice on a pause raises consensus with the token, and only to a stall that an edit may have', () => {
+  const adviseOn = (name: string, value: string): string | undefined =>
+    checked(() => ({
+      conf: CONF.replace('token: 1000', `$&\n  ${name}: ${value}`),
+      stats: `${STATS}stats.schedmiss.0.delay (flt) = 10399.5\nstats.schedmiss.0.timestamp (u64) = ${NOW_MS}\n`,
+    })).findings.find(({ id }) => id === 'token-short')?.remedy?.text;
+  assert.match(adviseOn('consensus', '2000') ?? '', /raise token to 13000 and consensus to 16380 /);
+  assert.match(adviseOn('token_coefficient', '20000') ?? '', /impractical/);
+});
+
 test('a pause is a warning for a day, retransmits while they last, and a disk before it is full', () => {
   const paused = (agoMs: number): Checkup =>
     checked(() => ({
