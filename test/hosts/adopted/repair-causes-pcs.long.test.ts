@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
+import { waitFor } from '../../broken-states/fault.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
 import { PASSWORD, PcsCluster } from '../pcs-cluster.ts';
@@ -28,6 +29,24 @@ describe('causes from public reports on pcs', { skip: whyNoHosts() }, () => {
     for (const host of [first, last])
       await host.run(`pcs status pcsd && pcs host auth hp2 -u hacluster -p ${PASSWORD}`);
     assert.deepEqual(pcs.power.fenced, []);
+  });
+
+  test('the printed commands stop the second copy of a resource that Pacemaker does not manage', async () => {
+    const { app, cluster, first } = session();
+    const listCopies = async (): Promise<string[]> => {
+      const found = await Promise.all(pcs.nodes.map((host) => host.attemptOnConsole('test -e /run/Dummy-app.state')));
+      return pcs.nodes.flatMap(({ name }, index) => (found[index]?.code === 0 ? name : []));
+    };
+    const original = await listCopies();
+    const second = pcs.nodes.find(({ name }) => !original.includes(name)) ?? assert.fail();
+    await first.runOnConsole('crm_attribute --name maintenance-mode --update true');
+    await second.runOnConsole('crm_resource --resource app --force-start --force && crm_resource --refresh -r app');
+    const { causes } = await app.plan(['finding'], {}, (plan) => plan.causes.some(({ title }) => /twice/.test(title)));
+    const commands = causes.find(({ title }) => /twice/.test(title))?.commands ?? [];
+    assert.ok(commands[0]?.where.split(' or ').includes(second.name), JSON.stringify(commands));
+    for (const { command } of commands) await second.runOnConsole(command);
+    assert.deepEqual(await listCopies(), original);
+    await first.runOnConsole(`${waitFor(cluster.works, 60)} && crm_attribute --name maintenance-mode --delete`);
   });
 
   test('a cause that only the repair can see is in the status until it is repaired', async () => {
