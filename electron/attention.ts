@@ -1,14 +1,14 @@
 /** When the system should tell the user about a cluster while the window is not in front, the mark on the app's icon, and the tray. Pure. */
 import { counted } from '../agent/counted.ts';
+import { hasUrgentFault, isExplainedByTrial, type ShownCluster } from '../agent/health/trial-scope.ts';
 import { isWorse } from '../agent/health/verdict.ts';
 import { isUnderWay } from '../agent/rolling/run.ts';
 import { restWords } from '../agent/rolling/words.ts';
 import { visibleLine } from '../agent/visible-text.ts';
 import type { ClusterView, HostView, OperationView } from './host/api.ts';
 
-type Watched = Pick<ClusterView, 'id' | 'name' | 'rolling' | 'trial'> & {
-  readonly health: Pick<ClusterView['health'], 'level' | 'headline'>;
-};
+type Watched = Pick<ClusterView, 'id' | 'name' | 'rolling' | 'trial'> &
+  ShownCluster & { readonly health: Pick<ClusterView['health'], 'headline'> };
 type Level = ClusterView['health']['level'];
 
 interface LastState {
@@ -33,8 +33,6 @@ const SETTLED_MS = 3000;
 
 const isUnhealthy = (level: Level): boolean => level !== 'good' && level !== 'notice';
 
-const isTried = (trial: Watched['trial']): boolean => trial !== undefined && trial.phase !== 'stalled';
-
 /** Do these change clusters on purpose? Their own progress says enough. */
 export const areChanging = (operations: readonly OperationView[]): boolean =>
   operations.some(({ state, kind }) => state === 'running' && kind !== 'test-network');
@@ -51,10 +49,12 @@ export function look(
 ): { readonly seen: SeenClusters; readonly news: readonly News[]; readonly unhealthy: number } {
   const next = new Map<string, LastState>();
   const news: News[] = [];
-  for (const { id, name, health, rolling, trial } of clusters) {
+  for (const cluster of clusters) {
+    const { id, name, health, rolling } = cluster;
     const before = seen.get(id) ?? { told: 'good', level: health.level, sinceMs: nowMs, isRolling: false };
     const isRolling = isUnderWay(rolling?.run ?? null);
-    const isExpected = changing || isTried(trial) || (isRolling && rolling?.isSettling === true);
+    const isPlanned = changing || (isRolling && rolling?.isSettling === true);
+    const isExpected = isExplainedByTrial(cluster) || (isPlanned && !hasUrgentFault(cluster));
     const sinceMs = before.level !== health.level || isExpected ? nowMs : before.sinceMs;
     const settled = nowMs - sinceMs >= SETTLED_MS;
     if (settled && before.told !== health.level && (isUnhealthy(before.told) || isUnhealthy(health.level))) {
@@ -91,10 +91,13 @@ export function trayView(now: {
   const worstFirst = now.clusters.toSorted(
     ({ health: a }, { health: b }) => Number(isWorse(b.level, a.level)) - Number(isWorse(a.level, b.level)),
   );
-  const lines = worstFirst.map(({ id, name, health, asOfMs, trial }) => {
+  const lines = worstFirst.map((cluster) => {
+    const { id, name, health, asOfMs, trial } = cluster;
     const age = asOfMs === null ? '' : `, as of ${new Date(asOfMs).toTimeString().slice(0, 5)}`;
     const state =
-      isTried(trial) && asOfMs === null ? `Version ${trial?.version} is not confirmed yet.` : health.headline;
+      isExplainedByTrial(cluster) && asOfMs === null
+        ? `Version ${trial?.version} is not confirmed yet.`
+        : health.headline;
     return { text: shortened(visibleLine(`${name}${age}: ${state}`)), link: linkToCluster(id) };
   });
   const waiting = now.hosts.filter(

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { TooltipProvider } from 'reka-ui';
 import { computed, defineAsyncComponent, type Component } from 'vue';
+import StoppedTrialBar from './apply/StoppedTrialBar.vue';
 import TrialBar from './apply/TrialBar.vue';
 import CaptureBar from './captures/CaptureBar.vue';
 import NotInCapture from './captures/NotInCapture.vue';
@@ -102,7 +103,16 @@ const isOld = computed(
         <StateBanner />
         <template v-for="one in fleet.clusters" :key="one.id">
           <TrialBar v-if="one.trial !== undefined" :cluster="one" :trial="one.trial" />
-          <FirewallTrial v-if="one.firewallChange" :cluster="one" :open="one.firewallChange" />
+          <StoppedTrialBar
+            v-else-if="one.facts.stoppedTrial !== undefined && one.reportedBy !== null"
+            :cluster="one"
+            :stopped="one.facts.stoppedTrial"
+          />
+          <FirewallTrial
+            v-if="one.firewallChange && !one.facts.stoppedTrial"
+            :cluster="one"
+            :open="one.firewallChange"
+          />
           <RollingBar :cluster="one" />
           <NewLoginBar v-if="one.firewallChange" :cluster="one" />
         </template>

@@ -23,6 +23,8 @@ export interface GateNode {
   /** The change removes this node. */
   readonly isLeaving?: boolean;
   readonly fault: FileSystemFault | null;
+  /** The trial of an earlier change has lost its rollback timer there. */
+  readonly hasStoppedTimer?: boolean;
 }
 
 export interface GateFacts {
@@ -38,7 +40,7 @@ export function whyChangeRefused({ nodes, quoratePartitions }: GateFacts, stage:
   if (stage === 'keep') return null;
   const faulty = nodes.flatMap((node) => (node.fault !== null && blocksChange(node) ? { ...node, ...node.fault } : []));
   const [first] = faulty;
-  if (first === undefined) return null;
+  if (first === undefined) return describeStoppedTimers(nodes);
   const same = faulty.filter(({ hangs }) => hangs === first.hangs).map(({ name }) => name);
   const state = `/etc/pve ${first.hangs ? 'hangs' : 'is not working'} on ${listed(same)}`;
   const remedy = first.remedy === null ? '' : ` ${first.remedy}`;
@@ -48,6 +50,13 @@ export function whyChangeRefused({ nodes, quoratePartitions }: GateFacts, stage:
 /** A node whose pmxcfs is stopped and that is offline only misses the change, as one that is powered off does. */
 function blocksChange({ fault, isLeaving = false, isOnline }: GateNode): boolean {
   return fault?.hangs === true ? isOnline || !isLeaving : isOnline && !isLeaving;
+}
+
+function describeStoppedTimers(nodes: readonly GateNode[]): string | null {
+  const names = nodes.flatMap(({ hasStoppedTimer, isOnline, name }) => (hasStoppedTimer && isOnline ? name : []));
+  return names.length === 0
+    ? null
+    : `An earlier change is unfinished, because its rollback timer has stopped on ${listed(names)}. Roll it back or keep it first.`;
 }
 
 function describeSplitBrain(partitions: GateFacts['quoratePartitions'], stage: ChangeStage): string {

@@ -70,9 +70,7 @@ export function checkPreconditions(
     blockers: [
       ...(hidden.blockers ?? []),
       ...(evidence.hasOpenTrial
-        ? [
-            'A corosync.conf change is still waiting for confirmation. Confirm it or wait for it to be rolled back first.',
-          ]
+        ? ['A corosync.conf change is still waiting for confirmation. Keep it or roll it back first.']
         : []),
       ...all.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${shortName(hostname)}: ${gap}`)),
     ],

@@ -1,5 +1,7 @@
 /** Operations that the user started: their live steps, their result, and how to cancel them. */
 import { randomBytes } from 'node:crypto';
+import type { ClusterOperation } from '../../agent/health/cluster/assess.ts';
+import { ALL_EFFECTS, type ChangeEffect } from '../../agent/health/cluster/running-changes.ts';
 import { messageOf } from '../../agent/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';
@@ -54,6 +56,35 @@ const stillRunning = (title: string): string => `"${title}" is still running. Wa
 export const changesNodes = ({ guests, kind, state }: Pick<OperationView, 'guests' | 'kind' | 'state'>): boolean =>
   state === 'running' && guests === undefined && kind !== 'download-image';
 
+const CHANGES_MEMBERS: readonly ChangeEffect[] = ['files', 'membership', 'ha'];
+
+/** What each operation does to all nodes of its cluster. A trial reports its restarts itself. */
+const EFFECTS: Readonly<Record<OperationKind, readonly ChangeEffect[]>> = {
+  create: ALL_EFFECTS,
+  'stand-alone': ALL_EFFECTS,
+  dissolve: ALL_EFFECTS,
+  'move-engine': ALL_EFFECTS,
+  'restart-engine': ALL_EFFECTS,
+  'emergency-conf': ALL_EFFECTS,
+  repair: ALL_EFFECTS,
+  join: CHANGES_MEMBERS,
+  'remove-node': CHANGES_MEMBERS,
+  'add-witness': CHANGES_MEMBERS,
+  'remove-witness': CHANGES_MEMBERS,
+  'live-change': CHANGES_MEMBERS,
+  'apply-conf': ['files', 'ha'],
+  'keep-running': ['ha'],
+  'create-bridge': [],
+  'apply-firewall': [],
+  'test-network': [],
+  'change-guests': [],
+  'change-storage': [],
+  'download-image': [],
+  'install-agent': [],
+  'upgrade-agents': [],
+  'uninstall-agent': [],
+};
+
 export class Operations {
   readonly #entries = new Map<string, Entry>();
   readonly #changed: () => void;
@@ -97,12 +128,12 @@ export class Operations {
     return found?.title ?? null;
   }
 
-  /** The title of the running operation that changes the nodes of this cluster. Work on guests may take hours, and changes none. */
-  changingCluster(clusterId: string): string | null {
-    return (
-      this.views().find((view) => view.clusterId === clusterId && changesNodes(view) && view.kind !== 'test-network')
-        ?.title ?? null
+  /** The running operation that changes the nodes of this cluster. Work on guests may take hours, and changes none. */
+  changingCluster(clusterId: string): ClusterOperation | null {
+    const view = this.views().find(
+      (other) => other.clusterId === clusterId && changesNodes(other) && EFFECTS[other.kind].length > 0,
     );
+    return view === undefined ? null : { operation: view.title, operationEffects: EFFECTS[view.kind] };
   }
 
   /** Returns a sentence that names the running operation which locks this host or cluster, or null when none does. */

@@ -8,7 +8,7 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import { count } from '../words/time.ts';
-import { formerVersion, trialDecision, trialStory } from '../words/trial-words.ts';
+import { formerVersion, trialDecision, trialStory, type TrialDecision } from '../words/trial-words.ts';
 import TrialHealth from './TrialHealth.vue';
 import TrialOverrideDialog from './TrialOverrideDialog.vue';
 import TrialQuestion from './TrialQuestion.vue';
@@ -32,7 +32,12 @@ const endsByItself = computed(() =>
   ),
 );
 const confirms = computed(() => story.value.offers === 'keep-or-roll-back' && !endsByItself.value);
-const decision = computed(() => trialDecision(cluster.applyCheck, story.value.harm));
+const isSplit = computed(() => cluster.health.level === 'split-brain');
+const decision = computed((): TrialDecision => {
+  const compared = trialDecision(cluster.applyCheck, story.value.harm);
+  return isSplit.value ? { ...compared, advice: 'roll-back', keeping: 'never' } : compared;
+});
+const isComplete = computed(() => cluster.members.every(({ state }) => state === 'member'));
 /** The losses that the open dialog lists. They stay as the user has read them. */
 const overridden = shallowRef<readonly Loss[] | null>(null);
 watch(
@@ -54,24 +59,26 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
     :keeping="decision.keeping"
     @override="overridden = decision.losses"
   >
-    <template v-if="decision.losses.length > 0" #question>
+    <template v-if="isSplit" #question>Version {{ trial.version }} cannot be kept during a split brain.</template>
+    <template v-else-if="decision.losses.length > 0" #question>
       With version {{ trial.version }}, {{ cluster.name }} has unexpected problems.
       {{ decision.keeping === 'never' ? 'This version cannot be kept.' : 'It will be rolled back unless you keep it.' }}
     </template>
     <template v-else #question>
       <template v-if="trial.lost.length === 0"
-        >All nodes of {{ cluster.name }} are running version {{ trial.version }}.</template
+        >All {{ isComplete ? '' : 'online ' }}nodes of {{ cluster.name }} are running version
+        {{ trial.version }}.</template
       >
       <template v-else>{{ story.headline }}</template>
       Can you still reach everything you need?
     </template>
     <template v-if="decision.losses.length === 0" #otherwise>
-      Otherwise all nodes roll back to {{ formerVersion(trial.fromVersion) }} automatically, even if this computer is
-      offline.
+      {{ isSplit ? 'The' : 'Otherwise all' }} nodes roll back to {{ formerVersion(trial.fromVersion) }} automatically,
+      even if this computer is offline.
     </template>
     <template #warnings>
       <p v-if="decision.harm !== ''" role="alert" data-testid="trial-harm">{{ decision.harm }}</p>
-      <TrialHealth v-if="cluster.applyCheck !== undefined" :check="cluster.applyCheck" />
+      <TrialHealth v-if="cluster.applyCheck !== undefined && !isSplit" :check="cluster.applyCheck" />
     </template>
     <template #progress>
       <p class="story" :class="story.tone" data-testid="trial-story">

@@ -1,13 +1,13 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
+import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
 import FindingList from '../health/FindingList.vue';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import { amount, latency } from '../words/time.ts';
 import { linkRows } from './corosync-rows.ts';
-import { isOnTrial } from '../words/trial-words.ts';
 
 /** The network of a cluster without our agent, as its own Corosync measures it. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -49,7 +49,7 @@ const RING_HEADS = ['Node', 'Messages sent', 'Retransmits', 'Tokens lost', 'Ring
 <template>
   <div class="page stack" data-testid="corosync-links">
     <h2 class="title-l">Corosync statistics</h2>
-    <FindingList v-if="findings.length > 0 && !isOnTrial(cluster)" :findings="findings" label="Problems" />
+    <FindingList v-if="findings.length > 0 && !isExplainedByTrial(cluster)" :findings="findings" label="Problems" />
     <Banner v-else-if="isWhole" tone="good">All links are up.</Banner>
     <Banner v-else-if="rows.length === 0">No node reports any links to other nodes.</Banner>
     <table v-if="rows.length > 0" class="full-table">

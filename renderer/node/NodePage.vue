@@ -2,6 +2,7 @@
 import { ArrowLeft, EllipsisVertical, SquareTerminal } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
+import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
 import { openConsole } from '../console/consoles.ts';
 import Part from '../guests/page/Part.vue';
 import FindingList from '../health/FindingList.vue';
@@ -25,7 +26,6 @@ import { momentWords } from '../words/time.ts';
 import GuestsPart from './GuestsPart.vue';
 import { useSoftware } from './software.ts';
 import UpdatesPart from './UpdatesPart.vue';
-import { isOnTrial } from '../words/trial-words.ts';
 
 const { cluster, member } = defineProps<{ cluster: ClusterView; member: ClusterMember }>();
 
@@ -86,7 +86,11 @@ const versions = computed(() => {
       </Menu>
     </template>
     <div class="page" data-testid="node-page">
-      <FindingList v-if="member.findings?.length && !isOnTrial(cluster)" class="top" :findings="member.findings" />
+      <FindingList
+        v-if="member.findings?.length && !isExplainedByTrial(cluster)"
+        class="top"
+        :findings="member.findings"
+      />
       <Banner v-if="software?.rebootReason && gap === null" class="top" tone="accent" data-testid="needs-reboot">
         <strong>{{ member.name }} needs a reboot.</strong> {{ software.rebootReason }}
       </Banner>

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
+import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
 import { fragmentOf } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { brokenIn } from '../words/member-links.ts';
@@ -12,7 +13,6 @@ import Name from '../ui/Name.vue';
 import { softwareWords, votesWords } from '../words/cluster-words.ts';
 import { verdictTone } from '../words/health-words.ts';
 import { count } from '../words/time.ts';
-import { isOnTrial } from '../words/trial-words.ts';
 
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const fleet = useFleet();
@@ -51,7 +51,9 @@ const about = computed(() =>
         ></span>
       </span>
       <span class="votes">{{ cluster.reportedBy === null ? 'Last known: ' : '' }}{{ votesWords(cluster) }}</span>
-      <span v-if="isOnTrial(cluster)" class="headline">Version {{ cluster.trial?.version }} is not confirmed yet.</span>
+      <span v-if="isExplainedByTrial(cluster)" class="headline"
+        >Version {{ cluster.trial?.version }} is not confirmed yet.</span
+      >
       <span v-else-if="!cluster.health.isSound" class="headline">{{ cluster.health.headline }}</span>
     </a>
     <Button

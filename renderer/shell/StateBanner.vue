@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
+import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
 import { connectionState, retryNow } from '../connection/backend.ts';
 import { silentSince } from '../connection/freshness.ts';
 import { useNow } from '../design/environment.ts';
@@ -20,7 +21,6 @@ import {
   verdictTone,
 } from '../words/health-words.ts';
 import { clockTime } from '../words/time.ts';
-import { isOnTrial } from '../words/trial-words.ts';
 
 /** Says on every screen when the data is old, or the cluster is not as it should be. */
 interface Strip {
@@ -44,8 +44,8 @@ const showsCheckup = ref(false);
 
 const strips = computed<readonly Strip[]>(() => {
   if (silentSince.value !== null) return [oldState(silentSince.value)];
-  // The bar of a trial tells the state of the ring. It cannot tell of a watchdog, or that its own facts are old.
-  const isTold = fleet.cluster !== null && isOnTrial(fleet.cluster) && fleet.cluster.asOfMs === null;
+  // The bar of a trial tells what the trial has done. It cannot tell of another fault, or that its own facts are old.
+  const isTold = fleet.cluster !== null && isExplainedByTrial(fleet.cluster) && fleet.cluster.asOfMs === null;
   const others = isTold ? [] : [trouble.value, rejected.value];
   return [countdown.value, ...frozen.value, ...others].filter((strip) => strip !== null);
 });
@@ -96,6 +96,8 @@ function awaitsNewNodes({ health, members }: ClusterView): boolean {
   return absent.length > 0 && areJoining && health.risks.length === 0;
 }
 
+const isStoppedTimer = ({ id }: { readonly id: string }): boolean => id === 'timer-stopped';
+
 const trouble = computed<Strip | null>(() => {
   const { cluster, hosts } = fleet;
   // On the overview the card of the cluster says it.
@@ -106,6 +108,9 @@ const trouble = computed<Strip | null>(() => {
   const isChanging =
     health.level === 'notice' && !hasFailedNode && cluster.findings.some(({ id }) => id === 'changing');
   if ((health.isSound || isChanging || isAsPlanned(cluster) || awaitsNewNodes(cluster)) && asOfMs === null) return null;
+  // A stopped rollback timer has a bar of its own.
+  const isOnlyTimer = cluster.trial === undefined && health.label === 'At risk' && health.risks.every(isStoppedTimer);
+  if (isOnlyTimer && health.risks.length > 0 && asOfMs === null) return null;
   const node = culprit(cluster);
   const { screen, rest } = route.value;
   const examined = checkup.last?.news.some(({ severity }) => severity === 'error') === true ? checkup.last : null;

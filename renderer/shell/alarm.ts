@@ -4,6 +4,7 @@ import { isWorse } from '../../agent/health/verdict.ts';
 import { isUnderWay } from '../../agent/rolling/run.ts';
 import { restWords } from '../../agent/rolling/words.ts';
 import type { ClusterHealth, ClusterView } from '../../electron/host/api.ts';
+import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
 import { useLocalConf } from '../configuration/local-file.ts';
 import { silentSince } from '../connection/freshness.ts';
 import icon from '../design/icon.svg?raw';
@@ -35,7 +36,7 @@ export function useAlarm(): void {
       (found, one) =>
         !one.health.isSound &&
         !isAsPlanned(one) &&
-        !isOnTrial(one) &&
+        !isExplainedByTrial(one) &&
         isWorse(one.health.level, found?.health.level ?? 'good')
           ? one
           : found,
@@ -85,7 +86,7 @@ export function useAlarm(): void {
     (clusters) => {
       for (const cluster of clusters) {
         const { id, name, health } = cluster;
-        if (isOnTrial(cluster) || isAsPlanned(cluster) || isExplainedBy(fleet.operations, cluster)) continue;
+        if (isExplainedByTrial(cluster) || isAsPlanned(cluster) || isExplainedBy(fleet.operations, cluster)) continue;
         const before = told.get(id) ?? health;
         told.set(id, health);
         if (alarmOf(before) === alarmOf(health)) continue;

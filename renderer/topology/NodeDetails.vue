@@ -2,6 +2,7 @@
 import { EllipsisVertical, Gauge, ScrollText, SquareTerminal, X } from '@lucide/vue';
 import { computed, useTemplateRef, watch } from 'vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
+import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
 import { openConsole } from '../console/consoles.ts';
 import NodeGuests from '../guests/NodeGuests.vue';
 import { formatGuestNames, runs } from '../words/guest-facts.ts';
@@ -55,7 +56,7 @@ const state = computed(() => ringStateOf(member));
       <IconButton label="Close details" :icon="X" @click="emit('close')" />
     </header>
 
-    <FindingList v-if="!isOnTrial(cluster)" :findings="member.findings ?? []" data-testid="node-trouble" />
+    <FindingList v-if="!isExplainedByTrial(cluster)" :findings="member.findings ?? []" data-testid="node-trouble" />
 
     <div class="actions">
       <Button size="s" :icon="Gauge" data-testid="open-node-page" @click="goTo({ screen: 'node', rest: member.name })">

@@ -5,10 +5,7 @@ import type { ApplyCheck, ClusterView, ConfTrial } from '../../electron/host/api
 import { nameList, sentence } from './health-words.ts';
 import { linkNames } from './member-links.ts';
 
-/**
- * A corosync.conf is on trial or is being rolled back. That explains whatever is wrong with the ring, and the nodes mend it by
- * themselves, so the page offers no other advice and no repair.
- */
+/** A corosync.conf is on trial or is being rolled back. The nodes end that by themselves, so the page offers no repair. */
 export const isOnTrial = ({ reportedBy, trial }: Pick<ClusterView, 'reportedBy' | 'trial'>): boolean =>
   trial !== undefined && trial.phase !== 'stalled' && reportedBy !== null;
 

@@ -8,6 +8,7 @@ import type { EngineStatus } from '../observation/engine-status.ts';
 import { describeApply, describeFirewallChange, observeAgent, type AgentReport } from '../observation/from-agent.ts';
 import { faultsOf, inspectionOf } from '../observation/inspection.ts';
 import { hostnameOf, valueOf, type Observation } from '../observation/observation.ts';
+import { hasStoppedTimer } from '../observation/stopped-timer.ts';
 import { isFinished } from '../observation/trial-state.ts';
 import { verdictOf, type Verdict } from '../verdict.ts';
 import type { BrokenLink, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
@@ -16,9 +17,18 @@ import { versionOf } from './inspected.ts';
 import { agentOf, assessNodes, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
 import { clusterFindings } from './rules.ts';
+import { ALL_EFFECTS, listReportedChanges, type ChangeEffect } from './running-changes.ts';
+import { findStoppedTrial } from './stopped-trial.ts';
 import { withStoreFaults } from './store-faults.ts';
 
-export interface ObservedCluster<Host extends ObservedHost> {
+export interface ClusterOperation {
+  /** The title of the operation by which the app is changing the cluster. */
+  readonly operation?: string | null;
+  /** What it does to every node; by default anything. It may do anything to the hosts whose entries are marked as changing. */
+  readonly operationEffects?: readonly ChangeEffect[];
+}
+
+export interface ObservedCluster<Host extends ObservedHost> extends ClusterOperation {
   /** The hosts that are configured as its nodes. */
   readonly hosts: readonly Host[];
   /** All other hosts. The cluster may list some of them. */
@@ -27,8 +37,8 @@ export interface ObservedCluster<Host extends ObservedHost> {
   readonly entries?: readonly HostEntry[];
   /** The nodes as they were last known, for an engine that is down and has no nodelist. */
   readonly lastNodes?: readonly ListedMember[];
-  /** The title of the operation by which the app is changing the cluster. */
-  readonly operation?: string | null;
+  /** The findings of the last assessment, which a change that has begun since does not explain. */
+  readonly shownBefore?: Facts['shownBefore'];
 }
 
 export interface Assessment<R extends Reporter = Reporter> {
@@ -47,6 +57,7 @@ export function assessCluster<Host extends ObservedHost>(
   observed: ObservedCluster<Host>,
 ): Assessment<Host & Reporter> | null {
   const { entries, hosts, lastNodes = [], operation = null, others = [] } = observed;
+  const { operationEffects = ALL_EFFECTS, shownBefore = [] } = observed;
   const reporters = withoutFormerNodes(listReporters(hosts));
   const live = reporters.filter(({ isLive }) => isLive);
   const found = findPartitions(live.length > 0 ? live : reporters);
@@ -68,8 +79,11 @@ export function assessCluster<Host extends ObservedHost>(
       isLive && !nodes.some(({ host }) => host?.id === id) ? observation : [],
     ),
     hasHostList: entries !== undefined,
-    change:
-      operation ?? live.map(({ observation }) => describeTimer(observation)).find((text) => text !== null) ?? null,
+    changes: [
+      ...(operation === null ? [] : [{ title: operation, effects: operationEffects, nodes: null }]),
+      ...listReportedChanges(nodes),
+    ],
+    shownBefore,
   };
   const findings = clusterFindings(facts);
   return { primary, reporters, partitions, nodes, facts, findings, verdict: verdictOf(facts.cluster, findings, []) };
@@ -113,7 +127,9 @@ function clusterFacts(
     ...(quorum.tieNode !== undefined && { tieNode: quorum.tieNode }),
     ...(quorum.witness !== undefined && { witness: quorum.witness }),
   };
+  const stoppedTrial = findStoppedTrial(members);
   return {
+    ...(stoppedTrial !== null && { stoppedTrial }),
     reporter: { name: hostnameOf(primary.observation), isLive: primary.isLive, engine: state.kind, readOnly },
     nodes,
     detours,
@@ -212,21 +228,13 @@ function pairsApart(
 }
 
 /** A sentence about the change that waits for its confirmation on this host. */
-function describeChange({ agent, trial }: Observation): string | null {
+function describeChange(observation: Observation): string | null {
+  const { agent, trial } = observation;
   if (agent.state === 'known') return agent.value.underWay;
   const state = valueOf(trial);
-  if (state === null || state.decided === 'confirmed') return null;
+  if (state === null || state.decided === 'confirmed' || hasStoppedTimer(observation)) return null;
   if (state.meta.firewall !== undefined) return isFinished(state) ? null : describeFirewallChange(state.meta);
   return state.decided === 'open' ? describeApply(state.meta) : null;
-}
-
-/** Describes the change that this host's rollback timer is handling, or returns null. The timer also runs without the app. */
-function describeTimer({ proxmoxHa, trial }: Observation): string | null {
-  const state = valueOf(trial);
-  if (state?.decided === 'open') return 'A change is waiting for confirmation';
-  if (state?.decided === 'reverted' && state.outcome === '') return 'A change is being rolled back';
-  const ha = valueOf(proxmoxHa);
-  return ha?.hasTimer === true || ha?.isArmPending === true ? 'HA is disarmed for a change' : null;
 }
 
 function hostFacts({ isLive, observation, status }: Reporter, nodeId: number | null): HostFacts {

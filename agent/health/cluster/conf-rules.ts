@@ -133,13 +133,11 @@ export function firstLineNotIn(text: string, other: string): string {
       )}`;
 }
 
-/** A change that is under way installs the file before it loads it. A file that cannot work has its own finding. */
+/** A file that cannot work has its own finding. */
 const listLoadable = (facts: Facts): HostFacts[] =>
   facts.hosts.filter(
     ({ inspection, isLive }) =>
-      isLive &&
-      facts.cluster.underWay.length === 0 &&
-      (inspection === null || (!hasInvalidCopy(inspection) && whyRestartFails(inspection) === null)),
+      isLive && (inspection === null || (!hasInvalidCopy(inspection) && whyRestartFails(inspection) === null)),
   );
 
 const hasOtherVersion = ({ diskVersion, runningVersion }: HostFacts): boolean =>

@@ -1,10 +1,10 @@
-/** A cluster is healthy only with evidence. These rules say what is not known, and what a change in progress explains. */
+/** A cluster is healthy only with evidence. These rules say what is not known. */
 import { listed } from '../../conf/named-node.ts';
-import { finding, worstFirst, type Finding, type Rule } from '../finding.ts';
+import { finding, type Rule } from '../finding.ts';
 import { listGaps } from '../observation/inspection.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { Facts } from './facts.ts';
-import { answering, inspected } from './inspected.ts';
+import { answering } from './inspected.ts';
 import { findPacemakerStatus } from './workloads.ts';
 
 /** The nodes that nobody sees may well have quorum among themselves. */
@@ -69,48 +69,3 @@ const unverified: Rule<Facts> = (facts) =>
     );
 
 export const EVIDENCE_RULES = [stateUnknown, unverified];
-
-/** A change makes files and settings differ for a while, and its own checks judge the result. */
-const DIFFERENCES = new Set([
-  'address',
-  'drift',
-  'tree-drift',
-  'stale',
-  'restart-risk',
-  'keys-differ',
-  'key-invalid',
-  'masked',
-  'forced-quorum',
-  'forked-nodelist',
-  'not-a-member',
-  'ha-paused',
-  'no-fencing',
-]);
-/** A change may stop these. The cluster is not healthy meanwhile, but that is no alarm. */
-const OUTAGES = new Set([
-  'stopped',
-  'pacemaker-stopped',
-  'no-tree',
-  'no-dc',
-  'no-ha-manager',
-  'ha-stopped',
-  'ha-not-running',
-  'unverified',
-]);
-
-/** Leaves out what a change by this app explains. Our agents report their changes themselves. */
-export function withoutExpected(findings: readonly Finding[], facts: Facts): Finding[] {
-  if (inspected(facts).length === 0) return [...findings];
-  const changing = facts.nodes.flatMap(({ entry, name }) => (entry?.isChanging === true ? name : []));
-  const isOfChangingNode = ({ nodes }: Finding): boolean =>
-    nodes.length > 0 && nodes.every((name) => changing.includes(name));
-  const isExpected = (found: Finding): boolean =>
-    found.id === 'invalid-conf'
-      ? isOfChangingNode(found)
-      : (DIFFERENCES.has(found.id) || OUTAGES.has(found.id)) && (facts.change !== null || isOfChangingNode(found));
-  const [outage] = findings.filter((found) => isExpected(found) && OUTAGES.has(found.id));
-  const rest = findings.filter((found) => !isExpected(found));
-  if (outage === undefined) return rest;
-  const message = `A change is in progress${facts.change === null ? '' : ` (${facts.change})`}: ${outage.message}`;
-  return worstFirst([...rest, finding('changing', 'warning', message, { summary: 'Changing' })]);
-}

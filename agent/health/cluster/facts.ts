@@ -1,12 +1,14 @@
 /** The one set of facts about a cluster, with or without our agent. assess.ts makes it; every rule reads it. */
 import type { Deciding, Votes } from '../../quorum/failures.ts';
 import type { EngineStateFacts } from '../node/facts.ts';
+import type { Finding } from '../finding.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import type { StoreFault } from '../node/store-fault.ts';
 import type { Inspection } from '../observation/inspection.ts';
 import type { Observation } from '../observation/observation.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
+import type { RunningChange } from './running-changes.ts';
 
 export interface NodeFacts {
   readonly nodeId: number;
@@ -61,6 +63,17 @@ export interface ClusterFacts {
 
 export type { ArmedWatchdog } from '../../conf/facts.ts';
 
+/** A trial whose rollback timer has stopped on some nodes. */
+export interface StoppedTrial {
+  /** The config_version on trial; null for a change of the firewall. */
+  readonly version: number | null;
+  /** The names of those nodes. */
+  readonly nodes: readonly string[];
+  readonly decided: 'open' | 'confirmed' | 'reverted';
+  /** The change is in effect on all nodes that take part. */
+  readonly canKeep: boolean;
+}
+
 /** The facts about a cluster, with those about the node whose report tells the ring and its votes. */
 export interface ReportedFacts extends ClusterFacts {
   readonly reporter: {
@@ -73,6 +86,7 @@ export interface ReportedFacts extends ClusterFacts {
   };
   /** The bundled engine forwards the packets between two members through a third one. */
   readonly detours: readonly { readonly from: number; readonly to: number; readonly through: number }[];
+  readonly stoppedTrial?: StoppedTrial;
 }
 
 /** The facts that one host has reported about itself. */
@@ -100,6 +114,8 @@ export interface Facts {
   readonly unlisted: readonly Observation[];
   /** False for a command, which knows only the nodes that it has asked. */
   readonly hasHostList: boolean;
-  /** The change that the app or its rollback timers are making, as a title; null without one. */
-  readonly change: string | null;
+  /** The changes that the app, our agents or the rollback timers are making. */
+  readonly changes: readonly RunningChange[];
+  /** The findings of the last assessment. A command has none. */
+  readonly shownBefore: readonly Pick<Finding, 'id' | 'nodes'>[];
 }

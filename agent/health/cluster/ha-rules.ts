@@ -100,7 +100,8 @@ const pacemaker: Rule<Facts> = (facts) => {
   const resources = status.value.resources.map((resource) => ({ ...resource, name: resource.id }));
   const found = haFindings(
     { isPaused, isQuorate, nodes, resources, checks: [] },
-    facts.cluster,
+    // running-changes.ts decides whether a change explains maintenance mode.
+    { ...facts.cluster, underWay: [] },
     pacemakerStopped(facts),
   );
   const unmanaged = isPaused ? [] : nodes.flatMap(({ name, state }) => (state === 'maintenance' ? name : []));

@@ -108,7 +108,7 @@ const qdeviceLeftover: Rule<Facts> = (facts) => {
     const hasFailed = valueOf(observation.units)?.['corosync-qdevice']?.state === 'failed';
     return manager === 'proxmox' && hasFailed && conf !== null && deviceOf(conf) === null ? name : [];
   });
-  if (nodes.length === 0 || facts.change !== null) return [];
+  if (nodes.length === 0) return [];
   const message = `corosync-qdevice.service has failed on ${listed(nodes)}, and corosync.conf has no QDevice.`;
   const remedy = `A QDevice was only half removed, or never set up. ${USE_REPAIR} By hand: run "systemctl disable corosync-qdevice" and "systemctl reset-failed corosync-qdevice" there.`;
   return [finding('qdevice-leftover', 'warning', message, { nodes, remedy })];

@@ -35,9 +35,9 @@ const splitBrain: Rule<Facts> = ({ partitions }) => {
 };
 
 /** With quorum on both sides this is a split brain already. */
-const forkedNodelist: Rule<Facts> = ({ cluster, nodes, partitions }) => {
+const forkedNodelist: Rule<Facts> = ({ nodes, partitions }) => {
   const [quorate, ...others] = partitions.filter((partition) => partition.quorate);
-  if (quorate === undefined || others.length > 0 || cluster.underWay.length > 0) return [];
+  if (quorate === undefined || others.length > 0) return [];
   const members = quorate.reporters[0]?.status.members ?? [];
   const names = nodes.flatMap(({ name, nodeId }) => (members.some((member) => member.nodeId === nodeId) ? [] : name));
   if (names.length === 0) return [];
@@ -50,9 +50,8 @@ const forkedNodelist: Rule<Facts> = ({ cluster, nodes, partitions }) => {
   ];
 };
 
-const forcedQuorum: Rule<Facts> = ({ cluster, partitions }) =>
-  // A removal lowers the expected votes before it changes the nodelist.
-  (cluster.underWay.length > 0 ? [] : partitions).flatMap((partition) => {
+const forcedQuorum: Rule<Facts> = ({ partitions }) =>
+  partitions.flatMap((partition) => {
     const status = partition.reporters[0]?.status;
     if (status === undefined || !partition.quorate || status.quorum.quorum === 0) return [];
     const expected = loweredVotes(status);
@@ -100,11 +99,9 @@ const noProvider: Rule<Facts> = (facts) => {
   ];
 };
 
-const notAMember: Rule<Facts> = ({ cluster, nodes }) =>
-  nodes.flatMap(({ entry, name, role, stray }) => {
+const notAMember: Rule<Facts> = ({ nodes }) =>
+  nodes.flatMap(({ name, role, stray }) => {
     if (stray === undefined || role === undefined || role === 'unknown') return [];
-    // A join lists the node before its host has the configuration.
-    if (entry?.isChanging === true || cluster.underWay.length > 0) return [];
     const { observation } = stray;
     const own = statusOf(observation)?.clusterName;
     const hasHa =

@@ -6,6 +6,7 @@ import { cablingRule } from '../topology/cabling-rules.ts';
 import { CONF_RULES } from './conf-rules.ts';
 import { emptiedTreeRule } from './emptied-tree.ts';
 import { EVIDENCE_RULES, withoutExpected } from './evidence.ts';
+import { EVIDENCE_RULES } from './evidence.ts';
 import type { Facts, HostFacts } from './facts.ts';
 import { HA_RULES } from './ha-rules.ts';
 import { HOST_RULES } from './host-rules.ts';
@@ -13,12 +14,15 @@ import { LINK_RULES } from './link-rules.ts';
 import { PARTITION_RULES } from './partition-rules.ts';
 import { storeFaultRule } from './store-faults.ts';
 import { setAsideRule } from './set-aside-rules.ts';
+import { withoutExpected } from './running-changes.ts';
+import { stoppedTimer } from './stopped-trial.ts';
 import { VERSION_RULES } from './version-rules.ts';
 
 const RULES = [
   ...PARTITION_RULES,
   emptiedTreeRule,
   ...HA_RULES,
+  stoppedTimer,
   ...HOST_RULES,
   storeFaultRule,
   ...CONF_RULES,

@@ -55,6 +55,8 @@ export interface TrialState {
   readonly outcome: string;
   /** The reason why the rollback is incomplete on this node. */
   readonly incomplete?: string;
+  /** The process of the timer is gone or suspended. Missing in older recordings. */
+  readonly isTimerDown?: true;
 }
 
 /** The timer has reported on its rollback. */

@@ -68,6 +68,13 @@ for name in why due incomplete; do [ ! -e "$name" ] || sed "s/^/$name /" "$name"
 [ ! -e outcome ] || cat outcome
 exit 0`;
 
+/** The pid file has the word "starting" until the timer runs. The timer deletes its directory before that file. */
+const TRIAL_TIMER = `timer_state=Z
+if read -r timer_id < /run/ringmaster-trial.pid; then
+  if [ "$timer_id" = starting ]; then timer_state=S; else read -r _ _ timer_state _ < "/proc/$timer_id/stat"; fi
+fi 2>/dev/null
+case $timer_state in [TtZ]) [ ! -e ${TRIAL_DIRECTORY}/deadline ] || echo down ;; esac`;
+
 /** Does not use /etc/pve. The line of a running task has only two fields (write_active_workers in pve-common). */
 const GUESTS = `${RUNNING_VMS_SHELL} | sed 's/^/vm:/'
 for file in ${formatContainerEvents('*')}; do
@@ -85,6 +92,7 @@ export const CLOCK_QUESTIONS: readonly Question[] = [
   { name: 'uptime', isInline: true, command: 'read -r line < /proc/uptime && echo "$line"' },
   { name: 'load', isInline: true, command: LOAD_COUNTERS },
   { name: 'ha-node', isInline: true, command: haNodeShell(TRIAL_DIRECTORY) },
+  { name: 'trial-timer', isInline: true, command: TRIAL_TIMER },
 ];
 
 const software = (name: string, command: string, seconds = 15): ObservationQuestion => ({

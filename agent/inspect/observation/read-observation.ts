@@ -215,6 +215,15 @@ function majorIn({ software }: Host): number | null {
 
 const isStopped = ({ processes }: Host, daemon: string): boolean => valueOf(processes)?.includes(daemon) === false;
 
+const isTimerDown = (read: Reader): boolean => read.text('trial-timer')?.trim() === 'down';
+
+function readTrial(read: Reader): Observation['trial'] {
+  const trial = read.fact('trial', readTrialState);
+  return trial.state === 'known' && isTimerDown(read)
+    ? known({ ...trial.value, isTimerDown: true }, trial.atMs)
+    : trial;
+}
+
 type Files = Pick<Observation, 'cib' | 'configured' | 'diskConf' | 'keyDigest' | 'sharedConf' | 'trial'>;
 
 function readFiles(read: Reader, host: Host): Files {
@@ -252,7 +261,7 @@ function readFiles(read: Reader, host: Host): Files {
     cib,
     configured: cluster === null && diskConf.state === 'unreadable' ? diskConf : knownOrAbsent(cluster, diskConf.atMs),
     keyDigest,
-    trial: read.fact('trial', readTrialState),
+    trial: readTrial(read),
   };
 }
 
@@ -346,7 +355,10 @@ function readHa(read: Reader, facts: Corosync & Files & Host): Ha {
   return {
     sbd,
     pacemaker: absent(read.nowMs),
-    proxmoxHa: ha === null ? read.failure('ha-node') : known(ha, read.timeOf('ha-manager')),
+    proxmoxHa:
+      ha === null
+        ? read.failure('ha-node')
+        : known({ ...ha, hasTimer: ha.hasTimer && !isTimerDown(read) }, read.timeOf('ha-manager')),
     guests: read.fact('guests', (text) => ({
       running: text.match(/^(vm|ct):\d+$/gm) ?? [],
       leaving: text.match(/(?<=^leaving )vm:\d+$/gm) ?? [],

@@ -56,7 +56,7 @@ async function probeProxmox(fleet: Fleet, clusterId: string, writes: boolean): P
   return probeMembers(probed, writes);
 }
 
-type Cluster = Pick<ClusterState, 'adopted' | 'islands' | 'members' | 'name' | 'quorum' | 'writability'>;
+type Cluster = Pick<ClusterState, 'adopted' | 'facts' | 'islands' | 'members' | 'name' | 'quorum' | 'writability'>;
 
 /** Combines the assessment of a cluster with the probes of its nodes. Pure. */
 export function gatherGateFacts(cluster: Cluster, probes: Probes, leaving: readonly number[] = []): GateFacts {
@@ -75,6 +75,7 @@ export function gatherGateFacts(cluster: Cluster, probes: Probes, leaving: reado
     nodes: members.map((member) => ({
       name: member.name,
       isOnline: member.state === 'member',
+      hasStoppedTimer: cluster.facts.stoppedTrial?.nodes.includes(member.name) === true,
       isLeaving: leaving.includes(member.nodeId),
       fault: findProbedFault(member, probes) ?? findReportedFault(cluster, member),
     })),

@@ -63,6 +63,9 @@ export class ApplyChecks {
     const applyCheck = checkOf(entry);
     if (applyCheck === null) return cluster;
     const trial = heldTrial(cluster, entry);
+    // A trial without a timer may be days old, so a difference from its baseline may have any cause.
+    const isStopped = cluster.trial === undefined && cluster.facts.stoppedTrial !== undefined;
+    if (isStopped) return { ...cluster, applyCheck };
     const findings = worstFirst([...findingsOf(applyCheck), ...cluster.findings]);
     return { ...cluster, applyCheck, findings, ...(trial !== null && { trial }) };
   }
@@ -97,7 +100,7 @@ export class ApplyChecks {
     const entry = this.#entries.get(id) ?? newEntry();
     this.#entries.set(id, entry);
     const course = trial === undefined ? '' : JSON.stringify([trial.id, trial.phase, trial.lost, trial.linksLost]);
-    const state = `${configVersion} ${reportedBy !== null}`;
+    const state = `${configVersion} ${reportedBy !== null} ${cluster.facts.stoppedTrial?.decided}`;
     if (course !== entry.course) {
       entry.answer = null;
       entry.endedMs = trial === undefined ? Date.now() : null;
@@ -151,7 +154,8 @@ export class ApplyChecks {
     const nowMs = Date.now();
     const ageMs = nowMs - entry.changedMs;
     const isOnTrial = now.trial !== undefined && now.trial.phase !== 'stalled';
-    const isOver = result.ok ? result.value === null || result.value.losses.length === 0 : ageMs > WATCH_MS;
+    const isSettled = result.ok ? result.value === null || result.value.losses.length === 0 : ageMs > WATCH_MS;
+    const isOver = isSettled && now.facts.stoppedTrial === undefined;
     const pauseMs = isOnTrial ? POLL_MS : Math.min(SLOWEST_POLL_MS, Math.max(POLL_MS, ageMs / 10));
     entry.answer = { result, staleMs: nowMs + pauseMs + FRESH_MS + (entry.trial?.extraMs ?? 0) };
     if (now.trial === undefined) {

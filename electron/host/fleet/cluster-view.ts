@@ -2,7 +2,7 @@
 import { clusterFencingOf } from '../../../agent/health/observation/fencing.ts';
 import { counted } from '../../../agent/counted.ts';
 import type { Departure, EngineStatus } from '../../../agent/engine/engine.ts';
-import { assessCluster, type Assessment } from '../../../agent/health/cluster/assess.ts';
+import { assessCluster, type Assessment, type ClusterOperation } from '../../../agent/health/cluster/assess.ts';
 import type { Reporter } from '../../../agent/health/cluster/identify.ts';
 import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/health/cluster/nodes.ts';
 import { ownFindings } from '../../../agent/health/cluster/rules.ts';
@@ -59,11 +59,9 @@ export function withCheckup<State extends ClusterState>(cluster: State, checkup:
   return { ...cluster, checkup, health: verdictOf(cluster.facts, cluster.findings, news) };
 }
 
-interface Surroundings {
+interface Surroundings extends ClusterOperation {
   /** The reports of the hosts that are not configured as nodes of this cluster. */
   readonly others?: readonly HostReport[];
-  /** The title of the operation by which this app is changing the cluster. */
-  readonly operation?: string | null;
 }
 
 /** With no member reachable it is the last known state, and `reportedBy` is null. Null when no host belongs to a cluster. */
@@ -74,7 +72,7 @@ export function clusterView(
   hosts: readonly KnownHost[],
   previous: ClusterState | null,
   nowMs: number,
-  { operation = null, others = [] }: Surroundings = {},
+  { others = [], ...operation }: Surroundings = {},
 ): ClusterState | null {
   const observed = reports.map(observedHostOf);
   const resets = new Map(
@@ -97,7 +95,8 @@ export function clusterView(
     others: others.map(observedHostOf),
     entries: known.map((host) => entryOf(host, resets.get(host.id)?.resetsAtMs)),
     lastNodes: previous?.members ?? [],
-    operation,
+    ...operation,
+    shownBefore: previous?.findings ?? [],
   });
   if (assessment === null) return null;
   const { facts, findings, nodes, partitions, primary, verdict } = assessment;

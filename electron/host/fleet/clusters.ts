@@ -2,6 +2,7 @@
  * Groups reports by cluster. Two clusters may have the same name (a lab beside the real one), so reports must share
  * both the name and a node. A cluster keeps its id.
  */
+import type { ClusterOperation } from '../../../agent/health/cluster/assess.ts';
 import {
   listReporters,
   listsAtOldAddress,
@@ -72,8 +73,8 @@ interface ReportGroup {
   readonly reports: Member[];
 }
 
-/** `operationOn` gives the title of the operation by which the app is changing a cluster. */
-export function emptyClusters(operationOn: (clusterId: string) => string | null = () => null): Clusters {
+/** `operationOn` gives the operation by which the app is changing a cluster. */
+export function emptyClusters(operationOn: (clusterId: string) => ClusterOperation | null = () => null): Clusters {
   let views = new Map<string, Settling>();
   /** Name and nodes of each cluster at the last update, to recognise it. */
   let identities = new Map<string, { key: string; nodes: Set<string> }>();
@@ -109,7 +110,7 @@ export function emptyClusters(operationOn: (clusterId: string) => string | null 
         const before = views.get(id) ?? null;
         const own = group.reports.map(({ source }) => source);
         const others = reports.filter((report) => !own.includes(report) && report.lab === own[0]?.lab);
-        const surroundings = { others, operation: operationOn(id) };
+        const surroundings = { others, ...operationOn(id) };
         const newest = clusterView(id, group.name, own, hosts, before?.view ?? null, nowMs, surroundings);
         if (newest === null) continue;
         const answering = withoutFormerNodes(group.reports).filter(

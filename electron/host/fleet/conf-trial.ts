@@ -4,6 +4,7 @@
  */
 import { evidenceTimeouts } from '../../../agent/health/baseline/timeouts.ts';
 import { valueOf } from '../../../agent/health/observation/observation.ts';
+import { hasStoppedTimer } from '../../../agent/health/observation/stopped-timer.ts';
 import type { ClusterMember, ClusterState, ConfTrial } from '../api.ts';
 import type { ReportedHost } from './host-report.ts';
 
@@ -28,7 +29,7 @@ const STARTING_MS = 8_000;
 /** Null when no file is on trial. `former`: the trial of the view before. */
 export function confTrial(
   cluster: ClusterState,
-  reports: readonly TrialReport[],
+  all: readonly TrialReport[],
   former: ConfTrial | null,
   nowMs: number,
 ): ConfTrial | null {
@@ -37,6 +38,11 @@ export function confTrial(
   const told = apply ?? known;
   if (told === null) return null;
   if (cluster.reportedBy === null) return nowMs < (known?.explainsUntilMs ?? 0) ? known : null;
+  const reports = all.filter(({ observation }) => !hasStoppedTimer(observation));
+  const isTimed = (host: TrialReport): boolean =>
+    (host.report.apply?.remainingMs ?? null) !== null || isTimerAtWork(host);
+  // Nothing happens any more by itself. The finding of the stopped timer takes over.
+  if (cluster.facts.stoppedTrial !== undefined && !reports.some(isTimed)) return null;
 
   const { id, author, leader, fromVersion, version, method, changes } = told;
   const clocks = reports.flatMap(({ id: hostId, report: { apply: own }, reportedMs }) =>

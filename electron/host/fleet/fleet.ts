@@ -1,5 +1,6 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
 import { randomBytes } from 'node:crypto';
+import type { ClusterOperation } from '../../../agent/health/cluster/assess.ts';
 import type { Inspection } from '../../../agent/health/observation/inspection.ts';
 import type { Observation } from '../../../agent/health/observation/observation.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
@@ -59,8 +60,8 @@ interface FleetEvents {
   capabilities(cluster: ClusterState): Capabilities;
   /** The title of the operation that changes this host now; null without one. */
   changing(hostId: string): string | null;
-  /** The same for the operation that changes this cluster. */
-  operationOn?(clusterId: string): string | null;
+  /** The operation that changes this cluster. */
+  operationOn?(clusterId: string): ClusterOperation | null;
   /** A rolling run has put this host into standby, and does not expect it to be away now. */
   mustStay?(hostId: string): boolean;
   /** A CommandListener for all hosts. */

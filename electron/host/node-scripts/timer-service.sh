@@ -24,6 +24,28 @@ start_rollback_timer() {
 }
 rollback_timer_runs() { kill -0 "$(cat "$timer_pid" 2>/dev/null || echo none)" 2>/dev/null; }
 
+rollback_timer_is_down() {
+  ! rollback_timer_runs || grep -qs '^State:[[:space:]]*[TtZ]' "/proc/$(cat "$timer_pid")/status"
+}
+
+# Replaces a timer that has ended or hangs. The new one continues from the files of the trial.
+restart_rollback_timer() {
+  old=$(cat "$timer_pid" 2>/dev/null)
+  # With this file the new timer does not take its start for a boot.
+  echo starting > "$timer_pid"
+  ! grep -qsa rollback-timer.sh "/proc/$old/cmdline" || kill -KILL "$old"
+  if [ -d /run/systemd/system ]; then
+    # The unit may be masked, or have reached its start limit.
+    rm -f "$timer_unit" "/run/systemd/system/${timer_unit##*/}"
+    cp "$timer_dir/unit" "$timer_unit" && systemctl daemon-reload
+    systemctl reset-failed ringmaster-trial.service 2>/dev/null
+  fi
+  start_rollback_timer >/dev/null 2>&1 && return
+  echo none > "$timer_pid"
+  echo 'its rollback timer cannot be started'
+  return 1
+}
+
 # decide DIRECTORY confirmed|reverted: link(2) succeeds only once, so a late confirmation and the countdown cannot both win.
 decide() {
   echo "$2" > "$1/decision.$$" && durable "$1/decision.$$" && ln "$1/decision.$$" "$1/decided" 2>/dev/null && durable "$1"

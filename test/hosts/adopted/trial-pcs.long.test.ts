@@ -1,4 +1,4 @@
-/** Trials on a cluster that the real pcs created: with a slow sbd, with an edit by pcs, and while a node is off. */
+/** Trials on a cluster that the real pcs created: with a slow sbd, a split brain, a stopped timer, an edit by pcs, and a node that is off. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -41,6 +41,10 @@ printf '%10s\\n' "$(pidof corosync)" > /run/sbd.pid
 systemctl daemon-reload`;
 const READ_TIMERS = `echo $(grep DELAY /etc/default/sbd) $(systemctl show -p TimeoutStartUSec sbd) \\
   $(crm_attribute --name stonith-timeout --query --quiet --default none)`;
+
+const CUT_RING = `nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; };
+add chain inet cut out { type filter hook output priority 0; };
+add rule inet cut in udp dport 5405-5412 drop; add rule inet cut out udp dport 5405-5412 drop'`;
 
 describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
   const settings = mkdtempSync(join(tmpdir(), 'ringmaster-trial-'));
@@ -142,6 +146,59 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
     await showsOnline(3);
     await hasTimers(raised);
     assert.deepEqual(cluster.power.fenced, []);
+  });
+
+  test('a split brain refuses Keep and every change, but not the rollback', async (t) => {
+    const hp3 = cluster.nodes[2];
+    await showsOnline(3);
+    const original = await hp3.run(`cat ${CONF}`);
+    // Pacemaker would fence a node that it has not seen leave.
+    await hp3.run('systemctl stop pacemaker corosync');
+    t.after(async () => {
+      await hp3.run('systemctl stop corosync; nft delete table inet cut; systemctl start pacemaker');
+      await cluster.waitForResources();
+    });
+    await waitFor('an offline node', () => view()?.members[2]?.state === 'absent');
+    await apply((text) => setValue(text, 'totem', 'token', '4100'));
+    assert.ok(view()?.findings.some((found) => found.id === 'stopped' && found.severity === 'error'));
+    await hp3.run(`${CUT_RING} && systemctl start corosync && corosync-quorumtool -e 1`);
+    await assert.rejects(app.api.confirmConf(id()), /cannot be kept during a split brain/);
+    assert.match(view()?.health.headline ?? '', /^Split brain/);
+    await app.api.revertConf(id());
+    assert.deepEqual(await onAll(`cat ${CONF}`), [original, original, original]);
+
+    const { file } = await app.api.openConf(id());
+    const text = setValue(file.text, 'totem', 'token', '4100');
+    const other = view()?.members[2]?.hostId ?? assert.fail();
+    for (const call of [
+      () => app.api.planConf(id(), text, file.digest),
+      () => app.api.applyConf(id(), { text, baseDigest: file.digest, method: 'reload', confirmWithinMs: 60_000 }),
+      () => app.api.join(id(), [other]),
+      () => app.api.removeNodes(id(), [3], true),
+      () => app.api.addWitness(id(), other),
+      () => app.api.removeWitness(id()),
+    ])
+      await assert.rejects(call(), /during a split brain: the partitions \(hp1, hp2\) and \(hp3\) each have quorum/);
+    assert.ok((await app.api.planRepair(id(), {})).steps.length > 0);
+  });
+
+  test('a node whose timer has stopped is an alarm, and is rolled back after the others', async () => {
+    const [hp1, hp2, hp3] = cluster.nodes;
+    await showsOnline(3);
+    const original = await hp3.run(`cat ${CONF}`);
+    await apply((text) => setValue(text, 'totem', 'token', '4200'));
+    await hp3.run('systemctl mask --runtime ringmaster-trial && systemctl stop ringmaster-trial');
+    await waitFor('the alarm', () => /The rollback timer has stopped on hp3/.test(view()?.health.headline ?? ''));
+    await Promise.all([hp1, hp2].map((host) => host.run('echo 1 > /var/lib/ringmaster-trial/deadline')));
+    await waitFor('the rollback of the others', () => view()?.trial === undefined);
+    await assert.rejects(app.api.confirmConf(id()), /already been rolled back on hp1 and hp2/);
+    await app.api.revertConf(id());
+    assert.deepEqual(await onAll(`cat ${CONF}`), [original, original, original]);
+    for (const token of await onAll('corosync-cmapctl runtime.config.totem.token totem.token'))
+      assert.doesNotMatch(token, /4200/);
+    await waitFor('a healthy cluster', () => view()?.health.isSound === true);
+    await apply((text) => setValue(text, 'totem', 'token', '4200'));
+    await app.api.revertConf(id());
   });
 
   test('the history does not call it rolled back when pcs has edited the file', async () => {

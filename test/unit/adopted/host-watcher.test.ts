@@ -65,7 +65,7 @@ test('an idle host is only checked for signs of a change, in one session', async
   assert.equal((await watcher.poll()).quorum?.quorate, true);
   assert.deepEqual(
     [host.sessions, host.asked.filter((name) => !name.endsWith('-signs'))],
-    [1, ['uptime', 'load', 'ha-node']],
+    [1, ['uptime', 'load', 'ha-node', 'trial-timer']],
   );
 });
 

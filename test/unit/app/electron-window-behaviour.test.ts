@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import type { Level } from '../../../agent/health/verdict.ts';
 import { look, trayView, withoutMarkup } from '../../../electron/attention.ts';
 import type { SeenClusters } from '../../../electron/attention.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
@@ -45,10 +46,16 @@ describe('the place of the window', () => {
   });
 });
 
+/** A cluster without findings. */
+const withHealth = (level: Level, headline: string) => ({
+  health: { level, headline, isSound: level === 'good', risks: [] },
+  findings: [],
+  members: [],
+  reportedBy: 'pve1',
+});
+
 describe('notifications', () => {
-  const prod = (level: 'good' | 'notice' | 'degraded' | 'read-only') => [
-    { id: 'c1', name: 'prod', health: { level, headline: `${level}.` } },
-  ];
+  const prod = (level: Level) => [{ id: 'c1', name: 'prod', ...withHealth(level, `${level}.`) }];
   const overTime = (...levels: Parameters<typeof prod>[0][]) => {
     let seen: SeenClusters = new Map();
     return levels.map((level, second) => {
@@ -60,7 +67,7 @@ describe('notifications', () => {
 
   test('show names as they are, on one line and without markup', () => {
     const named = (level: 'good' | 'degraded') => [
-      { id: 'c1', name: 'a\nb', health: { level, headline: '<b>Zoë & Ann\u202e' } },
+      { id: 'c1', name: 'a\nb', ...withHealth(level, '<b>Zoë & Ann\u202e') },
     ];
     const { seen } = look(new Map(), named('good'), false, 0);
     const settling = look(seen, named('degraded'), false, 1000);
@@ -81,6 +88,10 @@ describe('notifications', () => {
     assert.deepEqual(look(during.seen, prod('read-only'), true, 20_000).news, []);
     assert.equal(look(during.seen, prod('read-only'), false, 20_000).news.length, 1);
   });
+  test('tell of a split brain also while a cluster is changed', () => {
+    const { seen } = look(new Map(), prod('split-brain'), true, 0);
+    assert.equal(look(seen, prod('split-brain'), true, 10_000).news.length, 1);
+  });
   test('keep silent about what lasts a moment, and about notices', () => {
     const silent = overTime('good', 'read-only', 'good', 'degraded', 'notice', 'notice', 'notice', 'notice', 'notice');
     assert.ok(silent.every((told) => told === '0'));
@@ -91,7 +102,7 @@ describe('the tray', () => {
   const cluster = (name: string, level: 'good' | 'degraded', headline: string, asOfMs: number | null = null) => ({
     id: `${name}/1`,
     name,
-    health: { level, headline },
+    ...withHealth(level, headline),
     asOfMs,
   });
   const texts = (view: ReturnType<typeof trayView>): string[] => view.lines.map(({ text }) => text);

@@ -161,10 +161,11 @@ test('a stopped service that an operation may explain is named, and the cluster 
 });
 
 test('a notification waits only for work on the nodes of the same cluster', () => {
-  const cluster = assess([failed, failed, failed], null);
+  const cluster = assess([pcs, { ...pcs, ...NO_PACEMAKER }, pcs], null);
   const guests = { doing: 'back-up', vmids: [100] } as const;
   const running = { clusterId: 'payroll', kind: 'join', state: 'running' } as const;
   assert.equal(isExplainedBy([running], cluster), true);
+  assert.equal(isExplainedBy([running], assess([failed, failed, failed], null)), false);
   for (const other of [{ clusterId: 'other' }, { guests }, { state: 'done' }] as const)
     assert.equal(isExplainedBy([{ ...running, ...other }], cluster), false, JSON.stringify(other));
   assert.equal(isExplainedBy([{ ...running, guests }], assess([pacemaker({ on: '' }), null, null], null)), true);

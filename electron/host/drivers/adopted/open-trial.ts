@@ -4,6 +4,7 @@ import { compareHealth, whyNotKept, type ApplyHealth } from '../../../../agent/h
 import { NO_PROMISES } from '../../../../agent/health/baseline/promises.ts';
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
 import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
+import { hasStoppedTimer } from '../../../../agent/health/observation/stopped-timer.ts';
 import type { EndedApply } from '../../api.ts';
 import type { TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
@@ -12,9 +13,10 @@ import type { DriverContext } from '../driver.ts';
 import { askFencing, onNodeWithHa } from './fencing.ts';
 import { waitUntilArmed } from '../proxmox/disarm.ts';
 import { inspectNodes, surveyCluster, type Survey } from './survey.ts';
-import { sortedNodeNames } from './trial/file-state.ts';
+import { sameSettings, sortedNodeNames } from './trial/file-state.ts';
 import { takeSnapshot } from './trial/health.ts';
 import { LEASE_S, renewLease } from './trial/lease.ts';
+import { finishStoppedTrial, restartStoppedTimers } from './trial/stopped-timer.ts';
 import { TrialHost } from './trial/trial-host.ts';
 import { rollBackTrial, sendConfirmation, type EndingTrial } from './trial/trial-end.ts';
 import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from './trial/trial.ts';
@@ -99,6 +101,15 @@ export async function readApplyHealth(context: Context, clusterId: string): Prom
     known.every((facts) => clusterConf(facts) !== after) &&
     Date.now() > begun.startedMs + begun.confirmWithinMs;
   if (ended === null && !isReverted && !isGone) return null;
+  // The cluster was changed after the rollback, for example by the removal of a node that died in the trial.
+  const isLater = (facts: Inspection): boolean =>
+    facts.trial?.incomplete === undefined &&
+    ![baseline.before, begun.before, after].some((text) => sameSettings(clusterConf(facts) ?? text, text));
+  const quorate = known.filter(({ quorum }) => quorum?.quorate === true);
+  if (quorate.length > 0 && quorate.every(isLater)) {
+    history.markVerified(name, id);
+    return null;
+  }
   const nodes = await inspectNodes(links);
   const glance = await compareWithBaseline(nodes, baseline, 'rollback', 'glance');
   const comparison =
@@ -114,6 +125,8 @@ export async function confirmAdopted(
   by: string,
   acceptedLosses: readonly string[] = [],
 ): Promise<string> {
+  if (context.fleet.cluster(clusterId).facts.stoppedTrial?.decided === 'confirmed')
+    return finishStoppedTrial(context.fleet, clusterId, by);
   // Verification can take a minute on a busy cluster, so the countdown is held before anything is read.
   const timers = context.fleet.adoptedMembers(clusterId).flatMap(({ adopted, entry, ssh }) => {
     const id = isOnTrial(adopted) ? adopted?.trial?.meta.id : undefined;
@@ -136,15 +149,8 @@ async function verifyAndConfirm(
     requireOpenTrial(context, clusterId),
     checkGate(context.fleet, clusterId, 'keep'),
   ]);
-  if (nodes.some(({ facts }) => facts.trial?.phase === 'effect')) throw new Error(NOT_YET_ON_EVERY_NODE);
-  // A node that takes part and is not told would roll back alone.
-  const told = new Set(nodes.filter(({ facts }) => isOnTrial(facts)).map(({ nodeId }) => nodeId));
-  const silent = meta.nodes.filter((nodeId) => !told.has(nodeId));
-  if (silent.length > 0) {
-    const nameOf = (nodeId: number): string =>
-      survey.view.members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
-    throw new Error(wouldRollBackAlone(silent.map(nameOf)));
-  }
+  const obstacle = whyNotConfirmable({ meta, nodes, survey, texts });
+  if (obstacle !== null) throw new Error(obstacle);
   // Without a baseline only the token can be judged.
   const comparison = await (baseline === null
     ? takeSnapshot(nodes, { ...texts, depth: 'proof', expected: null }).then((now) =>
@@ -159,6 +165,24 @@ async function verifyAndConfirm(
   const ha = meta.disarmed ? await armHa(survey, nodes, meta.id) : [];
   await inspectNodes(survey.nodes.map(({ link }) => link));
   return [`The new corosync.conf was kept on ${listed(sortedNodeNames(nodes))}.`, accepted, ha].flat().join(' ');
+}
+
+function whyNotConfirmable({ meta, nodes, survey, texts }: Omit<EndingTrial, 'baseline'>): string | null {
+  const loading = nodes.filter(({ facts }) => facts.trial?.phase === 'effect');
+  if (loading.some(({ facts }) => hasStoppedTimer(facts.observation)))
+    return 'The apply was interrupted before every node ran the new file. Roll it back.';
+  if (loading.length > 0) return NOT_YET_ON_EVERY_NODE;
+  // A timer that has received the confirmation removes its files.
+  const hasChange = ({ facts }: Survey['nodes'][number]): boolean =>
+    facts.trial?.meta.id === meta.id ? facts.trial.decided !== 'reverted' : clusterConf(facts) === texts.after;
+  const back = survey.nodes.filter((node) => meta.nodes.includes(node.nodeId) && !hasChange(node));
+  if (back.length > 0)
+    return `The change has already been rolled back on ${listed(sortedNodeNames(back))}. Roll it back on the other nodes too.`;
+  // A node that takes part and is not told would roll back alone. It may have been removed since.
+  const silent = survey.view.members.filter(
+    ({ nodeId }) => meta.nodes.includes(nodeId) && !survey.nodes.some((node) => node.nodeId === nodeId),
+  );
+  return silent.length > 0 ? wouldRollBackAlone(silent.map(({ name }) => name)) : null;
 }
 
 /** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
@@ -190,7 +214,10 @@ async function armHa(survey: Survey, nodes: Survey['nodes'], id: string): Promis
 
 /** Rolls back. Resolves to what the nodes have afterwards, and rejects with that unless the cluster is as it was. */
 export async function rollBackAdopted(context: Context, clusterId: string, by: string): Promise<string> {
+  const { decided = 'open' } = context.fleet.cluster(clusterId).facts.stoppedTrial ?? {};
+  if (decided !== 'open') return finishStoppedTrial(context.fleet, clusterId, by);
   const trial = await requireOpenTrial(context, clusterId);
+  await restartStoppedTimers(trial.nodes, by);
   const { isComplete, state } = await rollBackTrial(trial, `${by} rolled it back.`);
   trial.ended('reverted', `${by} rolled it back. ${state}`, by);
   if (!isComplete) throw new Error(`The rollback is not complete. ${state}`);

@@ -47,6 +47,9 @@ const CHECK_MS = 60_000;
 
 const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().slice(0, 400);
 
+const requestRollback = (reason: string): string =>
+  `echo ${quote(oneLine(reason))} > ${dir}/revert.new && mv ${dir}/revert.new ${dir}/revert`;
+
 /** Exit codes of the steps. */
 const EXIT = { otherTrial: 72, rolledBack: 78 } as const;
 
@@ -303,17 +306,25 @@ echo "$lacks"; exit 77`;
 
   /** The file stays. Rejects when the node has rolled back already, or cannot be reached. */
   async confirm(id: string): Promise<void> {
-    await this.#step(
-      id,
-      `${TIMER_SERVICE_SHELL}\ndecide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has already rolled back'; exit ${EXIT.rolledBack}; }`,
-      STEP_MS,
-    );
+    // A timer that was down starts only after the decision, because it would roll back at once. It then arms HA and cleans up.
+    const script = `${TIMER_SERVICE_SHELL}
+was_down=$(! rollback_timer_is_down || echo yes)
+decide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has already rolled back'; exit ${EXIT.rolledBack}; }
+[ -z "$was_down" ] || restart_rollback_timer`;
+    await this.#step(id, script, CHECK_MS);
+  }
+
+  /** Replaces a timer that has stopped. The new one finishes a decided trial, and rolls an open one back for this reason. */
+  async restartTimer(id: string, reason: string): Promise<void> {
+    await this.#step(id, `${TIMER_SERVICE_SHELL}\n${requestRollback(reason)}\nrestart_rollback_timer`, CHECK_MS);
   }
 
   /** The rollback timer takes the file back now, for this reason. Resolves to what it did. */
   async rollBack(id: string, reason: string, withinMs: number): Promise<string> {
     const seconds = Math.ceil(withinMs / 1000);
-    const script = `echo ${quote(oneLine(reason))} > ${dir}/revert.new && mv ${dir}/revert.new ${dir}/revert
+    const script = `${TIMER_SERVICE_SHELL}
+${requestRollback(reason)}
+[ -e ${dir}/decided ] || ! rollback_timer_is_down || restart_rollback_timer || exit 77
 end=$(( $(now) + ${seconds} ))
 while [ "$(now)" -lt "$end" ]; do
   [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome && { cat ${dir}/outcome; exit 0; }

@@ -1,0 +1,60 @@
+/** Finds a trial that no rollback timer will end, and raises the alarm for it. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import { finding, type Rule } from '../finding.ts';
+import { statusOf, valueOf } from '../observation/observation.ts';
+import { hasStoppedTimer } from '../observation/stopped-timer.ts';
+import type { TrialState } from '../observation/trial-state.ts';
+import type { Facts, StoppedTrial } from './facts.ts';
+import type { AssessedNode } from './nodes.ts';
+
+export function findStoppedTrial(nodes: readonly AssessedNode[]): StoppedTrial | null {
+  const live = nodes.flatMap(({ host, name, nodeId }) => (host?.isLive === true ? { name, nodeId, ...host } : []));
+  const stopped = live.flatMap(({ name, observation }) => {
+    const trial = valueOf(observation.trial);
+    return trial !== null && hasStoppedTimer(observation) ? { name, trial } : [];
+  });
+  const { trial } = stopped.find((host) => host.trial.decided === 'open') ?? stopped[0] ?? {};
+  if (trial === undefined) return null;
+  const { firewall, id, nodes: nodeIds, version } = trial.meta;
+  const hasChange = ({ observation }: (typeof live)[number]): boolean => {
+    const own = valueOf(observation.trial);
+    if (own?.meta.id === id) return own.decided !== 'reverted';
+    // The timer of this node has ended, and removed its files.
+    return firewall === undefined && statusOf(observation)?.configVersion === version;
+  };
+  const isEverywhere = live.filter(({ nodeId }) => nodeIds.includes(nodeId)).every(hasChange);
+  return {
+    version: firewall === undefined ? version : null,
+    nodes: stopped.map(({ name }) => name),
+    decided: trial.decided,
+    canKeep: trial.decided === 'open' && trial.phase === 'confirm' && isEverywhere,
+  };
+}
+
+const UNDONE: Readonly<Record<TrialState['decided'], (subject: string) => readonly [effect: string, remedy: string]>> =
+  {
+    open: (subject) => [
+      `${subject} is neither kept nor rolled back there.`,
+      'Roll the change back in the app, or keep it.',
+    ],
+    reverted: (subject) => [`${subject} is only partly rolled back.`, 'Finish the rollback in the app.'],
+    confirmed: (subject) => [
+      `${subject} was kept, but the timer has not cleaned up, and HA may still be disarmed.`,
+      'Finish the change in the app.',
+    ],
+  };
+
+export const stoppedTimer: Rule<Facts> = ({ cluster: { stoppedTrial } }) => {
+  if (stoppedTrial === undefined) return [];
+  const { decided, nodes, version } = stoppedTrial;
+  const subject = version === null ? 'The firewall change' : `Version ${version} of corosync.conf`;
+  const [effect, remedy] = UNDONE[decided](subject);
+  // It names no nodes, because the verdict would take it for the reason why they are offline.
+  return [
+    finding('timer-stopped', 'error', `The rollback timer has stopped on ${listed(nodes)}. ${effect}`, {
+      summary: 'The rollback timer has stopped',
+      evidence: nodes.map((node) => ({ node, text: 'The timer is not running, or has missed its deadline.' })),
+      remedy,
+    }),
+  ];
+};

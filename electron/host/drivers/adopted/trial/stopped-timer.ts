@@ -1,0 +1,39 @@
+/** Restarts the rollback timers that have stopped, so that their trial can end. */
+import { listed } from '../../../../../agent/conf/named-node.ts';
+import { hasStoppedTimer } from '../../../../../agent/health/observation/stopped-timer.ts';
+import { isFinished } from '../../../../../agent/health/observation/trial-state.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { onAll } from '../on-nodes.ts';
+import { inspectNodes, type SurveyedNode } from '../survey.ts';
+import { until } from '../wait.ts';
+import { sortedNodeNames } from './file-state.ts';
+
+/** A rollback may restart Corosync and Pacemaker. */
+const FINISH_MS = 300_000;
+
+/** An open trial is rolled back by that. Resolves to the nodes whose timer had stopped. */
+export async function restartStoppedTimers(nodes: readonly SurveyedNode[], by: string): Promise<SurveyedNode[]> {
+  const stopped = nodes.filter(({ facts }) => hasStoppedTimer(facts.observation));
+  await onAll(stopped, ({ facts, host }) => host.restartTimer(facts.trial?.meta.id ?? '', `${by} rolled it back.`));
+  return stopped;
+}
+
+/** Finishes a trial of corosync.conf or the firewall whose timers stopped after it was decided. Resolves to their reports. */
+export async function finishStoppedTrial(fleet: Fleet, clusterId: string, by: string): Promise<string> {
+  const nodes = await inspectNodes(fleet.adoptedMembers(clusterId));
+  const stopped = await restartStoppedTimers(
+    nodes.filter(({ facts }) => facts.trial?.decided !== 'open'),
+    by,
+  );
+  if (stopped.length === 0) throw new Error('No rollback timer is stopped any more.');
+  let reports: string[] = [];
+  await until(FINISH_MS, async () => {
+    const seen = await inspectNodes(stopped.map(({ link }) => link));
+    reports = seen.flatMap(({ facts, name }) => (facts.trial === null ? [] : `${name}: ${facts.trial.outcome}`));
+    const busy = seen.filter(({ facts }) => facts.trial !== null && !isFinished(facts.trial));
+    return busy.length === 0
+      ? null
+      : `The rollback timer was restarted, but has not finished on ${listed(sortedNodeNames(busy))}`;
+  });
+  return [`The rollback timer has finished on ${listed(sortedNodeNames(stopped))}.`, ...reports].join(' ');
+}
