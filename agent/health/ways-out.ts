@@ -39,6 +39,7 @@ const WAYS_OUT = {
   'running-twice': 'commands',
   'mixed-majors': 'remedy',
   'store-failed': 'remedy',
+  'timer-stopped': 'remedy',
 } as const;
 
 type Id = keyof typeof WAYS_OUT;

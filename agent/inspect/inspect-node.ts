@@ -21,6 +21,7 @@ import { hasLostLogins } from '../node/ssh/own-ssh.ts';
 import { withinOr } from '../os/wait.ts';
 import { endpointFacts, whyAlone } from './alone.ts';
 import { machineFacts } from './machine.ts';
+import { findStoppedTimer } from './stopped-timer.ts';
 import { notListed } from './ways-out.ts';
 
 /** pmxcfs renews its sign of life once a second. */
@@ -92,7 +93,8 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
   return async (look) => {
     if (look.status === null) return [];
     const [outage, machine] = await Promise.all([find(look).catch(() => null), lookAtMachine().catch(() => null)]);
-    return [...nodeFindings(outage, machine), ...(outage === null ? failedBackup(look.fileSystem) : [])];
+    const timer = await findStoppedTimer(layout, node, look.services, outage).catch(() => []);
+    return [...nodeFindings(outage, machine), ...(outage === null ? failedBackup(look.fileSystem) : []), ...timer];
   };
 }
 

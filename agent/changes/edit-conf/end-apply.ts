@@ -10,6 +10,7 @@ import { requestRollback, untilRolledBack } from '../../rollout/run-rollout.ts';
 import { changeRecord, endedRollouts, findRollout, lastRollout, readRecord } from '../../rollout/store.ts';
 import { examineRollback, examineTrial, type BaselinedApply } from './health/apply-health.ts';
 import { readBaseline, removeBaseline } from './health/baseline-file.ts';
+import { restartStoppedTimer } from './restart-timer.ts';
 
 export interface Ending {
   readonly words: string;
@@ -80,6 +81,8 @@ async function readTrialRecord({ tree }: Pick<Node, 'tree'>) {
 
 /** Rolls the open apply back. Resolves when the cluster is as healthy as before, or has had the time for that. */
 export async function rollBackApply(node: Node, author: string, reason = `${author} rolled it back`): Promise<Ending> {
+  const ended = await restartStoppedTimer(node, author);
+  if (ended !== null) return { words: ended, health: null };
   const rollout = await lastRollout(node.tree);
   const baseline = rollout === null ? null : await readBaseline(node.tree, rollout);
   if (!isOfConf(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, { by: author, reason })))

@@ -8,7 +8,7 @@ import type { EngineStatus } from '../observation/engine-status.ts';
 import { describeApply, describeFirewallChange, observeAgent, type AgentReport } from '../observation/from-agent.ts';
 import { faultsOf, inspectionOf } from '../observation/inspection.ts';
 import { hostnameOf, valueOf, type Observation } from '../observation/observation.ts';
-import { hasStoppedTimer } from '../observation/stopped-timer.ts';
+import { hasStoppedTimer, TIMER_STOPPED } from '../observation/stopped-timer.ts';
 import { isFinished } from '../observation/trial-state.ts';
 import { verdictOf, type Verdict } from '../verdict.ts';
 import type { BrokenLink, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
@@ -159,7 +159,7 @@ const isWitnessAway = ({ witness }: Votes): boolean =>
 
 function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {
   const { entry, faults, host, inStandby, name, nodeId, storeFault, votes } = member;
-  const part = faults[0]?.part;
+  const part = faults.find(({ id }) => id !== TIMER_STOPPED)?.part;
   const state = stateOf(member, primary);
   const load = host?.isLive === true && host.observation.source === 'agent' ? valueOf(host.observation.load) : null;
   const guests = valueOf(primary.observation.agent)?.guestCounts ?? null;

@@ -5,7 +5,6 @@ import { STORE_FAILED } from '../node/store-fault.ts';
 import { cablingRule } from '../topology/cabling-rules.ts';
 import { CONF_RULES } from './conf-rules.ts';
 import { emptiedTreeRule } from './emptied-tree.ts';
-import { EVIDENCE_RULES, withoutExpected } from './evidence.ts';
 import { EVIDENCE_RULES } from './evidence.ts';
 import type { Facts, HostFacts } from './facts.ts';
 import { HA_RULES } from './ha-rules.ts';

@@ -1,7 +1,7 @@
 /** Finds a trial that no rollback timer will end, and raises the alarm for it. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { finding, type Rule } from '../finding.ts';
-import { statusOf, valueOf } from '../observation/observation.ts';
+import { statusOf, valueOf, type Observation } from '../observation/observation.ts';
 import { hasStoppedTimer } from '../observation/stopped-timer.ts';
 import type { TrialState } from '../observation/trial-state.ts';
 import type { Facts, StoppedTrial } from './facts.ts';
@@ -14,7 +14,7 @@ export function findStoppedTrial(nodes: readonly AssessedNode[]): StoppedTrial |
     return trial !== null && hasStoppedTimer(observation) ? { name, trial } : [];
   });
   const { trial } = stopped.find((host) => host.trial.decided === 'open') ?? stopped[0] ?? {};
-  if (trial === undefined) return null;
+  if (trial === undefined) return findOnAgents(live);
   const { firewall, id, nodes: nodeIds, version } = trial.meta;
   const hasChange = ({ observation }: (typeof live)[number]): boolean => {
     const own = valueOf(observation.trial);
@@ -31,6 +31,23 @@ export function findStoppedTrial(nodes: readonly AssessedNode[]): StoppedTrial |
   };
 }
 
+/** The nodes that work tell how the trial has ended. Our agent keeps a change only through /etc/pve, so it needs one of them. */
+function findOnAgents(
+  live: readonly { readonly name: string; readonly observation: Observation }[],
+): StoppedTrial | null {
+  const stopped = live.filter(({ observation }) => hasStoppedTimer(observation));
+  const version = valueOf(stopped[0]?.observation.agent)?.diskVersion;
+  if (version === undefined) return null;
+  const settled = live.flatMap(({ observation }) => {
+    const agent = valueOf(observation.agent);
+    const isWritable = agent?.fileSystem?.writability.kind === 'writable';
+    return isWritable && agent.underWay === null && !hasStoppedTimer(observation) ? agent : [];
+  });
+  const isKept = settled.some(({ diskVersion }) => diskVersion === version);
+  const decided = isKept ? 'confirmed' : settled.length > 0 ? 'reverted' : 'open';
+  return { version: version ?? 0, nodes: stopped.map(({ name }) => name), decided, canKeep: false };
+}
+
 const UNDONE: Readonly<Record<TrialState['decided'], (subject: string) => readonly [effect: string, remedy: string]>> =
   {
     open: (subject) => [
@@ -39,7 +56,7 @@ const UNDONE: Readonly<Record<TrialState['decided'], (subject: string) => readon
     ],
     reverted: (subject) => [`${subject} is only partly rolled back.`, 'Finish the rollback in the app.'],
     confirmed: (subject) => [
-      `${subject} was kept, but the timer has not cleaned up, and HA may still be disarmed.`,
+      `${subject} was kept, but its last steps have not run there.`,
       'Finish the change in the app.',
     ],
   };

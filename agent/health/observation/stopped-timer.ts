@@ -1,6 +1,9 @@
-/** Tells whether the rollback timer of a host without our agent has stopped. Pure. */
+/** Tells whether the rollback timer of a host has stopped. Pure. */
 import type { Observation } from './observation.ts';
 import { isFinished } from './trial-state.ts';
+
+/** The id of the finding. Our agent reports it about its own node. */
+export const TIMER_STOPPED = 'timer-stopped';
 
 /** A round of the timer takes a few seconds. */
 const OVERDUE_S = 60;
@@ -8,7 +11,8 @@ const OVERDUE_S = 60;
 const ROLLBACK_S = 1_800;
 
 /** The trial on this host is not over, and its rollback timer will not end it. */
-export function hasStoppedTimer({ clock, trial }: Pick<Observation, 'clock' | 'trial'>): boolean {
+export function hasStoppedTimer({ agent, clock, trial }: Pick<Observation, 'agent' | 'clock' | 'trial'>): boolean {
+  if (agent.state === 'known') return agent.value.findings.some(({ id }) => id === TIMER_STOPPED);
   if (trial.state !== 'known' || isFinished(trial.value)) return false;
   const { deadline, decided, isTimerDown = false, meta, outcome } = trial.value;
   const lateS = clock.state === 'known' ? clock.value.uptimeS - deadline : 0;

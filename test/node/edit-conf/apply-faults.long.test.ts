@@ -1,16 +1,21 @@
 /** Applies that fail, on three real nodes with the bundled engine: the tests of apply-suite.ts and more. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
+import type { LabStatus } from '../../../electron/lab/lab.ts';
+import { COMMANDS, processesIn } from '../../jepsen/processes.ts';
+import { AppOnCluster } from '../app-on-cluster.ts';
 import { apply, Applies, CONF, edit, faultsOnEitherEngine, NODES } from './apply-suite.ts';
 import { LabNodes, until, whyNoLab } from '../lab-nodes.ts';
 
 describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
   const lab = new LabNodes();
   const applies = new Applies(lab);
+  let formed: LabStatus;
   const TOKEN = 's/^  version: 2/  version: 2\\n  token: 1900/';
 
   before(async () => {
-    await lab.formed();
+    formed = await lab.formed();
     applies.remember();
   });
   after(() => lab.remove());
@@ -95,6 +100,80 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     assert.notEqual(code, 0, err);
     for (const name of ['pve2', 'pve1']) await lab.shows(name, `cat ${CONF}`, applies.old, 40_000);
     lab.good('heal');
+  });
+
+  test('is refused on both sides of a split brain, like a join, a removal and a QDevice', async (t) => {
+    const chains = ['input', 'output'].map(
+      (hook) =>
+        `add chain inet cut ${hook} { type filter hook ${hook} priority 0; }; add rule inet cut ${hook} meta l4proto udp drop`,
+    );
+    lab.run('pve3', `nft 'add table inet cut; ${chains.join('; ')}'`);
+    try {
+      await until(
+        'two partitions',
+        60_000,
+        () => lab.quorate('pve1', 2) && lab.status('pve3')?.quorum.totalVotes === 1,
+      );
+      lab.run('pve3', 'pvecm expected 1');
+      await until('the refusal', 30_000, () => lab.on('pve1', 'pvecm delnode pve3 --dry-run').code === 1);
+      const changes = [
+        `${edit(TOKEN)} && ${apply('')}`,
+        'pvecm delnode pve2 --yes',
+        'pvecm addnode pve9',
+        'pvecm qdevice setup pve2',
+        'pvecm rekey',
+      ];
+      for (const [name, command] of ['pve1', 'pve3'].flatMap((node) => changes.map((line) => [node, line] as const))) {
+        const { code, err } = lab.on(name, command);
+        assert.match(err, /cannot be changed during a split brain/, `${name}: ${command}`);
+        assert.equal(code, 1);
+        if (command === changes[0]) t.diagnostic(err.trim());
+      }
+    } finally {
+      lab.run('pve3', 'nft delete table inet cut');
+    }
+  });
+
+  test('raises an alarm when its rollback timer has stopped, and another app ends it', async (t) => {
+    const { identityFile, knownHostsFile: knownHosts, nodes, user } = formed;
+    const hosts = { paths: { knownHosts }, path: () => '', remove: async () => undefined };
+    const on = new AppOnCluster(hosts, lab.status('pve1')?.clusterName ?? '');
+    t.after(() => on.remove());
+    const { api } = on.app;
+    for (const { address, name, port } of nodes) await api.addHost({ name, address, port, user, identityFile });
+    await until('the cluster in the app', 90_000, () => on.ringOf(3) && on.knowsAllFiles());
+    const waitForAlarm = async (names: string, decided: string): Promise<void> => {
+      await until(`the alarm for ${names}`, 60_000, () => {
+        const { facts, findings } = on.cluster;
+        const message = findings.find(({ severity }) => severity === 'error')?.message ?? '';
+        return (
+          message.startsWith(`The rollback timer has stopped on ${names}.`) && facts.stoppedTrial?.decided === decided
+        );
+      });
+    };
+
+    lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 300')}`);
+    for (const name of NODES) lab.run(name, `${AGENT_PROGRAM} service stop pmxcfs`);
+    await waitForAlarm('pve1, pve2 and pve3', 'open');
+    await api.revertConf(on.cluster.id);
+    await applies.allIsAsBefore();
+
+    lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 300')}`);
+    process.kill(processesIn(lab.directory, 'pve3', COMMANDS.pmxcfs)[0] ?? assert.fail(), 'SIGSTOP');
+    await waitForAlarm('pve3', 'open');
+    await until('a ring without pve3', 60_000, () => lab.quorate('pve1', 2));
+    await api.confirmConf(on.cluster.id, ['member:pve3']);
+    await waitForAlarm('pve3', 'confirmed');
+    await assert.rejects(
+      on.plan((text) => `# next\n${text}`),
+      /\/etc\/pve hangs on pve3/,
+    );
+    assert.match(await api.confirmConf(on.cluster.id), /pmxcfs was restarted on pve3\. The change is kept/);
+    assert.match(lab.run('pve3', `cat ${CONF}`), /token: 1900/);
+    await until('a healthy cluster', 60_000, () => on.cluster.health.isSound);
+    await on.succeeded(await on.apply(await on.plan((text) => text.replace(/ *token: 1900\n/, '')), 60_000));
+    await api.confirmConf(on.cluster.id);
+    applies.remember();
   });
 
   describe('on a node with a full disk', () => {

@@ -1,6 +1,7 @@
 /** Preflight, Keep and rollback on a real pair with Corosync and a QDevice. Corosync's own tools judge the result. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { COMMANDS, processesIn } from '../../jepsen/processes.ts';
 import { apply, CONF, edit } from './apply-suite.ts';
 import { LabNodes, until, whyNoCorosyncLab, type Outcome } from '../lab-nodes.ts';
 
@@ -39,6 +40,28 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     const key = applyEdit(inTotem('join: 60'));
     lab.run('pve2', 'cat /root/authkey > /etc/corosync/authkey');
     assert.match(key.err, /authkey on pve\d differs from the one on pve\d.*Nothing was changed/);
+  });
+
+  test('a frozen pmxcfs on a node that stays online refuses a change on both nodes', async () => {
+    const pid = processesIn(lab.directory, 'pve2', COMMANDS.pmxcfs)[0] ?? assert.fail();
+    for (const node of PAIR) lab.run(node, edit(inTotem('join: 60')));
+    process.kill(pid, 'SIGSTOP');
+    try {
+      for (const [node, command] of [
+        ['pve1', apply('')],
+        ['pve1', 'pvecm qdevice remove'],
+        ['pve2', apply('')],
+      ] as const)
+        assert.match(
+          lab.on(node, command).err,
+          /cannot be changed while \/etc\/pve hangs on pve2\./,
+          `${node}: ${command}`,
+        );
+    } finally {
+      process.kill(pid, 'SIGCONT');
+    }
+    await allVote();
+    for (const node of PAIR) assert.doesNotMatch(lab.run(node, `cat ${CONF}`), /join: 60/);
   });
 
   test('a value that knet rejects is rolled back, and --yes is no override', () => {

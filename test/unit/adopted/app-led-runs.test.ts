@@ -55,8 +55,13 @@ test('after more than an hour it asks first, and the tray tells that once', asyn
   const { runs, view, world } = appWith(context);
   let seen: SeenClusters = new Map();
   const news = (): string[] => {
-    const health = { level: 'good', headline: '' } as const;
-    const found = look(seen, [{ ...CLUSTER, health, rolling: view() ?? assert.fail() }], false, 0);
+    const health = { level: 'good', headline: '', isSound: true, risks: [] } as const;
+    const found = look(
+      seen,
+      [{ ...CLUSTER, findings: [], members: [], reportedBy: 'pve1', health, rolling: view() ?? assert.fail() }],
+      false,
+      0,
+    );
     seen = found.seen;
     return found.news.map(({ body }) => body);
   };

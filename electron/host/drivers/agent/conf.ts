@@ -12,7 +12,7 @@ import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial, isApplyingConf } from '../follow-trial.ts';
 import { emergencyConf } from './emergency-conf.ts';
-import { agentsOf, cancellable, memberOf } from './members.ts';
+import { agentOn, agentsOf, cancellable, memberOf } from './members.ts';
 
 /** In a cluster with mixed releases, prefers a quorate member whose agent takes a baseline and compares with it. */
 function verifyingMember(fleet: Fleet, clusterId: string): AgentClient {
@@ -23,14 +23,29 @@ function verifyingMember(fleet: Fleet, clusterId: string): AgentClient {
   return usual.can('applyHealth') ? usual : (able?.client ?? usual);
 }
 
-export const confirmConf = (
+/** A node whose rollback timer has stopped restarts it on this call, and then follows the cluster's decision. */
+async function restartStoppedTimers(fleet: Fleet, clusterId: string): Promise<string[]> {
+  const { facts, members } = fleet.cluster(clusterId);
+  const stopped = members.flatMap(({ hostId, name }) =>
+    facts.stoppedTrial?.nodes.includes(name) ? (hostId ?? []) : [],
+  );
+  return Promise.all(stopped.map((hostId) => agentOn(fleet, hostId).revertConf(author())));
+}
+
+export async function confirmConf(
   { fleet }: DriverContext,
   clusterId: string,
   acceptedLosses?: readonly string[],
-): Promise<string> => verifyingMember(fleet, clusterId).confirmConf(author(), acceptedLosses ?? []);
+): Promise<string> {
+  if (fleet.cluster(clusterId).facts.stoppedTrial?.decided === 'confirmed')
+    return (await restartStoppedTimers(fleet, clusterId)).join(' ');
+  return verifyingMember(fleet, clusterId).confirmConf(author(), acceptedLosses ?? []);
+}
 
-export const rollBackConf = ({ fleet }: DriverContext, clusterId: string): Promise<string> =>
-  verifyingMember(fleet, clusterId).revertConf(author());
+export async function rollBackConf({ fleet }: DriverContext, clusterId: string): Promise<string> {
+  const reports = await restartStoppedTimers(fleet, clusterId);
+  return reports.length > 0 ? [...new Set(reports)].join(' ') : verifyingMember(fleet, clusterId).revertConf(author());
+}
 
 export async function applyHealth({ fleet }: DriverContext, clusterId: string): Promise<ApplyHealth | null> {
   const member = verifyingMember(fleet, clusterId);

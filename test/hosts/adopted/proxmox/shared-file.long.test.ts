@@ -168,7 +168,7 @@ done`);
       () => hasFinding('rollback-incomplete') && on.cluster.facts.underWay.length === 0,
     );
     await hosts.run('hp1', "timeout 200 sh -c 'until [ -s /var/lib/ringmaster-trial/outcome ]; do sleep 1; done'");
-    await on.succeeded(await api.removeNodes(id, [3], true, agreeTo((await api.planRemoval(id, [3])).procedure)));
+    await on.succeeded(await api.removeNodes(id, [3], true, agreeTo((await api.planRemoval(id, [3]))?.procedure)));
     await until('the end of the finding', 60_000, () => !hasFinding('rollback-incomplete'));
 
     await hosts.run('hp2', 'systemctl stop pve-cluster');
