@@ -87,6 +87,10 @@ export const COMMAND_EFFECTS: Readonly<Record<string, Declared>> = {
   'pvecm conf apply': ROLLOUT,
   'pvecm conf confirm': RECORDS_ITSELF,
   'pvecm conf revert': ([version]) => (version === undefined ? RECORDS_ITSELF : ROLLOUT),
+  // These must work while another change is stuck.
+  'pvecm conf install': RECORDS_ITSELF,
+  'pvecm conf publish': RECORDS_ITSELF,
+  'pvecm conf discard': { task: { kind: 'discard-conf', title: 'Discard the installed corosync.conf' } },
   'pvecm conf history': READS,
   'pvecm conf diff': ([file, newFile]) => (file === undefined || newFile !== undefined ? READS : PLANS),
   'pvecm firewall status': READS,

@@ -134,6 +134,9 @@ function countOddities(text: string, hosts: readonly NodeEvidence[]): number {
   return new Set(subnets).size - linksOf(text).length + hosts.length - members.length;
 }
 
+/** Our agent installs a repaired file without raising its version. */
+const isRepaired = ({ node, text }: Candidate): boolean => node.hasRepairedConf === true && text === node.diskConf;
+
 /** The highest version wins. Files of pcs have none, and then the settings that most nodes have win. */
 function rank(candidates: readonly Candidate[], hosts: readonly NodeEvidence[]): Candidate | undefined {
   const countNodes = ({ text }: Candidate): number =>
@@ -143,6 +146,7 @@ function rank(candidates: readonly Candidate[], hosts: readonly NodeEvidence[]):
     .sort(
       (a, b) =>
         b.version - a.version ||
+        Number(isRepaired(b.candidate)) - Number(isRepaired(a.candidate)) ||
         b.count - a.count ||
         countOddities(a.candidate.text, hosts) - countOddities(b.candidate.text, hosts),
     )[0]?.candidate;
@@ -184,6 +188,11 @@ export function fitVersion(
     ring?.version ?? 0,
     sharedConf === null || isCopyOf(sharedConf, text, evidence) ? 0 : readVersion(sharedConf) + 1,
   ]);
+  // Our agent raises the version of such a file itself, when the cluster has quorum.
+  const isWaiting = hosts.every(
+    ({ diskConf, hasRepairedConf }) => hasRepairedConf === true && isCopyOf(diskConf, text, evidence),
+  );
+  if (isWaiting && hosts.length > 0) return text;
   const previous = configVersionOf(base) ?? 0;
   const isChanged = !haveSameSettings(base, text) && (previous > 0 || hasSharedConf(evidence));
   const needed = Math.max(...floors, isChanged ? previous + 1 : 0);

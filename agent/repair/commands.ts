@@ -2,20 +2,24 @@
  * The shell command of each repair action. Every command can run twice. Those for our agent use only what the demo's simulated shell
  * has, which rules out `set -e`, here-documents and `cp -p`.
  */
+import { configVersionOf } from '../conf/index.ts';
 import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { findKeyFile, hasHiddenKey } from './authkey.ts';
 import { splitAtHiddenKey, UNLISTED_NOTE } from './conf-files.ts';
 import type { ClusterEvidence, NodeEvidence, ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
+import type { Handover } from './handover.ts';
 import { listNodes, withoutNodes } from './members.ts';
 import type { RepairAction } from './plan-types.ts';
 import { COPY_DATABASE, PVE_DATABASE } from './pve-database.ts';
+import { formatGuard } from './undo.ts';
 
 export interface CommandContext {
   readonly evidence: ClusterEvidence;
   readonly text: string;
   readonly backupDirectory: string;
+  readonly restarts: Handover;
 }
 
 export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
@@ -111,6 +115,11 @@ export function formatCommand(action: RepairAction, node: NodeEvidence, context:
   sleep ${1 / pollsPerSecond}
 done
 echo ${quote(failure)}; exit 1`;
+  // handover.ts refuses every plan that an older agent would undo.
+  const handsOver = isAgent && node.hasOlderAgent !== true;
+  const install = (source: string, options: string): string =>
+    `${agent} pvecm conf install --force${options} ${source}`;
+  const under = (version: number | null): string => (version === null ? '' : ` --cluster-version ${version}`);
   const editCib = (command: string): string => `pidof pacemakerd >/dev/null || export CIB_file=${CIB_FILE}\n${command}`;
 
   switch (action.kind) {
@@ -129,19 +138,27 @@ chmod 400 ${stagedKey} && sync ${stagedKey} && mv -f ${stagedKey} ${key}`;
     case 'check-file': {
       const isUnchanged =
         node.diskDigest === null ? `[ ! -e ${file} ]` : `sha256sum < ${file} | grep -q ^${quote(node.diskDigest)}`;
+      const corosyncCheck = evidence.dialect === 'corosync3' ? `\ncorosync -t -c ${staged}` : '';
+      const check = handsOver ? `\n${install(staged, ' --dry-run')}` : corosyncCheck;
       return `${formatUpload(text, staged, action.digest)}
 ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
-  { echo 'corosync.conf has changed since the repair was planned.'; exit 1; }${evidence.dialect === 'corosync3' ? `\ncorosync -t -c ${staged}` : ''}`;
+  { echo 'corosync.conf has changed since the repair was planned.'; exit 1; }${check}`;
     }
     case 'install-file':
-      return `sync ${staged} && mv -f ${staged} ${file} && sync ${quote(`${root}/etc/corosync`)}`;
+      if (handsOver)
+        return `${install(staged, under(action.clusterVersion ?? configVersionOf(text)))} && rm -f ${staged}`;
+      return `sync ${staged} && mv -f ${staged} ${file} && sync ${quote(`${root}/etc/corosync`)}${formatGuard(node, context)}`;
     case 'unlist-nodes': {
       const temporary = quote(`${root}${DISK_FILE}.unlisted`);
       const shorter = withoutNodes(
         text,
         listNodes(text).filter(({ name }) => action.names.includes(name)),
       );
-      return `${formatUpload(UNLISTED_NOTE + shorter, temporary, action.digest)}\nsync ${temporary} && mv -f ${temporary} ${file}`;
+      const options = ` --temporary${under(context.restarts.clusterVersion ?? configVersionOf(text))}`;
+      const replace = handsOver
+        ? `${install(temporary, options)} && rm -f ${temporary}`
+        : `sync ${temporary} && mv -f ${temporary} ${file}${formatGuard(node, context)}`;
+      return `${formatUpload(UNLISTED_NOTE + shorter, temporary, action.digest)}\n${replace}`;
     }
     case 'stop-local-pmxcfs':
       return STOP_PMXCFS_PROCESS;
@@ -152,6 +169,7 @@ mkdir -p ${quote(`${context.backupDirectory}/mount-point`)} &&
     case 'reload':
       return isAgent ? `${agent} service reload engine` : 'corosync-cfgtool -R';
     case 'publish-file': {
+      if (handsOver) return `${agent} pvecm conf publish`;
       // Only one node writes, under a name of its own: writers that share a temporary file can leave it empty.
       const temporary = quote(`${root}${SHARED_FILE}.repair`);
       return waitUntil(

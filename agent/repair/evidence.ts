@@ -97,6 +97,10 @@ export interface NodeEvidence extends HostLogin {
   readonly draftedConf: string | null;
   /** The file that an interrupted repair has uploaded and not installed. */
   readonly stagedConf: string | null;
+  /** Our agent has a repaired file on disk, which is not in /etc/pve yet. */
+  readonly hasRepairedConf?: boolean;
+  /** The node's agent lacks "pvecm conf install". */
+  readonly hasOlderAgent?: boolean;
   /** The result of `corosync -t`; null when it did not run. */
   readonly startCheck: { readonly isAccepted: boolean; readonly message: string } | null;
   /** The version of the package corosync; null when it is not known. */

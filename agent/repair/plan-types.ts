@@ -92,7 +92,9 @@ export interface NodeComparison {
 
 /** The meaning of a step. commands.ts turns it into shell. */
 export type RepairAction =
-  | { readonly kind: 'back-up' | 'create-key' | 'install-file' | 'reload' | 'publish-file' }
+  | { readonly kind: 'back-up' | 'create-key' | 'reload' | 'publish-file' }
+  /** `clusterVersion`: our agent installs the file under this version, until it is published. */
+  | { readonly kind: 'install-file'; readonly clusterVersion?: number }
   | {
       readonly kind:
         | 'stop-local-pmxcfs'
@@ -148,6 +150,10 @@ export interface RepairStep {
   readonly input: NodeCommand | null;
   /** For a step on several nodes: what the script runs in place of `command`. */
   readonly parts?: readonly NodeCommand[];
+  /** Runs on the same node if the repair fails before the step that `commits`. */
+  readonly undo?: string;
+  /** Once this step is done, the cluster runs the new file. */
+  readonly commits?: true;
   readonly action: RepairAction | SubjectAction | HaAction;
 }
 

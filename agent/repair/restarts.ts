@@ -8,10 +8,11 @@ import { isBoundToOldAddress } from './addresses.ts';
 import { hasHiddenKey, type KeyRepair } from './authkey.ts';
 import { haveSameSettings, listChanges } from './conf-files.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
+import { planHandover, type Handover } from './handover.ts';
 import { nodeNames, withoutNodes, type Member, type Partition, type Roster } from './members.ts';
-import type { Findings, RepairCause } from './plan-types.ts';
+import type { RepairCause } from './plan-types.ts';
 
-export interface Restarts extends Findings {
+export interface Restarts extends Handover {
   /** The one partition that keeps running; null when Corosync starts on every node. */
   readonly anchor: Partition | null;
   readonly staying: readonly Member[];
@@ -100,7 +101,9 @@ export function planRestarts(situation: Situation): Restarts {
   const changesRemote = roster.remote.filter(
     ({ nodeId }) => needsReload || anchor?.memberIds.includes(nodeId) !== true,
   );
+  const handover = planHandover(situation.original, text, members, { anchor, relisted }, evidence);
   const blockers = [
+    ...(handover.blockers ?? []),
     ...changesRemote.map(
       ({ name }) =>
         `${name} is online and needs the same change, but the app cannot log in to it. Add it as a host first.`,
@@ -125,6 +128,7 @@ export function planRestarts(situation: Situation): Restarts {
     needsReload,
     relisted,
     isolated,
+    clusterVersion: handover.clusterVersion,
     causes,
     blockers,
     confirmations,
@@ -132,7 +136,7 @@ export function planRestarts(situation: Situation): Restarts {
   };
 }
 
-/** Finds a majority of this partition that can keep running while the others restart. Our agent would undo the two reloads. */
+/** Finds a majority of this partition that can keep running while the others restart. */
 function spareMajority(
   partition: Partition,
   rebound: readonly Member[],
@@ -144,7 +148,6 @@ function spareMajority(
     change.kind === 'address' ? change.node.nodeId : [],
   );
   const relisted = roster.members.filter((member) => rebound.includes(member) || changed.includes(member.nodeId));
-  if (relisted.length > 0 && evidence.kind === 'agent') return null;
   const staying = roster.members.filter(
     (member) =>
       partition.nodes.includes(member.node) &&
@@ -184,7 +187,7 @@ const listResources = (name: string, { ha }: NodeEvidence): string[] =>
 function confirmResourceStops(
   members: readonly Member[],
   { kind }: ClusterEvidence,
-): Required<Findings>['confirmations'] {
+): Required<Handover>['confirmations'] {
   const affected = members.filter(
     ({ name, node }) => isRunning(node, 'pacemaker') && (kind === 'agent' || listResources(name, node).length > 0),
   );

@@ -21,6 +21,7 @@ import { commandOn, stepOn, type Step } from './step.ts';
 import { clearHaStep, planRejoinSteps, replaceDatabaseStep, type StraySteps } from './stray-steps.ts';
 import { findReference, listCopiedResources } from './strays.ts';
 import type { Survey } from './survey.ts';
+import { formatUndo } from './undo.ts';
 
 interface Decisions extends CommandContext {
   readonly members: readonly Member[];
@@ -48,6 +49,7 @@ const listOutdated = ({ evidence, key, members, restarts, text }: Decisions): Me
     (member) =>
       !isCopyOf(member.node.diskConf, text, evidence) ||
       restarts.relisted.length > 0 ||
+      (evidence.kind === 'agent' && restarts.clusterVersion !== null) ||
       (hasHiddenKey(text) && key.receivers.includes(member)),
   );
 
@@ -70,13 +72,19 @@ function listPreparations(decisions: Decisions): Task[] {
   ];
 }
 
-function listInstallations(decisions: Decisions): Task[] {
-  const { evidence, members, services } = decisions;
+/** `isPublished`: the cluster has the file in /etc/pve by then. */
+function listInstallations(decisions: Decisions, some: readonly Member[], isPublished = false): Task[] {
+  const { evidence } = decisions;
+  const { clusterVersion } = decisions.restarts;
+  const keepsVersion = evidence.kind === 'agent' && clusterVersion !== null && !isPublished;
+  return on(
+    listOutdated(decisions).filter((member) => some.includes(member) && !needsNewDatabase(member, evidence)),
+    { kind: 'install-file', ...(keepsVersion && { clusterVersion }) },
+  );
+}
+
+function listServiceFixes({ evidence, members, services }: Decisions): Task[] {
   return [
-    ...on(
-      listOutdated(decisions).filter((member) => !needsNewDatabase(member, evidence)),
-      { kind: 'install-file' },
-    ),
     ...on(members.filter(hasFilesInMountPoint), { kind: 'clear-mount-point' }),
     ...services.flatMap((service) => [
       ...on(
@@ -163,13 +171,44 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
           ...startNode(member),
           ...on([member], { kind: 'wait-for-members', count: online + index + 1 }),
         ]);
-  const installations = listInstallations(decisions);
   const stopTasks = (['qdevice', 'corosync'] as const).flatMap((service) =>
     on(stops(service), { kind: 'stop', service }),
   );
   const isPacemaker = evidence.kind === 'pacemaker';
-  // While it has quorum, our agent replaces a local file that differs from the one in /etc/pve.
+  const reloads = when(restarts.needsReload, on(evidence.dialect === 'bundled' ? staying : leader, { kind: 'reload' }));
+  const isRaised = restarts.clusterVersion !== null;
+  // Our agent's majority takes the file at once. The other nodes then fetch it and join, so the merge must need no further step.
+  const publishesFirst =
+    evidence.kind === 'agent' &&
+    isRaised &&
+    anchor?.hasMajority === true &&
+    merge.raiseTo === null &&
+    publisher.every((member) => staying.includes(member));
+  const publishing = when(needsPublishing, on(publisher, { kind: 'publish-file' }));
+  const fixes = listServiceFixes(decisions);
+  const installations = listInstallations(decisions, members);
+  const unlisting = listUnlisting(decisions);
+  // The nodes that restart get a higher version only when the others run it.
+  const raising = [
+    ...fixes,
+    ...stopTasks,
+    ...qdevice.steps,
+    ...when(publishesFirst, startPmxcfs(staying)),
+    ...unlisting,
+    ...listInstallations(decisions, staying),
+    ...reloads,
+    ...when(publishesFirst, publishing),
+    ...listInstallations(decisions, starting, publishesFirst),
+  ];
+  // With quorum, our agent would publish or replace the file before the engine restarts.
   const stopsFirst = evidence.kind === 'agent' || restarts.relisted.length > 0;
+  const replacing = [
+    ...(stopsFirst
+      ? [...stopTasks, ...unlisting, ...installations, ...fixes]
+      : [...fixes, ...installations, ...stopTasks]),
+    ...qdevice.steps,
+    ...reloads,
+  ];
   return [
     ...strays.stops,
     // With forced quorum, Pacemaker does not stop before it has fenced the other nodes.
@@ -180,24 +219,40 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
     ...on(stops('pacemaker'), { kind: 'stop', service: 'pacemaker' }),
     // Once the file is installed, a new plan after an interruption would no longer know of the removed nodes.
     ...removeOn(isPacemaker ? stoppedCibs : []),
-    ...(stopsFirst ? [...stopTasks, ...listUnlisting(decisions), ...installations] : [...installations, ...stopTasks]),
-    ...qdevice.steps,
-    ...when(restarts.needsReload, on(evidence.dialect === 'bundled' ? staying : leader, { kind: 'reload' })),
+    ...(isRaised && anchor !== null ? raising : replacing),
     ...(merge.keeper === null || merge.raiseTo === null
       ? []
       : on([merge.keeper], { kind: 'prefer-data', count: merge.raiseTo })),
-    ...startPmxcfs(staying),
+    ...when(!publishesFirst, startPmxcfs(staying)),
     ...startTasks,
     ...on(starts('qdevice'), { kind: 'start', service: 'qdevice' }),
     ...when(qdevice.willVote && services.includes('qdevice'), on(voters, { kind: 'wait-for-qdevice' })),
     ...(majority.expectedVotes === null ? [] : on(leader, { kind: 'expect-votes', count: majority.expectedVotes })),
     ...when(regainsQuorum, on(leader, { kind: 'wait-for-quorum' })),
-    ...when(needsPublishing, on(publisher, { kind: 'publish-file' })),
+    ...when(!publishesFirst, publishing),
     ...removeOn(evidence.kind === 'agent' ? leader : isPacemaker ? runningCibs : []),
     ...on(starts('pacemaker'), { kind: 'start', service: 'pacemaker' }),
     ...on(starts('pacemaker'), { kind: 'wait-for-pacemaker' }),
     ...when(majority.willBeQuorate, strays.last),
   ];
+}
+
+/** A file can be taken back until the running nodes have reloaded it, or until all nodes have stopped. */
+function withUndo(tasks: readonly Task[], toStep: (task: Task) => Step, decisions: Decisions): Step[] {
+  const { anchor } = decisions.restarts;
+  const commit = tasks.findLastIndex(({ action }) =>
+    anchor === null ? action.kind === 'stop' && action.service === 'corosync' : action.kind === 'reload',
+  );
+  const undos = tasks.map((task, index) =>
+    index < commit && 'member' in task && ['install-file', 'unlist-nodes'].includes(task.action.kind)
+      ? formatUndo(task.member.node, decisions)
+      : null,
+  );
+  return tasks.map((task, index) => {
+    const undo = undos[index] ?? null;
+    const commits = index === commit && undos.some((command) => command !== null);
+    return { ...toStep(task), ...(undo !== null && { undo }), ...(commits && { commits }) };
+  });
 }
 
 export function listSteps(decisions: Decisions): RepairStep[] {
@@ -259,7 +314,7 @@ export function listSteps(decisions: Decisions): RepairStep[] {
     ...server,
     ...preparations.map(toStep),
     ...disarming.before,
-    ...changes.map(toStep),
+    ...withUndo(changes, toStep, decisions),
     ...disarming.after,
   ].map((step, index) => ({ id: `${index + 1}-${step.action.kind}`, ...step }));
 }

@@ -27,7 +27,8 @@ export function findUnloadedEdits(
   const isNewer = (copy: string, node: NodeEvidence): boolean =>
     (configVersionOf(copy) ?? 0) + Number(main?.nodes.includes(node) === true) > running;
   const found = evidence.nodes.flatMap((node) =>
-    [node.diskConf ?? [], node.sharedConf ?? []].flat().flatMap((copy) => {
+    // Until a repaired file is published, /etc/pve has the older one under the same version.
+    [node.diskConf ?? [], node.hasRepairedConf === true ? [] : (node.sharedConf ?? [])].flat().flatMap((copy) => {
       const text = isValid(copy, evidence) ? copy : fixErrors(copy, evidence).text;
       const isEdit = isValid(text, evidence) && isNewer(text, node) && !haveSameSettings(text, base.text);
       return isEdit ? { copy, text, name: shortName(node.hostname) } : [];

@@ -118,6 +118,8 @@ export interface NodeReport {
   readonly fileSystem: FileSystemStatus | null;
   /** The config_version of /etc/corosync/corosync.conf; null when there is none. */
   readonly localConfigVersion: number | null;
+  /** That file comes from a repair, and is not in /etc/pve yet. Missing from agents without "pvecm conf install". */
+  readonly hasRepairedConf?: boolean;
   /** Set while the node leaves its cluster, or was removed from it while it was away. */
   readonly leftCluster: LeftCluster | null;
   /** A newer corosync.conf that this node does not run, or null. */
@@ -216,12 +218,12 @@ export interface AgentApi extends BridgeApi, StorageApi, HaApi, RollingApi {
   expectVotes(votes: number, author?: string): Promise<void>;
   /** Restarts the engine of this node. Resolves when it is in the ring again. */
   restartEngine(operation: string, author: string): Promise<void>;
-  /** For a cluster without quorum: replaces this node's own file and restarts its engine. Returns the digest of the file on disk. */
+  /** "pvecm conf install --restart", for older apps. Returns the digest of the file on disk. */
   installLocalConf(
     operation: string,
     request: { readonly text: string; readonly author: string },
   ): Promise<{ readonly digest: string }>;
-  /** Waits for quorum, then writes this node's file into the tree if the tree has a different one. */
+  /** "pvecm conf publish", for older apps. */
   publishLocalConf(operation: string): Promise<void>;
   /** Says what a move to this engine would do, and changes nothing. Rejects when it is not possible. */
   planMove(to: EngineKind): Promise<EngineMovePlan>;

@@ -8,6 +8,7 @@ import type { FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
 import { err, messageOf, ok } from '../result.ts';
 import { modelOf, readTreeConf, versionOf } from '../node/conf-write.ts';
+import { hasRepairedConf } from '../node/repaired-conf.ts';
 import { readStandby } from '../node/standby.ts';
 import { nodeLayout } from '../os/layout.ts';
 import { networkAddresses } from '../os/network-addresses.ts';
@@ -97,6 +98,7 @@ export async function composeReport(
     fileSystem,
     engine: status === null ? null : presentEngine(status, trouble, fileSystem),
     localConfigVersion: diskVersionOf(node),
+    hasRepairedConf: hasRepairedConf(nodeLayout()),
     leftCluster: node.leftCluster(),
     rejectedConf: rejectedConf(node),
     apply: apply === 'late' ? null : apply,

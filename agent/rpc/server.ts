@@ -36,7 +36,7 @@ import { GuestCounter } from '../guests/guests.ts';
 import { openGuests } from '../guests/open-guests.ts';
 import { GuestReporter } from '../guests/reports/report-guests.ts';
 import { guestMaterial } from '../guests/storages/volumes.ts';
-import { installLocalConf, publishLocalConf } from '../changes/edit-conf/emergency-conf.ts';
+import { installConf, openInstallPorts, publishConf } from '../changes/edit-conf/install-conf.ts';
 import { joinCluster } from '../changes/join/join.ts';
 import { changeLive, planLiveChange } from '../changes/addresses-and-names/carry-out.ts';
 import { consentOfDependents } from '../changes/dependents/ask.ts';
@@ -228,8 +228,13 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     revertConf: async (author) => (await rollBackApply(node, author)).words,
     expectVotes: (votes, author) => expectVotes(node, votes, author),
     restartEngine: (operation, author) => operate(operation, (watcher) => restartEngine(node, author, watcher)),
-    installLocalConf: (operation, request) => operate(operation, (watcher) => installLocalConf(node, request, watcher)),
-    publishLocalConf: (operation) => operate(operation, (watcher) => publishLocalConf(node, watcher)),
+    installLocalConf: (operation, { author, text }) =>
+      operate(operation, (watcher) =>
+        installConf(node, openInstallPorts(layout, node), { author, text, restart: true }, watcher),
+      ),
+    publishLocalConf: async (operation) => {
+      await operate(operation, (watcher) => publishConf(node, openInstallPorts(layout, node).repaired, watcher));
+    },
     planMove: (to) => planMove(node, to),
     dependents: async (kind) => {
       const status = node.engine.status();

@@ -4,7 +4,7 @@
  * config_version. No command has to keep running for any of this.
  */
 import { setConfigVersion } from '../../conf/index.ts';
-import { ConfChanged, replaceTreeConf, versionOf } from '../../node/conf-write.ts';
+import { ConfChanged, modelOf, replaceTreeConf, versionOf } from '../../node/conf-write.ts';
 import { isSameFile, type RepairedConf, type RepairedConfStore } from '../../node/repaired-conf.ts';
 import { messageOf } from '../../result.ts';
 import { fileChange } from '../../rollout/file-change.ts';
@@ -31,7 +31,7 @@ export type RepairedPorts = Pick<
   readonly engine: Pick<ConfPartPorts['engine'], 'kind' | 'readBack' | 'reload'>;
 };
 
-type Seen = Pick<Look, 'configured' | 'facts' | 'ring' | 'treeConf' | 'treeWritable'>;
+type Seen = Pick<Look, 'facts' | 'ring' | 'treeConf' | 'treeWritable'>;
 
 export class RepairedFollower {
   readonly #ports: RepairedPorts;
@@ -56,7 +56,7 @@ export class RepairedFollower {
       return false;
     }
     const { monotonic } = this.#ports;
-    const { configured, ring, treeConf, treeWritable } = seen;
+    const { ring, treeConf, treeWritable } = seen;
     const key = JSON.stringify([repaired.startedMs, treeWritable, [...ring].sort()]);
     if (key !== this.#steady.key) this.#steady = { key, since: monotonic() };
     if (!treeWritable) return true;
@@ -71,7 +71,7 @@ export class RepairedFollower {
     else if (shared > installed && shared >= wanted) await this.#discard(seen, 'the cluster has a newer file');
     else if (steadyMs >= DISCARD_AFTER_MS) await this.#discard(seen, 'the repair was not completed');
     else if (repaired.state !== 'temporary' && this.#isOnAllNodes(local, seen)) {
-      const isComplete = configured.every((node) => ring.has(node));
+      const isComplete = modelOf(local).nodelist.every(({ nodeId }) => ring.has(nodeId ?? 0));
       if (repaired.state === 'publish' || isComplete || steadyMs >= PUBLISH_AFTER_MS)
         await this.#publish(repaired, local, seen);
     }

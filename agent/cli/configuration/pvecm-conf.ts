@@ -34,6 +34,7 @@ import { readConfFile, STDIN } from './conf-file.ts';
 import { dialectOption, profileOption } from './conf-target.ts';
 import { addCheck } from './pvecm-conf-check.ts';
 import { compareFiles, formatOption, type CompareOptions } from './pvecm-conf-compare.ts';
+import { addInstallCommands } from './pvecm-conf-install.ts';
 
 const SECOND = 1000;
 const DEFAULT_CONFIRM_S = 60;
@@ -102,6 +103,8 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
       const ending = await rollBack(context, options);
       answer(options, { outcome: 'reverted', ...ending }, `${ending.words}\n`);
     });
+
+  addInstallCommands(conf, context);
 
   conf
     .command('history')

@@ -1,6 +1,7 @@
 /** The calls of the repair on the demo's simulated hosts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setNodeKey } from '../../../agent/conf/index.ts';
 import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
 import { DemoApp } from '../serve-demo.ts';
 
@@ -14,4 +15,14 @@ test('the demo regains quorum without two lost nodes, and is healthy when they a
   await demo.waitFor('a writable /etc/pve', () => demo.cluster().writability === 'writable');
   for (const name of ['demo2', 'demo3']) await demo.api.labStart(name);
   assert.deepEqual((await app.plan([])).steps, []);
+
+  // The agent takes an edit of the votes, and the nodes that return get it too.
+  for (const name of ['demo2', 'demo3']) await demo.api.labKill(name);
+  const votes = setNodeKey((await app.plan(['no-majority'])).conf.text, 1, 'quorum_votes', '3');
+  await app.repair(['no-majority'], { text: votes.ok ? votes.value : assert.fail() });
+  await demo.waitFor('a writable /etc/pve', () => demo.cluster().writability === 'writable');
+  for (const name of ['demo2', 'demo3']) await demo.api.labStart(name);
+  const { conf, steps } = await app.plan([]);
+  assert.deepEqual(steps, []);
+  assert.match(conf.text, /quorum_votes: 3$/m);
 });

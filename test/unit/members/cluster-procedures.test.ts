@@ -7,7 +7,7 @@ import { setConfigVersion, withDevice } from '../../../agent/conf/index.ts';
 import { addNodeToCluster, undoAddNode } from '../../../agent/changes/join/add-node.ts';
 import { modelOf } from '../../../agent/node/conf-write.ts';
 import { createCluster } from '../../../agent/changes/create/create.ts';
-import { installLocalConf } from '../../../agent/changes/edit-conf/emergency-conf.ts';
+import { installConf } from '../../../agent/changes/edit-conf/install-conf.ts';
 import { joinCluster } from '../../../agent/changes/join/join.ts';
 import { preflightAdd, preflightJoin } from '../../../agent/changes/join/preflight.ts';
 import type { Node } from '../../../agent/node/node.ts';
@@ -419,9 +419,15 @@ describe('a corosync.conf that is installed without quorum', () => {
     const text = setConfigVersion((node.conf ?? '').replace('name: pve1', 'name: pve9'), 9);
     change(node);
     const lines = new Set<string>();
-    await installLocalConf(
+    await installConf(
       node.ports,
-      { text, author: 'me' },
+      {
+        repaired: { read: () => null, write: () => undefined, remove: () => undefined },
+        lastGood: { read: () => ({ proven: [], refused: null, starts: null }), write: () => undefined },
+        startFault: async () => null,
+        endOverdueTrial: () => undefined,
+      },
+      { text, author: 'me', clusterVersion: 9 },
       {
         signal: new AbortController().signal,
         onStep: ({ output }) => output.forEach((line) => lines.add(line)),
@@ -433,13 +439,10 @@ describe('a corosync.conf that is installed without quorum', () => {
 
   test('names the checks that it skips, and the dependents that it overrules', async () => {
     const said = await installed(() => undefined);
+    assert.match(said, /^The file is not validated on the other nodes, and there is no confirmation period\.$/m);
     assert.match(
       said,
-      /^Because there is no quorum, the file is not validated on the other nodes, and there is no confirmation period or rollback\.$/m,
-    );
-    assert.match(
-      said,
-      /^warning: Guests: if the cluster had quorum, the file would be rejected for this reason\. Editing the file does not move the guests of pve1 /m,
+      /^warning: Guests: an apply would reject the file for this reason\. Editing the file does not move the guests of pve1 /m,
     );
   });
 

@@ -110,7 +110,8 @@ test('the simulated shell of the demo answers the questions, and runs the steps 
   cluster.node(0).key = key;
   Object.assign(cluster.node(1), { key: null, disk: 'broken' });
   await run('mkdir -p /etc/corosync && printf broken > /etc/corosync/corosync.conf');
-  const { steps } = cluster.plan({}, { ...cluster.evidence(), dialect: 'bundled' });
+  // This machine has no agent to hand the file to. e2e/demo/demo-repair runs that command.
+  const { steps } = cluster.plan({}, { ...cluster.evidence(() => ({ hasOlderAgent: true })), dialect: 'bundled' });
   for (const { action, command, where } of steps)
     if (where === 'n2' && /^(back-up|copy-key|check-file|install-file)$/.test(action.kind))
       await run(command, Buffer.from(key).toString('base64'));

@@ -382,11 +382,11 @@ test('on our agent, Pacemaker restarts on a node without quorum, and the plan na
   assert.match(script, /systemctl stop pacemaker\n.*service stop engine\n.*systemctl start pacemaker/s);
   assert.match(confirmations.map(({ text }) => text).join(), /^Pacemaker restarts on n3/);
   assert.match(planWith(true, false).blockers.join(), /on n3, .*First run "\/opt\/agent service stop pacemaker"/);
-  FAULTS['one address'](cluster, cluster.node(2));
+  cluster.node(0).key = cluster.node(1).key = cluster.node(2).key = null;
   assert.match(planWith(true).blockers.join(), /on n1, .*First run "\/opt\/agent service stop pacemaker"/);
 });
 
-test('our agent gets no new file while it has quorum, and a file that was put back fails the final check', () => {
+test('with quorum our agent gets only a new address, and a file that was put back fails the final check', () => {
   const cluster = new SimulatedCluster('agent', 3);
   const text = cluster.conf.replace('3000', '4000');
   cluster.stop(cluster.node(2));
@@ -396,7 +396,13 @@ test('our agent gets no new file while it has quorum, and a file that was put ba
   assert.match(findRemainingFaults(cluster.plan({ text }), cluster.evidence(), healthy).join(), /is not using the/);
   cluster.reboot();
   FAULTS['one address'](cluster, cluster.node(2));
-  assert.deepEqual(changesOf(cluster.plan()).slice(2, 4), ['n3 stop corosync', 'n1 install-file']);
+  const moved = cluster.plan();
+  assert.deepEqual(changesOf(moved).slice(-4), [
+    'n1 reload',
+    'n1 publish-file',
+    'n3 install-file',
+    'n3 start corosync',
+  ]);
 });
 
 test('a merge that loses nothing is no warning, and lowered votes warn of the merge that comes later', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { configVersionOf } from '../../../agent/conf/index.ts';
 import type { RepairPlan, RepairRequest } from '../../../agent/repair/plan-types.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 
@@ -81,6 +82,45 @@ test('the steps leave no cause of up to three faults, also when they are interru
   );
 });
 
+test('a repair that ends after any step leaves no file with a higher version than a node runs, and can be repeated', () => {
+  for (const kind of ['agent', 'proxmox'] as const)
+    for (const fault of ['one address', 'all addresses'] as const)
+      for (let count = 0, total = 1; count <= total; count++) {
+        const cluster = new SimulatedCluster(kind, 3);
+        FAULTS[fault](cluster, cluster.node(2));
+        const plan = cluster.plan();
+        total = plan.steps.length;
+        const done = plan.steps.slice(0, count);
+        for (const step of done) assert.ok(cluster.apply(step, plan), describe(plan));
+        // Our agent needs no undo for this, so it also holds when the app dies.
+        if (kind !== 'agent' && !done.some(({ commits }) => commits)) for (const step of done) cluster.undo(step);
+        const running = cluster.nodes.flatMap(({ loaded }) => configVersionOf(loaded?.text ?? '') ?? []);
+        const files = cluster.nodes.flatMap(({ disk, shared }) => [disk, shared]);
+        const highest = Math.max(...files.map((text) => configVersionOf(text ?? '') ?? 0));
+        const limit = running.length > 0 ? Math.max(...running) : kind === 'agent' ? 5 : 6;
+        assert.ok(highest <= limit, `${kind}, ${fault}: version ${highest} after ${done.at(-1)?.id}`);
+        repair(cluster, {});
+        assertRepaired(cluster);
+      }
+});
+
+test('an older agent gets the file of its cluster back, but no changed one', () => {
+  const planFor = (fault: keyof typeof FAULTS): RepairPlan => {
+    const cluster = new SimulatedCluster('agent', 3);
+    FAULTS[fault](cluster, cluster.node(2));
+    return cluster.plan(
+      {},
+      cluster.evidence(({ hostname }) => ({ hasOlderAgent: hostname !== 'n1' })),
+    );
+  };
+  const restored = planFor('missing file');
+  assert.ok(restored.steps.some(({ action }) => action.kind === 'install-file'));
+  assert.doesNotMatch(restored.script, /pvecm conf/);
+  const changed = planFor('one address');
+  assert.deepEqual(changed.steps, []);
+  assert.match(changed.blockers.join(), /the older agent on n2 and n3 would undo that.*"Reinstall the agent"/);
+});
+
 test('a repair that removes the lost nodes survives a reboot of all others', () => {
   fc.assert(
     fc.property(broken, (faults) => {
@@ -135,8 +175,6 @@ test('faults on one node never stop Corosync or Pacemaker on the others, and nev
       fc.nat(4),
       faults,
       (kind, size, index, names) => {
-        // Our agent restarts all engines for a new address.
-        fc.pre(kind !== 'agent' || !(names.includes('one address') || names.includes('edited on one node')));
         const cluster = new SimulatedCluster(kind, size);
         const victim = cluster.node(index);
         for (const name of names) FAULTS[name](cluster, victim);

@@ -68,7 +68,7 @@ function repairedNode(state: RepairedConf['state'] = 'installed') {
         return [index + 1, { nodeId: index + 1, name: `n${index + 1}`, disk, running: disk.version }] as const;
       });
       const ring = new Set(facts.map(([nodeId]) => nodeId));
-      const seen = { configured: [1, 2, 3], treeConf: node.shared(), treeWritable: node.hasQuorum };
+      const seen = { treeConf: node.shared(), treeWritable: node.hasQuorum };
       await follower.follow(node.local, { ...seen, ring, facts: new Map(facts) });
     }
   };

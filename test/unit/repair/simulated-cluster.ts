@@ -1,7 +1,15 @@
 /** A model of a cluster for the repair planner: it can be broken, gives evidence, and carries out the actions of a plan. */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
-import { cmapOf, configVersionOf, diagnose, model, parse, syntaxErrorOf } from '../../../agent/conf/index.ts';
+import {
+  cmapOf,
+  configVersionOf,
+  diagnose,
+  model,
+  parse,
+  setConfigVersion,
+  syntaxErrorOf,
+} from '../../../agent/conf/index.ts';
 import { methodOf, plannedChanges } from '../../../agent/conf/effects.ts';
 import { pmxcfsVersionOf } from '../../../agent/conf/pmxcfs-version.ts';
 import { UNLISTED_NOTE } from '../../../agent/repair/conf-files.ts';
@@ -27,6 +35,10 @@ interface SimulatedNode {
   disk: string | null;
   /** The file that a repair has uploaded. */
   staged: string | null;
+  /** The file that our agent was handed, and has not published yet. */
+  repaired: string | null;
+  /** The file from before the repair. */
+  backup: string | null;
   shared: string | null;
   key: string | null;
   /** The state of the running Corosync. */
@@ -69,6 +81,8 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       network: 0,
       disk: this.conf,
       staged: null,
+      repaired: null,
+      backup: null,
       shared: hasShared ? this.conf : null,
       key: 'first key',
       loaded: { text: this.conf, key: 'first key', expected: null },
@@ -175,8 +189,32 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
   }
 
   #installShared(node: SimulatedNode): void {
-    if (node.shared !== null && node.shared !== '' && versionOf(node.shared) >= versionOf(node.disk))
-      node.disk = node.shared;
+    if (node.repaired !== null && versionOf(node.shared) < versionOf(node.repaired)) return;
+    if (node.shared === null || node.shared === '' || versionOf(node.shared) < versionOf(node.disk)) return;
+    if (node.repaired !== null && node.loaded !== null) node.loaded.text = node.shared;
+    node.disk = node.shared;
+    node.repaired = null;
+  }
+
+  /** With quorum, our agent replaces a file that was written underneath it. */
+  #install(node: SimulatedNode, text: string, command: string): void {
+    const version = /conf install .*--cluster-version (\d+)/.exec(command)?.[1];
+    if (version !== undefined) Object.assign(node, { disk: setConfigVersion(text, Number(version)), repaired: text });
+    else node.disk = this.kind === 'agent' && this.isQuorate(node) ? node.shared : text;
+  }
+
+  /** Does what the step's `undo` does, or the process that a node starts for it. */
+  undo({ undo, where }: RepairStep): void {
+    const node = this.nodes.find(({ name }) => name === where) ?? assert.fail();
+    if (undo === undefined) return;
+    if (this.kind === 'agent') Object.assign(node, { disk: node.shared, repaired: null });
+    else if (versionOf(node.loaded?.text ?? null) < versionOf(node.disk)) node.disk = node.backup;
+  }
+
+  #publish(node: SimulatedNode): void {
+    const text = node.repaired ?? node.disk ?? '';
+    const isTaken = node.repaired !== null && text !== node.shared && versionOf(text) <= versionOf(node.shared);
+    this.write(node, isTaken ? setConfigVersion(text, versionOf(node.shared) + 1) : text);
   }
 
   #merge(from: SimulatedNode): void {
@@ -209,6 +247,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       backupConf: null,
       draftedConf: null,
       stagedConf: node.staged,
+      hasRepairedConf: node.repaired !== null && !node.repaired.startsWith(UNLISTED_NOTE),
       network: null,
       isCorosyncSilent: false,
       pausedUnits: [],
@@ -289,7 +328,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
   }
 
   /** Returns false when the step fails. */
-  apply({ action, input, where }: RepairStep, { conf: { text } }: RepairPlan): boolean {
+  apply({ action, command, input, where }: RepairStep, { conf: { text } }: RepairPlan): boolean {
     const find = (name: string | undefined): SimulatedNode =>
       this.nodes.find((node) => node.name === name) ?? assert.fail();
     const node = find(where);
@@ -297,8 +336,13 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
     if (kind === 'create-key') node.key = 'new key';
     if (kind === 'copy-key') node.key = find(input?.where).key;
     if (kind === 'check-file') node.staged = text;
-    if (kind === 'install-file' || kind === 'replace-database') Object.assign(node, { disk: text, staged: null });
-    if (kind === 'unlist-nodes') node.disk = UNLISTED_NOTE + withoutNodes(text, action.names.map(find));
+    if (kind === 'back-up') node.backup = node.disk;
+    if (kind === 'install-file' || kind === 'replace-database') {
+      this.#install(node, text, command);
+      node.staged = null;
+    }
+    if (kind === 'unlist-nodes')
+      this.#install(node, UNLISTED_NOTE + withoutNodes(text, action.names.map(find)), command);
     if (kind === 'clear-cib' || kind === 'replace-database')
       node.store = { generation: 0, counter: 1, files: new Map() };
     if (kind === 'replace-database') {
@@ -318,7 +362,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
     if (kind === 'prefer-data') this.#merge(node);
     if (kind === 'expect-votes')
       for (const { loaded } of this.membersOf(node)) if (loaded !== null) loaded.expected = action.count;
-    if (kind === 'publish-file' && this.isQuorate(node)) this.write(node, node.disk ?? '');
+    if (kind === 'publish-file' && this.isQuorate(node)) this.#publish(node);
     if (kind === 'wait-for-members') return this.membersOf(node).length >= action.count;
     if (kind === 'wait-for-quorum' || kind === 'publish-file') return this.isQuorate(node);
     return kind !== 'start' || node.running.has(action.service);

@@ -227,6 +227,10 @@ export function readEvidence(
     backupConf: hide(textOf(answers, 'backup')),
     draftedConf: (facts.conf ?? '').trim() === '' ? (valueOf(cib)?.draftedConf ?? null) : null,
     stagedConf: hide(textOf(answers, 'staged')),
+    ...(report !== null && {
+      hasRepairedConf: report.hasRepairedConf === true,
+      hasOlderAgent: report.hasRepairedConf === undefined,
+    }),
     network: null,
     startCheck:
       check?.kind === 'said'

@@ -1,5 +1,5 @@
 /** Plans a repair from fresh evidence, runs the approved plan as an operation, and checks the result. */
-import { hash, randomUUID } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { within } from '../../../../agent/os/wait.ts';
 import { Procedure, type Say } from '../../../../agent/procedure.ts';
@@ -93,6 +93,8 @@ export function startRepair(
         title: 'Check the health of the cluster',
         where: first.where,
         command: null,
+        // The steps after the reload can be cancelled too.
+        commits: true,
         run: () =>
           until(SETTLE_MS, async () => {
             const faults = findRemainingFaults(plan, before, await collectEvidence(fleet, clusterId));
@@ -136,6 +138,25 @@ async function runGroup(fleet: Fleet, group: readonly RepairStep[], log: Say): P
   if (failure !== undefined) throw failure.reason;
 }
 
+function undoOf(fleet: Fleet, group: readonly RepairStep[]): Pick<HostStep, 'undo'> {
+  const title = 'Restore the former corosync.conf';
+  const steps = group.flatMap((step) =>
+    step.undo === undefined ? [] : { ...step, title, command: step.undo, input: null },
+  );
+  const [first] = steps;
+  if (first === undefined) return {};
+  const where = listed(steps.map((step) => step.where));
+  return {
+    undo: {
+      id: `${first.id}-undo`,
+      title,
+      command: first.command,
+      where,
+      run: ({ log }) => runGroup(fleet, steps, log),
+    },
+  };
+}
+
 /** "Arm HA again" becomes the release of "Disarm HA", so that it also runs after a failure. */
 function toHostSteps(fleet: Fleet, steps: readonly RepairStep[], { disarming }: ClusterEvidence): HostStep[] {
   const arm = steps.find(({ action }) => action.kind === 'arm-ha');
@@ -147,16 +168,28 @@ function toHostSteps(fleet: Fleet, steps: readonly RepairStep[], { disarming }: 
     const [planned] = group;
     const { action } = planned;
     if (planned === arm) return [];
+    const { command, id, title } = planned;
     if (action.kind !== 'disarm-ha' || arm === undefined)
       return {
-        ...planned,
+        id,
+        title,
+        command,
+        ...undoOf(fleet, group),
+        commits: group.some(({ commits }) => commits),
         ignoresCancel: relisting.includes(planned),
         where: listed(group.map(({ where }) => where)),
         run: ({ log }) => runGroup(fleet, group, log),
       };
     const nodes = action.hostIds.map((id) => fleet.host(id)).map((link) => ({ name: link.entry.name, link }));
     const hold = new HaHold(nodes, disarming?.isPerNode === true ? 'proxmox-services' : 'proxmox');
-    return { ...planned, run: ({ log }) => hold.disarm(log), release: { ...arm, run: ({ log }) => hold.arm(log) } };
+    return {
+      id,
+      title,
+      command,
+      where: planned.where,
+      run: ({ log }) => hold.disarm(log),
+      release: { ...arm, run: ({ log }) => hold.arm(log) },
+    };
   });
 }
 
@@ -178,9 +211,6 @@ async function runStep(
   log: Say,
 ): Promise<void> {
   try {
-    // Our agent records the change in its history, and needs no mount, which the demo and a lab without root lack.
-    const { client } = fleet.host(hostId);
-    if (action.kind === 'publish-file' && client !== null) return await client.publishLocalConf(randomUUID());
     const source = input === null ? null : await execute(fleet, input.hostId, input.command, STEP_MS);
     // Its standard output is the key.
     if (source !== null && source.code !== 0) throw new Error(`${input?.where}: ${source.stderr.trim()}`);
@@ -192,7 +222,7 @@ async function runStep(
   } catch (error) {
     const reason = messageOf(error).replace(/\.?$/, '.');
     throw new Error(
-      `"${title}" failed on ${where}: ${reason} The earlier steps remain in effect. Regenerate the repair plan to continue.`,
+      `"${title}" failed on ${where}: ${reason} The earlier steps remain in effect, unless they are listed as rolled back. Regenerate the repair plan to continue.`,
       { cause: error },
     );
   }

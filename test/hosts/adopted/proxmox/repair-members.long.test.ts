@@ -4,7 +4,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { withDevice } from '../../../../agent/conf/index.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';
-import { NODES } from '../../proxmox/pve-hosts.ts';
+import { LOCAL_CONF, NODES } from '../../proxmox/pve-hosts.ts';
 import { raise, RepairRig, WAIT_MS } from './repair-rig.ts';
 
 describe('the repair of the membership of a Proxmox VE cluster', { skip: whyNoHosts() }, () => {
@@ -66,7 +66,7 @@ cp /run/qemu-server/300.pid /run/qemu-server/101.pid`);
     await hp2.runOnConsole('rm /etc/pve/nodes/*/qemu-server/*.conf /etc/pve/nodes/*/lxc/*.conf');
   });
 
-  test('a changed address, with a repair that is cancelled after Corosync has stopped and then run again', async () => {
+  test('a changed address, with repairs that are cancelled, fail and are interrupted, and then run again', async () => {
     await rig.connect();
     await rig.moveTo('hp3', '10.10.10.33');
     const plan = await rig.app.plan(
@@ -79,10 +79,29 @@ cp /run/qemu-server/300.pid /run/qemu-server/101.pid`);
         await rig.on.app.api.cancel(id).catch(() => undefined);
     });
     assert.equal(state, 'cancelled');
-    const { causes } = await until('a plan', WAIT_MS, async () => {
-      const next = await rig.on.app.api.planRepair(rig.on.cluster.id, {});
-      return next.steps.length > 0 && next;
-    });
+    const planAgain = () =>
+      until('a plan', WAIT_MS, async () => {
+        const next = await rig.on.app.api.planRepair(rig.on.cluster.id, {});
+        return next.steps.length > 0 && next;
+      });
+    const former = await rig.readConf();
+    const readFiles = () => Promise.all(NODES.map((name) => rig.run(name, `cat ${LOCAL_CONF}`)));
+    assert.deepEqual(await readFiles(), [former, former, former]);
+
+    // hp1 installs the file with the higher version, and then hp2 cannot.
+    await rig.run('hp2', `mkdir ${LOCAL_CONF}.unlisted`);
+    assert.match((await rig.app.attempt(await planAgain())).error ?? '', /out of the nodelist.* failed on hp2/);
+    assert.deepEqual(await readFiles(), [former, former, former]);
+    await rig.run('hp2', `rmdir ${LOCAL_CONF}.unlisted`);
+
+    // The app dies before the reload.
+    const { steps } = await planAgain();
+    const reload = steps.findIndex(({ action }) => action.kind === 'reload');
+    for (const { command, where } of steps.slice(0, reload)) await rig.run(where, command);
+    assert.notEqual((await readFiles())[0], former);
+    await until('the former files', 2 * WAIT_MS, async () => (await readFiles()).every((text) => text === former));
+
+    const { causes } = await planAgain();
     const again = await rig.app.repairInPage([...new Set(causes.map(({ kind }) => kind))]);
     assert.match(again.conf.text, /ring0_addr: 10\.10\.10\.33\n/);
     await rig.checkAfterReboot(again.conf.text);

@@ -1,0 +1,62 @@
+/**
+ * Takes back a corosync.conf that a repair has installed and the running cluster has not loaded. A node that restarted with its
+ * higher config_version would make Corosync exit on the others.
+ */
+import { configVersionOf } from '../conf/index.ts';
+import { quote } from '../shell-word.ts';
+import type { CommandContext } from './commands.ts';
+import { isValid } from './conf-files.ts';
+import type { NodeEvidence } from './evidence.ts';
+import { DISK_FILE } from './file-causes.ts';
+
+/** The reload or the stop of Corosync is the next step after the file is installed. */
+const GUARD_S = 90;
+
+const RUNNING_VERSION = `corosync-cmapctl -g totem.config_version 2>/dev/null | sed -n 's/.*= *//p'`;
+
+/** Null unless the node's former file is better than the new one: it works, and its version is not above the cluster's. */
+function formatRestore({ diskConf, root }: NodeEvidence, context: CommandContext): string | null {
+  const { backupDirectory, evidence } = context;
+  const { clusterVersion } = context.restarts;
+  if (clusterVersion === null || !isValid(diskConf, evidence) || (configVersionOf(diskConf) ?? 0) > clusterVersion)
+    return null;
+  const [file, copy] = [DISK_FILE, `${DISK_FILE}.undo`].map((path) => quote(root + path));
+  const backup = quote(`${root}${backupDirectory}/corosync.conf`);
+  return `umask 077 && cat ${backup} > ${copy} && chmod --reference=${file} ${copy} && sync ${copy} && mv -f ${copy} ${file}`;
+}
+
+/** The command that the app runs when the repair fails. Null when the node keeps the file. */
+export function formatUndo(node: NodeEvidence, context: CommandContext): string | null {
+  const { evidence, restarts, text } = context;
+  // Our agent's copy has no higher version, and only a node with quorum knows the cluster's file.
+  if (evidence.kind === 'agent')
+    return restarts.clusterVersion !== null && node.ring?.isQuorate === true
+      ? `${quote(node.root + evidence.agentProgram)} pvecm conf discard`
+      : null;
+  const restore = formatRestore(node, context);
+  return restore === null
+    ? null
+    : `version=$(${RUNNING_VERSION})\n[ "\${version:-0}" -lt ${configVersionOf(text)} ] || exit 0\n${restore}`;
+}
+
+/**
+ * Lines that follow the installation on a node without our agent. They start a process that restores the former file if the app or
+ * the script has died. It ends as soon as Corosync has loaded the file or has stopped.
+ */
+export function formatGuard(node: NodeEvidence, context: CommandContext): string {
+  const restore = context.evidence.kind === 'agent' || node.ring === null ? null : formatRestore(node, context);
+  if (restore === null) return '';
+  const file = quote(node.root + DISK_FILE);
+  return ` || exit
+# Restores the former file unless Corosync loads this one or stops within ${GUARD_S} s.
+installed=$(sha256sum < ${file})
+(
+  trap '' HUP
+  for _ in $(seq ${GUARD_S}); do
+    sleep 1
+    version=$(${RUNNING_VERSION})
+    [ -n "$version" ] && [ "$version" -lt ${configVersionOf(context.text)} ] && [ "$(sha256sum < ${file})" = "$installed" ] || exit 0
+  done
+  ${restore}
+) </dev/null >/dev/null 2>&1 &`;
+}
