@@ -58,6 +58,8 @@ export interface PmxcfsOptions {
   readonly confChanged: (read: () => string | null) => void;
   /** A path of the tree was changed by any node; '' for all of them. */
   readonly treeChanged: (path: string) => void;
+  /** A merge has replaced the database, whose copy is `file`. */
+  readonly setAside?: (file: string, hasAcknowledged: boolean) => void;
   /** Why a text must not replace the tree's corosync.conf (`present`), or null. */
   readonly refusesConf: (text: string, present: string | null) => string | null;
   /** A program has written corosync.conf on this node, or tried to. */
@@ -169,6 +171,7 @@ export class PmxcfsProcess {
           this.#changed('');
           this.#confChanged();
         },
+        setAside: (file, hasAcknowledged) => options.setAside?.(file, hasAcknowledged),
         status: (status) => {
           this.#pausedWrites.noteAccepting(status.accepting);
           this.#mount?.setWritable(status.accepting || this.#pausedWrites.isPaused);
@@ -288,6 +291,11 @@ export class PmxcfsProcess {
   #changed(path: string): void {
     this.#control.changed(path);
     this.#options.treeChanged(path);
+  }
+
+  /** The present tree with its lineage. It changes with the next operation. */
+  state(): TreeService['header'] & { readonly tree: Tree } {
+    return { ...this.#service.header, tree: this.#service.tree };
   }
 
   status(): FileSystemStatus {

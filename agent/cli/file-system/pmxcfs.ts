@@ -28,6 +28,7 @@ import { keepCode, returnSpareMemory } from '../../os/spare-memory.ts';
 import { hasOwnConf, joinDisk } from '../../node/join-note.ts';
 import { removeFirewall } from '../../changes/firewall/open-firewall.ts';
 import { openFollower, type OpenFollower } from '../../changes/follow-changes.ts';
+import { followCopies, releaseAllCopies, type CopyFollower } from '../../changes/set-aside/publish-copies.ts';
 import { ownCommand } from '../../os/program.ts';
 import { forgetConfRecord } from '../../node/conf-record.ts';
 import { prepareEngine, restoreMissingConf } from '../../rollout/last-good/prepare-engine.ts';
@@ -164,13 +165,14 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
   const clustered = conf !== null;
   if (clustered && openTrial(layout) === null) void logMachineFaults(layout, conf, log);
   if (!clustered && options.local !== true)
-    for (const remove of [removeFirewall, forgetLinkHistory])
+    for (const remove of [removeFirewall, forgetLinkHistory, releaseAllCopies])
       await remove(layout).catch((error: unknown) => log('error', messageOf(error)));
   let engine: SwitchableEngine | null = null;
   let follower: OpenFollower | null = null;
   let serving: PmxcfsProcess | null = null;
   let keys: KeyFollower | null = null;
   let arrivals: ArrivalFollower | null = null;
+  let copies: CopyFollower | null = null;
   let tasks: OpenTasks | null = null;
   let probeDoor: ReturnType<typeof openDoor> | null = null;
   try {
@@ -216,7 +218,9 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
         tasks?.treeChanged(path);
         keys?.treeChanged(path);
         arrivals?.treeChanged(path);
+        copies?.treeChanged(path);
       },
+      setAside: (file, hasAcknowledged) => copies?.noteSetAside(file, hasAcknowledged),
       refusesConf: (text, present) => whyNotInTree(text, present, preferredEngine(layout), () => knownConfs(layout)),
       confWritten: (attempt) => {
         following?.confWritten(attempt);
@@ -225,6 +229,14 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       debug: options.debug === true,
     });
     serving = pmxcfs;
+    if (clustered)
+      copies = followCopies({
+        directory: layout.treeState,
+        self: { nodeId: self, name: layout.hostname },
+        tree: ownTree(() => pmxcfs.calls),
+        present: () => pmxcfs.state(),
+        log,
+      });
     const checks = { log, regularly: following?.regularly ?? regularly };
     tasks = openTasks(layout, { tree: ownTree(() => pmxcfs.calls), engine, ...checks });
     // Not before the tree is open: a node whose database is damaged would enter and leave the ring with each attempt.
@@ -257,6 +269,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
     endReading?.();
     keys.close();
     arrivals.close();
+    copies?.close();
     tasks.close();
     probeDoor?.close();
     await follower?.close();
