@@ -11,6 +11,7 @@ import type { ClusterEvidence, NodeEvidence, ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
 import type { Handover } from './handover.ts';
 import { listNodes, withoutNodes } from './members.ts';
+import { formatPrefer } from './merge-copies.ts';
 import type { RepairAction } from './plan-types.ts';
 import { COPY_DATABASE, PVE_DATABASE } from './pve-database.ts';
 import { formatGuard } from './undo.ts';
@@ -191,6 +192,7 @@ mkdir -p ${quote(`${context.backupDirectory}/mount-point`)} &&
     case 'start-qnetd':
       return formatQnetdCommand(node.hasSystemd);
     case 'prefer-data':
+      if (isAgent) return formatPrefer(node, evidence, action.count);
       if (evidence.kind !== 'proxmox')
         return editCib(`cibadmin --modify --xml-text '<cib admin_epoch="${action.count}"/>'`);
       // One command, because root's authorized_keys is in /etc/pve: nobody can log in by key while pve-cluster is stopped.

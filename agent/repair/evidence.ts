@@ -4,6 +4,7 @@ import type { StrayRole } from '../health/cluster/identify.ts';
 import type { EmptiedTree, PacemakerStatus } from '../health/observation/observation.ts';
 import type { InterfaceAddress } from '../health/readers/machine-questions.ts';
 import type { HaManager } from '../health/readers/proxmox-ha.ts';
+import type { CopyReport } from '../replica/copy-report.ts';
 import type { NetworkEvidence } from './network/evidence.ts';
 
 /** `plain` is Corosync without Pacemaker. */
@@ -138,6 +139,8 @@ export interface NodeEvidence extends HostLogin {
   /** The addresses of unreachable nodes that respond to this node. */
   readonly respondingAddresses: readonly string[];
   readonly store: StoreEvidence | null;
+  /** Our agent's copy of /etc/pve; missing if it could not be read. */
+  readonly copy?: CopyReport;
   /** Why pmxcfs of our agent refuses its config.db. */
   readonly databaseDamage?: string;
   /** Set while /etc/pve of our agent has lost its files. `clockMs`: the time on the node. */

@@ -1,20 +1,23 @@
 /**
  * Says whose config.db or CIB survives when nodes come together. Neither asks for a majority: pmxcfs keeps the copy with the most
- * writes (dcdb_select_leader in its dcdb.c), and Pacemaker the one with the highest admin_epoch and epoch.
+ * writes (dcdb_select_leader in its dcdb.c), and Pacemaker the one with the highest admin_epoch and epoch. merge-copies.ts has our agent's rule.
  */
 import { listed } from '../conf/named-node.ts';
 import { isRunning, type ClusterEvidence, type StoreEvidence } from './evidence.ts';
 import { GUEST_FILE } from './guests.ts';
 import { nodeNames, type Member, type Partition } from './members.ts';
-import type { DataChoice, Findings } from './plan-types.ts';
+import { abbreviate, planCopyMerge } from './merge-copies.ts';
+import type { DataChoice, Findings, RepairCause } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 
 export interface Merge extends Findings {
   /** The node whose data is kept; null when nothing merges. It starts before the others. */
   readonly keeper: Member | null;
-  /** The repair raises the kept copy's write counter or admin_epoch to this value. Null when that copy wins the merge anyway. */
+  /** The repair raises the kept copy's write counter, admin_epoch or choice number to this value. Null when that copy wins the merge anyway. */
   readonly raiseTo: number | null;
   readonly choice: DataChoice | null;
+  /** For our agent: what happens if the nodes meet without a repair. */
+  readonly pending?: RepairCause;
 }
 
 interface Copy {
@@ -26,7 +29,6 @@ interface Copy {
 
 /** A quorate partition goes on writing between the plan and the merge. Rounding keeps the command the same from plan to plan. */
 const COUNTER_STEP = 100_000;
-const MAX_NAMED = 12;
 
 /** The services rewrite these by themselves. corosync.conf has its own steps. */
 const VOLATILE =
@@ -46,12 +48,7 @@ export function planMerge(
 ): Merge {
   const none = { keeper: null, raiseTo: null, choice: null };
   const members = [...staying, ...starting];
-  if (evidence.kind === 'agent') {
-    const split = partitions.filter(({ isQuorate }) => isQuorate).length > 1;
-    const text =
-      "Two partitions have quorum. When they merge, one partition's changes to /etc/pve are moved to a backup file. The log on its nodes shows the file name.";
-    return split ? { ...none, confirmations: [{ id: 'merge', text }] } : none;
-  }
+  if (evidence.kind === 'agent') return planCopyMerge(members, partitions, wanted, evidence);
   const service = evidence.kind === 'proxmox' ? 'pmxcfs' : 'pacemaker';
   const subject = evidence.kind === 'proxmox' ? 'config.db' : 'CIB';
   const partitionOf = ({ node }: Member): Partition | undefined =>
@@ -138,6 +135,3 @@ export function listLosses(loser: StoreEvidence, winner: StoreEvidence, isContes
     })
     .sort();
 }
-
-export const abbreviate = (names: readonly string[]): string =>
-  listed(names.length <= MAX_NAMED ? names : [...names.slice(0, MAX_NAMED), `${names.length - MAX_NAMED} more`]);

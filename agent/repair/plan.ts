@@ -166,7 +166,8 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
     majority,
     checkPreconditions(survey, members, installs ? text : null),
     { causes: lacksQuorum && steps.length === 0 ? [describeNoQuorum(members)] : [] },
-    steps.length === 0 ? {} : merge,
+    // While the network is down no step runs, and a cause says what happens then.
+    steps.length === 0 || split.causes?.some((cause) => cause === merge.pending) === true ? {} : merge,
     steps.length > 0 && wakesHa ? forecastHa({ ha, absent, removed }, evidence) : {},
     {
       warnings:

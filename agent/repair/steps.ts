@@ -361,6 +361,7 @@ function describeAction(action: RepairAction, { backupDirectory, evidence, key }
     case 'start-qnetd':
       return 'Enable and start the QDevice server';
     case 'prefer-data':
+      if (evidence.kind === 'agent') return 'Choose this copy of /etc/pve, so that it takes precedence';
       return evidence.kind === 'proxmox'
         ? 'Increase the version counter of config.db, so that this copy takes precedence'
         : 'Raise the admin_epoch of the CIB, so that it takes precedence';

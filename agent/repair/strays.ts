@@ -9,7 +9,8 @@ import { quote } from '../shell-word.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence, type ServiceName } from './evidence.ts';
 import { findGuestOwners, formatGuestStop, listOwnGuests } from './guests.ts';
 import { listNodes, matchNodes, nodeNames, type Member } from './members.ts';
-import { abbreviate, listLosses } from './merge.ts';
+import { abbreviate } from './merge-copies.ts';
+import { listLosses } from './merge.ts';
 import type { Findings, RepairCause, StrayChoice } from './plan-types.ts';
 
 export interface Stray extends Member {

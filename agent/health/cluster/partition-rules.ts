@@ -19,17 +19,19 @@ const namesIn = ({ nodeIds, reporters }: Partition): string[] =>
 const reporterOf = ({ reporters: [first] }: Partition): string =>
   first === undefined ? '' : hostnameOf(first.observation);
 
-const splitBrain: Rule<Facts> = ({ partitions }) => {
-  const quorate = partitions.filter((partition) => partition.quorate);
+const splitBrain: Rule<Facts> = (facts) => {
+  const quorate = facts.partitions.filter((partition) => partition.quorate);
   if (quorate.length < 2) return [];
   const sides = quorate.map((partition) => `(${namesIn(partition).join(', ')})`);
+  const hasAgent = facts.cluster.hasFiles && answering(facts).every((host) => host.facts.manager !== 'proxmox');
+  const prefer = hasAgent ? ', run "pmxcfs prefer" on one of its nodes' : '';
   return [
     finding('split-brain', 'error', `Split brain: the partitions ${listed(sides)} each have quorum.`, {
       evidence: quorate.map((partition) => ({
         node: reporterOf(partition),
         text: `Quorate with ${partition.votes.total} of ${partition.votes.expected} expected votes. Members: ${namesIn(partition).join(', ')}.`,
       })),
-      remedy: `Each partition may start the same guests or resources. ${USE_REPAIR} By hand: decide which partition keeps its data, and power off the nodes of the others.`,
+      remedy: `Each partition may start the same guests or resources. ${USE_REPAIR} By hand: decide which partition keeps its data${prefer}, and power off the nodes of the others.`,
     }),
   ];
 };

@@ -9,7 +9,8 @@ import { describeChecked, type NetworkDiagnosis } from './diagnose.ts';
 
 /** Nodes that meet again merge their data at once, and the copy with more writes wins. So the others stop before the network is fixed. */
 function guardMerge(members: readonly Member[], merge: Merge, text: string, { kind }: ClusterEvidence): RepairCause[] {
-  const { keeper } = merge;
+  const { keeper, pending } = merge;
+  if (kind === 'agent') return pending === undefined ? [] : [pending];
   const isWithKeeper = ({ nodeId }: Member): boolean => keeper?.node.ring?.members.includes(nodeId) === true;
   const apart = members.filter(
     (member) => member !== keeper && !isWithKeeper(member) && isRunning(member.node, 'corosync'),

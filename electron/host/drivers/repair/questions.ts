@@ -3,6 +3,7 @@ import { HIDE_KEY_SED } from '../../../../agent/conf/inline-key.ts';
 import { formatLookups } from '../../../../agent/health/readers/machine-questions.ts';
 import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/health/readers/sections.ts';
 import { pickQuestions } from '../../../../agent/inspect/observation/questions.ts';
+import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { READ_CIB } from '../../../../agent/pacemaker/read-cib.ts';
 import { CIB_FILE, ENTER_MOUNT_POINT } from '../../../../agent/repair/commands.ts';
 import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
@@ -71,6 +72,7 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
       dialect !== 'bundled' &&
       `[ -d /run/systemd/system ] && systemctl is-enabled pacemaker && grep -q '<primitive ' ${CIB_FILE}`,
     store: kind === 'proxmox' && PVE_STORE_SCRIPT,
+    copy: kind === 'agent' && `"$RINGMASTER_ROOT"${AGENT_PROGRAM} pmxcfs describe --json`,
     'mount-point':
       kind === 'proxmox' && `${ENTER_MOUNT_POINT} && find . -mindepth 1 -maxdepth 1 -printf '%f\\n' | head -n 5`,
     'whole-cib': kind === 'pacemaker' && READ_CIB,

@@ -13,7 +13,7 @@ import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../
 import type { NodeReport } from '../../../../agent/rpc/api.ts';
 import { visibleText } from '../../../../agent/visible-text.ts';
 import { isAtLeast } from '../pacemaker/pcs/facts.ts';
-import { readCib, readPveStore } from './read-stores.ts';
+import { readCib, readCopy, readPveStore } from './read-stores.ts';
 
 type State = Pick<NodeEvidence, 'addresses' | 'hasDlm' | 'hasSystemd' | 'ring' | 'services'>;
 
@@ -208,6 +208,7 @@ export function readEvidence(
   const pve = readPveStore(textOf(answers, 'store') ?? '', valueOf(proxmoxHa)?.isWatchdogArmed !== false);
   const data = pve ?? readCib(textOf(answers, 'whole-cib') ?? '', valueOf(pacemaker));
   const hide = (text: string | null): string | null => (text === null ? null : hideInlineKey(text));
+  const copy = readCopy(answers.get('copy'), report?.fileSystem?.version);
   const check = answers.get('check');
   const damage = report?.findings?.find(({ id }) => id === 'database-damaged');
   return {
@@ -259,6 +260,7 @@ export function readEvidence(
     reachesQnetd: readPortProbe(textOf(answers, 'qnetd') ?? ''),
     respondingAddresses: linesOf(outputOf(answers, 'responding')),
     store: data?.store ?? null,
+    ...(copy !== null && { copy }),
     ...(report?.fileSystem?.emptied && { emptied: { ...report.fileSystem.emptied, clockMs: report.clockMs } }),
     ha: data?.ha ?? null,
     pacemaker: valueOf(pacemaker),

@@ -1,6 +1,10 @@
 /** Reads config.db and the CIB for a repair. Both may hold passwords, so only names and digests leave this file. Pure. */
 import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
+import { z } from 'zod';
+import type { Answer } from '../../../../agent/health/readers/sections.ts';
+import type { CopyReport } from '../../../../agent/replica/copy-report.ts';
+import { NEVER, type Version } from '../../../../agent/tree/types.ts';
 import type { PacemakerStatus } from '../../../../agent/health/observation/observation.ts';
 import { readManager } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { isFencingEnabled } from '../../../../agent/conf/watchdogs/fencing-properties.ts';
@@ -49,6 +53,38 @@ export function readPveStore(
     sharedConf: texts.get('corosync.conf') ?? null,
     isLocalMode: /^local-mode$/m.test(output),
   };
+}
+
+const version = z.object({ epoch: z.number(), index: z.number() });
+const progress = { version, confirmed: z.number() };
+const operations = z.array(z.object({ node: z.number(), session: z.number(), counter: z.number() }));
+const votes = z.object({ nodes: z.array(z.object({ node: z.number(), votes: z.number() })), device: z.number() });
+const copyReport: z.ZodType<CopyReport> = z.object({
+  ...progress,
+  mayHaveLostWrites: z.boolean(),
+  files: z.array(z.tuple([z.string(), z.number()])).nullable(),
+  provenance: z.object({
+    files: z.object({ digest: z.number(), version, operations }),
+    forced: z.object({ ...progress, digest: z.number(), votes, wasRestored: z.boolean() }).nullable(),
+    forks: z.array(z.object({ digest: z.number(), operations })),
+    choice: z.number(),
+    isChoiceBinding: z.boolean(),
+  }),
+});
+
+/** An older agent does not know the command. */
+const USAGE_ERROR = 2;
+
+/** Reads the output of `pmxcfs describe --json`; null if the copy is unknown. `reported` is the version in the agent's status. */
+export function readCopy(answer: Answer | undefined, reported: Version = NEVER): CopyReport | null {
+  if (answer?.kind !== 'said') return null;
+  if (answer.code === USAGE_ERROR)
+    return { version: reported, confirmed: reported.index, mayHaveLostWrites: false, provenance: null, files: null };
+  try {
+    return copyReport.parse(JSON.parse(answer.text.split('\n').find((line) => line.startsWith('{')) ?? ''));
+  } catch {
+    return null;
+  }
 }
 
 /** Pacemaker writes these by itself. */

@@ -1,0 +1,117 @@
+/** The repair's forecast of a merge of our agent's /etc/pve, checked against what the replicas then do. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RepairPlan, RepairRequest } from '../../../agent/repair/plan-types.ts';
+import { readCopy } from '../../../electron/host/drivers/repair/read-stores.ts';
+import { formed, has, type Group } from '../file-system/replica-group.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+/** n3 runs alone under a forced quorum. Each side writes these files. */
+function split(majority: readonly string[], alone: readonly string[]): Group {
+  const group = formed(3);
+  group.strict = false;
+  group.special.set(group.node(3), { quorate: true, needed: 1, expected: 1, byHand: true });
+  group.partition([group.nodes.slice(0, 2), [group.node(3)]], 0);
+  group.settle();
+  for (const [id, names] of [
+    [1, majority],
+    [3, alone],
+  ] as const)
+    for (const target of names)
+      group.submitOperation(group.node(id), { kind: 'write', target, data: Uint8Array.of(id), create: true }, target);
+  group.settle();
+  return group;
+}
+
+/** `fault` is what keeps n3 apart: the repair can replace a key, and cannot fix the network. */
+function plan(group: Group, fault: 'key' | 'network', request: RepairRequest = {}, older = ''): RepairPlan {
+  const cluster = new SimulatedCluster('agent', 3);
+  const node = cluster.node(2);
+  const key = fault === 'key' ? 'another key' : 'first key';
+  Object.assign(node, { key, network: Number(fault === 'network'), loaded: { text: cluster.conf, key, expected: 1 } });
+  const evidence = cluster.evidence(({ hostname }) => {
+    const { replica } = group.node(Number(hostname.slice(1)));
+    const text = JSON.stringify(replica?.report());
+    const copy = readCopy({ kind: 'said', code: hostname === older ? 2 : 0, text }, replica?.version);
+    return { copy: copy ?? assert.fail() };
+  });
+  return cluster.plan(request, evidence);
+}
+
+for (const [majority, alone, keepDataOf, kept, discarded] of [
+  [['a'], ['b'], undefined, 'n1', ['discard:n3']],
+  [['a'], ['b'], 'n3', 'n3', ['discard:n1']],
+  [[], ['b'], undefined, 'n3', []],
+  [[], ['b'], 'n2', 'n1', ['discard:n3']],
+] as const)
+  test(`the majority wrote [${majority.join()}], the forced node [${alone.join()}], and ${keepDataOf ?? 'nobody'} is chosen: ${kept} wins`, () => {
+    const group = split(majority, alone);
+    const { confirmations, keepData, steps } = plan(group, 'key', { keepDataOf });
+    assert.deepEqual(keepData, {
+      selected: kept,
+      options: [
+        { node: 'n1', label: 'n1 and n2 (majority)' },
+        { node: 'n3', label: 'n3 (forced quorum)' },
+      ],
+    });
+    assert.deepEqual(
+      confirmations.map(({ id }) => id),
+      discarded,
+    );
+    const at = steps.findIndex(({ action }) => action.kind === 'prefer-data');
+    assert.ok(at < steps.findIndex(({ action }) => action.kind === 'start'), 'before the nodes meet');
+    assert.deepEqual([steps[at]?.where, steps[at]?.command], [kept, '/opt/agent pmxcfs prefer --choice 1']);
+
+    // Without a choice, the forecast must hold without the step too.
+    if (keepDataOf !== undefined) group.prefer(group.node(Number(kept.slice(1))), 1);
+    group.settle();
+    group.special.clear();
+    group.heal();
+    assert.equal(has(group.node(2), 'b'), kept === 'n3');
+    assert.equal(
+      group.nodes.some(({ asides }) => asides.length > 0),
+      discarded.length > 0,
+    );
+  });
+
+test('a forced node without changes offers no choice', () => {
+  const { confirmations, keepData, steps } = plan(split(['a'], []), 'key');
+  assert.deepEqual([confirmations, keepData], [[], null]);
+  assert.ok(steps.length > 0 && steps.every(({ action }) => action.kind !== 'prefer-data'));
+});
+
+test('while the network is down, the plan names the winner and the files, and prints the command for the other choice', () => {
+  const group = split(['a', 'same name'], ['b', 'same name']);
+  const { causes, steps, warnings } = plan(group, 'network');
+  assert.deepEqual([steps, warnings], [[], []]);
+  assert.equal(causes[0]?.title, '/etc/pve of n1 and n2 replaces that of n3 when the network works again');
+  assert.equal(causes[0].details[1], 'Only on n3: b. Only on n1 and n2: a. Different: same name.');
+  assert.equal(causes[0].commands, undefined);
+  assert.deepEqual(plan(group, 'network', { keepDataOf: 'n3' }).causes[0]?.commands, [
+    { where: 'n3', command: '/opt/agent pmxcfs prefer --choice 1' },
+  ]);
+});
+
+test('with an older agent the forced side wins, and another choice is refused', () => {
+  const group = split(['a'], ['b']);
+  const { confirmations, keepData, steps, warnings } = plan(group, 'key', {}, 'n2');
+  assert.match(warnings.join(), /\/etc\/pve of n3 is kept .* The agent on n2 is an older version/);
+  assert.deepEqual([keepData, confirmations.map(({ id }) => id)], [null, ['discard:n1']]);
+  assert.ok(steps.every(({ action }) => action.kind !== 'prefer-data'));
+  assert.match(plan(group, 'key', { keepDataOf: 'n1' }, 'n2').blockers.join(), /you cannot choose/);
+});
+
+test('lowering the votes says who wins later', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  for (const index of [1, 2]) Object.assign(cluster.node(index), { isOn: false, loaded: null });
+  assert.match(
+    cluster.plan({ missingNodes: 'temporary' }).warnings.join(),
+    /unless those nodes have changed files as a majority/,
+  );
+});
+
+test('a damaged or missing answer leaves the copy unknown', () => {
+  assert.equal(readCopy({ kind: 'said', code: 0, text: '{"version":' }), null);
+  assert.equal(readCopy({ kind: 'said', code: 1, text: 'pmxcfs: timeout' }), null);
+  assert.equal(readCopy({ kind: 'cut' }), null);
+});
