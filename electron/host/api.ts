@@ -442,10 +442,7 @@ export interface BackendApi
    * manual). Dangerous while unreachable nodes may still run.
    */
   expectVotes(hostId: string, votes: number): Promise<void>;
-  /**
-   * Without quorum: installs this text in /etc/corosync on every reachable node, restarts the engines, compares the
-   * files byte for byte, and writes the text to /etc/pve once that is writable.
-   */
+  /** Runs a repair with this text, unless its plan needs a confirmation. */
   emergencyConf(clusterId: string, text: string): Promise<{ operation: string }>;
   /**
    * Plans a change of the engine on all nodes without changing anything. Rejects with the reason when it is impossible.

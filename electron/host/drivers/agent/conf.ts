@@ -11,8 +11,7 @@ import { machinesOf } from '../../fleet/machines.ts';
 import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial, isApplyingConf } from '../follow-trial.ts';
-import { emergencyConf } from './emergency-conf.ts';
-import { agentOn, agentsOf, cancellable, memberOf } from './members.ts';
+import { agentOn, cancellable, memberOf } from './members.ts';
 
 /** In a cluster with mixed releases, prefers a quorate member whose agent takes a baseline and compares with it. */
 function verifyingMember(fleet: Fleet, clusterId: string): AgentClient {
@@ -148,21 +147,5 @@ export function applyConf(context: DriverContext, clusterId: string, request: Ap
       await cancellable(running, [member], () => member.applyConf(running.id, { ...request, author: author() }));
       void followTrial(context, clusterId, running.id, ended, earlier?.id ?? null);
     },
-  );
-}
-
-export function startEmergencyConf({ fleet, operations }: DriverContext, clusterId: string, text: string): string {
-  const cluster = fleet.cluster(clusterId);
-  return operations.start(
-    {
-      kind: 'emergency-conf',
-      title: `Install one corosync.conf on every node of ${cluster.name}`,
-      result: 'All reachable nodes have the same file.',
-      cancellable: false,
-      locks: [clusterId],
-      clusterId,
-    },
-    ({ id, step }) =>
-      emergencyConf({ nodes: agentsOf(fleet, cluster), text, author: author(), operation: id, onStep: step }),
   );
 }

@@ -13,7 +13,8 @@ import { join, preflightJoin } from './add-nodes.ts';
 import { planApplyCommands } from './apply-commands.ts';
 import { backupJobs, changeBackupJob } from './backup-jobs.ts';
 import { changeGuests } from './change-guests.ts';
-import { applyConf, applyHealth, confirmConf, openConf, planConf, rollBackConf, startEmergencyConf } from './conf.ts';
+import { repairWithFile } from '../repair/run-repair.ts';
+import { applyConf, applyHealth, confirmConf, openConf, planConf, rollBackConf } from './conf.ts';
 import { moveEngine, planMove, restartEngine } from './engine.ts';
 import { applyFirewall, confirmFirewall, firewallOf, reaches, rollBackFirewall } from './firewall.ts';
 import { createBridge, planBridge } from './bridge.ts';
@@ -91,7 +92,7 @@ export const agentDriver: ClusterDriver = {
   },
 
   liveChange: { planLiveChange, changeLive },
-  emergencyConf: startEmergencyConf,
+  emergencyConf: repairWithFile,
   engine: { planMove, moveEngine, restartEngine },
   agentUpgrade: { upgradeAgents },
   rolling: { ledBy: 'nodes' },

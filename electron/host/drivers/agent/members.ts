@@ -4,7 +4,6 @@ import type { ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { Running } from '../../operations.ts';
-import type { EmergencyNode } from './emergency-conf.ts';
 
 /** The member that executes changes of the cluster: the most credible reachable one. */
 export function memberOf(fleet: Fleet, clusterId: string): AgentClient {
@@ -22,7 +21,8 @@ export function agentOn(fleet: Fleet, hostId: string): AgentClient {
   return host.client;
 }
 
-export const agentsOf = (fleet: Fleet, { members }: ClusterView): EmergencyNode[] =>
+/** `client` is null for an unreachable node. */
+export const agentsOf = (fleet: Fleet, { members }: ClusterView): { name: string; client: AgentClient | null }[] =>
   members.map(({ name, hostId }) => ({ name, client: hostId === null ? null : fleet.host(hostId).client }));
 
 /** Runs the work, and forwards a cancellation to these agents. */
