@@ -14,15 +14,17 @@ const GUARD_S = 90;
 
 const RUNNING_VERSION = `corosync-cmapctl -g totem.config_version 2>/dev/null | sed -n 's/.*= *//p'`;
 
-/** Null unless the node's former file is better than the new one: it works, and its version is not above the cluster's. */
+/** A former file that is broken, or above the cluster's version itself, does not come back. The new one then gets that version. */
 function formatRestore({ diskConf, root }: NodeEvidence, context: CommandContext): string | null {
   const { backupDirectory, evidence } = context;
   const { clusterVersion } = context.restarts;
-  if (clusterVersion === null || !isValid(diskConf, evidence) || (configVersionOf(diskConf) ?? 0) > clusterVersion)
-    return null;
+  if (clusterVersion === null) return null;
   const [file, copy] = [DISK_FILE, `${DISK_FILE}.undo`].map((path) => quote(root + path));
-  const backup = quote(`${root}${backupDirectory}/corosync.conf`);
-  return `umask 077 && cat ${backup} > ${copy} && chmod --reference=${file} ${copy} && sync ${copy} && mv -f ${copy} ${file}`;
+  const read =
+    isValid(diskConf, evidence) && (configVersionOf(diskConf) ?? 0) <= clusterVersion
+      ? `cat ${quote(`${root}${backupDirectory}/corosync.conf`)}`
+      : `sed -E 's/^([[:blank:]]*config_version[[:blank:]]*:).*/\\1 ${clusterVersion}/' ${file}`;
+  return `umask 077 && ${read} > ${copy} && chmod --reference=${file} ${copy} && sync ${copy} && mv -f ${copy} ${file}`;
 }
 
 /** The command that the app runs when the repair fails. Null when the node keeps the file. */
@@ -34,9 +36,13 @@ export function formatUndo(node: NodeEvidence, context: CommandContext): string 
       ? `${quote(node.root + evidence.agentProgram)} pvecm conf discard`
       : null;
   const restore = formatRestore(node, context);
+  const version = configVersionOf(text);
   return restore === null
     ? null
-    : `version=$(${RUNNING_VERSION})\n[ "\${version:-0}" -lt ${configVersionOf(text)} ] || exit 0\n${restore}`;
+    : `grep -Eqs '^[[:blank:]]*config_version[[:blank:]]*:[[:blank:]]*${version}[[:blank:]]*$' ${quote(node.root + DISK_FILE)} || exit 0
+version=$(${RUNNING_VERSION})
+[ "\${version:-0}" -lt ${version} ] || exit 0
+${restore}`;
 }
 
 /**
