@@ -47,6 +47,8 @@ function findEnd(member: Member, link: number, keys: ReadonlyMap<string, string>
   const isSending =
     cmap.has('nodelist.node.1.nodeid') &&
     readPort(cmap) === port &&
+    // runtime.members keeps the address from the start, also when reloads have moved the link since.
+    [...cmap].some(([key, value]) => key.endsWith(`.ring${link}_addr`) && value === listedAddress) &&
     bound.some((used) => used.link === link && plainAddress(used.address) === address);
   const { interface: device, isMissing = false, prefix } = own;
   return {

@@ -7,6 +7,7 @@ import { after, before, describe, test } from 'node:test';
 import { configVersionOf, setNodeKey, setValue } from '../../../agent/conf/index.ts';
 import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
+import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import { must } from '../../../electron/lab/run.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
@@ -185,7 +186,11 @@ for (const [engine, skip] of [
         'pve1',
         `sed 's/quorum_votes: 3/quorum_votes: 1/' ${CONF} > /root/next && pvecm conf install --force --restart /root/next`,
       );
-      await app.repair(['no-majority', 'files-differ'], { missingNodes: 'permanent' });
+      const request = { missingNodes: 'permanent' } as const;
+      // The plan restarts the engine while the app still sees it starting.
+      const isSettled = ({ steps }: RepairPlan): boolean =>
+        steps.length > 0 && steps.every(({ action }) => action.kind !== 'stop' && action.kind !== 'start');
+      await app.run(await app.plan(['no-majority', 'files-differ'], request, isSettled), request);
       await checkWithReboot(['pve1']);
     });
   });
