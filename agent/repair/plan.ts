@@ -6,7 +6,7 @@ import { checkAddresses, fixAddresses } from './addresses.ts';
 import { planKey } from './authkey.ts';
 import { fitVersion, fixQDeviceVotes } from './choose-conf.ts';
 import { compareNodes } from './compare-nodes.ts';
-import { findErrors, haveSameSettings, isCopyOf, isValid } from './conf-files.ts';
+import { findErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
 import { planDisarming } from './disarm.ts';
 import { withDamagedDatabases } from './damaged-database.ts';
 import { withEmptiedTree } from './emptied-tree.ts';
@@ -147,8 +147,10 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
     checkAddresses(text, members),
     checkNodeAddresses(survey, members, file.moved.causes),
     { warnings: base.isFallback === true && request.text === undefined ? [describeFallback(base.source)] : [] },
-    // The agents of a quorate partition would put the file of /etc/pve back.
-    evidence.kind === 'agent' && restarts.anchor?.hasMajority === true && !haveSameSettings(original, draft)
+    // An apply can roll an edit back. Only the address of a node that is cut off cannot wait for one.
+    evidence.kind === 'agent' &&
+    restarts.anchor?.hasMajority === true &&
+    listChanges(original, draft).some(({ kind }) => kind !== 'address')
       ? {
           blockers: [
             'The cluster has quorum. Run the repair without the edit, then apply the edit under Configuration.',

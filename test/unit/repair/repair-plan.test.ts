@@ -396,7 +396,7 @@ test('with quorum our agent gets only a new address, and a file that was put bac
   assert.match(findRemainingFaults(cluster.plan({ text }), cluster.evidence(), healthy).join(), /is not using the/);
   cluster.reboot();
   FAULTS['one address'](cluster, cluster.node(2));
-  const moved = cluster.plan();
+  const moved = cluster.plan({ text: `${cluster.conf.replace('192.0.2.3', '192.0.2.103')}# edited\n` });
   assert.deepEqual(changesOf(moved).slice(-4), [
     'n1 reload',
     'n1 publish-file',
