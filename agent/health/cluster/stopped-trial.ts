@@ -61,7 +61,7 @@ const UNDONE: Readonly<Record<TrialState['decided'], (subject: string) => readon
     ],
   };
 
-export const stoppedTimer: Rule<Facts> = ({ cluster: { stoppedTrial } }) => {
+export const stoppedTimer: Rule<Pick<Facts, 'cluster'>> = ({ cluster: { stoppedTrial } }) => {
   if (stoppedTrial === undefined) return [];
   const { decided, nodes, version } = stoppedTrial;
   const subject = version === null ? 'The firewall change' : `Version ${version} of corosync.conf`;

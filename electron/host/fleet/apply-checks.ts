@@ -66,7 +66,11 @@ export class ApplyChecks {
     // A trial without a timer may be days old, so a difference from its baseline may have any cause.
     const isStopped = cluster.trial === undefined && cluster.facts.stoppedTrial !== undefined;
     if (isStopped) return { ...cluster, applyCheck };
-    const findings = worstFirst([...findingsOf(applyCheck), ...cluster.findings]);
+    // The headline names the first error. During a trial that must be another fault, because the trial has a bar of its own.
+    const own = findingsOf(applyCheck);
+    const findings = worstFirst(
+      applyCheck.stage === 'trial' ? [...cluster.findings, ...own] : [...own, ...cluster.findings],
+    );
     return { ...cluster, applyCheck, findings, ...(trial !== null && { trial }) };
   }
 

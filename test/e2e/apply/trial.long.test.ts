@@ -2,11 +2,15 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { stoppedTimer } from '../../../agent/health/cluster/stopped-trial.ts';
+import { until } from '../../../agent/os/wait.ts';
 import { whyNoCorosyncLab } from '../../node/lab-nodes.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, runOnNode, startApp, type OpenPage, type RunningApp } from '../app.ts';
+import { inventedSnapshot } from '../invented-clusters.ts';
 import { inAllLooks } from '../looks.ts';
 import { DemoApp } from '../serve-demo.ts';
+import { serveInvented } from '../serve-invented.ts';
 
 const ADVICE = ['cluster-trouble', 'conf-in-the-way', 'findings', 'attention', 'conf-no-quorum', 'node-trouble'];
 
@@ -54,6 +58,27 @@ async function toldToItsEnd(page: Page): Promise<string[]> {
   assert.match(told.at(-1) ?? '', /interrupted after version \d+ was applied\. Rolling back to version \d+ now\./, all);
   return told;
 }
+
+test('a stopped rollback timer has one alarm, with buttons that end its trial', async (t) => {
+  const snapshot = inventedSnapshot([{ name: 'prod', nodes: 3 }]);
+  const cluster = snapshot.clusters[0] ?? assert.fail();
+  const stoppedTrial = { version: 8, nodes: ['pve3'], decided: 'open', canKeep: true } as const;
+  const facts = { ...cluster.facts, stoppedTrial };
+  const findings = stoppedTimer({ cluster: facts });
+  const served = await serveInvented({ ...snapshot, clusters: [{ ...cluster, facts, findings }] });
+  const calls: string[] = [];
+  for (const name of ['confirmConf', 'revertConf'] as const) served.api[name] = async () => String(calls.push(name));
+  const view = await openPage(served.address());
+  t.after(() => Promise.all([view.close(), served.close()]));
+  const { page } = view;
+  await page.getByTestId('timer-stopped').getByText('The rollback timer has stopped on pve3.').waitFor();
+  assert.equal(await page.getByTestId('cluster-trouble').count(), 0);
+  await inAllLooks(view, 'trial-timer-stopped');
+  assert.deepEqual(await accessibilityProblems(page), []);
+  for (const button of ['trial-keep', 'trial-back']) await page.getByTestId(button).click();
+  assert.ok(await until(() => calls.length === 2, 10_000, 50));
+  assert.deepEqual(calls, ['confirmConf', 'revertConf']);
+});
 
 describe('on the demo', () => {
   let demo: DemoApp;
@@ -194,6 +219,39 @@ describe('on the demo', () => {
       'the rollback is verified',
       () => demo.cluster().applyCheck === undefined && demo.cluster().health.isSound,
     );
+  });
+
+  test('a node that was down before, and a split brain, keep their alarm beside the bar', async () => {
+    const { api } = demo;
+    const alarm = page.getByTestId('cluster-trouble');
+    await api.labCut(['demo1']);
+    await demo.waitFor(
+      'a partition with quorum',
+      () => demo.cluster().islands.length === 2 && demo.cluster().writability === 'writable',
+    );
+    await demo.done(demo.apply((text) => `# Before the split brain\n${text}`, 300_000));
+    await page.getByTestId('trial-keep').waitFor();
+    await alarm.getByText('Degraded').waitFor();
+    await inAllLooks(view, 'trial-degraded');
+    await api.expectVotes(demo.hostId('demo1'), 1);
+    await alarm.getByText('Split brain').waitFor();
+    await assertRollbackIsPrimary(page);
+    await inAllLooks(view, 'trial-split-brain');
+    await page.getByTestId('trial-back').click();
+    await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
+
+    const { file } = await api.openConf(demo.cluster().id);
+    const buffer = Buffer.from(`# During the split brain\n${file.text}`);
+    await show('configuration');
+    await page.getByTestId('file-chooser').setInputFiles({ name: 'corosync.conf', mimeType: 'text/plain', buffer });
+    await page.getByTestId('apply').click();
+    await page.getByTestId('apply-refused').getByText('cannot be changed during a split brain').waitFor();
+    await inAllLooks(view, 'apply-split-brain');
+    await page.getByRole('button', { name: 'Cancel' }).click();
+    await page.getByRole('button', { name: 'Discard changes' }).click();
+    await show('topology');
+    await api.labHeal();
+    await demo.waitFor('a healthy cluster', () => demo.cluster().health.isSound);
   });
 
   test('nodes that die during a trial are not blamed on it, and the advice returns after its time', async () => {

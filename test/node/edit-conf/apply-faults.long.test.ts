@@ -145,7 +145,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     const waitForAlarm = async (names: string, decided: string): Promise<void> => {
       await until(`the alarm for ${names}`, 60_000, () => {
         const { facts, findings } = on.cluster;
-        const message = findings.find(({ severity }) => severity === 'error')?.message ?? '';
+        const message = findings.find(({ id }) => id === 'timer-stopped')?.message ?? '';
         return (
           message.startsWith(`The rollback timer has stopped on ${names}.`) && facts.stoppedTrial?.decided === decided
         );
