@@ -3,9 +3,8 @@
  * root.
  */
 import assert from 'node:assert/strict';
-import { execFile, fork, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import {
   existsSync,
   mkdirSync,
@@ -27,6 +26,7 @@ import type { Engine } from '../../../agent/engine/engine.ts';
 import { openEngine } from '../../../agent/engine/open-engine.ts';
 import { readEvents } from '../../../agent/os/event-log.ts';
 import { acceptedKeyFile, nodeLayout, type NodeLayout } from '../../../agent/os/layout.ts';
+import { processState } from '../../../agent/os/process-state.ts';
 import { until } from '../lab-nodes.ts';
 
 const main = join(import.meta.dirname, '../../../agent/cli/main.ts');
@@ -130,15 +130,15 @@ async function rekeyWhileFrozen(
   frozen: Node,
   accepting: readonly Node[],
 ): Promise<{ readonly child: ChildProcess; readonly ran: Promise<Ran> }> {
-  const preload = ['--import', new URL('loaded-command.ts', import.meta.url).href];
-  const child = fork(main, ['pvecm', 'rekey'], { env: node.env, execArgv: preload, silent: true });
+  const preload = ['--import', new URL('suspended-command.ts', import.meta.url).href];
+  const child = spawn(process.execPath, [...preload, main, 'pvecm', 'rekey'], { env: node.env });
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const)
     child[name]?.setEncoding('utf8').on('data', (text: string) => (output[name] += text));
   const ran = new Promise<Ran>((resolve) => child.once('close', (code) => resolve({ code: code ?? 1, ...output })));
-  await once(child, 'message');
+  await until('the first step', 60_000, () => processState(child.pid ?? 0) === 'paused');
   frozen.signal('SIGSTOP');
-  child.send('begin');
+  child.kill('SIGCONT');
   await until(
     'the new key to be accepted',
     60_000,
