@@ -79,6 +79,8 @@ export async function whyNotWritable(node: Pick<Node, 'engine' | 'tree' | 'clock
   const tree = await node.tree.status();
   if (tree === null) return 'pmxcfs is not running';
   if (tree.mode === 'local') return 'pmxcfs is running in local mode';
+  const hasStoreFaults = (tree.stores?.faults.length ?? 0) > 0;
+  if (!tree.synced && hasStoreFaults && tree.writability.kind === 'read-only') return tree.writability.reason;
   if (!tree.synced) return 'the cluster file system is not in sync yet';
   return tree.writability.kind === 'writable' ? null : tree.writability.reason;
 }

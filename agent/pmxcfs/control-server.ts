@@ -120,7 +120,7 @@ export function treeCalls(port: ControlPort): TreeCalls {
 }
 
 const ERRNO_TEXT: Readonly<Record<CheckedErrno, string>> = {
-  EACCES: '/etc/pve is read-only: there is no quorum, or this entry cannot be changed',
+  EACCES: '/etc/pve is read-only: there is no quorum, too few nodes can store writes, or this entry cannot be changed',
   EEXIST: 'it already exists',
   EFBIG: 'the maximum file size is 1 MiB',
   EINVAL: 'the operation is invalid',

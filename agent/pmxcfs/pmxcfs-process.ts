@@ -269,8 +269,11 @@ export class PmxcfsProcess {
       store,
       service: this.#service,
       group: this.#statusGroup,
-      // The open file still has the data.
-      deleted: () => this.#backups.noteChange(true),
+      // Writes to a deleted file would not survive a restart. The backup at the stop saves what the open file has.
+      deleted: () => {
+        this.#backups.noteChange();
+        this.#fail(`the database in ${layout.treeState} was deleted or replaced: pmxcfs is restarting`);
+      },
       changed: () => this.#control.statusChanged(this.status()),
     });
     this.#virtual.noteAll(this.#service.tree);

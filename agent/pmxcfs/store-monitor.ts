@@ -34,8 +34,10 @@ export class StoreMonitor {
   readonly #restart: string;
   readonly #watch: StoreWatch;
   #ends: (() => void)[] = [];
-  #found: DiskProblem | null = null;
+  #found: Exclude<DiskProblem, 'deleted'> | null = null;
   #isChecking = false;
+  /** So many replicas are frozen that no write gets its majority. The replica itself would only wait. */
+  #lacksAcks = false;
   /** Null in local mode. */
   health: StoreHealth | null = null;
 
@@ -65,15 +67,21 @@ export class StoreMonitor {
     const place = { directory: layout.treeState, restart: this.#restart };
     group.publishStoreProblem(describeStoreProblem(service.writeFailure, this.#found, place));
     const { engine: kind, members, quorum } = engine.status();
+    const { needed, quorate } = treeVotes(kind, quorum, members);
+    const silent = group.silentMembers();
     const evidence = {
       ring: members,
-      hasQuorum: treeVotes(kind, quorum, members).quorate,
+      hasQuorum: quorate,
       // A node that has stopped writing has left the replication, and still sees whose pmxcfs is running.
       replicas: service.writeFailure === null ? service.replicas : group.members,
       published: group.storeProblems(),
-      silent: group.silentMembers(),
+      silent,
       isRefusing: !service.status().accepting,
     };
+    const responding = members.filter(
+      ({ nodeId }) => service.replicas?.includes(nodeId) === true && !silent.includes(nodeId),
+    );
+    this.#lacksAcks = silent.length > 0 && responding.reduce((sum, { votes }) => sum + votes, 0) < needed;
     const before = JSON.stringify(this.health);
     this.health = this.#watch.evaluate(evidence, performance.now());
     return JSON.stringify(this.health) !== before;
@@ -83,8 +91,11 @@ export class StoreMonitor {
   explain(writability: ReplicaWritability): ReplicaWritability {
     const { faults = [], hasQuorum = false } = this.health ?? {};
     const { service } = this.#ports;
-    if (writability.kind === 'writable' || !hasQuorum || faults.length === 0 || service.writeFailure !== null)
-      return writability;
+    if (!hasQuorum || faults.length === 0 || service.writeFailure !== null) return writability;
+    if (writability.kind === 'writable')
+      return this.#lacksAcks
+        ? { kind: 'read-only', reason: `Too few nodes confirm writes. ${explainStoreFaults(faults)}` }
+        : writability;
     const isWaiting = faults.some(({ isFrozen }) => isFrozen === true);
     if (service.status().accepting && !isWaiting) return writability;
     return { kind: 'read-only', reason: `${writability.reason} ${explainStoreFaults(faults)}` };
@@ -95,8 +106,8 @@ export class StoreMonitor {
     this.#isChecking = true;
     // A database thread that has ended fails the next commit, which reports the cause.
     const found = await this.#ports.store.checkDisk().catch(() => null);
-    if (found === 'deleted' && this.#found !== found) this.#ports.deleted();
-    this.#found = found;
+    if (found === 'deleted') this.#ports.deleted();
+    else this.#found = found;
     this.#isChecking = false;
   }
 }

@@ -11,15 +11,12 @@ export interface WriteFailure {
 /** `found`: the result of the last check of the disk. `restart`: the shell command that restarts pmxcfs. */
 export function describeStoreProblem(
   failure: WriteFailure | null,
-  found: DiskProblem | null,
+  found: Exclude<DiskProblem, 'deleted'> | null,
   { directory, restart }: { readonly directory: string; readonly restart: string },
 ): StoreProblem | null {
   const disk = `the disk that holds ${directory}`;
   const repair = `check "dmesg", fix the disk, and run "${restart}"`;
   if (failure !== null && !failure.isFull) return { cause: failure.reason, step: repair };
   if (failure !== null || found === 'full') return { cause: `${disk} is full`, step: 'free up space on that disk' };
-  if (found === 'read-only') return { cause: `${disk} is read-only`, step: repair };
-  return found === null
-    ? null
-    : { cause: `its database in ${directory} was deleted or replaced`, step: `run "${restart}"` };
+  return found === 'read-only' ? { cause: `${disk} is read-only`, step: repair } : null;
 }

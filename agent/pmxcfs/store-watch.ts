@@ -38,11 +38,11 @@ export class StoreWatch {
       const node = { nodeId, name: name ?? `node ${nodeId}` };
       const since = this.#missingSince.get(nodeId);
       if (since === undefined && silent.includes(nodeId))
-        return { ...node, cause: 'its pmxcfs is not responding', step, isFrozen: true };
+        return { ...node, cause: 'pmxcfs is not responding', step, isFrozen: true };
       const problem = published.get(nodeId);
       if (problem !== undefined) return { ...node, ...problem };
       if (since === undefined || (nowMs - since < JOINING_MS && !isRefusing)) return [];
-      return { ...node, cause: 'its pmxcfs is not running, or has stopped writing', step };
+      return { ...node, cause: 'pmxcfs is not running, or has stopped writing', step };
     });
     return { hasQuorum, faults };
   }

@@ -1,5 +1,6 @@
 /** The conditions that one look at the cluster shows; may-stop/gates/ has those that need a question. Each returns whole sentences on what is missing, or null when it is open. Pure. */
 import type { Finding } from '../health/finding.ts';
+import { explainStoreFaults } from '../health/node/store-fault.ts';
 import { mayStop } from '../may-stop/may-stop.ts';
 import { nodeIn, type Replies, type SeenCluster } from './facts.ts';
 import { haStateOf } from './placement.ts';
@@ -42,11 +43,12 @@ export const faultsOfCheckup = ({ findings }: Replies['checkup']): Fault[] =>
 
 /** The node is in the ring, answers, has ended its boot, and HA counts on it. */
 export function whyAbsent(seen: SeenCluster, name: string): string | null {
-  const state = seen.cluster.nodes.find((one) => one.name === name)?.state ?? 'away';
+  const { state = 'away', storeFault } = seen.cluster.nodes.find((one) => one.name === name) ?? {};
   if (state === 'away') return `${name} is offline.`;
   const own = nodeIn(seen, name);
   if (!own.ok) return own.error;
   if (own.value.isRebooting) return `${name} was told to reboot but has not shut down yet.`;
+  if (storeFault !== undefined) return explainStoreFaults([storeFault]);
   if (state === 'behind') return `/etc/pve is not up to date on ${name}.`;
   if (own.value.isStarting) return `${name} has not started its guests yet.`;
   if (seen.ha?.ok === false) return seen.ha.error;

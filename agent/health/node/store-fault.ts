@@ -1,4 +1,5 @@
 /** A member of the ring that cannot store writes to /etc/pve. It votes in the engine, and no write can count on it. */
+import { listNames } from '../../conf/named-node.ts';
 import { fault, type NodeFinding } from './fault.ts';
 
 /** Both are clauses without a full stop. */
@@ -27,10 +28,14 @@ export const STORE_FAILED = 'store-failed';
 export const storeFinding = ({ cause, step }: StoreProblem): NodeFinding => fault('files', STORE_FAILED, cause, step);
 
 export const describeStoreFaults = (faults: readonly StoreFault[]): string =>
-  faults.map(({ cause, name }) => `${name} cannot store changes to /etc/pve: ${cause}.`).join(' ');
+  [...Map.groupBy(faults, ({ cause }) => cause)]
+    .map(([cause, nodes]) => `${listNames(nodes)} cannot store changes to /etc/pve: ${cause}.`)
+    .join(' ');
 
 export const adviseOnStoreFaults = (faults: readonly StoreFault[]): string =>
-  faults.flatMap(({ name, step }) => (step === '' ? [] : `On ${name}, ${step}.`)).join(' ');
+  [...Map.groupBy(faults, ({ step }) => step)]
+    .flatMap(([step, nodes]) => (step === '' ? [] : `On ${listNames(nodes)}, ${step}.`))
+    .join(' ');
 
 export const explainStoreFaults = (faults: readonly StoreFault[]): string =>
   `${describeStoreFaults(faults)} ${adviseOnStoreFaults(faults)}`.trim();

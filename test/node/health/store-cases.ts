@@ -87,11 +87,21 @@ export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabS
       await lab.atOnce(Object.fromEntries(NODES.map((node) => [node, `${AGENT_PROGRAM} service start pmxcfs`])));
     }
 
-    before(async () => {
+    async function openApp(): Promise<void> {
       const { identityFile, knownHostsFile, nodes, user } = formed();
       const bundleDirectory = join(settings, 'no-bundle');
-      app = new HostApp({ settingsDirectory: settings, knownHostsFile, lab: null, bundleDirectory, shell: 'browser' });
+      app = new HostApp({
+        settingsDirectory: mkdtempSync(join(settings, 'app-')),
+        knownHostsFile,
+        lab: null,
+        bundleDirectory,
+        shell: 'browser',
+      });
       for (const { address, name, port } of nodes) await app.api.addHost({ name, address, port, user, identityFile });
+    }
+
+    before(async () => {
+      await openApp();
       await waitUntilHealthy();
     });
     after(() => {
@@ -127,11 +137,10 @@ export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabS
       await waitUntilHealthy();
     });
 
-    test('a node whose open database was deleted does not count, and the advised restart heals it', async () => {
+    test('a node whose open database is deleted gets a new one from the others', async () => {
       lab.run('pve1', 'echo kept > /etc/pve/kept');
       lab.run('pve3', `rm ${FOLDER}/config.db`);
-      await assertNotCounted('was deleted', ['pve2']);
-      lab.run('pve3', /On pve3, run "([^"]+)"/.exec(cluster()?.health.headline ?? '')?.[1] ?? assert.fail());
+      await until('a new database', WAIT_MS, () => lab.on('pve3', `test -s ${FOLDER}/config.db`).code === 0);
       await waitUntilHealthy();
       assert.equal(lab.run('pve3', 'cat /etc/pve/kept'), 'kept\n');
     });
@@ -235,8 +244,15 @@ export function storeCases(lab: LabNodes, engine: EngineKind, formed: () => LabS
         try {
           assert.match(lab.on('pve1', 'pvecm may-stop pve2').out, /^No: pve3 cannot store changes/);
           await assertNotCounted('not responding', ['pve1']);
+          lab.run('pve2', `kill -STOP $(${PMXCFS})`);
+          const blocked = /^Read-only\. pve2 .*cannot store changes/m;
+          const status = await commandShows('pve1', 'pvecm status', blocked);
+          await appShows(blocked);
+          const restart = /run "([^"]+restart[^"]+)"/.exec(status)?.[1] ?? assert.fail(status);
+          await lab.atOnce({ pve2: restart, pve3: restart });
+          await waitUntilHealthy();
         } finally {
-          lab.run('pve3', `kill -CONT $(${PMXCFS})`);
+          for (const node of NODES) lab.on(node, `kill -CONT $(${PMXCFS})`);
         }
         await waitUntilHealthy();
       });

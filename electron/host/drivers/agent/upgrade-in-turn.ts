@@ -1,6 +1,7 @@
 /** Upgrades the agents of a cluster one after the other, so that the cluster stays quorate. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { answerLines } from '../../../../agent/changes/dependents/answer-words.ts';
+import { explainStoreFaults } from '../../../../agent/health/node/store-fault.ts';
 import { afterFailures, decidingOn } from '../../../../agent/quorum/failures.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import type { DependentAnswer, NodeReport } from '../../../../agent/rpc/api.ts';
@@ -150,6 +151,8 @@ async function whyNotServing(nodes: readonly UpgradedNode[]): Promise<string | n
 /** Says why a node is not in the ring or accepts no writes; null when it is in service. Pure. */
 function whyNotInService(name: string, { engine, fileSystem }: NodeReport): string | null {
   if (engine?.state.kind !== 'operational') return `${name} is offline.`;
+  const faults = fileSystem?.stores?.faults ?? [];
+  if (faults.length > 0) return explainStoreFaults(faults);
   if (!engine.quorum.quorate) return `${name} has no quorum.`;
   const absent = engine.members.find(({ state }) => state === 'absent');
   if (absent !== undefined) return `${name} does not report ${absent.name ?? String(absent.nodeId)} as a member.`;
