@@ -17,9 +17,9 @@ sbd_setting() {
 }
 
 # The rollback timer runs without the app, so these three repeat agent/conf/watchdogs/pacemaker-values.ts. A test compares them.
-# Prints the whole seconds of a timeout as systemd prints it: "2min 30s". "infinity" gives 0.
+# Prints the whole seconds of a timeout as systemd prints it: "TimeoutStartUSec=2min 30s". "infinity" gives 0.
 to_seconds() {
-  echo "$1" | awk '{
+  echo "${1#*=}" | awk '{
     count = split("y 31557600 month 2629800 w 604800 d 86400 h 3600 min 60 s 1 ms 0.001", table)
     for (at = 1; at < count; at += 2) factor[table[at]] = table[at + 1]
     for (at = 1; at <= NF; at++) if (match($at, /^[0-9.]+/)) total += substr($at, 1, RLENGTH) * factor[substr($at, RLENGTH + 1)]

@@ -158,7 +158,10 @@ test('the agent, the health check and the script on a node read the same delay a
     '1.500000s': 1,
     infinity: 0,
   })) {
-    const read = [readSbdDetails(`start-timeout ${value}`).startTimeoutS ?? 0, runOnNode(`to_seconds '${value}'`)];
+    const read = [
+      readSbdDetails(`start-timeout ${value}`).startTimeoutS ?? 0,
+      runOnNode(`to_seconds 'TimeoutStartUSec=${value}'`),
+    ];
     assert.deepEqual(read, [timeoutS, timeoutS], value);
   }
 });
