@@ -6,8 +6,10 @@ import { distinct, lastBefore } from './timeline/by-time.ts';
 import type { Rings, View } from './timeline/splits.ts';
 import type { Timeline } from './timeline/timeline.ts';
 
-/** A node that rejoins may log its quorum just before the new membership. */
-const SETTLE_MS = 2_000;
+/** A node that rejoins may log its quorum just before the members of the new ring. */
+const SETTLE_MS = 200;
+/** The nodes log one merge within this time. */
+const SPREAD_MS = 2_000;
 /** A node receives the files of the winning side, and compares them with its own, within this time after the merge. */
 const MERGE_MS = 60_000;
 
@@ -62,7 +64,7 @@ export interface SetAsideClause extends Clause {
 /** `nextMs`: when the next incident of these nodes begins. */
 export function findSetAside(timeline: Timeline, { effect, endMs }: Episode, nextMs: number): SetAsideClause | null {
   if (effect !== null || endMs === Infinity) return null;
-  const lines = timeline.find('set-aside', null, endMs - SETTLE_MS, Math.min(nextMs, endMs + MERGE_MS));
+  const lines = timeline.find('set-aside', null, endMs - SPREAD_MS, Math.min(nextMs, endMs + MERGE_MS));
   // An upgraded agent also examines old copies, so a result counts only together with the line that made its copy.
   const results = lines
     .filter(({ sign }) => sign.state === 'saved')

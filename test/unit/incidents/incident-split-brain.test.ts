@@ -37,9 +37,14 @@ test('a forced quorum beside a majority is a split brain, and the lost files are
   assert.equal(severity, 'error');
 });
 
-test('it is told while it lasts, when the votes were lowered much later, and when both sides lowered them', async () => {
+test('it is told while it lasts, when the votes were lowered much later or just before the merge, and when both sides lowered them', async () => {
   const both = force(force(running(2).lose(100, [2], true), 1, 130), 2, 150).rejoin(200, [2]);
-  for (const logs of [force(cutOff(), 3, 130), force(cutOff(), 3, 1500).rejoin(1600, [3]), both])
+  for (const logs of [
+    force(cutOff(), 3, 130),
+    force(cutOff(), 3, 1500).rejoin(1600, [3]),
+    force(cutOff(), 3, 199).rejoin(200, [3]),
+    both,
+  ])
     assert.match((await incidentOf(logs)).summary, /split brain: pve\d gained quorum while/);
 });
 
