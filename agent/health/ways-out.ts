@@ -38,6 +38,7 @@ const WAYS_OUT = {
   'ring-faulty': 'commands',
   'running-twice': 'commands',
   'mixed-majors': 'remedy',
+  'set-aside': 'remedy',
   'store-failed': 'remedy',
   'timer-stopped': 'remedy',
 } as const;

@@ -19,6 +19,7 @@ export interface AgentReport extends Omit<ReportedState, 'engine'> {
   readonly firewallChange?: { readonly author: string; readonly leader: string } | null;
   readonly load?: MachineLoad;
   readonly guests?: NonNullable<AgentFacts['guestCounts']>;
+  readonly setAside?: AgentFacts['setAside'];
   readonly standby?: readonly NodeStandby[];
 }
 
@@ -40,6 +41,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     fileSystem: report.fileSystem,
     underWay: report.underWay ?? trial,
     guestCounts: report.guests ?? null,
+    ...(report.setAside !== undefined && { setAside: report.setAside }),
   };
   return {
     ...blankObservation(atMs),

@@ -170,6 +170,19 @@ const load = z.object({
   memoryTotal: z.number().positive(),
 });
 const guestCounts = z.array(z.object({ node: name, guests: count })).max(MAX_NODES);
+const setAside = z
+  .array(
+    z.object({
+      id: z.string().regex(/^[0-9a-f]{8}$/),
+      isCertain: z.boolean(),
+      copies: z.array(z.object({ node: name, file: sentence, isGone: z.boolean() })).max(1000),
+      paths: z.array(sentence).max(100),
+      count,
+    }),
+  )
+  .max(100)
+  .optional()
+  .catch(undefined);
 const standby = z
   .array(
     z.object({ nodeId: z.number(), sinceMs: time.nullable(), by: name.nullable(), isForeign: z.boolean().optional() }),
@@ -262,6 +275,7 @@ const observation = z
         fileSystem: z.looseObject({ synced: z.boolean(), writability }).nullable(),
         underWay: sentence.nullable(),
         guestCounts: guestCounts.nullable(),
+        setAside,
       }),
     ),
   })
@@ -331,6 +345,7 @@ const report = z.looseObject({
   watchdog,
   armedWatchdog: watchdog,
   standby: standby.optional().catch(undefined),
+  setAside,
   // Without it, the app converts the other fields.
   observation: observation.optional().catch(undefined),
 });
