@@ -123,12 +123,13 @@ export function planCopyMerge(
   const reason = explain(forecast.reason, winner, sides, older);
   const replaced = (side: Side): Side[] => sides.filter((other) => differ(other, side));
   const labels = (some: readonly Side[]): string => listed(some.flatMap((side) => nodeNames(side.members)));
-  // The nodes join one by one and go on writing, so only a recorded choice makes the result certain.
   const choice = Math.max(...copies.map(({ provenance }) => provenance?.choice ?? 0)) + 1;
-  const needsChoice = older.length === 0 && (kept !== winner || options.some(isForced));
   const keeper = kept.copy.member;
   const outcome = `/etc/pve of ${kept.label} is kept and replaces the copy on ${labels(replaced(kept))}.`;
   const losers = replaced(kept).filter((side) => mayLoseChanges(side, kept));
+  // A recorded choice would also beat what a majority writes during the repair, so the default has none. But the order of two forced
+  // sides can change while their nodes restart.
+  const needsChoice = older.length === 0 && (kept !== winner || (isForced(kept) && losers.some(isForced)));
   const harmless = replaced(kept).filter((side) => !losers.includes(side) && options.includes(side));
   const pending: RepairCause = {
     kind: 'network',

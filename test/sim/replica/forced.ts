@@ -93,6 +93,7 @@ class ForcedStory {
     if (chance.happens(0.25))
       this.choose(canBeMajority && chance.happens(0.3) ? 'others' : 'forced', forced, others, number);
     if (chance.happens(0.3)) this.off(nodes);
+    if (canBeMajority && this.checker.chosen === null && chance.happens(0.3)) this.breakMerge(forced, others);
     for (let meetings = chance.below(4); meetings > 0; meetings -= 1) this.meet();
 
     network.heal();
@@ -106,6 +107,18 @@ class ForcedStory {
     this.replicas.prefer(this.any(side === 'forced' ? forced : others), choice);
     this.checker.chosen = side;
     this.run(300);
+  }
+
+  /** All nodes lose power just after the forced side has begun the common epoch. The others then go on without it. */
+  private breakMerge(forced: Nodes, others: Nodes): void {
+    const { chance, network, nodes } = this.simulation;
+    this.off(nodes);
+    network.heal();
+    for (const node of nodes) this.simulation.start(node);
+    this.until('synchronize', () => forced.some((node) => this.replicas.isSynced(node)), 0.5);
+    this.run(chance.below(8));
+    this.off(nodes);
+    this.form(others);
   }
 
   /** Random groups meet for a time that may end in the middle of their agreement. */
@@ -164,9 +177,9 @@ class ForcedStory {
   private run(ms: number): void {
     if (this.isWell()) this.simulation.advance(this.simulation.now + ms);
   }
-  private until(what: string, isDone: () => boolean): void {
+  private until(what: string, isDone: () => boolean, stepMs = 20): void {
     const latest = this.simulation.now + healingTime(this.simulation.plan) + 6_000;
-    while (this.isWell() && this.simulation.now < latest && !isDone()) this.run(20);
+    while (this.isWell() && this.simulation.now < latest && !isDone()) this.run(stepMs);
     if (!isDone()) this.replicas.report('everybody-answered', `the nodes do not ${what}`);
   }
   private any(nodes: Nodes): SimulatedNode {

@@ -22,7 +22,12 @@ export class MergeChecker implements ReplicaChecker {
   private readonly sides = new Map<string, Side | 'both'>();
   private acknowledged = new Set<string>();
   private unanswered = new Set<string>();
-  private asides: { readonly node: NodeId; readonly names: readonly string[]; readonly isReported: boolean }[] = [];
+  private asides: {
+    readonly node: NodeId;
+    readonly names: readonly string[];
+    readonly isReported: boolean;
+    readonly isOpen: boolean;
+  }[] = [];
 
   constructor(report: Report) {
     this.report = report;
@@ -41,7 +46,12 @@ export class MergeChecker implements ReplicaChecker {
 
   setAside(node: NodeId, { nodes }: ReplicaImage, hasAcknowledged: boolean): void {
     const names = nodes.map(({ name }) => name).filter((name) => this.sides.has(name));
-    this.asides.push({ node, names, isReported: hasAcknowledged });
+    this.asides.push({
+      node,
+      names,
+      isReported: hasAcknowledged,
+      isOpen: names.some((name) => this.unanswered.has(name)),
+    });
   }
 
   healed(all: readonly Look[]): void {
@@ -57,9 +67,9 @@ export class MergeChecker implements ReplicaChecker {
     for (const name of this.acknowledged)
       if (!isKept(name) && !this.asides.some(({ isReported, names }) => isReported && names.includes(name)))
         this.report('lost-is-set-aside', `${name} was acknowledged, and no copy has it`);
-    // A write without an answer may be on one disk only when that copy is replaced, and yet come back from another.
-    for (const { names, node } of this.unanswered.size > 0 || this.mayCopyBeNeedless ? [] : this.asides)
-      if (names.every(isKept))
+    // A write without an answer may be on one disk only when that copy is replaced, and yet be sent again.
+    for (const { isOpen, names, node } of this.mayCopyBeNeedless ? [] : this.asides)
+      if (!isOpen && names.every(isKept))
         this.report('only-loss-is-set-aside', `node ${node} set a copy aside, and nothing is lost`);
 
     if (writtenBy(winner).length > 0) this.outcomes.set(promise, (this.outcomes.get(promise) ?? 0) + 1);

@@ -59,11 +59,12 @@ for (const [majority, alone, keepDataOf, kept, discarded] of [
       discarded,
     );
     const at = steps.findIndex(({ action }) => action.kind === 'prefer-data');
-    assert.ok(at < steps.findIndex(({ action }) => action.kind === 'start'), 'before the nodes meet');
-    assert.deepEqual([steps[at]?.where, steps[at]?.command], [kept, '/opt/agent pmxcfs prefer --choice 1']);
-
-    // Without a choice, the forecast must hold without the step too.
-    if (keepDataOf !== undefined) group.prefer(group.node(Number(kept.slice(1))), 1);
+    if (keepDataOf === undefined) assert.equal(at, -1);
+    else {
+      assert.ok(at < steps.findIndex(({ action }) => action.kind === 'start'), 'before the nodes meet');
+      assert.deepEqual([steps[at]?.where, steps[at]?.command], [kept, '/opt/agent pmxcfs prefer --choice 1']);
+      group.prefer(group.node(Number(kept.slice(1))), 1);
+    }
     group.settle();
     group.special.clear();
     group.heal();
