@@ -33,11 +33,9 @@ export interface RepairedConfStore {
   remove(): void;
 }
 
-const withoutVersion = (text: string): string => removeKey(text, 'totem', 'config_version');
-
-/** The texts differ at most in their config_version. */
+/** The texts differ at most in their config_version, which one of them may lack. */
 export const isSameFile = (a: string, b: string | null): boolean =>
-  b !== null && (a === b || withoutVersion(a) === withoutVersion(b));
+  b !== null && (a === b || removeKey(a, 'totem', 'config_version') === removeKey(b, 'totem', 'config_version'));
 
 export function repairedConfStore({ home }: Pick<NodeLayout, 'home'>): RepairedConfStore {
   const file = join(home, REPAIRED_CONF_FILE);
