@@ -1,8 +1,11 @@
 /** Repairs a Proxmox VE cluster whose corosync.conf or key is broken. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { setValue } from '../../../../agent/conf/index.ts';
+import { ADOPT_NODE_ADDRESS_COMMAND } from '../../../../agent/conf/repair-advice.ts';
 import { must } from '../../../../electron/lab/run.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';
 import { LOCAL_CONF, NODES, SHARED_CONF } from '../../proxmox/pve-hosts.ts';
@@ -100,5 +103,40 @@ describe('the repair of the files of a Proxmox VE cluster', { skip: whyNoHosts()
     assert.ok(!JSON.stringify([plan, rig.on.app.snapshot().operations]).includes(key.slice(0, 40)));
     await rig.checkAfterReboot(text);
     assert.equal(await rig.run('hp1', 'cat /etc/pve/of-the-minority; [ ! -e /etc/pve/discarded ]'), 'kept\n');
+  });
+
+  test('the host names follow Corosync to its network with the commands of the guide, while HA is armed', async () => {
+    const { cluster } = rig.hosts;
+    const [hp1, hp2] = cluster.nodes;
+    const guide = readFileSync(join(import.meta.dirname, '../../../../agent/manual/guides/move-network.md'), 'utf8');
+    const commands: string[] = guide.match(/(?<=^ {4})\S.*/gm) ?? [];
+    assert.ok(commands.includes(ADOPT_NODE_ADDRESS_COMMAND), 'the app advises what the guide does');
+    await cluster.addGuests([
+      { vmid: 100, node: hp1, isHa: false },
+      { vmid: 101, node: hp2, isHa: true },
+    ]);
+    for (const name of NODES)
+      await rig.run(
+        name,
+        `sed '/ ${name}$/s/^[^ ]*/${rig.hosts.secondAddress(name)}/' /etc/hosts > /root/hosts && cat /root/hosts > /etc/hosts`,
+      );
+    await hp2.runOnConsole(`ip address delete ${hp2.address}/24 dev host0`);
+    const migrate = 'qm migrate 100 hp2 --online';
+    assert.match((await hp1.attemptOnConsole(migrate)).stderr, /Can't connect to destination address/);
+
+    for (const name of NODES) {
+      const address = rig.hosts.secondAddress(name);
+      const outputs: string[] = [];
+      for (const command of commands) outputs.push(await rig.run(name, command));
+      const [resolved, , members] = outputs;
+      assert.equal(resolved?.trim(), address);
+      assert.match(members ?? '', new RegExp(`"${name}": .*"ip": "${address}"`));
+      const certificate = `${cluster.isReal ? 'openssl x509 -text -in' : 'cat'} /etc/pve/local/pve-ssl.pem`;
+      assert.ok((await rig.run(name, certificate)).includes(address));
+    }
+    await hp1.runOnConsole(migrate);
+    await cluster.waitForHa();
+    const runs = (await cluster.lab.readRuns()).map(({ endMs, id, node }) => `${id} ${node} ${endMs === null}`);
+    assert.deepEqual([runs.sort(), cluster.resets], [['100 hp1 false', '100 hp2 true', '101 hp2 true'], []]);
   });
 });

@@ -61,12 +61,12 @@ def remove_resource(sid):
         require(resources.pop(sid, None) is not None, f"cannot delete service '{sid}', not HA managed!")
 
 
-def move_resource(verb, sid, node):
+def queue_for_resource(verb, sid, argument):
     is_ignored = cluster.read_json(cluster.MANAGER_STATUS).get('disarm', {}).get('mode') == 'ignore'
     state = cluster.read_resources().get(sid, {'state': 'ignored'})['state']
     require(state != 'ignored' and not is_ignored, f"resource '{sid}' is not HA managed")
     require_no_error(sid)
-    queue_command(f'{verb} {sid} {node}')
+    queue_command(f'{verb} {sid} {argument}')
 
 
 def dispatch(words, options):
@@ -96,7 +96,9 @@ def dispatch(words, options):
         case ['ha-manager', 'rules', 'set', kind, rule] if cluster.CAN_DISARM:
             set_options(RULES, f'{kind}:{rule}', options)
         case ['ha-manager', *prefix, ('migrate' | 'relocate') as verb, sid, node] if prefix in ([], ['crm-command']):
-            move_resource(verb, parse_sid(sid), node)
+            queue_for_resource(verb, parse_sid(sid), node)
+        case ['ha-manager', 'crm-command', 'stop', sid, timeout]:
+            queue_for_resource('stop', parse_sid(sid), timeout)
         case ['ha-manager', 'crm-command', 'node-maintenance', ('enable' | 'disable') as verb, node]:
             require(node in cluster.read_members(), f"no such cluster node '{node}'")
             queue_command(f'{verb}-node-maintenance {node}')

@@ -88,7 +88,7 @@ class Manager:
                 self.services[sid] = {'state': state, 'node': resource['node'], 'uid': create_uid()}
 
     def take_command(self, verb='', subject=None, argument=None):
-        if verb in MOVING and subject in self.services:
+        if verb in (*MOVING, 'stop') and subject in self.services:
             self.services[subject]['cmd'] = [verb, argument]
         elif verb == 'enable-node-maintenance' and 'disarm' not in self.status and self.nodes.get(subject) == 'online':
             self.status.setdefault('node_request', {})[subject] = {'maintenance': 1}
@@ -160,10 +160,18 @@ class Manager:
         return is_lost
 
     def begin_requested_move(self, sid, verb, target):
-        is_possible = self.nodes.get(target) == 'online' and target != self.services[sid]['node']
+        is_possible = verb in MOVING and self.nodes.get(target) == 'online' and target != self.services[sid]['node']
         if is_possible:
             self.set_service_state(sid, verb, target=target)
         return is_possible
+
+    def begin_requested_stop(self, sid, resource):
+        """Only now does the configuration change. A request that is dropped before this leaves no trace."""
+        self.set_service_state(sid, 'request_stop')
+        with cluster.lock_domain():
+            resources = cluster.read_sections(cluster.RESOURCES)
+            resources[sid]['state'] = resource['state'] = 'stopped'
+            cluster.write_sections(cluster.RESOURCES, resources)
 
     def advance_request_start(self, sid, service, resource, result):
         self.set_service_state(sid, 'started')
@@ -176,6 +184,8 @@ class Manager:
             service['maintenance_node'] = node
         if resource['state'] != 'started':
             return self.set_service_state(sid, 'request_stop')
+        if service.get('cmd', [None])[0] == 'stop':
+            return self.begin_requested_stop(sid, resource)
         if 'cmd' in service:
             return self.begin_requested_move(sid, *service.pop('cmd'))
         if result == SUCCESS:

@@ -13,12 +13,16 @@ import syslog
 import time
 
 import fuse
-from replica import FOLDER, Replica
+from replica import FOLDER, NODE, Replica, find_own_address
 
 MOUNT_POINT = '/etc/pve'
 FILES = '/var/lib/pmxcfs-stand-in' if os.path.isdir('/run/systemd/system') else MOUNT_POINT
 
 syslog.openlog('pmxcfs')
+# The name is resolved only here, so .members keeps this address until the next start.
+address = find_own_address()
+if address is None:
+    sys.exit(f"Unable to resolve node name '{NODE}' to a non-loopback IP address - missing entry in '/etc/hosts' or DNS?")
 os.makedirs(FOLDER, exist_ok=True)
 lock_file = open(f'{FOLDER}/.pmxcfs.lockfile', 'w')
 for _ in range(10):
@@ -35,7 +39,7 @@ if f' {MOUNT_POINT} fuse ' in open('/proc/mounts').read():
 for folder in (MOUNT_POINT, FILES):
     os.makedirs(folder, exist_ok=True)
 os.chdir(FILES)
-replica = Replica(is_local='-l' in sys.argv)
+replica = Replica(is_local='-l' in sys.argv, address=address)
 
 # Like the real one it forks after opening its database. SQLite's locks belonged to the parent, which ends, so other programs
 # cannot see that the database is in use.

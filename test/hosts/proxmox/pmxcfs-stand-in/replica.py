@@ -72,15 +72,18 @@ def replace_file(path, data):
     os.rename(temporary, path)
 
 
-def resolve(name):
+def find_own_address():
+    """The first address of the node's name that is not loopback, or None."""
     try:
-        return {'ip': socket.gethostbyname(name)}
+        found = [entry[4][0] for entry in socket.getaddrinfo(NODE, None)]
     except OSError:
-        return {}
+        return None
+    return next((address for address in found if not address.startswith('127.') and address != '::1'), None)
 
 
 class Replica:
-    def __init__(self, is_local):
+    def __init__(self, is_local, address):
+        self.address = address
         is_new = not os.path.exists(f'{FOLDER}/config.db')
         if is_new and os.path.exists(OWNER):
             import_files({})
@@ -224,7 +227,7 @@ class Replica:
         self.members, self.states = members, {}
         self.write_members()
         if members:
-            self.group.send(pickle.dumps(('state', members, (self.version, export_files(), resolve(NODE)))))
+            self.group.send(pickle.dumps(('state', members, (self.version, export_files(), {'ip': self.address}))))
         else:
             for answers in list(self.waiting.values()):
                 answers.put(errno.EACCES)

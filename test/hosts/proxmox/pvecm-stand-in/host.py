@@ -1,4 +1,5 @@
 """Files, programs and the state of /etc/pve on this host."""
+import contextlib
 import json
 import math
 import os
@@ -10,6 +11,7 @@ NAME = socket.gethostname()
 SHARED_CONF = '/etc/pve/corosync.conf'
 LOCAL_CONF = '/etc/corosync/corosync.conf'
 AUTHKEY = '/etc/corosync/authkey'
+CONF_LOCK = '/etc/pve/priv/lock/file-corosync_conf'
 
 
 class Failure(Exception):
@@ -44,6 +46,11 @@ def read_members():
     return json.loads(read('/etc/pve/.members') or '{}')
 
 
+def find_own_address():
+    """pmxcfs has resolved it at its start. Only a standalone host looks it up again."""
+    return read_members().get('nodelist', {}).get(NAME, {}).get('ip') or socket.gethostbyname(NAME)
+
+
 def is_quorate():
     members = read_members()
     return bool(members) and members.get('cluster', {'quorate': 1})['quorate'] == 1
@@ -59,6 +66,26 @@ def wait_for_quorum(seconds=math.inf):
 def require_quorum():
     if not is_quorate():
         raise Failure('cluster not ready - no quorum?')
+
+
+@contextlib.contextmanager
+def lock_conf():
+    """The lock stays if the work costs the quorum. It then expires after two minutes, and pvecm waits only ten seconds."""
+    deadline = time.monotonic() + 10
+    while True:
+        with contextlib.suppress(OSError):
+            os.makedirs(CONF_LOCK)
+            break
+        if time.monotonic() > deadline:
+            raise Failure(f"cfs-lock 'file-corosync_conf' error: {'got lock request timeout' if is_quorate() else 'no quorum!'}")
+        with contextlib.suppress(OSError):
+            os.utime(CONF_LOCK, (0, 0))
+        time.sleep(1)
+    try:
+        yield
+    finally:
+        with contextlib.suppress(OSError):
+            os.rmdir(CONF_LOCK)
 
 
 def require_mount():

@@ -1,4 +1,5 @@
 """The commands that change the list of nodes."""
+import contextlib
 import glob
 import itertools
 import os
@@ -8,7 +9,7 @@ import time
 
 import conf
 import node_files
-from host import AUTHKEY, LOCAL_CONF, NAME, SHARED_CONF, Failure, require_quorum, run, succeeds, wait_for_quorum
+from host import AUTHKEY, LOCAL_CONF, NAME, SHARED_CONF, Failure, lock_conf, read_members, require_quorum, run, succeeds, wait_for_quorum
 
 DATABASE = '/var/lib/pve-cluster/config.db'
 
@@ -44,12 +45,22 @@ def create(name, nodeid=1, votes=1, **links):
     run('systemctl', 'restart', 'corosync', 'pve-cluster')
 
 
-def require_joinable():
+def is_local(address):
+    try:
+        socket.create_server((address, 0), family=socket.getaddrinfo(address, None)[0][0]).close()
+        return True
+    except OSError:
+        return False
+
+
+def require_joinable(links):
+    addresses = [socket.gethostbyname(NAME), *read_addresses(links).values()]
     obstacles = {
         f"authentication key '{AUTHKEY}' already exists": os.path.exists(AUTHKEY),
         f"cluster config '{SHARED_CONF}' already exists": os.path.exists(SHARED_CONF),
         'this host already contains virtual guests': glob.glob('/etc/pve/nodes/*/*/[0-9]*.conf'),
         'corosync is already running': succeeds('corosync-quorumtool', '-l', capture_output=True),
+        **{f"cannot use IP '{address}', not found on local node!": not is_local(address) for address in addresses},
     }
     found = ''.join(f'* {text}\n' for text, applies in obstacles.items() if applies)
     if found:
@@ -57,7 +68,7 @@ def require_joinable():
 
 
 def add(member, use_ssh, **options):
-    require_joinable()
+    require_joinable({key: value for key, value in options.items() if key.startswith('link')})
     node_files.share_root_keys()
     ssh = ['ssh', '-o', 'BatchMode=yes', '-i', node_files.ROOT_KEY, f'root@{member}']
     run(*ssh, 'true', failure='unable to copy ssh ID', capture_output=True)
@@ -75,29 +86,52 @@ def add(member, use_ssh, **options):
     print('waiting for quorum...')
     wait_for_quorum()
     node_files.update(force=True)
+    run('systemctl', 'reload-or-restart', 'pvedaemon', 'pveproxy')
     print(f"successfully added node '{NAME}' to cluster.")
 
 
-def add_node(name, nodeid=None, votes=1, **links):
+def lock_nodelist():
+    """A single node takes no lock, because it loses quorum when it adds the second one."""
+    return lock_conf() if len(read_members()['nodelist']) > 1 else contextlib.nullcontext()
+
+
+def require_fitting_links(name, addresses, nodes):
+    for node in nodes:
+        used = {key: value for key, value in node.items() if key.startswith('ring')}
+        if node['name'] != name and (taken := set(used.values()) & set(addresses.values())):
+            raise Failure(f"corosync: address '{min(taken)}' already used by node '{node['name']}'")
+        if set(used) != set(addresses):
+            raise Failure('corosync: the links of the new node differ from those in the cluster config')
+
+
+def add_node(name, nodeid=None, votes='1', **links):
     require_quorum()
-    current = conf.load()
-    nodes = conf.list_nodes(current)
-    nodes[:] = [node for node in nodes if node['name'] != name]
-    nodeid = nodeid or next(free for free in itertools.count(1) if all(int(node['nodeid']) != free for node in nodes))
-    node_files.create_folders(name)
-    nodes.append({'name': name, 'nodeid': nodeid, 'quorum_votes': votes, **read_addresses(links)})
-    conf.save(current)
+    with lock_nodelist():
+        current = conf.load()
+        nodes = conf.list_nodes(current)
+        require_fitting_links(name, read_addresses(links), nodes)
+        former = next((node for node in nodes if node['name'] == name), None)
+        if former is not None:
+            nodeid = nodeid or former['nodeid']
+            if (nodeid, votes) != (former['nodeid'], former.get('quorum_votes')):
+                raise Failure(f"can't add existing node '{name}'")
+            nodes.remove(former)
+        nodeid = nodeid or next(free for free in itertools.count(1) if all(int(node['nodeid']) != free for node in nodes))
+        node_files.create_folders(name)
+        nodes.append({'name': name, 'nodeid': nodeid, **({} if votes == '0' else {'quorum_votes': votes}), **read_addresses(links)})
+        conf.save(current)
 
 
 def delete_node(name):
     if name == NAME:
         raise Failure('Cannot delete myself from cluster!')
     require_quorum()
-    current = conf.load()
-    nodes = conf.list_nodes(current)
-    node = next((node for node in nodes if name in (node['name'], node.get('ring0_addr'))), None)
-    if node is None:
-        raise Failure(f'Node/IP: {name} is not a known host of the cluster.')
-    nodes.remove(node)
-    subprocess.run(['corosync-cfgtool', '-k', node['nodeid']])
-    conf.save(current)
+    with lock_nodelist():
+        current = conf.load()
+        nodes = conf.list_nodes(current)
+        node = next((node for node in nodes if name in (node['name'], node.get('ring0_addr'), node.get('ring1_addr'))), None)
+        if node is None:
+            raise Failure(f'Node/IP: {name} is not a known host of the cluster.')
+        nodes.remove(node)
+        subprocess.run(['corosync-cfgtool', '-k', node['nodeid']])
+        conf.save(current)

@@ -1,9 +1,8 @@
 """Root's SSH keys, and this node's folder in /etc/pve."""
 import os
-import socket
 import uuid
 
-from host import NAME, read, run, wait_for_quorum, write
+from host import NAME, Failure, find_own_address, read, run, wait_for_quorum, write
 
 ROOT_KEY = '/root/.ssh/id_rsa'
 ROOT_AUTHORIZED_KEYS = '/root/.ssh/authorized_keys'
@@ -34,19 +33,21 @@ def read_host_key():
 
 
 def share_known_hosts():
-    add_lines(SHARED_KNOWN_HOSTS, [f'{name} {read_host_key()}' for name in (NAME, socket.gethostbyname(NAME))])
+    add_lines(SHARED_KNOWN_HOSTS, [f'{name} {read_host_key()}' for name in (NAME, find_own_address())])
     run('ln', '-sf', SHARED_KNOWN_HOSTS, SYSTEM_KNOWN_HOSTS)
 
 
 def update(force=None, silent=None):
-    # pveproxy runs this at its start, which must succeed without quorum too.
-    if not wait_for_quorum(30):
-        return
+    if not wait_for_quorum(80):
+        # pveproxy runs this at its start, which must succeed without quorum too.
+        if silent:
+            return
+        raise Failure('got timeout when trying to ensure cluster certificates and base file hierarchy is set up')
     share_root_keys()
     create_folders(NAME)
     os.makedirs('/etc/pve/ha', exist_ok=True)
     folder = f'/etc/pve/nodes/{NAME}'
     for path in ('/etc/pve/pve-root-ca.pem', f'{folder}/pve-ssl.key', f'{folder}/pve-ssl.pem'):
         if not os.path.exists(path) or (force and path.endswith('pve-ssl.pem')):
-            write(path, f'stand-in {uuid.uuid4()}\n')
+            write(path, f'stand-in {uuid.uuid4()} IP:{find_own_address()}\n')
     write(f'{folder}/ssh_known_hosts', f'{NAME} {read_host_key()}')

@@ -3,7 +3,7 @@ import os
 import shutil
 
 import conf
-from host import Failure, read_members, run, succeeds
+from host import Failure, lock_conf, read_members, run, succeeds
 
 STORE = '/etc/corosync/qdevice/net/nssdb'
 SERVER_STORE = '/etc/corosync/qnetd/nssdb'
@@ -67,7 +67,8 @@ def set_up(address, force=None):
     distribute_certificates(server, logins, current['totem'][0]['cluster_name'])
     net = {'algorithm': 'lms' if is_odd else 'ffsplit', 'host': address, 'tls': 'on'}
     current['quorum'][0]['device'] = [{'model': 'net', 'net': [net], **({} if is_odd else {'votes': 1})}]
-    conf.save(current)
+    with lock_conf():
+        conf.save(current)
     control_clients(logins, 'start', 'enable')
 
 
@@ -75,9 +76,10 @@ def remove():
     current, logins = conf.load(), list_logins()
     if current['quorum'][0].pop('device', None) is None:
         raise Failure('no QDevice is configured')
-    conf.save(current)
-    for login in logins:
-        run(*login, 'rm', '-rf', '/etc/corosync/qdevice')
+    with lock_conf():
+        conf.save(current)
+        for login in logins:
+            run(*login, 'rm', '-rf', '/etc/corosync/qdevice')
     control_clients(logins, 'stop', 'disable')
 
 
