@@ -44,7 +44,7 @@ const RELAY = `probe_node() {
   keys=/etc/pve/nodes/$node/ssh_known_hosts
   ! limited 3 test -f "$keys" || set -- -o "UserKnownHostsFile=$keys" -o GlobalKnownHostsFile=none
   printf 'echo login 0\\n%s\\n' "$script" |
-    limited "$seconds" ssh -o BatchMode=yes -o ConnectTimeout=3 -o StrictHostKeyChecking=yes -o UpdateHostKeys=no \\
+    limited "$login_s" ssh -o BatchMode=yes -o ConnectTimeout=3 -o StrictHostKeyChecking=yes -o UpdateHostKeys=no \\
       -o ControlMaster=no -o ControlPath=none -o "HostKeyAlias=$node" "$@" "root@$address" sh -s 2>/dev/null
   echo "ssh $?"
 }`;
@@ -118,7 +118,7 @@ export async function probeMembers(
       : `probe_node ${quoteAll([name, first.address])} | while read -r line; do echo "${nodeId}:$line"; done &`,
   );
   const relay = calls.length === 0 ? null : members.find(({ ssh }) => ssh !== null)?.ssh;
-  const relayScript = [NODE_SHELL, `script=${quote(script)} seconds=${seconds}`, RELAY, ...calls, 'wait'].join('\n');
+  const relayScript = [NODE_SHELL, `script=${quote(script)} login_s=${seconds}`, RELAY, ...calls, 'wait'].join('\n');
   const relayed = run(relay, relayScript);
   const results = members.map(async ({ nodeId, ssh }) => {
     const own = new RegExp(`(?<=^${nodeId}:).*`, 'gm');
