@@ -78,7 +78,10 @@ async function findSilentNodes(node: Node): Promise<GateNode[]> {
     // A refused write says nothing about the other nodes, and the change will report it.
     if ((await withinOr(asked, withinMs + 1_000, 'late')) === 'refused') return [];
   }
-  return (await isWritable()) ? listSilent().map((member) => describeSilentNode(node, nameOfMember(member))) : [];
+  const silent = (await isWritable()) ? listSilent() : [];
+  // A write waits for a majority of the nodes, so the local node cannot answer while too many others hang.
+  const others = silent.filter(({ local }) => !local);
+  return (others.length > 0 ? others : silent).map((member) => describeSilentNode(node, nameOfMember(member)));
 }
 
 const describeSilentNode = ({ services }: Node, name: string): GateNode => ({

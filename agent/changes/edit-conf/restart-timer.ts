@@ -31,7 +31,10 @@ export async function restartStoppedTimer(node: Node, author: string): Promise<s
     const rollout = obstacle === null ? await lastRollout(node.tree).catch(() => null) : null;
     if (isOpen(rollout)) return { found: null };
     if (node.onTrial() !== null) return { missing: obstacle ?? 'the file is still on trial' };
-    const isKept = rollout?.outcome?.kind === 'confirmed';
-    return { found: `pmxcfs was restarted on ${node.hostname}. The change is ${isKept ? 'kept' : 'rolled back'}.` };
+    const result =
+      rollout === null
+        ? 'The node has rolled back, and gets the file of the cluster when it rejoins.'
+        : `The change is ${rollout.outcome?.kind === 'confirmed' ? 'kept' : 'rolled back'}.`;
+    return { found: `pmxcfs was restarted on ${node.hostname}. ${result}` };
   });
 }

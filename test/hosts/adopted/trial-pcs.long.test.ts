@@ -179,7 +179,7 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
       () => app.api.removeWitness(id()),
     ])
       await assert.rejects(call(), /during a split brain: the partitions \(hp1, hp2\) and \(hp3\) each have quorum/);
-    assert.ok((await app.api.planRepair(id(), {})).steps.length > 0);
+    assert.notDeepEqual((await app.api.planRepair(id(), {})).causes, []);
   });
 
   test('a node whose timer has stopped is an alarm, and is rolled back after the others', async () => {
