@@ -25,16 +25,23 @@ export async function restartStoppedTimer(node: Node, author: string): Promise<s
   if (!(await isTimerStopped(node))) return null;
   node.log('notice', `${author} restarts pmxcfs, because its rollback timer has stopped`);
   await node.services.restart('pmxcfs');
+  const restarted = `pmxcfs was restarted on ${node.hostname}.`;
   const what = 'pmxcfs was restarted, but the change has not ended';
   return waitFor(node, UNWATCHED.signal, RETURN_MS, what, async () => {
     const obstacle = await whyNotWritable(node).catch(() => 'pmxcfs is starting');
     const rollout = obstacle === null ? await lastRollout(node.tree).catch(() => null) : null;
     if (isOpen(rollout)) return { found: null };
-    if (node.onTrial() !== null) return { missing: obstacle ?? 'the file is still on trial' };
+    const trial = node.onTrial();
+    // The bundled engine announces the old version until its countdown ends, so a cluster that has kept the file does not let it in.
+    if (trial !== null && node.engine.status()?.state.kind === 'outdated')
+      return {
+        found: `${restarted} The node rejoins the cluster in about ${Math.ceil(trial.leftMs / 1000)} s, when its countdown ends.`,
+      };
+    if (trial !== null) return { missing: obstacle ?? 'the file is still on trial' };
     const result =
       rollout === null
         ? 'The node has rolled back, and gets the file of the cluster when it rejoins.'
         : `The change is ${rollout.outcome?.kind === 'confirmed' ? 'kept' : 'rolled back'}.`;
-    return { found: `pmxcfs was restarted on ${node.hostname}. ${result}` };
+    return { found: `${restarted} ${result}` };
   });
 }

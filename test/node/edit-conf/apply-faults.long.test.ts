@@ -158,7 +158,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     await api.revertConf(on.cluster.id);
     await applies.allIsAsBefore();
 
-    lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 300')}`);
+    lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 120')}`);
     process.kill(processesIn(lab.directory, 'pve3', COMMANDS.pmxcfs)[0] ?? assert.fail(), 'SIGSTOP');
     await waitForAlarm('pve3', 'open');
     await until('a ring without pve3', 60_000, () => lab.quorate('pve1', 2));
@@ -168,9 +168,9 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
       on.plan((text) => `# next\n${text}`),
       /\/etc\/pve hangs on pve3/,
     );
-    assert.match(await api.confirmConf(on.cluster.id), /pmxcfs was restarted on pve3\. The change is kept/);
+    assert.match(await api.confirmConf(on.cluster.id), /pmxcfs was restarted on pve3\./);
+    await until('a healthy cluster', 180_000, () => on.cluster.health.isSound && on.ringOf(3));
     assert.match(lab.run('pve3', `cat ${CONF}`), /token: 1900/);
-    await until('a healthy cluster', 60_000, () => on.cluster.health.isSound);
     await on.succeeded(await on.apply(await on.plan((text) => text.replace(/ *token: 1900\n/, '')), 60_000));
     await api.confirmConf(on.cluster.id);
     applies.remember();
