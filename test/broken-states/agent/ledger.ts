@@ -77,14 +77,13 @@ function summarize(writes: readonly Write[], problem: string): string[] {
 }
 
 /**
- * Every acknowledged file must be in /etc/pve, with three exceptions. A write under a forced quorum may be set aside if a majority has
- * written without that node. After the loss of all databases, only the newest backup counts, and its restore may set later writes aside.
+ * Every acknowledged file must be in /etc/pve, with two exceptions. A write under a forced quorum may be set aside if a majority has
+ * written without that node. Of the writes before the loss of all databases, only those in the newest backup count.
  */
 export function findLosses({ lostAt, writes }: Ledger, { backup, copies, trees, unmerged }: Whereabouts): string[] {
   const expected = writes.filter((write, index) => index >= (lostAt ?? 0) || has(backup, write));
   const mayBeSetAside = (write: Write): boolean =>
-    writes.indexOf(write) >= (lostAt ?? Infinity) ||
-    (!hadMajority(write) && writes.some((other) => hadMajority(other) && !other.online.includes(write.node)));
+    !hadMajority(write) && writes.some((other) => hadMajority(other) && !other.online.includes(write.node));
   const isKept = (write: Write): boolean => copies.some(({ files }) => has(files, write));
   if (trees.size === 0)
     return summarize(

@@ -69,7 +69,7 @@ async function repairUntilHealthy(
     if (typeof found === 'string') return false;
     const { clusterId, plan } = found;
     const { clusters } = session.takeView();
-    const shown = JSON.stringify([plan.causes, plan.blockers, clusters.map(({ findings }) => findings)]);
+    const shown = JSON.stringify([plan.causes, plan.blockers, clusters.map(({ findings, health }) => [findings, health])]);
     const named = [...unfixed].find((external) => external.named.test(shown));
     if (named !== undefined) {
       log(`fixed by hand, because the app says "${named.named.exec(shown)?.[0]}"`);

@@ -43,7 +43,7 @@ describe('the oracle of the broken states of our agent', () => {
     const lost = [FIRST, 'unsaved unsaved hp1 hp1 hp2 hp3', ALL_LOST];
     assert.deepEqual(listLosses(lost, ['first']), []);
     assert.deepEqual(listLosses(lost, [], setAside('first', true)), ['first: not in /etc/pve']);
-    assert.deepEqual(listLosses([...lost, MAJORITY], ['first']), ['majority: on no disk']);
+    assert.deepEqual(listLosses([...lost, MAJORITY], ['first']), ['majority: not in /etc/pve']);
   });
 
   test('without a writable majority, each file must still be on a disk', () => {
