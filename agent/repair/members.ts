@@ -72,8 +72,13 @@ export const withoutNodes = (text: string, nodes: readonly Pick<ListedNode, 'nod
     return removed.ok ? removed.value : rest;
   }, text);
 
-/** The name decides first, because addresses may have changed. A node id alone proves nothing: it may have been reused. */
+/**
+ * The name decides first, because addresses may have changed. Among hosts of one name, such as a node and its clone, the address
+ * decides. A node id alone proves nothing: it may have been reused.
+ */
 const MATCHES: readonly ((listed: ListedNode, node: NodeEvidence) => boolean)[] = [
+  ({ entry, name }, node) =>
+    shortName(name) === shortName(node.hostname) && entry.addresses.some(({ address }) => ownsAddress(node, address)),
   ({ name }, { hostname }) => name === hostname,
   ({ name }, { hostname }) => shortName(name) === shortName(hostname),
   ({ entry, name }, node) =>

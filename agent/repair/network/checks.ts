@@ -160,7 +160,8 @@ const checkDuplicate: Check = (own, peer, all) => {
   const holder = all.find(
     (end) => end !== own && end.node.addresses.some((other) => plainAddress(other.address) === address),
   );
-  const seen = peer.isSending ? neighborOf(peer, own)?.mac : null;
+  // The bundled engine has no cmap, and probes all its peers.
+  const seen = peer.isSending || peer.node.ring?.cmap === null ? neighborOf(peer, own)?.mac : null;
   const claim = network.duplicates.find((duplicate) => duplicate.address === address);
   if (holder === undefined && claim === undefined && !isForeignMac(seen, own)) return null;
   const other = holder?.name ?? `another device${(claim?.mac ?? seen) ? ` (${claim?.mac ?? seen})` : ''}`;

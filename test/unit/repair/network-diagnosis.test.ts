@@ -135,6 +135,30 @@ test('the second ring of the bundled engine is diagnosed on its own port while t
   );
 });
 
+test('a clone that has taken the address of a node with the bundled engine is named', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  cluster.node(2).network = 1;
+  const evidence = cluster.evidence(({ hostname, ring }) => {
+    const id = Number(hostname.slice(1));
+    const neighbors = id === 3 ? '' : '192.0.2.3 dev eth0 lladdr 02:00:00:00:00:99 REACHABLE';
+    const answers = Object.entries({ nics: nic(id), neighbors }).map(
+      ([name, text]) => [`network-${name}`, { kind: 'said', code: 0, text }] as const,
+    );
+    return { ring: ring && { ...ring, cmap: null }, network: readNetwork(new Map(answers), []) };
+  });
+  assert.deepEqual(summarize(cluster.plan({}, evidence)), ['Link 0: The address 192.0.2.3 is in use twice on n3']);
+});
+
+test('a clone with other addresses is not taken for a node whose address has changed', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  const evidence = cluster.evidence();
+  const original = evidence.nodes[0] ?? assert.fail();
+  const addresses = [{ interface: 'eth0', address: '192.0.2.44', prefix: 24, isFloating: false }];
+  const clone = { ...original, hostId: 'clone', addresses, ring: null };
+  const { causes, steps } = cluster.plan({}, { ...evidence, nodes: [clone, ...evidence.nodes] });
+  assert.deepEqual([causes.map(({ title }) => title), steps.length], [[], 0]);
+});
+
 test('a node with changes of its own is stopped before the network is fixed', () => {
   const store = { generation: 0, counter: 99, entries: new Map([['resource own', { stamp: '', changedAt: null }]]) };
   assert.equal(summarize(planWith({ iptables: DROP_ALL }, {}, { store }))[1], 'n3: systemctl stop pacemaker corosync');
