@@ -62,6 +62,7 @@ import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { slowdownFor } from '../totem/crowd.ts';
 import { monotonicMs } from '../os/monotonic.ts';
+import { withinOr } from '../os/wait.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
 import { withCallEffects } from './call-effects.ts';
 import { tailEvents } from './event-tail.ts';
@@ -74,6 +75,7 @@ const MAX_COALESCE_MS = 1_000;
 /** The state of services and files is polled, so it is at most this old. */
 const REPORT_EVERY_MS = 2_000;
 const MAX_REPORT_EVERY_MS = 10_000;
+const FIRST_STATUS_MS = 5_000;
 
 export interface AgentServer {
   readonly api: AgentApi;
@@ -198,7 +200,8 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     watch: async () => {
       if (!watching) {
         watching = true;
-        fileSystem = await tree.status();
+        // A pmxcfs that hangs must not keep back the first report, which names that fault.
+        fileSystem = await withinOr(tree.status(), FIRST_STATUS_MS, null);
         watchTree();
         stopTail = tailEvents(layout, (event) => events().event(event));
         // Without this wait the first report would show the engine as down.

@@ -1,7 +1,10 @@
 /** The repair of our agent's config.db: an /etc/pve that has lost its files, and a damaged database. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fault } from '../../../agent/health/node/fault.ts';
+import { storeFinding } from '../../../agent/health/node/store-fault.ts';
 import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
+import { withNodeOutages } from '../../../agent/repair/node-outages.ts';
 import { findRemainingFaults } from '../../../agent/repair/outcome.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
@@ -56,4 +59,17 @@ test('a damaged database is set aside before its pmxcfs starts', () => {
   );
   const changes = steps.flatMap(({ action, where }) => (action.kind === 'back-up' ? [] : `${action.kind} ${where}`));
   assert.deepEqual(changes, ['reset-database n2', 'start n2']);
+});
+
+test('a full disk and a suspended pmxcfs are causes, and only the latter holds back the steps', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  cluster.stop(cluster.node(2));
+  const plan = cluster.plan();
+  const full = storeFinding({ cause: 'the disk is full', step: 'free up space on that disk' });
+  const withFull = withNodeOutages(plan, [{ name: 'n1', findings: [full] }]);
+  assert.deepEqual([withFull.causes[0]?.title, withFull.steps], ['n1 cannot store changes to /etc/pve', plan.steps]);
+  const silent = fault('files', 'silent', 'the program pmxcfs is not responding', 'resume it with "kill -CONT 77"');
+  const { causes, steps } = withNodeOutages(plan, [{ name: 'n1', findings: [silent] }]);
+  assert.deepEqual(causes[0]?.commands, [{ where: 'n1', command: 'kill -CONT 77' }]);
+  assert.deepEqual([plan.steps.length > 0, steps], [true, []]);
 });

@@ -4,6 +4,7 @@ import { listed } from '../../../../agent/conf/named-node.ts';
 import { within } from '../../../../agent/os/wait.ts';
 import { Procedure, type Say } from '../../../../agent/procedure.ts';
 import { withAssessedCauses } from '../../../../agent/repair/assessed-causes.ts';
+import { withNodeOutages } from '../../../../agent/repair/node-outages.ts';
 import { findRemainingFaults } from '../../../../agent/repair/outcome.ts';
 import { planRepair } from '../../../../agent/repair/plan.ts';
 import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
@@ -42,11 +43,11 @@ export async function reviewRepair(
   const evidence = await collectEvidence(fleet, clusterId, request.text);
   const plan = review(evidence, request, stamp);
   // The assessment is made of the observations that the evidence has just refreshed.
-  const { adopted, findings } = fleet.cluster(clusterId);
+  const { adopted, findings, members } = fleet.cluster(clusterId);
   return {
     ...plan,
     ...withAssessedCauses(
-      plan,
+      adopted === null ? withNodeOutages(plan, members) : plan,
       adopted === null ? findings.filter(({ id }) => id === 'split-brain') : findings,
       evidence,
     ),

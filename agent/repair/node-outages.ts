@@ -1,0 +1,40 @@
+/** Adds the causes that our agent finds on its own node, and that no step can fix: a process that hangs, and a disk that fails. */
+import type { Finding } from '../health/finding.ts';
+import { STORE_FAILED } from '../health/node/store-fault.ts';
+import type { RepairCause, RepairPlan } from './plan-types.ts';
+
+interface ReportingNode {
+  readonly name: string;
+  readonly findings?: readonly Finding[];
+}
+
+function describeOutage(name: string, { id, message, remedy }: Finding): RepairCause | [] {
+  if (id !== 'silent' && id !== STORE_FAILED) return [];
+  const cause = {
+    nodes: [name],
+    details: [message],
+    advice: `${remedy?.text ?? ''} Then read the nodes again.`.trim(),
+  };
+  if (id === STORE_FAILED) return { ...cause, kind: 'finding', title: `${name} cannot store changes to /etc/pve` };
+  const [command] = /kill -CONT \d+/.exec(remedy?.text ?? '') ?? [];
+  return {
+    ...cause,
+    kind: 'service-hung',
+    title: `${message.startsWith('Corosync') ? 'Corosync' : 'pmxcfs'} is not responding on ${name}`,
+    commands: command === undefined ? [] : [{ where: name, command }],
+  };
+}
+
+/** A process that hangs hides the facts that a plan needs, so the plan then has no steps. */
+export function withNodeOutages(plan: RepairPlan, nodes: readonly ReportingNode[]): RepairPlan {
+  const outages = nodes.flatMap(({ findings = [], name }) => findings.flatMap((found) => describeOutage(name, found)));
+  if (outages.length === 0) return plan;
+  const hung = outages.flatMap(({ kind, nodes: names }) => (kind === 'service-hung' ? names : []));
+  const isSymptom = ({ kind, nodes: names }: RepairCause): boolean =>
+    kind === 'unknown' || (names.length > 0 && names.every((name) => hung.includes(name)));
+  return {
+    ...plan,
+    causes: [...outages, ...plan.causes.filter((cause) => !isSymptom(cause))],
+    ...(hung.length > 0 && { steps: [], script: '', confirmations: [] }),
+  };
+}
