@@ -129,7 +129,7 @@ export const cloneNode: FaultGenerator = (chance, type) => {
     isFirst: true,
     changesMembership: hasAddresses,
     external: {
-      named: /clone|duplicate|(two|another|both) hosts?|same (name|address|node ID)/i,
+      named: /clone|in use twice/,
       fix: { nodes: [SPARE], script: removeClone(type) },
     },
     recovery: 'reset',

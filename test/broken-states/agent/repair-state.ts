@@ -69,7 +69,11 @@ async function repairUntilHealthy(
     if (typeof found === 'string') return false;
     const { clusterId, plan } = found;
     const { clusters } = session.takeView();
-    const shown = JSON.stringify([plan.causes, plan.blockers, clusters.map(({ findings, health }) => [findings, health])]);
+    const shown = JSON.stringify([
+      plan.causes,
+      plan.blockers,
+      clusters.map(({ findings, health }) => [findings, health]),
+    ]);
     const named = [...unfixed].find((external) => external.named.test(shown));
     if (named !== undefined) {
       log(`fixed by hand, because the app says "${named.named.exec(shown)?.[0]}"`);
@@ -128,7 +132,7 @@ export async function repairState(
   log: Log,
 ): Promise<RepairReport> {
   const hasClone = state.faults.some(({ steps }) => steps.some(({ nodes }) => nodes.includes(SPARE)));
-  await session.addHosts([...NODES.filter((name) => !state.hosts.includes(name)), ...(hasClone ? [SPARE] : [])]);
+  await session.addHosts([...(hasClone ? [SPARE] : []), ...NODES.filter((name) => !state.hosts.includes(name))]);
   await session.waitForHosts();
   const first = await planRepair(session).catch(() => null);
   const contradiction = first && (await findContradiction(session.app, first.clusterId, first.plan));
