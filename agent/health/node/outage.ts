@@ -21,14 +21,16 @@ const PMXCFS = 'the program pmxcfs';
 export async function outageOf(facts: ProgramFacts, questions: Questions): Promise<NodeFinding | null> {
   const { status, pmxcfs, corosync, fileSystem } = facts;
   const part = corosync === null ? 'engine' : 'files';
+  const isMissing = corosync === null ? status.state.kind === 'down' : fileSystem === null;
+  const damage = isMissing && fileSystem === null ? damagedDatabase(part, facts, questions) : null;
+  // A repair sees that Corosync is stopped, but only this finding tells it of the database.
+  if (damage !== null && corosync?.service?.state === 'stopped') return damage;
   if (corosync !== null) {
     const engine = await corosyncOutage(facts, corosync, questions);
     if (engine !== null) return engine;
   }
   const silence = silenceOf(part, 'pmxcfs', pmxcfs, facts);
   if (silence !== null) return silence;
-  const isMissing = corosync === null ? status.state.kind === 'down' : fileSystem === null;
-  const damage = isMissing && fileSystem === null ? damagedDatabase(part, facts, questions) : null;
   if (damage !== null) return damage;
   if (isMissing && pmxcfs.service !== null && pmxcfs.service.state !== 'running')
     return pmxcfsDown(part, pmxcfs.service, facts, questions);

@@ -78,6 +78,8 @@ describe('the health of a node', () => {
         (await said({ pmxcfs: { service: service('pmxcfs', state), ...works } }, { lastError })) ?? '',
         /because \/tree\/config\.db is damaged \(page 2\): .*"stop pmxcfs", "pmxcfs restore --from-cluster" and "start pmxcfs"$/,
       );
+    const corosync = { service: service('engine', 'stopped'), process: null, silence: null };
+    assert.match((await said({ corosync }, { lastError })) ?? '', /config\.db is damaged/);
   });
   test('names the command that starts what somebody has stopped', async () => {
     assert.match(
