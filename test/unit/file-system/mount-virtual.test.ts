@@ -106,7 +106,7 @@ describe('the shared status', () => {
     two.take(1, said);
     assert.equal(two.logText.match(/hello/g)?.length, 1);
     two.take(1, one.set('node-status', 'busy'));
-    assert.deepEqual(two.values('node-status'), [{ node: 'pve1', value: 'busy' }]);
+    assert.deepEqual(two.values('node-status'), [{ nodeId: 1, node: 'pve1', value: 'busy' }]);
     assert.deepEqual(two.versions(), { pve1: { 'node-status': 1 }, pve2: {} });
     two.view([2], []);
     assert.deepEqual(two.values('node-status'), []);
