@@ -6,7 +6,7 @@ import { quote } from '../shell-word.ts';
 import { visibleText } from '../visible-text.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import { nodeNames, type Member, type Partition } from './members.ts';
-import type { Merge } from './merge.ts';
+import type { Merge } from './merge-plan.ts';
 import type { RepairCause } from './plan-types.ts';
 
 const MAX_NAMED = 12;

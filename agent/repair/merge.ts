@@ -7,18 +7,10 @@ import { isRunning, type ClusterEvidence, type StoreEvidence } from './evidence.
 import { GUEST_FILE } from './guests.ts';
 import { nodeNames, type Member, type Partition } from './members.ts';
 import { abbreviate, planCopyMerge } from './merge-copies.ts';
-import type { DataChoice, Findings, RepairCause } from './plan-types.ts';
+import type { Merge } from './merge-plan.ts';
 import type { Restarts } from './restarts.ts';
 
-export interface Merge extends Findings {
-  /** The node whose data is kept; null when nothing merges. It starts before the others. */
-  readonly keeper: Member | null;
-  /** The repair raises the kept copy's write counter, admin_epoch or choice number to this value. Null when that copy wins the merge anyway. */
-  readonly raiseTo: number | null;
-  readonly choice: DataChoice | null;
-  /** For our agent: what happens if the nodes meet without a repair. */
-  readonly pending?: RepairCause;
-}
+export type { Merge };
 
 interface Copy {
   readonly members: readonly Member[];

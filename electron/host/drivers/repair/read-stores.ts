@@ -3,15 +3,13 @@ import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
 import { z } from 'zod';
 import type { Answer } from '../../../../agent/health/readers/sections.ts';
-import type { CopyReport } from '../../../../agent/replica/copy-report.ts';
-import { NEVER, type Version } from '../../../../agent/tree/types.ts';
 import type { PacemakerStatus } from '../../../../agent/health/observation/observation.ts';
 import { readManager } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { isFencingEnabled } from '../../../../agent/conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../../../../agent/conf/watchdogs/pacemaker-values.ts';
 import { configurationIn } from '../../../../agent/pacemaker/configuration.ts';
 import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/pacemaker/xml.ts';
-import type { HaEvidence, StoreEntry, StoreEvidence } from '../../../../agent/repair/evidence.ts';
+import type { HaEvidence, NodeEvidence, StoreEntry, StoreEvidence } from '../../../../agent/repair/evidence.ts';
 
 interface ReadStore {
   readonly store: StoreEvidence;
@@ -55,6 +53,8 @@ export function readPveStore(
   };
 }
 
+type CopyReport = NonNullable<NodeEvidence['copy']>;
+
 const version = z.object({ epoch: z.number(), index: z.number() });
 const progress = { version, confirmed: z.number() };
 const operations = z.array(z.object({ node: z.number(), session: z.number(), counter: z.number() }));
@@ -76,7 +76,7 @@ const copyReport: z.ZodType<CopyReport> = z.object({
 const USAGE_ERROR = 2;
 
 /** Reads the output of `pmxcfs describe --json`; null if the copy is unknown. `reported` is the version in the agent's status. */
-export function readCopy(answer: Answer | undefined, reported: Version = NEVER): CopyReport | null {
+export function readCopy(answer: Answer | undefined, reported = { epoch: 0, index: 0 }): CopyReport | null {
   if (answer?.kind !== 'said') return null;
   if (answer.code === USAGE_ERROR)
     return { version: reported, confirmed: reported.index, mayHaveLostWrites: false, provenance: null, files: null };
