@@ -41,6 +41,7 @@ import type { HealthProblem } from '../health/node/reported.ts';
 import type { Observation } from '../health/observation/observation.ts';
 import type { NodeSeries, SeriesQuery } from '../health/link-history/series.ts';
 import type { RollingApi } from '../changes/rolling/calls.ts';
+import type { SetAsideApi } from '../changes/set-aside/review.ts';
 import type { StorageApi } from '../changes/storage/calls.ts';
 import type { NodeGuests } from '../guests/guests.ts';
 import type { GuestRequest } from '../guests/carry-out.ts';
@@ -74,6 +75,7 @@ export type { LiveRequest, LivePlan } from '../changes/addresses-and-names/carry
 export type { EngineMovePlan } from '../changes/move-engine/move.ts';
 export type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts';
 export type { FileHistory, HistoryEntry } from '../changes/edit-files/file-history.ts';
+export type { SetAsideChanges } from '../changes/set-aside/review.ts';
 export type { StoredVersion } from '../pmxcfs/history/version.ts';
 export type { Task, TaskOutcome, TaskQuery } from '../node/task-log/task.ts';
 export type { GuestDetails, GuestReport } from '../guests/reports/report-schemas.ts';
@@ -195,7 +197,7 @@ interface ProbeRequest {
 }
 
 /** Calls reject with an Error whose message can be shown to a person: what is wrong, and what to do next. */
-export interface AgentApi extends BridgeApi, StorageApi, HaApi, RollingApi {
+export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, RollingApi {
   hello(): AgentHello;
   /** Returns the present report. From then on, `report` is called on every change. */
   watch(): Promise<NodeReport>;

@@ -11,6 +11,7 @@ import {
 } from '../changes/effect.ts';
 import type { FileOutcome } from '../changes/edit-files/edit-files.ts';
 import type { ChangeStage } from '../health/change-gate.ts';
+import { dismissalTask } from '../changes/set-aside/review.ts';
 import type { Node } from '../node/node.ts';
 import { readStandby } from '../node/standby.ts';
 import { UNWATCHED } from '../procedure.ts';
@@ -78,6 +79,9 @@ const CALL_EFFECTS: CallEffects = {
   makeFolder: (_node, path) => onFile('make-folder', `Create the directory /etc/pve/${path}`),
   fileHistory: READS,
   fileVersion: READS,
+  setAsideChanges: READS,
+  setAsideFile: READS,
+  dismissSetAside: (_node, id, author) => ({ task: { ...dismissalTask(id), by: author } }),
   createCluster: RECORDS_ITSELF,
   preflightJoin: READS,
   preflightAdd: gated('plan'),

@@ -28,6 +28,8 @@ import { refuseWithoutRoot } from '../guests/needs/prepare-node.ts';
 import { haCalls } from '../changes/ha/calls.ts';
 import { markStandby } from '../changes/ha/standby.ts';
 import { rollingCalls } from '../changes/rolling/calls.ts';
+import { RECORDS } from '../changes/set-aside/record.ts';
+import { setAsideCalls } from '../changes/set-aside/review.ts';
 import { storageCalls } from '../changes/storage/calls.ts';
 import { storagesOf } from '../guests/guest-files.ts';
 import { guestsWaiting } from '../guests/power/boot-starts.ts';
@@ -139,7 +141,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
           events().treeChanged(path);
           guests.noteChange(path);
           pages.changed(path);
-          if (path === '' || path === TREE_CONF || path.startsWith(FOLDER)) soon();
+          if (path === '' || path === TREE_CONF || path.startsWith(FOLDER) || path.startsWith(RECORDS)) soon();
         },
         statusChanged: (status) => {
           fileSystem = status;
@@ -337,6 +339,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
         expectBridge(await createBridge(node, layout, request, watcher), request.order),
       ),
     ...storageCalls(node, operate),
+    ...setAsideCalls(node),
     ...rollingCalls(node),
     markStandby: (request) => markStandby(node, request),
     keepCheckup: (findings) => keepCheckup(node, findings),

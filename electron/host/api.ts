@@ -22,6 +22,7 @@ import type {
   Page,
   PageQuery,
   SeenFile,
+  SetAsideChanges,
   LiveRequest,
   LivePlan,
   LinkAddress,
@@ -112,6 +113,8 @@ export type {
   DependentAnswer,
   PlainChange,
 };
+
+export type { SetAsideChanges };
 
 export interface FileHistory extends Omit<StoredHistory, 'rule'> {
   /** `proxmox`: Proxmox VE keeps no history of files. */
@@ -494,6 +497,12 @@ export interface BackendApi
   fileHistory(hostId: string, path: string): Promise<FileHistory>;
   /** A former version with its contents. Rejects when no reachable node has it. */
   fileVersion(hostId: string, id: string): Promise<StoredVersion>;
+  /** The changes to /etc/pve that merges have discarded, the newest first. Empty when no reachable agent keeps them. */
+  setAsideChanges(clusterId: string): Promise<SetAsideChanges[]>;
+  /** The discarded contents in base64. Rejects when no reachable node has them. */
+  setAsideFile(clusterId: string, id: string, path: string): Promise<string>;
+  /** Ends the finding on all nodes. Deletes nothing. */
+  dismissSetAside(clusterId: string, id: string): Promise<void>;
 
   createCluster(hostId: string, request: CreateRequest): Promise<{ operation: string }>;
   preflightJoin(clusterId: string, hostIds: readonly string[], addresses?: JoinAddresses): Promise<JoinPreflight>;

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { History } from '@lucide/vue';
-import { computed, defineAsyncComponent, ref, shallowRef, watch } from 'vue';
+import { computed, ref, shallowRef, watch } from 'vue';
 import type { FileHistory, HistoryEntry, TreeEntry } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError, useCall } from '../connection/call.ts';
@@ -12,10 +12,11 @@ import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { moment } from '../words/time.ts';
-import { bytesOf, contentsOf, digestOf } from '../connection/decode.ts';
-import { endWords, errnoOf, errnoWords, historyRows, lineWords, NO_HISTORY } from '../words/file-words.ts';
+import { bytesOf, digestOf } from '../connection/decode.ts';
+import { endWords, errnoWords, historyRows, lineWords, NO_HISTORY } from '../words/file-words.ts';
 import type { HistoryRow } from '../words/file-words.ts';
-import { languageOf } from '../editor/file-languages.ts';
+import FileComparison from './FileComparison.vue';
+import { readPresent } from './read-present.ts';
 
 /** Former versions of a file, or of the files in a folder ('' is all of them). */
 const { hostId, path, entry, writer, readOnly } = defineProps<{
@@ -27,11 +28,6 @@ const { hostId, path, entry, writer, readOnly } = defineProps<{
   readOnly: string | null;
 }>();
 const emit = defineEmits<{ close: []; restored: [path: string] }>();
-
-const DiffPane = defineAsyncComponent({
-  loader: () => import('../editor/DiffPane.vue'),
-  loadingComponent: Loading,
-});
 
 const toasts = useToasts();
 const history = shallowRef<FileHistory | null>(null);
@@ -66,15 +62,6 @@ const load = (): void =>
   });
 load();
 
-async function presentContents(of: string): Promise<string | null> {
-  try {
-    return await backend.readFile(hostId, of);
-  } catch (error) {
-    if (error instanceof Error && errnoOf(error.message) === 'ENOENT') return null;
-    throw error;
-  }
-}
-
 /** The version that followed the chosen one; undefined when that is the present one, or unknown. */
 const following = computed(() => {
   const index = versions.value.findIndex((one) => one.id === chosen.value?.id);
@@ -90,7 +77,7 @@ watch(chosen, async (version) => {
   try {
     const [own, now, after] = await Promise.all([
       backend.fileVersion(hostId, version.id),
-      presentContents(isFolder.value ? version.path : path),
+      readPresent(hostId, isFolder.value ? version.path : path),
       next === undefined ? null : backend.fileVersion(hostId, next.id),
     ]);
     if (chosen.value !== version) return;
@@ -100,13 +87,8 @@ watch(chosen, async (version) => {
   }
 });
 
-const shown = (base64: string): string => {
-  const contents = contentsOf(bytesOf(base64));
-  return contents.kind === 'text' ? contents.text : contents.dump;
-};
-const left = computed(() => shown(compared.value?.version ?? ''));
 const comparison = computed(() => (following.value === undefined ? 'now' : against.value));
-const right = computed(() => shown((comparison.value === 'now' ? compared.value?.now : compared.value?.next) ?? ''));
+const right = computed(() => (comparison.value === 'now' ? compared.value?.now : compared.value?.next) ?? '');
 const options = computed(() => [
   { value: 'now' as const, text: compared.value?.now === null ? 'Current (deleted)' : 'Current' },
   ...(following.value === undefined ? [] : [{ value: 'next' as const, text: 'Next version' }]),
@@ -193,9 +175,7 @@ async function restore(): Promise<void> {
         </div>
         <Banner v-if="unreadable !== null" tone="bad">{{ unreadable }}</Banner>
         <Loading v-else-if="compared === null" />
-        <div v-else class="difference">
-          <DiffPane :before="left" :after="right" :language="languageOf(chosen.path, left)" />
-        </div>
+        <FileComparison v-else :path="chosen.path" :before="compared.version" :after="right" />
       </section>
     </div>
     <Banner v-if="restoring.error.value !== null" tone="bad" class="error">{{ restoring.error.value }}</Banner>
@@ -216,87 +196,4 @@ async function restore(): Promise<void> {
   </Dialog>
 </template>
 
-<style scoped>
-.history {
-  display: grid;
-  grid-template-columns: 300px minmax(0, 1fr);
-  gap: var(--gap-4);
-  height: min(520px, 62vh);
-}
-
-.rows {
-  overflow: auto;
-  padding-right: var(--gap-1);
-}
-
-.row {
-  display: grid;
-  grid-template-columns: minmax(0, 1fr) auto;
-  gap: 0 var(--gap-2);
-  width: 100%;
-  padding: var(--gap-2) var(--gap-3);
-  border: 0;
-  border-radius: var(--radius-2);
-  background: transparent;
-  color: inherit;
-  font: inherit;
-  text-align: left;
-}
-
-.version {
-  cursor: pointer;
-}
-
-.version:hover {
-  background: var(--surface-hover);
-}
-
-.version[aria-pressed='true'] {
-  background: var(--accent-soft);
-  color: var(--accent);
-}
-
-.when {
-  font-weight: 500;
-}
-
-.who {
-  grid-row: 2;
-  color: var(--text-muted);
-  font: var(--type-s);
-}
-
-.lines {
-  color: var(--text-muted);
-}
-
-.note {
-  padding: var(--gap-1) var(--gap-3);
-  color: var(--text-muted);
-  font: var(--type-s);
-}
-
-.version-text {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-  min-width: 0;
-}
-
-.difference {
-  flex: 1;
-  min-height: 0;
-  border: 1px solid var(--line);
-  border-radius: var(--radius-2);
-  overflow: hidden;
-}
-
-.error {
-  margin-top: var(--gap-3);
-}
-
-.why {
-  flex: 1;
-  font: var(--type-s);
-}
-</style>
+<style scoped src="./version-list.css"></style>

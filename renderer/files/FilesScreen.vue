@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { FilePlus, FileText, FolderPlus, FolderTree, History, RefreshCw, Upload } from '@lucide/vue';
+import { ArchiveRestore, FilePlus, FileText, FolderPlus, FolderTree, History, RefreshCw, Upload } from '@lucide/vue';
 import { computed, onBeforeUnmount, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import { useRegularLook } from '../design/environment.ts';
 import { draftKey } from '../drafts/drafts.ts';
@@ -24,6 +24,7 @@ import FileTree from './FileTree.vue';
 import FileHistoryDialog from './FileHistoryDialog.vue';
 import { servesFiles, useListings, type FileNode } from './listings.ts';
 import NameDialog from './NameDialog.vue';
+import SetAsideNotice from './SetAsideNotice.vue';
 import UploadDialog from './UploadDialog.vue';
 import { whyUnavailable } from '../words/procedure-words.ts';
 
@@ -156,6 +157,7 @@ async function follow(target: string): Promise<void> {
 const dialog = shallowRef<FileDialog | null>(null);
 const dialogNode = computed(() => (dialog.value === null ? null : files.find(dialog.value.path)));
 const picker = useTemplateRef<HTMLInputElement>('picker');
+const setAside = useTemplateRef('setAside');
 let uploadsTo = '';
 
 const menu = computed((): FileMenuContext => ({
@@ -282,6 +284,12 @@ const nameOf = (writer: number | undefined): string | null =>
           <IconButton label="Upload" :icon="Upload" :disabled="readOnly !== null" @click="menu.upload(here)" />
           <span class="space"></span>
           <IconButton
+            v-if="setAside?.hasAny"
+            label="Set-aside changes"
+            :icon="ArchiveRestore"
+            @click="setAside.open()"
+          />
+          <IconButton
             label="File history and deleted files"
             :icon="History"
             data-testid="all-history"
@@ -324,6 +332,14 @@ const nameOf = (writer: number | undefined): string | null =>
         <div v-if="readOnly !== null && !isToldAbove" class="notice">
           <Banner tone="warn">{{ readOnly }}</Banner>
         </div>
+        <SetAsideNotice
+          v-if="cluster !== null && !isOverSsh"
+          ref="setAside"
+          :key="cluster.id"
+          :cluster="cluster"
+          :host-id="source.id"
+          :read-only="readOnly"
+        />
         <div class="fills-down">
           <FileEditor
             v-if="place !== null"

@@ -1,6 +1,6 @@
 /** The calls about the files of /etc/pve. */
 import * as z from 'zod';
-import { fileVersion } from '../drivers/agent/file-history.ts';
+import { dismissSetAside, fileVersion, listSetAside, readSetAsideFile } from '../drivers/agent/file-history.ts';
 import { filesOn } from '../drivers/pick-driver.ts';
 import type { Calls } from './call.ts';
 import { id, isMissing, seenFile, treePath } from './schemas.ts';
@@ -18,6 +18,8 @@ const fileContents = z
   .string()
   .max(4 * Math.ceil((1024 * 1024) / 3), 'A file in /etc/pve cannot be larger than 1 MiB.')
   .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'The contents are not valid base64.');
+
+const setAsideId = z.string().regex(/^[0-9a-f]{8}$/, 'This is not a valid ID of set-aside changes.');
 
 export const fileCalls = {
   listPage: {
@@ -68,5 +70,20 @@ export const fileCalls = {
     input: z.tuple([id, z.string().regex(/^[0-9a-f]{10}$/, 'This is not a valid version name.')]),
     permission: 'always',
     run: ({ fleet }, hostId, version) => fileVersion(fleet, hostId, version),
+  },
+  setAsideChanges: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ fleet }, clusterId) => listSetAside(fleet, clusterId),
+  },
+  setAsideFile: {
+    input: z.tuple([id, setAsideId, treePath]),
+    permission: 'always',
+    run: ({ fleet }, clusterId, merge, path) => readSetAsideFile(fleet, clusterId, merge, path),
+  },
+  dismissSetAside: {
+    input: z.tuple([id, setAsideId]),
+    permission: 'changes',
+    run: ({ fleet }, clusterId, merge) => dismissSetAside(fleet, clusterId, merge),
   },
 } satisfies Partial<Calls>;

@@ -67,6 +67,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'drafts/EarlierDraft': ['draft', 'Configuration'],
   'files/ConflictDialog': ['/etc/pve', 'Files'],
   'files/DeleteDialog': ['delete file', 'Files'],
+  'files/SetAsideDialog': ['/etc/pve', 'Files'],
   'files/UploadDialog': ['upload', 'Upload files…'],
   'firewall/ApplyFirewall': ['apply firewall', 'Firewall'],
   'guests/ResizeDialog': ['resize', 'Guests'],

@@ -1,9 +1,11 @@
 /**
  * The history of a file in /etc/pve from all reachable nodes: each node keeps the versions that it has seen, and a node that
- * was away has gaps.
+ * was away has gaps. Likewise, only the nodes that lost a merge have the contents that were set aside.
  */
+import { describeMissingCopy } from '../../../../agent/health/set-aside.ts';
 import type { AgentClient } from '../../agent/client.ts';
-import type { FileHistory, HistoryEntry, StoredVersion } from '../../api.ts';
+import type { FileHistory, HistoryEntry, SetAsideChanges, StoredVersion } from '../../api.ts';
+import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { agentOn } from './members.ts';
 
@@ -21,6 +23,34 @@ export async function fileVersion(fleet: Fleet, hostId: string, id: string): Pro
   }
   throw new Error('No reachable node still has this version.');
 }
+
+/** The most credible first. Older agents replicate the records, but cannot read them. */
+const agentsWithSetAside = (fleet: Fleet, clusterId: string): AgentClient[] =>
+  fleet.reachableMembers(clusterId).flatMap(({ client }) => (client?.can('setAsideChanges') === true ? client : []));
+
+export async function listSetAside(fleet: Fleet, clusterId: string): Promise<SetAsideChanges[]> {
+  const [first, ...others] = agentsWithSetAside(fleet, clusterId);
+  let answer = first?.setAsideChanges() ?? Promise.resolve([]);
+  for (const agent of others) answer = answer.catch(() => agent.setAsideChanges());
+  return answer;
+}
+
+export async function readSetAsideFile(fleet: Fleet, clusterId: string, id: string, path: string): Promise<string> {
+  for (const agent of agentsWithSetAside(fleet, clusterId)) {
+    const contents = await agent.setAsideFile(id, path).catch(() => null);
+    if (contents !== null) return contents;
+  }
+  const merge = (await listSetAside(fleet, clusterId)).find((each) => each.id === id);
+  throw new Error(merge === undefined ? NO_AGENT : describeMissingCopy(merge.copies));
+}
+
+export async function dismissSetAside(fleet: Fleet, clusterId: string, id: string): Promise<void> {
+  const [agent] = agentsWithSetAside(fleet, clusterId);
+  if (agent === undefined) throw new Error(NO_AGENT);
+  await agent.dismissSetAside(id, author());
+}
+
+const NO_AGENT = 'No reachable node knows these set-aside changes.';
 
 /** The agent of the host, and those of the other reachable nodes of its cluster. */
 function agentsBeside(fleet: Fleet, hostId: string): [AgentClient, ...AgentClient[]] {
