@@ -260,11 +260,13 @@ describe('a forced quorum meets the majority', () => {
       cluster.off(1, 2, 3);
       cluster.group.node(1).image = { ...(what === 'deleted' ? FRESH_IMAGE : backup), mayHaveLostWrites: true };
       cluster.force(1);
-      cluster.write(1, 'alone');
+      // Without any file, a node takes no writes while others are absent.
+      if (what === 'deleted') assert.equal(cluster.group.synced().length, 0);
+      else cluster.write(1, 'alone');
       cluster.force(1);
       cluster.force(1, 2);
       cluster.heal();
-      cluster.expect(['newer'], ['alone'], [1]);
+      cluster.expect(['newer'], ['alone'], what === 'deleted' ? [] : [1]);
     });
 
   test('a restored backup does not bring back forced work', () => {
