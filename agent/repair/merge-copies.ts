@@ -120,7 +120,12 @@ export function planCopyMerge(
   const majority = rivals.find((side) => side.partition?.hasMajority === true && mayLoseChanges(side, winner));
   const isUsurped = winner.partition?.isFork === true && forecast.reason === 'most-advanced';
   const kept = older.length > 0 ? winner : (chosen ?? (isUsurped ? majority : undefined) ?? winner);
-  const reason = explain(forecast.reason, winner, sides, older);
+  const isPartial = partitions.some(({ memberIds }) =>
+    memberIds.some((id) => !copies.some(({ member }) => member.nodeId === id)),
+  );
+  const caveat =
+    ' Not every online node could be read. If one of them runs an older agent, a forced quorum wins in any case.';
+  const reason = explain(forecast.reason, winner, sides, older) + (isPartial && older.length === 0 ? caveat : '');
   const replaced = (side: Side): Side[] => sides.filter((other) => differ(other, side));
   const labels = (some: readonly Side[]): string => listed(some.flatMap((side) => nodeNames(side.members)));
   const choice = Math.max(...copies.map(({ provenance }) => provenance?.choice ?? 0)) + 1;

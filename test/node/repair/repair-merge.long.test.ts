@@ -81,7 +81,10 @@ class Splits {
   /** The plan has no steps while the network is cut, so only its forecast is of interest. */
   async forecast(request: RepairRequest = {}): Promise<{ plan: ReviewedRepair; text: string }> {
     const find = ({ causes }: ReviewedRepair) => causes.find(({ title }) => title.startsWith('/etc/pve of'));
-    const plan = await this.plan(request, (planned) => find(planned) !== undefined);
+    const plan = await this.plan(
+      request,
+      (planned) => find(planned) !== undefined && planned.nodes.every(({ state }) => state === 'quorate'),
+    );
     const { details, title } = find(plan) ?? assert.fail();
     return { plan, text: [title, ...details].join('\n') };
   }
