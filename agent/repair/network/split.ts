@@ -1,5 +1,8 @@
 /** Words the nodes that cannot reach the others, and decides whether the steps of the repair must wait for the network. */
+import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import { isMajority } from '../../quorum/majority.ts';
+import { quote } from '../../shell-word.ts';
 import { isRunning, type ClusterEvidence } from '../evidence.ts';
 import { findUnforcedVotes, nodeNames, type Member } from '../members.ts';
 import type { Merge } from '../merge.ts';
@@ -41,6 +44,33 @@ function guardMerge(members: readonly Member[], merge: Merge, text: string, { ki
   ];
 }
 
+/** Beside a forced quorum, the other nodes may reach each other first and gain quorum too. The repair starts them one by one. */
+function guardForcedQuorum(members: readonly Member[], text: string, evidence: ClusterEvidence): RepairCause[] {
+  const quorate = members.filter(({ node }) => node.ring?.isQuorate === true);
+  const others = members.filter(({ node }) => node.ring?.isQuorate === false);
+  const all = model(parse(text)).nodelist.reduce((sum, { votes }) => sum + votes, 0);
+  const isForced =
+    quorate.length > 0 &&
+    quorate.every(
+      ({ node: { ring } }) => ring !== null && ring.expectedVotes < all && !isMajority(ring.totalVotes, all),
+    );
+  if (evidence.kind !== 'agent' || !isForced || others.length < 2) return [];
+  const nodes = nodeNames(others);
+  return [
+    {
+      kind: 'network',
+      nodes,
+      title: `${listed(nodes)} can cause a split brain when they reach each other again`,
+      details: [`Quorum is forced on ${listed(nodeNames(quorate))}.`],
+      advice: `Stop the cluster engine on ${listed(nodes)} before you fix the network. The repair then starts them one by one.`,
+      commands: others.map(({ name, node }) => ({
+        where: name,
+        command: `${quote(node.root + evidence.agentProgram)} service stop engine`,
+      })),
+    },
+  ];
+}
+
 export function describeSplit(
   { causes, isCut }: NetworkDiagnosis,
   { isolated, starting, staying }: Restarts,
@@ -64,7 +94,10 @@ export function describeSplit(
       'Check the switches, routers and firewalls between the nodes, for the UDP ports of Corosync in both directions.',
   };
   const isBlocking = members.some(isCutOff);
-  const guard = isBlocking || nodes.length > 0 ? guardMerge(members, merge, text, evidence) : [];
+  const guard =
+    isBlocking || nodes.length > 0
+      ? [...guardForcedQuorum(members, text, evidence), ...guardMerge(members, merge, text, evidence)]
+      : [];
   return {
     causes: [...guard, ...causes, ...(nodes.length === 0 ? [] : [unknown])],
     isBlocking,
