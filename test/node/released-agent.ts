@@ -14,6 +14,7 @@ export const RELEASES = [
   '655565af5b3d429b3d3da2392d10b4b83524e3b6',
   'd93dd647d713e82a45e819a422b4decedc57f39e',
   '50290cc0cf8d43c9f60799ccb6529fb838de9174',
+  'ca6ff8d6a530e506c0d3cea56d52b93d9f280daf',
 ] as const;
 export const [FIRST_RELEASE] = RELEASES;
 const project = join(import.meta.dirname, '../..');

@@ -103,6 +103,22 @@ test('the broken sample shows the commands of its repair', async () => {
   await page.getByTestId('close-capture').click();
 });
 
+test('the same sample with replaced addresses says so, and has no repair', async () => {
+  const { page } = view;
+  const sample = readFileSync(new URL('../../../renderer/captures/samples/pacemaker.capture', import.meta.url), 'utf8');
+  await page.getByTestId('capture-bar').waitFor({ state: 'detached' });
+  const dataTransfer = await page.evaluateHandle(`((transfer) => {
+    transfer.items.add(new File([${JSON.stringify(sample.replaceAll('10.10.', '10.99.'))}], 'edited.capture'));
+    return transfer;
+  })(new DataTransfer())`);
+  await page.locator('main').dispatchEvent('drop', { dataTransfer });
+  await page.getByTestId('capture-bar').getByText('was edited').waitFor();
+  await page.getByTestId('findings').waitFor();
+  await view.screenshot('captures/edited');
+  assert.equal(await page.getByRole('button', { name: 'Repair…' }).count(), 0);
+  await page.getByTestId('close-capture').click();
+});
+
 test('an apply shows its commands before it starts, and the activity view lists them afterwards', async () => {
   const { page } = view;
   await served.api.startDemo();
