@@ -99,6 +99,17 @@ test('the first check that fails is named with its node and its command, and the
   }
 });
 
+test('Corosync is not expected to listen on an address that reloads have taken out of its nodelist', () => {
+  const ring = new SimulatedCluster('pacemaker', 3).evidence().nodes[2]?.ring ?? assert.fail();
+  const cmap = new Map(ring.cmap)
+    .set('runtime.members.3.status', 'joined')
+    .set('runtime.members.3.ip', 'r(0) ip(192.0.2.3)')
+    .set('nodelist.node.2.ring0_addr', '198.51.100.3');
+  const plan = planWith({ sockets: '' }, {}, { ring: { ...ring, cmap, members: [3], connectedLinks: [], isQuorate: false, totalVotes: 1 } });
+  assert.doesNotMatch(summarize(plan).join(), /not listening/);
+  assert.ok(plan.steps.length > 0);
+});
+
 test('an address that the network configuration still has is assigned again, and corosync.conf keeps it', () => {
   const addresses = [{ interface: 'eth1', address: '198.51.100.3', prefix: 24, isFloating: false }];
   const plan = planWith({ configured: '/etc/network/interfaces eth0 192.0.2.3/24' }, {}, { addresses });
