@@ -40,6 +40,7 @@ const QUOTED = `("[^"]*"|'[^']*')`;
  * Gets one tag on each line, without its "<". A line break marks each attribute that stays. The history of the resources is
  * left out, because it is most of a large CIB. A tag that is not well-formed is replaced, so the result does not parse either.
  */
+// shellcheck skip: This is a sed program.
 const FILTER = String.raw`1d; /^[?]/d
 /^!--/{ :comment
   /-->/d; $d; N; b comment

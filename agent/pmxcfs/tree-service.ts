@@ -58,7 +58,7 @@ export const DEFLATE: Compression = {
   },
 };
 
-export const sha256 = (bytes: Uint8Array): Uint8Array => hash('sha256', bytes, 'buffer');
+const sha256 = (bytes: Uint8Array): Uint8Array => hash('sha256', bytes, 'buffer');
 
 interface TreeEvents {
   /** Called before the operation is answered. `writer`: the node that submitted it. */

@@ -14,7 +14,7 @@ import { listNodes, withoutNodes } from './members.ts';
 import { formatPrefer } from './merge-copies.ts';
 import type { RepairAction } from './plan-types.ts';
 import { COPY_DATABASE, PVE_DATABASE } from './pve-database.ts';
-import { formatGuard } from './undo.ts';
+import { withGuard } from './undo.ts';
 
 export interface CommandContext {
   readonly evidence: ClusterEvidence;
@@ -148,7 +148,11 @@ ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
     case 'install-file':
       if (handsOver)
         return `${install(staged, under(action.clusterVersion ?? configVersionOf(text)))} && rm -f ${staged}`;
-      return `sync ${staged} && mv -f ${staged} ${file} && sync ${quote(`${root}/etc/corosync`)}${formatGuard(node, context)}`;
+      return withGuard(
+        `sync ${staged} && mv -f ${staged} ${file} && sync ${quote(`${root}/etc/corosync`)}`,
+        node,
+        context,
+      );
     case 'unlist-nodes': {
       const temporary = quote(`${root}${DISK_FILE}.unlisted`);
       const shorter = withoutNodes(
@@ -158,7 +162,7 @@ ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
       const options = ` --temporary${under(context.restarts.clusterVersion ?? configVersionOf(text))}`;
       const replace = handsOver
         ? `${install(temporary, options)} && rm -f ${temporary}`
-        : `sync ${temporary} && mv -f ${temporary} ${file}${formatGuard(node, context)}`;
+        : withGuard(`sync ${temporary} && mv -f ${temporary} ${file}`, node, context);
       return `${formatUpload(UNLISTED_NOTE + shorter, temporary, action.digest)}\n${replace}`;
     }
     case 'stop-local-pmxcfs':

@@ -46,14 +46,14 @@ ${restore}`;
 }
 
 /**
- * Lines that follow the installation on a node without our agent. They start a process that restores the former file if the app or
+ * Extends the command `install` on a node without our agent. It then starts a process that restores the former file if the app or
  * the script has died. It ends as soon as Corosync has loaded the file or has stopped.
  */
-export function formatGuard(node: NodeEvidence, context: CommandContext): string {
+export function withGuard(install: string, node: NodeEvidence, context: CommandContext): string {
   const restore = context.evidence.kind === 'agent' || node.ring === null ? null : formatRestore(node, context);
-  if (restore === null) return '';
+  if (restore === null) return install;
   const file = quote(node.root + DISK_FILE);
-  return ` || exit
+  return `${install} || exit
 # Restores the former file unless Corosync loads this one or stops within ${GUARD_S} s.
 installed=$(sha256sum < ${file})
 (

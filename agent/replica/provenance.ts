@@ -32,7 +32,7 @@ export interface FilesMark {
 }
 
 /** The files with which a forced epoch began. */
-export interface Fork {
+interface Fork {
   readonly digest: number;
   /** The operations of the real majority that the state had then. Empty if the epoch before was forced too. */
   readonly operations: readonly LastOperation[];
@@ -45,7 +45,7 @@ export interface VoteTable {
 }
 
 /** The state when quorum was forced. */
-export interface ForcedStart extends Progress {
+interface ForcedStart extends Progress {
   readonly digest: number;
   /** The votes in the tree's corosync.conf. Votes that are changed later do not make a real majority. */
   readonly votes: VoteTable;

@@ -6,7 +6,7 @@ import { formatStep } from '../watchdogs/failure-timeline.ts';
 import type { ChangeReport } from './change-report.ts';
 import type { Diagram } from './diagram.ts';
 
-export type Tone = 'good' | 'warn' | 'bad' | 'quiet';
+type Tone = 'good' | 'warn' | 'bad' | 'quiet';
 
 export interface Item {
   readonly text: string;

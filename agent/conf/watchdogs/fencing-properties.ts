@@ -37,7 +37,7 @@ export function propertyName(cib: ClusterProperties, property: FencingProperty):
   return present ?? (RENAMED.map(newNameOf).some(isSet) ? newNameOf : oldNameOf)(property);
 }
 
-export const propertyValue = (cib: ClusterProperties, property: FencingProperty): string | undefined =>
+const propertyValue = (cib: ClusterProperties, property: FencingProperty): string | undefined =>
   lookUp(cib, propertyName(cib, property));
 
 /** The names that a new value goes to. A new name that Pacemaker still ignores takes over on each node that is upgraded. */

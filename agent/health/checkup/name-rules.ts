@@ -90,7 +90,9 @@ const namesOfNodes: CheckupRule = (facts) => {
       finding(id, isProxmox ? 'warning' : 'info', `${subject} ${WORDS[id]} on ${listed(nodes)}. ${harm}`, {
         nodes,
         evidence: cases.slice(0, 6).map(({ name, node }) => evidenceOf(node, name)),
-        remedy: `Map the name to its network address in /etc/hosts on the affected nodes.${isProxmox ? ` If the address has changed, then ${ADOPT_NODE_ADDRESS}` : ''}`,
+        remedy: isProxmox
+          ? `Map the name to its network address in /etc/hosts on the affected nodes. If the address has changed, then ${ADOPT_NODE_ADDRESS}`
+          : 'Map the name to its network address in /etc/hosts on the affected nodes.',
       }),
     ];
   });

@@ -4,8 +4,6 @@ import { finding, type Rule } from '../finding.ts';
 import type { Facts } from './facts.ts';
 import { agentOf } from './nodes.ts';
 
-export const TREE_EMPTIED = 'tree-emptied';
-
 export const ACCEPT_EMPTY = 'pmxcfs restore --accept-empty';
 export const RESTORE_MISSING = 'pmxcfs restore --missing';
 export const AFTER_ACCEPTING =
@@ -16,5 +14,5 @@ export const emptiedTreeRule: Rule<Facts> = ({ nodes }) => {
   const message =
     '/etc/pve has lost all its files. Running guests, firewall rules and SSH keys stay as they are until the files are restored.';
   const remedy = `${USE_REPAIR} By hand: run "${RESTORE_MISSING}" on a node that has a backup. To continue without the files, run "${ACCEPT_EMPTY}".`;
-  return [finding(TREE_EMPTIED, 'error', message, { summary: '/etc/pve has lost all its files', remedy })];
+  return [finding('tree-emptied', 'error', message, { summary: '/etc/pve has lost all its files', remedy })];
 };

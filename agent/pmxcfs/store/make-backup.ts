@@ -16,7 +16,7 @@ const RESERVE_BYTES = 8 * MIB;
 
 const UNFINISHED = /\.unfinished(-journal|-wal|-shm)?$/;
 
-export interface Space {
+interface Space {
   readonly freeBytes: number;
   readonly totalBytes: number;
 }

@@ -28,7 +28,7 @@ until write_file ${name} 2> /dev/null; do [ $SECONDS -lt $end ] || exit; sleep 0
 /** A line of the ledger from which on no node has the earlier database. */
 export const ALL_LOST = 'all-databases-lost';
 
-export interface Write {
+interface Write {
   readonly name: string;
   readonly text: string;
   readonly node: string;
