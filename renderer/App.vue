@@ -3,7 +3,7 @@ import { TooltipProvider } from 'reka-ui';
 import { computed, defineAsyncComponent, type Component } from 'vue';
 import StoppedTrialBar from './apply/StoppedTrialBar.vue';
 import TrialBar from './apply/TrialBar.vue';
-import CaptureBar from './captures/CaptureBar.vue';
+import CaptureBar from './shell/CaptureBar.vue';
 import NotInCapture from './captures/NotInCapture.vue';
 import FileDialogs from './configuration/document/FileDialogs.vue';
 import { loadConfigurationScreen } from './configuration/load-screen.ts';

@@ -7,21 +7,14 @@ import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { findKeyFile, hasHiddenKey } from './authkey.ts';
 import { splitAtHiddenKey, UNLISTED_NOTE } from './conf-files.ts';
-import type { ClusterEvidence, NodeEvidence, ServiceName } from './evidence.ts';
+import type { NodeEvidence, ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
-import type { Handover } from './handover.ts';
 import { listNodes, withoutNodes } from './members.ts';
 import { formatPrefer } from './merge-copies.ts';
 import type { RepairAction } from './plan-types.ts';
 import { COPY_DATABASE, PVE_DATABASE } from './pve-database.ts';
+import type { CommandContext } from './command-context.ts';
 import { withGuard } from './undo.ts';
-
-export interface CommandContext {
-  readonly evidence: ClusterEvidence;
-  readonly text: string;
-  readonly backupDirectory: string;
-  readonly restarts: Handover;
-}
 
 export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
 const AGENT_DATABASE = '/var/lib/ringmaster/tree/config.db';

@@ -5,7 +5,8 @@
 import { listed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
 import { hasHiddenKey, type KeyRepair } from './authkey.ts';
-import { formatCommand, formatQnetdCommand, formatReadKeyCommand, type CommandContext } from './commands.ts';
+import { formatCommand, formatQnetdCommand, formatReadKeyCommand } from './commands.ts';
+import type { CommandContext } from './command-context.ts';
 import { isCopyOf } from './conf-files.ts';
 import type { Disarming } from './disarm.ts';
 import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';

@@ -4,7 +4,7 @@
  */
 import { configVersionOf } from '../conf/index.ts';
 import { quote } from '../shell-word.ts';
-import type { CommandContext } from './commands.ts';
+import type { CommandContext } from './command-context.ts';
 import { isValid } from './conf-files.ts';
 import type { NodeEvidence } from './evidence.ts';
 import { DISK_FILE } from './file-causes.ts';

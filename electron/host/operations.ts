@@ -1,7 +1,8 @@
 /** Operations that the user started: their live steps, their result, and how to cancel them. */
 import { randomBytes } from 'node:crypto';
 import type { ClusterOperation } from '../../agent/health/cluster/assess.ts';
-import { ALL_EFFECTS, type ChangeEffect } from '../../agent/health/cluster/running-changes.ts';
+import { ALL_EFFECTS } from '../../agent/health/cluster/running-changes.ts';
+import type { ChangeEffect } from '../../agent/health/cluster/facts.ts';
 import { messageOf } from '../../agent/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';

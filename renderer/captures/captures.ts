@@ -12,7 +12,7 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { saveFile } from '../ui/save-file.ts';
-import { afterDiscarding } from '../ui/unsaved-dialog.ts';
+import { afterDiscarding } from '../stores/unsaved-dialog.ts';
 
 /** A message to the back end has at most 4 MiB. */
 const MAX_SENT_LENGTH = 4_000_000;

@@ -2,7 +2,7 @@
 import { defineStore } from 'pinia';
 import { shallowRef } from 'vue';
 import type { BackupJobView, EngineKind, GuestDetails, GuestView } from '../../electron/host/api.ts';
-import { afterDiscarding } from '../ui/unsaved-dialog.ts';
+import { afterDiscarding } from './unsaved-dialog.ts';
 
 /** The page asks these questions before it changes guests. Each has a dialog. */
 export type GuestQuestion =

@@ -17,7 +17,8 @@ import { findProblems, hasHeldStill } from './oracle.ts';
 import { packRecordings, saveRecording, type Frame, type Phase, type Recording } from './recording.ts';
 import { CLEAN_UP, repairState } from './repair-state.ts';
 import { describeState, type BrokenState } from './states.ts';
-import type { Report, Runner, Target } from './target.ts';
+import type { Report, Runner } from './runner.ts';
+import type { Target } from './target.ts';
 
 const ATTEMPTS = 3;
 /** A false claim counts at once, so the app is watched for this time even if its first view is right. */

@@ -7,7 +7,7 @@ import { whyNoHosts } from '../hosts/lab/host-lab.ts';
 import { isAgent, type TargetType } from './cluster.ts';
 import { REPAIR_RESULTS } from './repair-plan.ts';
 import { describeState, generateState, type BrokenState } from './states.ts';
-import type { Runner } from './target.ts';
+import type { Runner } from './runner.ts';
 
 /** They are fixed, because a new state may find a fault that the commit has not caused. */
 const DEFAULT_STATES = {

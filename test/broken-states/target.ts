@@ -2,7 +2,6 @@
 import type { HostLab } from '../hosts/lab/host-lab.ts';
 import type { Host } from '../hosts/lab/host.ts';
 import type { ClusterType } from './cluster.ts';
-import type { RepairReport } from './repair-plan.ts';
 import type { BrokenState } from './states.ts';
 
 export interface Target {
@@ -19,22 +18,5 @@ export interface Target {
   reset(): Promise<void>;
   /** Cuts the power of all nodes, and starts the cluster with what is on their disks. Does not wait for its resources. */
   reboot(): Promise<void>;
-  close(): Promise<void>;
-}
-
-export interface Report {
-  /** False if the broken cluster kept changing, so that the app's statements were not checked. */
-  readonly isSteady: boolean;
-  /** What the tools found on all nodes of the broken cluster. */
-  readonly problems: readonly string[];
-  /** What the app said about it. */
-  readonly headlines: readonly string[];
-  readonly mistakes: readonly string[];
-  readonly repair: RepairReport | null;
-}
-
-/** Runs one state after the other on the same cluster. */
-export interface Runner {
-  run(state: BrokenState, log: (line: string) => void): Promise<Report>;
   close(): Promise<void>;
 }

@@ -11,13 +11,13 @@ import { hostnameOf, valueOf, type Observation } from '../observation/observatio
 import { hasStoppedTimer, TIMER_STOPPED } from '../observation/stopped-timer.ts';
 import { isFinished } from '../observation/trial-state.ts';
 import { verdictOf, type Verdict } from '../verdict.ts';
-import type { BrokenLink, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
+import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
 import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
 import { versionOf } from './inspected.ts';
 import { agentOf, assessNodes, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
 import { clusterFindings } from './rules.ts';
-import { ALL_EFFECTS, listReportedChanges, type ChangeEffect } from './running-changes.ts';
+import { ALL_EFFECTS, listReportedChanges } from './running-changes.ts';
 import { findStoppedTrial } from './stopped-trial.ts';
 import { withStoreFaults } from './store-faults.ts';
 

@@ -8,7 +8,6 @@ import type { Inspection } from '../observation/inspection.ts';
 import type { Observation } from '../observation/observation.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
-import type { RunningChange } from './running-changes.ts';
 
 export interface NodeFacts {
   readonly nodeId: number;
@@ -118,4 +117,15 @@ export interface Facts {
   readonly changes: readonly RunningChange[];
   /** The findings of the last assessment. A command has none. */
   readonly shownBefore: readonly Pick<Finding, 'id' | 'nodes'>[];
+}
+
+/** running-changes.ts lists the findings that each effect explains. */
+export type ChangeEffect = 'files' | 'membership' | 'ha' | 'restart';
+
+export interface RunningChange {
+  /** Null for a change of a single host, which the node itself shows. */
+  readonly title: string | null;
+  readonly effects: readonly ChangeEffect[];
+  /** The names of the nodes that it touches; null for all. */
+  readonly nodes: readonly string[] | null;
 }

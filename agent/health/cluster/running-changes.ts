@@ -6,7 +6,7 @@ import { finding, worstFirst, type Finding } from '../finding.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { hasStoppedTimer } from '../observation/stopped-timer.ts';
 import { isFinished, type TrialState } from '../observation/trial-state.ts';
-import type { Facts } from './facts.ts';
+import type { ChangeEffect, Facts, RunningChange } from './facts.ts';
 import type { AssessedNode } from './nodes.ts';
 
 /** The findings that each effect of a change can cause. */
@@ -27,19 +27,9 @@ const CAUSED_BY = {
     'ha-not-running',
     'unverified',
   ],
-} as const satisfies Record<string, readonly string[]>;
-
-export type ChangeEffect = keyof typeof CAUSED_BY;
+} as const satisfies Record<ChangeEffect, readonly string[]>;
 
 export const ALL_EFFECTS: readonly ChangeEffect[] = ['files', 'membership', 'ha', 'restart'];
-
-export interface RunningChange {
-  /** Null for a change of a single host, which the node itself shows. */
-  readonly title: string | null;
-  readonly effects: readonly ChangeEffect[];
-  /** The names of the nodes that it touches; null for all. */
-  readonly nodes: readonly string[] | null;
-}
 
 /** Lists the changes that the hosts report, which also run without this app. */
 export function listReportedChanges(nodes: readonly AssessedNode[]): RunningChange[] {

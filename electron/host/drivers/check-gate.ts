@@ -10,7 +10,7 @@ import { withinOr } from '../../../agent/os/wait.ts';
 import type { ClusterMember, ClusterState } from '../api.ts';
 import { runReading } from '../command-scope.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { describePmxcfsFault, probeMembers, type MemberProbe } from './adopted/probe-members.ts';
+import { describePmxcfsFault, probeMembers, type MemberProbe } from './probe-members.ts';
 
 /** A host that takes longer counts with its last report. The countdown of a trial leaves less time. */
 const REFRESH_MS: Readonly<Record<ChangeStage, number>> = { plan: 15_000, start: 15_000, keep: 3_000 };

@@ -7,7 +7,7 @@ import type { AppView } from '../claims.ts';
 import { runFaults, type Log } from '../drive-cluster.ts';
 import { FreshApp } from '../fresh-app.ts';
 import type { BrokenState } from '../states.ts';
-import type { Report, Runner } from '../target.ts';
+import type { Report, Runner } from '../runner.ts';
 import type { Files } from './ledger.ts';
 import { findMistakes, findProblems, findWritableMajority, type NodeReading } from './oracle.ts';
 import { repairState } from './repair-state.ts';

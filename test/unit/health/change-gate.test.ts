@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { whyChangeRefused, type ChangeStage } from '../../../agent/health/change-gate.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
-import { readProbe } from '../../../electron/host/drivers/adopted/probe-members.ts';
+import { readProbe } from '../../../electron/host/drivers/probe-members.ts';
 import { gatherGateFacts } from '../../../electron/host/drivers/check-gate.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { facts, NAMES, pacemaker, partition, proxmox, reportOf, said } from '../adopted/recorded-cluster.ts';

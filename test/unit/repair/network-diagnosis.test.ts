@@ -105,7 +105,11 @@ test('Corosync is not expected to listen on an address that reloads have taken o
     .set('runtime.members.3.status', 'joined')
     .set('runtime.members.3.ip', 'r(0) ip(192.0.2.3)')
     .set('nodelist.node.2.ring0_addr', '198.51.100.3');
-  const plan = planWith({ sockets: '' }, {}, { ring: { ...ring, cmap, members: [3], connectedLinks: [], isQuorate: false, totalVotes: 1 } });
+  const plan = planWith(
+    { sockets: '' },
+    {},
+    { ring: { ...ring, cmap, members: [3], connectedLinks: [], isQuorate: false, totalVotes: 1 } },
+  );
   assert.doesNotMatch(summarize(plan).join(), /not listening/);
   assert.ok(plan.steps.length > 0);
 });

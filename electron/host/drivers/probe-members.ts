@@ -2,12 +2,12 @@
  * Tests /etc/pve on every node of a Proxmox VE cluster, in a limited time. A node that the app is not connected to is tested through
  * one that it is connected to, with the SSH keys that the nodes have for each other.
  */
-import type { FileSystemFault } from '../../../../agent/health/change-gate.ts';
-import { withinOr } from '../../../../agent/os/wait.ts';
-import { quote, quoteAll } from '../../../../agent/shell-word.ts';
-import type { ClusterMember } from '../../api.ts';
-import { NODE_SHELL } from '../../node-scripts/scripts.ts';
-import type { SshConnection } from '../../ssh/connection.ts';
+import type { FileSystemFault } from '../../../agent/health/change-gate.ts';
+import { withinOr } from '../../../agent/os/wait.ts';
+import { quote, quoteAll } from '../../../agent/shell-word.ts';
+import type { ClusterMember } from '../api.ts';
+import { NODE_SHELL } from '../node-scripts/scripts.ts';
+import type { SshConnection } from '../ssh/connection.ts';
 
 const ACCESS_S = 6;
 const LOGIN_S = 12;

@@ -12,7 +12,7 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import { saveFile } from '../ui/save-file.ts';
 import { duration, moment } from '../words/time.ts';
-import { chooseCaptureFiles, openCaptureFiles } from './captures.ts';
+import { chooseCaptureFiles, openCaptureFiles } from '../captures/captures.ts';
 
 /** Marks the shown cluster as a capture. It also takes the `.capture` files that are dropped on any screen or dialog. */
 const fleet = useFleet();

@@ -1,0 +1,10 @@
+/** The decisions of a plan that its commands depend on. */
+import type { ClusterEvidence } from './evidence.ts';
+import type { Handover } from './handover.ts';
+
+export interface CommandContext {
+  readonly evidence: ClusterEvidence;
+  readonly text: string;
+  readonly backupDirectory: string;
+  readonly restarts: Handover;
+}
