@@ -37,7 +37,7 @@ const FRAGILE = '  Until pve1 is back, the cluster cannot tolerate another node 
 test('a cluster with our agent', () => {
   assert.equal(answer({}), `Yes.\n${QUORUM}${FRAGILE}`);
   assert.match(answer({ cluster: { off: [3] } }), /^No: the other nodes would lose quorum\.\n/);
-  assert.match(answer({ cluster: { withoutFiles: [2] } }), /^No: \/etc\/pve is not working on pve2\.\n/);
+  assert.match(answer({ cluster: { withoutFiles: [2] } }), /^No: pve2 cannot store changes to \/etc\/pve\.\n/);
   assert.match(
     answer({ cluster: { detour: { between: [2, 3], through: 1 } } }),
     /pve3 reaches the others only through/,
