@@ -51,7 +51,8 @@ const mayLoseChanges = (side: Side, kept: Side): boolean =>
 
 function describeDifferences(side: Side, kept: Side): string {
   if (side.copy.files === null || kept.copy.files === null) return 'The files could not be compared.';
-  const [own, theirs] = [new Map(side.copy.files), new Map(kept.copy.files)];
+  const own = new Map(side.copy.files);
+  const theirs = new Map(kept.copy.files);
   const sentence = (start: string, paths: readonly string[]): string[] =>
     paths.length === 0 ? [] : [`${start}: ${abbreviate(paths.toSorted().map(visibleText))}.`];
   const paths = [...own.keys()];

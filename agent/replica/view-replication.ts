@@ -5,7 +5,7 @@
  */
 import { err } from '../result.ts';
 import { slowdownFor } from '../totem/crowd.ts';
-import type { NodeId, RingId } from '../totem/ids.ts';
+import type { NodeId } from '../totem/ids.ts';
 import { sameBytes } from '../totem/bytes.ts';
 import { decodeOperation } from '../tree/codec.ts';
 import { sameVersion, type Version } from '../tree/types.ts';
@@ -32,13 +32,12 @@ import {
   type Piece,
   type ReplicaMessage,
 } from './messages.ts';
-import type { NextEpoch, NodeState } from './node-state.ts';
+import { epochAhead, nextEpoch } from './next-epoch.ts';
+import type { NodeState } from './node-state.ts';
 import type { ReplicatedState } from './replicated-state.ts';
 import { StateReceiver, StateSender } from './state-transfer.ts';
 import type { Submissions } from './submissions.ts';
 import type { Quorum, ReplicaConfig, ReplicaEffect, ReplicaInput, StoreRecord } from './types.ts';
-
-const BRANCH_DIGITS = 16;
 
 type ViewInput = Extract<ReplicaInput, { kind: 'view' }>;
 
@@ -549,32 +548,4 @@ export class ViewReplication {
     }
     submissions.majorityStored({ epoch: nodeState.replicated.version.epoch, index });
   }
-}
-
-/** More than the sequences of all rings of eight years, and more views than there will be in one part. */
-const LATER_RINGS = 2 ** 44;
-const LATER_VIEWS = 2 ** 24;
-
-/**
- * An epoch that is higher than all that other parts can reach meanwhile. A view with a member of an older release ranks states by their
- * epochs alone, and the work of a forced quorum must survive there too.
- */
-const epochAhead = ({ sequence }: RingId, promised: number): number =>
-  Math.max(promised, sequence + LATER_RINGS) + LATER_VIEWS;
-
-/** The epoch that the view's plan begins. */
-function nextEpoch({ members, plan, tag }: Agreement, { votes }: Quorum): NextEpoch {
-  if (plan === null || tag === null)
-    throw new Error('internal error: a replication epoch was started without a synchronization plan');
-  const { byHand, choice, epoch, hasOlderMembers, provenance, state } = plan;
-  const intactMembers = members.filter((member) => !plan.mayHaveLostWrites.has(member));
-  const quorum = { byHand, votes, members, intactMembers };
-  return {
-    epoch,
-    branch: tag.slice(0, BRANCH_DIGITS),
-    leader: { ...state, provenance },
-    quorum,
-    choice,
-    hasOlderMembers,
-  };
 }

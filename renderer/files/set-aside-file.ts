@@ -104,7 +104,8 @@ export function useSetAsideFile({ changed, clusterId, file, hostId, id }: Select
   });
 
   async function write(selected: SetAsideFile, read: Compared | null): Promise<void> {
-    const [to, startedKey] = [targetOf(selected), key.value];
+    const to = targetOf(selected);
+    const startedKey = key.value;
     const seen = typeof read?.present === 'string' ? await digestOf(bytesOf(read.present)) : null;
     const outcome = await (read === null
       ? backend.makeFolder(hostId(), to)
@@ -119,7 +120,8 @@ export function useSetAsideFile({ changed, clusterId, file, hostId, id }: Select
   }
 
   async function restore(): Promise<void> {
-    const [selected, read] = [file(), compared.value];
+    const selected = file();
+    const read = compared.value;
     if (selected === null || action.value?.isPossible !== true) return;
     // Only an apply lets every node roll corosync.conf back.
     if (selected.path === CONF && read !== null) return offerConf(new TextDecoder().decode(bytesOf(read.lost)));

@@ -22,9 +22,26 @@ export interface BrokenState {
 const COMMON = [damageFile, damageFile, damageKey, damageName, breakService, breakService, breakNetwork, forceQuorum];
 
 const AGENT = [
-  ...[damageFile, damageFile, damageKey, damageName, breakService, breakNetwork, breakNetwork, forceQuorum],
-  ...[changeAddress, changeAddress, replaceFile, cloneNode, workAlone, writeOnBothSides, writeOnBothSides],
-  ...[damageDatabase, deleteAllDatabases, deleteDatabase, fillDisk, freezePmxcfs],
+  damageFile,
+  damageFile,
+  damageKey,
+  damageName,
+  breakService,
+  breakNetwork,
+  breakNetwork,
+  forceQuorum,
+  changeAddress,
+  changeAddress,
+  replaceFile,
+  cloneNode,
+  workAlone,
+  writeOnBothSides,
+  writeOnBothSides,
+  damageDatabase,
+  deleteAllDatabases,
+  deleteDatabase,
+  fillDisk,
+  freezePmxcfs,
 ];
 
 /** Consecutive states take their first faults from a shuffled deck, so that a short run has all kinds. */

@@ -84,7 +84,8 @@ export function findContradictions(body: string, mark: string, answers: Answers)
     countLines('begin') === answers.size &&
     countLines('end') === answers.size &&
     (isFailure || REQUIRED.every((name) => answers.has(name)));
-  const [key, keyFile] = [text('observation/key'), text('repair/key-file')];
+  const key = text('observation/key');
+  const keyFile = text('repair/key-file');
   const failed = {
     'observation/conf': !matchesDigest(text('observation/conf'), text('repair/digest')),
     'observation/key': key !== null && !/^(?:[0-9a-f]{64} {2}-|missing)$/m.test(key),

@@ -61,7 +61,8 @@ class ForcedStory {
     const first = chance.below(nodes.length);
     const turned = [...nodes.slice(first), ...nodes.slice(0, first)];
     const size = 1 + chance.below(Math.floor(nodes.length / 2));
-    const [forced, others] = [turned.slice(0, size), turned.slice(size)];
+    const forced = turned.slice(0, size);
+    const others = turned.slice(size);
     const canBeMajority = others.length > forced.length;
     const wereOff = chance.happens(0.4);
     this.simulation.note(`split ${number}: {${forced.map(({ id }) => id).join(' ')}} is forced`);

@@ -173,7 +173,7 @@ test('the advice to disable sbd names the properties that Pacemaker reads', () =
 
 test('design advice has no fix that sbd forbids', () => {
   const [cluster] = fc.sample(
-    fencedClusters.filter(({ disks, nodes }) => disks.length === 0 && nodes[2]?.settings != null),
+    fencedClusters.filter(({ disks, nodes }) => disks.length === 0 && (nodes[2]?.settings ?? null) !== null),
     { seed: 7, numRuns: 1 },
   );
   assert.ok(cluster);

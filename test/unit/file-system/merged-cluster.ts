@@ -69,7 +69,8 @@ export class MergedCluster {
   /** Both sides take writes. The larger one forms more memberships, and wins by every rule. */
   split(): void {
     const { group } = this;
-    const [losers, winners] = [group.nodes.slice(0, 2), group.nodes.slice(2)];
+    const losers = group.nodes.slice(0, 2);
+    const winners = group.nodes.slice(2);
     group.partition([losers, winners], 0);
     for (const node of losers) group.special.set(node, { quorate: true, needed: 2, expected: 2 });
     for (const node of group.nodes) group.hearQuorum(node);

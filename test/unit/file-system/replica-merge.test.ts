@@ -295,7 +295,8 @@ describe('partial and repeated merges', () => {
   test('a merge that breaks before the others have the forced work loses nothing', () => {
     const cluster = split();
     const { group } = cluster;
-    const [one, two] = [group.node(1), group.node(2)];
+    const one = group.node(1);
+    const two = group.node(2);
     const { epoch } = one.image.version;
     group.special.clear();
     group.partition([[one, two]], 0);

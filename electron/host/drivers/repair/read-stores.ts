@@ -1,7 +1,7 @@
 /** Reads config.db and the CIB for a repair. Both may hold passwords, so only names and digests leave this file. Pure. */
 import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Answer } from '../../../../agent/health/readers/sections.ts';
 import type { PacemakerStatus } from '../../../../agent/health/observation/observation.ts';
 import { readManager } from '../../../../agent/health/readers/proxmox-ha.ts';
