@@ -13,8 +13,8 @@ import type { Runner } from './runner.ts';
 const DEFAULT_STATES = {
   pcs: '1.21,1.12',
   proxmox: '1.41,1.13',
-  'agent-bundled': '2.16,1.20',
-  'agent-corosync': '1.15,2.13',
+  'agent-bundled': '1.15,1.20',
+  'agent-corosync': '2.10,2.13',
 } as const;
 
 function readNumber(name: string, defaultValue: number): number {
