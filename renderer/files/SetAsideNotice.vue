@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { computed, ref, shallowRef, watch } from 'vue';
+import { computed, onDeactivated, ref, shallowRef, watch } from 'vue';
 import type { ClusterView, SetAsideChanges } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
@@ -33,6 +33,8 @@ function open(id = ''): void {
   void load();
 }
 onReviewSetAside(open);
+// The Files page is kept alive, so its dialog would cover the editor that gets a set-aside corosync.conf.
+onDeactivated(() => (shownId.value = null));
 
 defineExpose({ open, hasAny: computed(() => (merges.value?.length ?? 0) > 0) });
 </script>
