@@ -54,7 +54,8 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
       ] as const)
         assert.match(
           lab.on(node, command).err,
-          /cannot be changed while \/etc\/pve hangs on pve2\./,
+          // pmxcfs on the other node may notice the hang before the command does.
+          /cannot be changed (while \/etc\/pve hangs on pve2\.|now: .*pve2 cannot store changes .*: pmxcfs is not responding)/,
           `${node}: ${command}`,
         );
     } finally {
