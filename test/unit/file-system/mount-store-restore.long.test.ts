@@ -153,10 +153,10 @@ describe('check', () => {
     filled(directory, 5);
     const file = join(directory, 'config.db');
     const before = readFileSync(file);
-    assert.deepEqual(checkDatabase(file), {
-      problems: [],
-      holds: { entries: 5, bytes: 15_000, version: { epoch: 4, index: 5 } },
-    });
+    const { holds, problems } = checkDatabase(file);
+    const { tree, ...size } = holds ?? assert.fail('the database was not read');
+    assert.deepEqual([problems, size], [[], { entries: 5, bytes: 15_000, version: { epoch: 4, index: 5 } }]);
+    assert.ok(tree.find('f1').ok);
     assert.deepEqual(readFileSync(file), before);
     assert.deepEqual(readdirSync(directory), ['config.db']);
   });
