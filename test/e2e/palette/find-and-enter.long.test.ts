@@ -83,6 +83,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'timeline/LogAtLine': ['journal', 'Timeline'],
   'topology/SeparateNodeDialog': ['separate', 'Topology'],
   'topology/Leftovers': ['leftovers', 'Topology'],
+  'shell/CaptureBar': ['topology', 'Topology'],
   'upgrade/UpgradePanel': ['upgrade', 'Topology'],
   'configuration/AddNodeDialog': ['without a cluster', 'Edit a corosync.conf without a cluster'],
   'configuration/AddQDeviceDialog': ['without a cluster', 'Edit a corosync.conf without a cluster'],
