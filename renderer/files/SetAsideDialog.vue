@@ -59,7 +59,7 @@ const { action, caution, compared, isHidden, obstacle, restore, restoring, revea
 });
 
 const dismissing = useCall();
-const dismiss = (): Promise<void> =>
+const dismiss = (): Promise<boolean> =>
   dismissing.run(async () => {
     await backend.dismissSetAside(clusterId, shownId.value);
     useToasts().show('good', 'Warning dismissed', 'The files remain available under Files, Set-aside changes.');
