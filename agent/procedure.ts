@@ -149,3 +149,12 @@ export class Procedure {
 
 /** With a full stop, because another sentence follows. */
 export const fullSentence = (error: unknown): string => messageOf(error).replace(/(?<![.!?])$/, '.');
+
+export interface Clock {
+  /** Milliseconds since 1970. It jumps when somebody sets the clock: it tells people when, and measures nothing. */
+  now(): number;
+  /** Milliseconds by a clock that nobody sets, for deadlines and durations. It begins anew when the machine boots. */
+  monotonic(): number;
+  /** Resolves after that many milliseconds, or at once when the signal is aborted. Never rejects. */
+  sleep(ms: number, signal?: AbortSignal): Promise<void>;
+}

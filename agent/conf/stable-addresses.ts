@@ -28,3 +28,11 @@ export function dropTransientAddresses<Address extends HostAddress>(addresses: r
 /** Also leaves out /32 addresses, which is how keepalived and kube-vip add a service address. */
 export const listStableAddresses = <Address extends HostAddress>(addresses: readonly Address[]): Address[] =>
   dropTransientAddresses(addresses).filter((address) => !isHostRoute(address));
+
+/** An address of an interface, with the length of its network's prefix. */
+export interface OwnAddress {
+  readonly address: string;
+  readonly prefix: number;
+  /** The address is known to expire or to move to another host. */
+  readonly isTransient?: true;
+}

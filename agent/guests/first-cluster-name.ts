@@ -3,7 +3,8 @@
  * addresses and its cloud-init instance from that name (vm/domain-xml.ts), and must keep them.
  */
 import type { Node, TreeAccess } from '../node/node.ts';
-import { FOLDER, readOrNull, toBase64 } from '../node/tree/tree-files.ts';
+import { readOrNull, toBase64 } from '../node/tree/tree-files.ts';
+import { FOLDER } from '../tree/file-calls.ts';
 
 const FILE = `${FOLDER}/first-cluster-name`;
 

@@ -3,21 +3,10 @@ import { err, ok, type Result } from '../result.ts';
 import type { TreeAccess } from '../node/node.ts';
 import { readOrNull } from '../node/tree/tree-files.ts';
 import { ARCHIVE } from '../rollout/news/removed-nodes.ts';
-import { readGuest, type GuestConf } from './conf/guest-conf.ts';
+import { readGuest } from './conf/guest-conf.ts';
+import type { GuestFile, GuestKind } from './conf/guest-file.ts';
 import { readStorages, type Storage } from './conf/storage-conf.ts';
 import { allGuests, guestsOf, type Guest } from './guests.ts';
-
-export type GuestKind = 'vm' | 'container';
-
-export interface GuestFile {
-  readonly vmid: number;
-  /** The node whose folder has the file. */
-  readonly node: string;
-  readonly kind: GuestKind;
-  readonly path: string;
-  readonly text: string;
-  readonly conf: GuestConf;
-}
 
 export type NamedGuest = Pick<GuestFile, 'kind' | 'vmid'>;
 

@@ -1,9 +1,10 @@
 /** The parts of a node that every operation on a guest uses. open-guests.ts makes them. */
 import type { AsksNode } from '../os/layout.ts';
-import type { Clock, TreeAccess } from '../node/node.ts';
+import type { TreeAccess } from '../node/node.ts';
 import type { Peers } from '../node/peers/peers.ts';
 import type { TaskLog } from '../node/task-log/record-task.ts';
-import type { GuestKind } from './guest-files.ts';
+import type { GuestKind } from './conf/guest-file.ts';
+import type { Clock } from '../procedure.ts';
 import type { GuestRunner } from './guest-runner.ts';
 
 export interface GuestPorts extends AsksNode {

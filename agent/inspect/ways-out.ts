@@ -1,9 +1,10 @@
 /** Says how a node gets out of a state that does not end by itself. manual/recovery.md lists the same ways. */
 import { listed, nameOrId } from '../conf/named-node.ts';
+import { modelOf } from '../conf/read-model.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import { fault, type NodeFinding } from '../health/node/fault.ts';
-import { isExampleConf, modelOf } from '../node/conf-write.ts';
+import { isExampleConf } from '../node/conf-write.ts';
 import { localAddresses } from '../node/network.ts';
 import type { Node } from '../node/node.ts';
 import { quoteAll } from '../shell-word.ts';

@@ -3,8 +3,9 @@
  * /etc/corosync on every node and reloads the engine.
  */
 import { BUNDLED, type EngineKind } from '../conf/engines.ts';
+import { modelOf, versionOf } from '../conf/read-model.ts';
 import { allowanceOf } from '../engine/allowance.ts';
-import { type CorosyncConf, model, parse, remembered } from '../conf/index.ts';
+import type { CorosyncConf } from '../conf/index.ts';
 import { engineSettings } from '../engine/settings.ts';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
 import type { Node } from './node.ts';
@@ -16,8 +17,6 @@ export const TREE_CONF = 'corosync.conf';
 
 /** Real pmxcfs reloads within 2 s of a change (measured); a busy node needs longer. */
 const RELOAD_DEADLINE_MS = 15_000;
-
-export const modelOf = remembered((text): CorosyncConf => model(parse(text)));
 
 /** Is this the example that Debian's package installs as corosync.conf? It has one node, on loopback: no cluster. */
 export function isExampleConf({ totem, nodelist }: Pick<CorosyncConf, 'totem' | 'nodelist'>): boolean {
@@ -98,8 +97,3 @@ export async function waitForRunningVersion(node: Node, signal: AbortSignal, ver
   );
   say(`this node is running version ${version}`);
 }
-
-const versionIn = remembered((text) => modelOf(text).totem.configVersion);
-
-/** config_version of a text. */
-export const versionOf = (text: string | null): number | null => (text === null ? null : versionIn(text));

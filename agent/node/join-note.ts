@@ -6,9 +6,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { ENGINES, type EngineKind } from '../conf/engines.ts';
+import { modelOf } from '../conf/read-model.ts';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import type { NodeLayout } from '../os/layout.ts';
-import { isExampleConf, modelOf } from './conf-write.ts';
+import { isExampleConf } from './conf-write.ts';
 import type { EngineControl, NodeFiles } from './node.ts';
 import { steadyDeadline } from '../os/stored-deadline.ts';
 

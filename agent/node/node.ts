@@ -3,14 +3,14 @@
  * pass their own.
  */
 import type { EngineKind } from '../conf/engines.ts';
+import type { OwnAddress } from '../conf/stable-addresses.ts';
 import type { AsksHostname } from '../os/layout.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { FileSystemControl, FileSystemStatus } from '../pmxcfs/control.ts';
 import type { RefusedConf } from './conf-record.ts';
 import type { LeftCluster } from './left-cluster/left-cluster.ts';
-import type { OwnAddress } from '../os/network-addresses.ts';
 import type { Services } from '../os/services.ts';
-import type { Say } from '../procedure.ts';
+import type { Say, Clock } from '../procedure.ts';
 import type { Login } from '../os/login.ts';
 import type { Caller, JoinCalls } from './peers/join-calls.ts';
 import type { TaskLog } from './task-log/record-task.ts';
@@ -33,15 +33,6 @@ export interface Packages {
   ): Promise<{ readonly code: number | null; readonly output: string }>;
   /** Keeps the package from starting its service until the returned function is called; `stop` stops it if it runs. */
   holdService(): Promise<(stop: boolean) => Promise<void>>;
-}
-
-export interface Clock {
-  /** Milliseconds since 1970. It jumps when somebody sets the clock: it tells people when, and measures nothing. */
-  now(): number;
-  /** Milliseconds by a clock that nobody sets, for deadlines and durations. It begins anew when the machine boots. */
-  monotonic(): number;
-  /** Resolves after that many milliseconds, or at once when the signal is aborted. Never rejects. */
-  sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
 /** The node's files outside the tree. */

@@ -1,13 +1,11 @@
 /** Keeps the record of the last rolling update or reboot in the tree. A write succeeds only if the record is as it was read. */
 import type { ExpectedFile } from '../pmxcfs/control.ts';
+import { RUN_FILE } from '../rolling/run-task.ts';
 import { isUnderWay, type Run } from '../rolling/run.ts';
 import { hasEnded, readStoredRun, storedText } from '../rolling/stored.ts';
-import { stateWords, titleOf } from '../rolling/words.ts';
+import { errnoOf } from '../tree/file-calls.ts';
 import type { TreeAccess } from './node.ts';
-import { TASK_FORMAT, type Task } from './task-log/task.ts';
-import { errnoOf, FOLDER, readOrNull, toBase64 } from './tree/tree-files.ts';
-
-export const RUN_FILE = `${FOLDER}/rolling.json`;
+import { readOrNull, toBase64 } from './tree/tree-files.ts';
 
 export interface RunRead {
   /** Null when there is none, and when it cannot be read. */
@@ -69,24 +67,3 @@ export function holdingRun({ fault, mayBeOpen, run }: RunRead): Record<'id' | 's
 /** Never rejects: without pmxcfs no change can begin anyway. */
 export const knownHoldingRun = (tree: Pick<TreeAccess, 'read'>): Promise<ReturnType<typeof holdingRun>> =>
   readRun(tree).then(holdingRun, () => null);
-
-/** Every node derives the same task from the record, so the task outlives each leader. */
-export function taskOfRun(run: Run): Task {
-  const { author, from, id, kind, nodes, notes, outcome, startedMs, startedOn } = run;
-  return {
-    format: TASK_FORMAT,
-    id,
-    kind: `rolling-${kind}`,
-    title: titleOf(run),
-    by: author,
-    from,
-    node: startedOn,
-    startedMs,
-    endedMs: outcome?.atMs ?? null,
-    outcome: outcome === null ? 'running' : outcome.kind === 'done' ? 'done' : 'cancelled',
-    detail: outcome === null ? '' : [...(outcome.kind === 'done' ? [] : [stateWords(run)]), ...notes].join(' '),
-    ...(outcome !== null && {
-      steps: nodes.map(({ name, state }) => ({ title: name, state: state === 'done' ? state : 'skipped', output: [] })),
-    }),
-  };
-}

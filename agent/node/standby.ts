@@ -1,7 +1,8 @@
 /** Keeps in the tree which nodes are in standby, so that every administrator's app knows it. */
 import * as z from 'zod/mini';
+import { FOLDER } from '../tree/file-calls.ts';
 import type { TreeAccess } from './node.ts';
-import { FOLDER, makeFoldersAbove, namesIn, readOrNull, removeAll, toBase64 } from './tree/tree-files.ts';
+import { makeFoldersAbove, namesIn, readOrNull, removeAll, toBase64 } from './tree/tree-files.ts';
 
 export interface Standby {
   readonly nodeId: number;

@@ -2,14 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { addressBytes } from '../conf/address.ts';
-
-/** An address of an interface, with the length of its network's prefix. */
-export interface OwnAddress {
-  readonly address: string;
-  readonly prefix: number;
-  /** The address is known to expire or to move to another host. */
-  readonly isTransient?: true;
-}
+import type { OwnAddress } from '../conf/stable-addresses.ts';
 
 export interface NetworkAddress extends OwnAddress {
   readonly interface: string;

@@ -4,9 +4,6 @@ import { join } from 'node:path';
 import { replaceFile } from './durable-file.ts';
 import type { NodeLayout } from './layout.ts';
 
-/** The copy of the configuration that Pacemaker keeps on the disk of every node. */
-export const CONFIGURATION_FILE = '/var/lib/pacemaker/cib/cib.xml';
-
 /** An empty file: it takes the place of "systemctl enable". */
 const fileIn = ({ home }: Pick<NodeLayout, 'home'>): string => join(home, 'runs-pacemaker');
 

@@ -2,11 +2,11 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readFileOrNull } from '../os/durable-file.ts';
-import { CONFIGURATION_FILE } from '../os/pacemaker-note.ts';
 import type { Services } from '../os/services.ts';
 import { messageOf } from '../result.ts';
 import { isDevice, readConfiguration, removalWord, type Configuration } from './configuration.ts';
 import { readMonitor, type SeenState } from './monitor.ts';
+import { CONFIGURATION_FILE } from './read-cib.ts';
 import { runTool, runToolWell } from './run-command.ts';
 import { allIn, escaped, readXml, valueOf } from './xml.ts';
 

@@ -3,12 +3,14 @@ import type { Element } from '@xmldom/xmldom';
 import { plainAddress } from '../conf/address.ts';
 import type { CibOptions, NodeStandby } from '../health/observation/observation.ts';
 import { ifExists } from '../health/readers/sections.ts';
-import { CONFIGURATION_FILE } from '../os/pacemaker-note.ts';
 import { quote } from '../shell-word.ts';
 import { isFencingEnabled } from '../conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
 import { configurationIn, fenceDevices, isDevice, pairsIn } from './configuration.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
+
+/** The copy of the configuration that Pacemaker keeps on the disk of every node. */
+export const CONFIGURATION_FILE = '/var/lib/pacemaker/cib/cib.xml';
 
 /** The time limit for a question that reads the CIB, in seconds. */
 export const READ_CIB_S = 10;

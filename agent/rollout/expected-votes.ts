@@ -3,8 +3,8 @@
  * change that it makes, so the votes expected before a reload are expected after it too.
  */
 import { listedNodes } from '../engine/settings.ts';
+import type { Clock } from '../procedure.ts';
 import { type CountedVotes, loweredVotes } from '../quorum/absent-votes.ts';
-import type { Clock } from '../node/node.ts';
 import { isMajority } from '../quorum/majority.ts';
 
 interface Ports {

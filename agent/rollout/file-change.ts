@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { dialectOfEngine } from '../conf/engines.ts';
 import { plannedChanges, setConfigVersion } from '../conf/index.ts';
-import { versionOf } from '../node/conf-write.ts';
+import { versionOf } from '../conf/read-model.ts';
 import type { Node } from '../node/node.ts';
 import type { Outcome, Rollout } from './record.ts';
 import { fileEnded } from './store.ts';

@@ -6,11 +6,13 @@
 import type { EngineStatus } from '../engine/engine.ts';
 import { IDLE_POLL_MS, type Idle } from '../os/idle.ts';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
+import type { Clock } from '../procedure.ts';
 import { messageOf } from '../result.ts';
-import type { Clock, TreeAccess } from '../node/node.ts';
+import type { TreeAccess } from '../node/node.ts';
 import type { JoinAnswer, JoinCall } from '../node/peers/join-calls.ts';
 import { TREE_CONF } from '../node/conf-write.ts';
-import { errnoOf, readOrNull } from '../node/tree/tree-files.ts';
+import { readOrNull } from '../node/tree/tree-files.ts';
+import { errnoOf } from '../tree/file-calls.ts';
 import { nextStep, REPLACED, steer, steered, type Course, type SeenRollout } from './decide.ts';
 import { arrivedIn, LONGEST_START_MS } from './joining.ts';
 import {

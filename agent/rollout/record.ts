@@ -5,7 +5,7 @@
  */
 import * as z from 'zod/mini';
 import { remembered } from '../conf/remembered.ts';
-import { FOLDER } from '../node/tree/tree-files.ts';
+import { FOLDER } from '../tree/file-calls.ts';
 import { addedBy, confChange, CONF_WORDS, type ConfChange } from './kinds/conf-change.ts';
 import { dissolution, DISSOLUTION_WORDS } from './kinds/dissolution.ts';
 import { firewallRefusal, firewallChange, FIREWALL_WORDS } from './kinds/firewall-change.ts';

@@ -7,7 +7,8 @@ import type { ExpectedFile } from '../pmxcfs/control.ts';
 import { ConfChanged, TREE_CONF } from '../node/conf-write.ts';
 import type { TreeAccess } from '../node/node.ts';
 import { holdingRun, readRun } from '../node/rolling-run.ts';
-import { FOLDER, errnoOf, fromBase64, makeFolder, namesIn, readOrNull, toBase64 } from '../node/tree/tree-files.ts';
+import { fromBase64, makeFolder, namesIn, readOrNull, toBase64 } from '../node/tree/tree-files.ts';
+import { FOLDER, errnoOf } from '../tree/file-calls.ts';
 import {
   FACTS,
   HISTORY,

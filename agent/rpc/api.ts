@@ -2,6 +2,7 @@
  * The calls between the desktop and an agent. They travel as birpc messages over the standard input and output of
  * `ringmaster-agent rpc`, which runs through SSH. Types only: the desktop imports no other file of this folder.
  */
+import type { JoinTicket } from '../changes/join/ticket.ts';
 import type { ApplyHealth } from '../health/baseline/compare.ts';
 import type { EngineKind } from '../conf/engines.ts';
 import type { EngineStatus } from '../engine/engine.ts';
@@ -13,7 +14,6 @@ import type { FileSystemStatus, TreeEntry } from '../pmxcfs/control.ts';
 import type { Page, PageQuery } from '../tree/folder-order.ts';
 import type { Step, Check } from '../procedure.ts';
 import type { CreateRequest } from '../changes/create/create.ts';
-import type { JoinTicket } from '../changes/join/add-node.ts';
 import type { AddNodeRequest } from '../changes/join/new-node.ts';
 import type { AddPreflight } from '../changes/join/preflight.ts';
 import type { PlanRequest, ApplyPlan } from '../changes/edit-conf/plan.ts';
@@ -61,11 +61,11 @@ export type { DependentAnswer, PlainChange } from '../changes/dependents/change.
 export type { RemovalPlan } from '../changes/remove/plan.ts';
 export type { HealthProblem } from '../health/node/reported.ts';
 export type { Standby } from '../node/standby.ts';
-export type { OwnAddress } from '../os/network-addresses.ts';
+export type { OwnAddress } from '../conf/stable-addresses.ts';
 export type { ServiceState } from '../os/supervisor-control.ts';
 export type { Step, Check, Cause } from '../procedure.ts';
 export type { CreateRequest } from '../changes/create/create.ts';
-export type { JoinTicket } from '../changes/join/add-node.ts';
+export type { JoinTicket } from '../changes/join/ticket.ts';
 export type { AddNodeRequest, LinkAddress } from '../changes/join/new-node.ts';
 export type { AddPreflight } from '../changes/join/preflight.ts';
 export type { PlanRequest, ApplyPlan } from '../changes/edit-conf/plan.ts';

@@ -1,13 +1,14 @@
 /** Composes a node's report from its services, its engine and its file system. */
 import { createHash } from 'node:crypto';
 import { BUNDLED } from '../conf/engines.ts';
+import { modelOf, versionOf } from '../conf/read-model.ts';
 import { watchdogOfSbd } from '../conf/watchdogs/self-fencing.ts';
 import { openApply } from '../changes/edit-conf/apply.ts';
 import { readOpenSummaries } from '../changes/set-aside/record.ts';
 import type { FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
 import { err, messageOf, ok } from '../result.ts';
-import { modelOf, readTreeConf, versionOf } from '../node/conf-write.ts';
+import { readTreeConf } from '../node/conf-write.ts';
 import { hasRepairedConf } from '../node/repaired-conf.ts';
 import { readStandby } from '../node/standby.ts';
 import { nodeLayout } from '../os/layout.ts';

@@ -11,7 +11,6 @@ import { confirmFirewall, rollBackFirewall, startFirewall } from '../changes/fir
 import { storedFirewall, type FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
-import { FOLDER } from '../node/tree/tree-files.ts';
 import { TREE_CONF } from '../node/conf-write.ts';
 import { filePaths, previewArrival } from '../changes/join/belongings.ts';
 import { takenNumbers } from '../guests/create/taken-numbers.ts';
@@ -65,6 +64,7 @@ import type { NodeLayout } from '../os/layout.ts';
 import { slowdownFor } from '../totem/crowd.ts';
 import { monotonicMs } from '../os/monotonic.ts';
 import { withinOr } from '../os/wait.ts';
+import { FOLDER } from '../tree/file-calls.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
 import { withCallEffects } from './call-effects.ts';
 import { tailEvents } from './event-tail.ts';

@@ -3,10 +3,10 @@
  * described before anything is changed. Pure.
  */
 import { setConfigVersion } from '../../conf/index.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import type { MemberStatus } from '../../engine/engine.ts';
 import type { WithDependents } from '../dependents/change.ts';
 import { highestVersion, type Known as KnownConf } from '../edit-conf/plan.ts';
-import { versionOf } from '../../node/conf-write.ts';
 import type { PlannedStep } from '../../procedure.ts';
 import type { Stage } from '../../rollout/record.ts';
 import type { ConfChange } from '../../rollout/kinds/conf-change.ts';

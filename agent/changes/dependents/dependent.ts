@@ -1,7 +1,7 @@
 /** The form of a dependent: something that relies on the names, addresses, members, key or engine of the cluster. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import type { GuestFile } from '../../guests/guest-files.ts';
+import type { GuestFile } from '../../guests/conf/guest-file.ts';
 import type { PublishedGuests } from '../../guests/reports/published-guests.ts';
 import type { Configuration } from '../../pacemaker/configuration.ts';
 import type { Sbd } from '../../pacemaker/fencing/sbd.ts';

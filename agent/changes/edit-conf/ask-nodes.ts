@@ -3,7 +3,7 @@ import * as z from 'zod/mini';
 import type { PreflightFacts } from '../../health/baseline/preflight.ts';
 import type { Node } from '../../node/node.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
-import { FOLDER } from '../../node/tree/tree-files.ts';
+import { FOLDER } from '../../tree/file-calls.ts';
 import { askQuestion, type Topic } from './tree-questions.ts';
 
 /** A node needs some seconds for a name that no resolver answers. */

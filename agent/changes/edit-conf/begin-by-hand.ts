@@ -1,6 +1,7 @@
 /** Begins a rollout when the tree has a corosync.conf that somebody has written there by hand. */
+import { versionOf } from '../../conf/read-model.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
-import { ConfChanged, TREE_CONF, versionOf } from '../../node/conf-write.ts';
+import { ConfChanged, TREE_CONF } from '../../node/conf-write.ts';
 import { whyNotNewer } from './conf-refusal.ts';
 import { wasCommonConf } from '../../rollout/last-good/common-conf.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';

@@ -2,8 +2,8 @@
  * Keeps this node's corosync.conf at that of the cluster while no rollout is under way: a node that was away takes what the others
  * have confirmed.
  */
+import { versionOf } from '../../conf/read-model.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
-import { versionOf } from '../../node/conf-write.ts';
 import { faultIn, faultWords } from '../../rollout/last-good/choose-conf.ts';
 import { isCommonConf, isRunInRing, wasCommonConf } from '../../rollout/last-good/common-conf.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';

@@ -1,11 +1,11 @@
 /** Has the engine of this node run a new corosync.conf, and the old one again during a rollback. */
 import { plannedChanges } from '../../conf/index.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { changesQDevice, derivePromises } from '../../health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../health/baseline/timeouts.ts';
 import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import { EngineDown } from '../../engine/engine.ts';
-import { versionOf } from '../../node/conf-write.ts';
 import { rollbackNeedsRestart } from './change-needs.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';

@@ -2,10 +2,10 @@
  * A node's part in a new corosync.conf: it checks the file, installs it, has the engine load it, and rolls back by its own
  * clock unless the rollout is confirmed. Every step may be repeated from anywhere.
  */
+import { versionOf } from '../../conf/read-model.ts';
 import { messageOf } from '../../result.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
 import type { ExpectedFile } from '../../pmxcfs/control.ts';
-import { versionOf } from '../../node/conf-write.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';
 import { ConfAtRest } from './conf-at-rest.ts';
 import { roundTripsOf } from '../../conf/index.ts';

@@ -1,10 +1,11 @@
 /** The functions of a node that a change of corosync.conf uses. Types only. */
 import type { EngineKind } from '../../conf/engines.ts';
 import type { EngineStatus, ReloadReport } from '../../engine/engine.ts';
+import type { Clock } from '../../procedure.ts';
 import type { Fault } from '../../rollout/last-good/choose-conf.ts';
 import type { RefusedConf } from '../../node/conf-record.ts';
 import type { RepairedConfStore } from '../../node/repaired-conf.ts';
-import type { Clock, TreeAccess } from '../../node/node.ts';
+import type { TreeAccess } from '../../node/node.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
 import type { WitnessClient } from '../witness/client.ts';
 import type { NodeFacts } from '../../rollout/record.ts';

@@ -1,7 +1,7 @@
 /** Says why a corosync.conf must not be written into the tree. Pure. */
 import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { findEngineErrors } from '../../conf/index.ts';
-import { versionOf } from '../../node/conf-write.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { whyNotNamed } from '../../conf/valid-names.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** The corosync.conf that is on trial on this node: what the node rolls back to, and when. */
 import type { EngineKind } from '../../conf/engines.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { messageOf } from '../../result.ts';
-import { versionOf } from '../../node/conf-write.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { awaitsNode } from './hand-written.ts';
 import { patienceMs } from '../../rollout/decide.ts';

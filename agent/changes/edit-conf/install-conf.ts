@@ -3,10 +3,11 @@
  * Not Quorate"). A repair and an administrator both use this. pmxcfs does the rest: repaired-follower.ts.
  */
 import { setConfigVersion } from '../../conf/index.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { whyNotNamed } from '../../conf/valid-names.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import { readConfRecord, writeConfRecord, type ConfRecord } from '../../node/conf-record.ts';
-import { isClusterConf, readTreeConf, versionOf } from '../../node/conf-write.ts';
+import { isClusterConf, readTreeConf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { isSameFile, repairedConfStore, type RepairedConfStore } from '../../node/repaired-conf.ts';
 import { waitFor, whyNotWritable } from '../../node/wait-for.ts';

@@ -14,10 +14,10 @@ import {
   type Consequence,
   type Diagnostic,
 } from '../../conf/index.ts';
+import { modelOf, versionOf } from '../../conf/read-model.ts';
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { NO_SAFE_ROLLBACK } from '../../health/baseline/preflight.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { modelOf, versionOf } from '../../node/conf-write.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
 import type { ApplyMethod } from '../../rollout/kinds/conf-change.ts';
 import { toReportedFinding, type ReportedFinding } from '../../conf/change-report/change-report.ts';

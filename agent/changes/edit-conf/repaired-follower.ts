@@ -4,7 +4,8 @@
  * config_version. No command has to keep running for any of this.
  */
 import { setConfigVersion } from '../../conf/index.ts';
-import { ConfChanged, modelOf, replaceTreeConf, versionOf } from '../../node/conf-write.ts';
+import { modelOf, versionOf } from '../../conf/read-model.ts';
+import { ConfChanged, replaceTreeConf } from '../../node/conf-write.ts';
 import { isSameFile, type RepairedConf, type RepairedConfStore } from '../../node/repaired-conf.ts';
 import { messageOf } from '../../result.ts';
 import { fileChange } from '../../rollout/file-change.ts';

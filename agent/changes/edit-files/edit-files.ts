@@ -4,7 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import type { Node, TreeAccess } from '../../node/node.ts';
-import { errnoOf, makeFoldersAbove, moveFolder, unless } from '../../node/tree/tree-files.ts';
+import { makeFoldersAbove, moveFolder, unless } from '../../node/tree/tree-files.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import { followLinks } from '../../tree/presentation.ts';
 import { lockIn, lockRefusal, refuseLocked } from './locked-guests.ts';
 

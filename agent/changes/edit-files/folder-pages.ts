@@ -3,10 +3,10 @@
  * second, so this belongs into the process that serves the desktop, and not into the one of the ring.
  */
 import type { TreeEntry } from '../../pmxcfs/control.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import { inOrder, pageOf, placeOf, type Page, type PageQuery } from '../../tree/folder-order.ts';
 import { LINKS } from '../../tree/presentation.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { errnoOf } from '../../node/tree/tree-files.ts';
 
 /** Folders that are kept; the oldest is dropped first. */
 const MAX_FOLDERS = 32;

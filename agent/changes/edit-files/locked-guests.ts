@@ -4,8 +4,7 @@
  */
 import { guestOfPath } from '../../conf/guest-numbers.ts';
 import { readGuest } from '../../guests/conf/guest-conf.ts';
-import type { TreeAccess } from '../../node/node.ts';
-import { errnoOf, fromBase64 } from '../../node/tree/tree-files.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import { followLinks } from '../../tree/presentation.ts';
 
 export interface GuestLock {
@@ -17,7 +16,8 @@ export interface GuestLock {
 /** `path`: without links. `contents`: in base64. Null unless it is the file of a locked guest. */
 export function lockIn(path: string, contents: string | null): GuestLock | null {
   const vmid = guestOfPath(path);
-  const word = vmid === null || contents === null ? undefined : readGuest(fromBase64(contents)).options.get('lock');
+  // The option and its values are ASCII, so the rest of the file need not be decoded as UTF-8.
+  const word = vmid === null || contents === null ? undefined : readGuest(atob(contents)).options.get('lock');
   return word === undefined ? null : { guest: `${path.includes('/qemu-server/') ? 'VM' : 'CT'} ${vmid}`, word };
 }
 
@@ -28,7 +28,7 @@ const MAY_HOLD_GUESTS = /^nodes(?:\/[^/]+(?:\/(?:qemu-server|lxc|openvz))?)?$/;
 
 /** Rejects when the path is the file of a locked guest, or a folder with one. `node`: the one whose links the path may use. */
 export async function refuseLocked(
-  tree: Pick<TreeAccess, 'list' | 'read'>,
+  tree: { list(path: string): Promise<readonly { readonly name: string }[]>; read(path: string): Promise<string> },
   node: string,
   typed: string,
 ): Promise<void> {

@@ -5,7 +5,8 @@
 import { renewHeldNotes } from '../../guests/firewall/held-files.ts';
 import { listRunningGuests, RUNNING, type RunningGuest } from '../../guests/service/note-running.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { errnoOf, makeFolder, makeFoldersAbove, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
+import { makeFolder, makeFoldersAbove, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import { EMPTIED_FILE } from '../../tree/own-files.ts';
 import type { Tree } from '../../tree/tree.ts';
 

@@ -3,9 +3,9 @@
  * and the ports of its sshd.
  */
 import { bundledLinks, model, networkOf, parse, remembered, restingHost, cmapOf } from '../../conf/index.ts';
+import type { OwnAddress } from '../../conf/stable-addresses.ts';
 import { readRange, type PortRange } from '../../firewall/conf/index.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
-import type { OwnAddress } from '../../os/network-addresses.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { err, ok, type Result } from '../../result.ts';
 

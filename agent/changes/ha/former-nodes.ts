@@ -7,7 +7,7 @@
  */
 import { listedNodes } from '../../engine/settings.ts';
 import { readFileOrNull } from '../../os/durable-file.ts';
-import { CONFIGURATION_FILE } from '../../os/pacemaker-note.ts';
+import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
 import { messageOf } from '../../result.ts';
 import type { Look } from '../../rollout/follower.ts';
 

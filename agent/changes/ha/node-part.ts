@@ -2,9 +2,10 @@
  * Prepares one node for Pacemaker. The node that carries out a request calls this on every node. Each call may be repeated.
  */
 import { existsSync } from 'node:fs';
+import type { GuestFile } from '../../guests/conf/guest-file.ts';
 import { readSbdStartSettings, type SbdStartSettings } from '../edit-conf/sbd-start.ts';
 import { restartEngine } from '../engine/restart-engine.ts';
-import { guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { installGuestPrograms } from '../../guests/needs/install-programs.ts';
 import { whyNotHere } from '../../guests/needs/needs.ts';
 import { ensureGuestService } from '../../guests/service/ensure-service.ts';

@@ -3,9 +3,9 @@
  * do first. Pure.
  */
 import type { EngineStatus } from '../../engine/engine.ts';
+import type { GuestFile } from '../../guests/conf/guest-file.ts';
 import { isOn } from '../../guests/conf/properties.ts';
 import type { Storage } from '../../guests/conf/storage-conf.ts';
-import type { GuestFile } from '../../guests/guest-files.ts';
 import { possibleNodes } from '../../guests/ha/where-it-can-run.ts';
 import { fencingKind, guestOf, type Configuration } from '../../pacemaker/configuration.ts';
 import { whyNotOptions } from '../../pacemaker/fencing/device-options.ts';

@@ -1,21 +1,15 @@
 /**
  * Has the members add nodes: they run a corosync.conf with the new nodes on trial, until those nodes are in the ring.
  */
-import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
+import { dialectOfEngine } from '../../conf/engines.ts';
+import { modelOf, versionOf } from '../../conf/read-model.ts';
 import { idsInRing } from '../../probe/test-cluster.ts';
 import { findEngineErrors, restingHost } from '../../conf/index.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { messageOf } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
-import {
-  ConfChanged,
-  isEncrypted,
-  modelOf,
-  readTreeConf,
-  versionOf,
-  waitForRunningVersion,
-} from '../../node/conf-write.ts';
+import { ConfChanged, isEncrypted, readTreeConf, waitForRunningVersion } from '../../node/conf-write.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { AddNodeRequest, KnownNodes } from './new-node.ts';
 import { authorOf, type Node } from '../../node/node.ts';
@@ -31,25 +25,10 @@ import { removeAll } from '../../node/tree/tree-files.ts';
 import { takeOut } from './take-out.ts';
 import { engineStatus, waitFor, whyNotWritable } from '../../node/wait-for.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';
-import { watchdogTerms, type WatchdogTerms } from '../../pacemaker/fencing/joining-node.ts';
+import { watchdogTerms } from '../../pacemaker/fencing/joining-node.ts';
 import { answerLines } from '../dependents/answer-words.ts';
 import { consentOfDependents, haFacts } from '../dependents/ask.ts';
-
-/** A member makes this for a new node, which needs it to join. */
-export interface JoinTicket extends WatchdogTerms {
-  readonly clusterName: string;
-  readonly engine: EngineKind;
-  readonly nodeId: number;
-  readonly conf: string;
-  /** /etc/corosync/authkey in base64, or null while the cluster has none. Secret. */
-  readonly authkey: string | null;
-  /** The ids of the members that are in the ring. Missing from older agents. */
-  readonly inRing?: readonly number[];
-  /** The new node is to enter HA after its join. Missing from older agents. */
-  readonly hasHa?: true;
-  /** The nodes that join with it. Their tickets differ by the node id only. */
-  readonly more?: readonly { readonly name: string; readonly nodeId: number }[];
-}
+import type { JoinTicket } from './ticket.ts';
 
 const WRITABLE_DEADLINE_MS = 15_000;
 /** The members check the file, have it on their disks and load it. A rollout that fails says so sooner. */

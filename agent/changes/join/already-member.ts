@@ -1,6 +1,7 @@
 /** Recognises a repeated `pvecm create` or `pvecm add`, so that scripts can run them again. */
 import type { EngineKind } from '../../conf/engines.ts';
-import { isExampleConf, modelOf } from '../../node/conf-write.ts';
+import { modelOf } from '../../conf/read-model.ts';
+import { isExampleConf } from '../../node/conf-write.ts';
 import type { LinkAddress } from './new-node.ts';
 import type { Node } from '../../node/node.ts';
 

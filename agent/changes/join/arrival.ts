@@ -8,7 +8,7 @@ import { ARRIVAL_MS, LONGEST_JOIN_MS, SILENCE_MS } from '../../rollout/joining.t
 import { isOpen, joiningOf } from '../../rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
 import { formatRingId } from '../../totem/ids.ts';
-import type { JoinTicket } from './add-node.ts';
+import type { JoinTicket } from './ticket.ts';
 
 /** A program that was started may take so long until it answers. */
 const ENGINE_MS = 30_000;

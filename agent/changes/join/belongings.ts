@@ -11,8 +11,9 @@ import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { numbersOfVolumes, takenNumbers } from '../../guests/create/taken-numbers.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
-import { errnoOf, fromBase64, makeFoldersAbove, readOrNull } from '../../node/tree/tree-files.ts';
+import { fromBase64, makeFoldersAbove, readOrNull } from '../../node/tree/tree-files.ts';
 import { ARCHIVE } from '../../rollout/news/removed-nodes.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 
 export interface OwnFile {
   /** Relative to the mount. */

@@ -6,11 +6,13 @@
  */
 import { fitExpectedVotes, raiseConfigVersion, setNodeKey } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import { modelOf } from '../../conf/read-model.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes } from '../../engine/settings.ts';
 import { couldBothHaveQuorum } from '../../conf/two-quorums.ts';
-import { ConfChanged, modelOf } from '../../node/conf-write.ts';
-import type { Clock, TreeAccess } from '../../node/node.ts';
+import { ConfChanged } from '../../node/conf-write.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import type { Clock } from '../../procedure.ts';
 import type { Look } from '../../rollout/follower.ts';
 import { voteStages } from '../../rollout/joining.ts';
 import { isOfConf, type ConfRollout, type Rollout } from '../../rollout/record.ts';

@@ -1,12 +1,12 @@
 /** The new node's part of a join: takes the cluster's configuration and, once quorate, the cluster's tree. */
 import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { deviceOf, hasHalves, restingHost } from '../../conf/index.ts';
+import { modelOf } from '../../conf/read-model.ts';
 import { counted } from '../../counted.ts';
 import { messageOf } from '../../result.ts';
 import { allowanceMs } from '../../engine/allowance.ts';
-import type { JoinTicket } from './add-node.ts';
 import { bringBelongings, readBelongings } from './belongings.ts';
-import { isEncrypted, modelOf } from '../../node/conf-write.ts';
+import { isEncrypted } from '../../node/conf-write.ts';
 import { refuseForeign, refuseMembers } from '../create/create.ts';
 import { installCorosync, installStep } from '../../node/packages/install.ts';
 import type { Node } from '../../node/node.ts';
@@ -25,6 +25,7 @@ import type { JoinCalls } from '../../node/peers/join-calls.ts';
 import { refuseRolledBack, untilInSync, untilMember } from './arrival.ts';
 import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
 import { waitFor } from '../../node/wait-for.ts';
+import type { JoinTicket } from './ticket.ts';
 
 /** With Corosync the node installs corosync-qdevice in this time. */
 const WITNESS_MS: Readonly<Record<EngineKind, number>> = { [BUNDLED]: 30_000, corosync: 120_000 };

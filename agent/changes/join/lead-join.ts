@@ -7,11 +7,10 @@
 import type { EngineKind } from '../../conf/engines.ts';
 import { allowanceMs } from '../../engine/allowance.ts';
 import { messageOf } from '../../result.ts';
-import type { JoinTicket } from './add-node.ts';
 import { listed, listNames } from '../../conf/named-node.ts';
 import type { AddNodeRequest } from './new-node.ts';
-import type { Clock } from '../../node/node.ts';
-import { fullSentence, throwIfCancelled, type Check, type Step } from '../../procedure.ts';
+import { fullSentence, throwIfCancelled, type Check, type Step, type Clock } from '../../procedure.ts';
+import type { JoinTicket } from './ticket.ts';
 
 export interface JoiningHost {
   readonly request: AddNodeRequest;

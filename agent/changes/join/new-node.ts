@@ -1,8 +1,7 @@
 /** Decides how a node enters the nodelist: with which id, and with which address on each link that the members use. Pure. */
 import { isInSubnet, specialOf } from '../../conf/address.ts';
 import type { CorosyncConf } from '../../conf/index.ts';
-import { dropTransientAddresses, listStableAddresses } from '../../conf/stable-addresses.ts';
-import type { OwnAddress } from '../../os/network-addresses.ts';
+import { dropTransientAddresses, listStableAddresses, type OwnAddress } from '../../conf/stable-addresses.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { checkNodeAddress, checkNodeId, checkNodeName, checkVotes, isLoopback } from '../../conf/valid-names.ts';
 

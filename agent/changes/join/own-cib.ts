@@ -8,8 +8,8 @@ import {
   type CibCopy,
 } from '../../pacemaker/cib-copies.ts';
 import { hasCibFiles, leavePacemaker } from '../../pacemaker/pacemaker.ts';
+import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
 import { runToolWell } from '../../pacemaker/run-command.ts';
-import { CONFIGURATION_FILE } from '../../os/pacemaker-note.ts';
 
 async function listOwnCibs(): Promise<CibCopy[]> {
   const copies = readCibCopies(await runToolWell('sh', ['-c', LIST_CIBS_SHELL]));

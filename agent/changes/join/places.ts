@@ -1,4 +1,5 @@
 /** The places of new nodes in corosync.conf: with which ids, addresses and votes they enter its nodelist. */
+import { modelOf } from '../../conf/read-model.ts';
 import { counted } from '../../counted.ts';
 import {
   addNode,
@@ -13,7 +14,6 @@ import {
 import { listedNodes } from '../../engine/settings.ts';
 import { agentVersion } from '../../os/program.ts';
 import { ok, type Result } from '../../result.ts';
-import { modelOf } from '../../node/conf-write.ts';
 import { listed } from '../../conf/named-node.ts';
 import { placeFor, type AddNodeRequest, type KnownNodes, type NewPlace } from './new-node.ts';
 import type { Node } from '../../node/node.ts';

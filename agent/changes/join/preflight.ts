@@ -1,10 +1,11 @@
 /** The checks before a join, on the new node and on a member. They change nothing. */
+import { modelOf } from '../../conf/read-model.ts';
 import { counted } from '../../counted.ts';
 import { messageOf } from '../../result.ts';
 import { formatRingId } from '../../totem/ids.ts';
 import type { AddNodeRequest, NewPlace } from './new-node.ts';
 import { type Cause, causeOf, type Check } from '../../procedure.ts';
-import { isExampleConf, modelOf, readTreeConf } from '../../node/conf-write.ts';
+import { isExampleConf, readTreeConf } from '../../node/conf-write.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { publishedBy } from '../../guests/reports/published-guests.ts';
 import type { Node } from '../../node/node.ts';

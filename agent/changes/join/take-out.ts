@@ -1,7 +1,8 @@
 /** Takes a node that has not joined out of corosync.conf. */
 import { fitVotes, raiseConfigVersion, removeNode } from '../../conf/index.ts';
+import { modelOf } from '../../conf/read-model.ts';
 import { confStages } from '../edit-conf/apply.ts';
-import { ConfChanged, modelOf } from '../../node/conf-write.ts';
+import { ConfChanged } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import type { Say } from '../../procedure.ts';
 import { newRollout, untilEnded } from '../../rollout/run-rollout.ts';

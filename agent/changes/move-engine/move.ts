@@ -4,6 +4,7 @@
  */
 import { ENGINE_NAMES, BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { raiseConfigVersion } from '../../conf/index.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { agentVersion } from '../../os/program.ts';
 import { err, ok, type Result } from '../../result.ts';
@@ -14,7 +15,6 @@ import { afterRollback, leaveHa } from '../ha/follow-members.ts';
 import { withNodes } from '../ha/reach-nodes.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
 import type { PastApply } from '../edit-conf/plan.ts';
-import { versionOf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { NodeFacts } from '../../rollout/record.ts';

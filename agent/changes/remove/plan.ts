@@ -1,4 +1,5 @@
 /** Plans the removal of nodes, and describes it before anything is changed. Pure. */
+import { modelOf } from '../../conf/read-model.ts';
 import { counted } from '../../counted.ts';
 import { fitVotes, removeKey, removeNode } from '../../conf/index.ts';
 import { type EngineStatus, type MemberStatus, nameOfMember } from '../../engine/engine.ts';
@@ -7,7 +8,6 @@ import { loweredVotes, mayGoOnElsewhere } from '../../quorum/absent-votes.ts';
 import { waitingEdits, waitingWarning } from '../edit-conf/waiting-edits.ts';
 import { planApply, type ApplyPlan, type Known } from '../edit-conf/plan.ts';
 import type { DependentAnswer, WithDependents } from '../dependents/change.ts';
-import { modelOf } from '../../node/conf-write.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
 import { isMajority, majorityOf } from '../../quorum/majority.ts';
 

@@ -6,11 +6,12 @@
 import { counted } from '../../counted.ts';
 import { endStandby } from '../../node/standby.ts';
 import { isEncrypted, readTreeConf } from '../../node/conf-write.ts';
+import type { Clock } from '../../procedure.ts';
 import { isKeyRefusedForSbd, newKeyRollout } from '../replace-key/replace-key.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes } from '../../engine/settings.ts';
 import { offerOf } from '../../conf/named-node.ts';
-import type { Clock, TreeAccess } from '../../node/node.ts';
+import type { TreeAccess } from '../../node/node.ts';
 import { FACTS } from '../../rollout/record.ts';
 import type { Look } from '../../rollout/follower.ts';
 import { beginRollout } from '../../rollout/store.ts';

@@ -10,10 +10,10 @@ import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { digestOfKey, fingerprint, type KeyDisk, type KeysOnDisk } from '../../node/key-files.ts';
-import { errnoOf } from '../../node/tree/tree-files.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';
 import type { NodeFacts, Rollout, Stage } from '../../rollout/record.ts';
 import { keyFile, type KeyChange } from '../../rollout/kinds/key-change.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 
 export interface KeyPartPorts {
   readonly self: { readonly nodeId: number };

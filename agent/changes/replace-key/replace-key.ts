@@ -1,6 +1,7 @@
 /** `pvecm rekey`: a rollout that replaces the cluster's key while the cluster runs. */
 import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { type EngineStatus, type MemberStatus, nameOfMember } from '../../engine/engine.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
 import { answerLines } from '../dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
@@ -16,7 +17,7 @@ import { FACTS, isOpen, type Rollout, type Stage } from '../../rollout/record.ts
 import { KEY_FOLDER, keyFile } from '../../rollout/kinds/key-change.ts';
 import { newRollout, requestRollback, runRollout, untilRolledBack, type Begun } from '../../rollout/run-rollout.ts';
 import { allFacts, lastRollout, RolloutOpen } from '../../rollout/store.ts';
-import { errnoOf, makeFolder } from '../../node/tree/tree-files.ts';
+import { makeFolder } from '../../node/tree/tree-files.ts';
 import { waitFor } from '../../node/wait-for.ts';
 
 export interface RekeyRequest {

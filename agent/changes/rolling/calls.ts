@@ -1,7 +1,7 @@
 /** Plans, begins, resumes and aborts a rolling update or reboot, for the commands and the app. They only write its record. */
 import { randomUUID } from 'node:crypto';
 import type { Node } from '../../node/node.ts';
-import { readRun, taskOfRun, writeRun, type RunRead } from '../../node/rolling-run.ts';
+import { readRun, writeRun, type RunRead } from '../../node/rolling-run.ts';
 import { makeFoldersAbove, namesIn, toBase64 } from '../../node/tree/tree-files.ts';
 import { whyNotWritable } from '../../node/wait-for.ts';
 import { until } from '../../os/wait.ts';
@@ -9,6 +9,7 @@ import { UNWATCHED } from '../../procedure.ts';
 import type { Result } from '../../result.ts';
 import { makePlan } from '../../rolling/lead.ts';
 import type { RollingPlan, RollingRequest } from '../../rolling/plan.ts';
+import { taskOfRun } from '../../rolling/run-task.ts';
 import { aborted, newRun, resumed, type Resumption, type Run } from '../../rolling/run.ts';
 import { requestSchema, resumptionSchema } from '../../rolling/stored.ts';
 import { nameAtEnd } from '../../rollout/record-names.ts';

@@ -4,14 +4,16 @@
  */
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
-import { readRun, RUN_FILE } from '../../node/rolling-run.ts';
-import { errnoOf, FOLDER, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
+import { readRun } from '../../node/rolling-run.ts';
+import { readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { startBound } from '../../os/bound-program.ts';
 import { ownCommand } from '../../os/program.ts';
 import type { regularly } from '../../os/regularly.ts';
 import { DISK_JOB_MS, failureOf, outputOf } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
+import { RUN_FILE } from '../../rolling/run-task.ts';
 import { isUnderWay } from '../../rolling/run.ts';
+import { errnoOf, FOLDER } from '../../tree/file-calls.ts';
 
 /** Its line has the id of the run, the name of the leading node, and then the process and the time of the last renewal. */
 const LEASE_FILE = `${FOLDER}/rolling-leader`;

@@ -2,10 +2,11 @@
 import { cpus, freemem } from 'node:os';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { readGuest, usesHostProcessor } from '../../guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../guests/conf/guest-file.ts';
 import { uncheckedLxcLines } from '../../guests/conf/lxc-lines.ts';
 import { operationOn } from '../../guests/gate/gate.ts';
 import { holderOf, tryLock } from '../../guests/gate/process-lock.ts';
-import { findGuest, guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { findGuest, guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import type { GuestPorts } from '../../guests/guest-ports.ts';
 import { runs, type GuestRunner, type LocalGuest } from '../../guests/guest-runner.ts';
 import { migrateHaAware } from '../../guests/ha/ha-aware.ts';

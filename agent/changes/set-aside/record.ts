@@ -5,7 +5,8 @@
 import * as z from 'zod/mini';
 import type { SetAsideSummary } from '../../health/set-aside.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { FOLDER, namesIn, readOrNull } from '../../node/tree/tree-files.ts';
+import { namesIn, readOrNull } from '../../node/tree/tree-files.ts';
+import { FOLDER } from '../../tree/file-calls.ts';
 
 /** Only root reads it, because it has the digests of secret files. */
 export const RECORDS = `priv/${FOLDER}/set-aside`;

@@ -5,10 +5,11 @@ import { describeMissingCopy, whyNotRestorable } from '../../health/set-aside.ts
 import { TREE_CONF } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
-import { errnoOf, makeFolder, makeFoldersAbove } from '../../node/tree/tree-files.ts';
+import { makeFolder, makeFoldersAbove } from '../../node/tree/tree-files.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { messageOf } from '../../result.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import { restoreVersion } from '../edit-files/file-history.ts';
 import { parseStored, type SetAsideRecord } from './record.ts';
 import { describeRecord, findRecord, listGuestFiles, readOwnContents } from './review.ts';

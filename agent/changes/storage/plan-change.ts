@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { abilitiesOf, USABLE_KINDS } from '../../conf/storage-kinds.ts';
 import { sectionIn, withChangedSection, withNewSection, withoutSection } from '../../guests/conf/edit-sections.ts';
+import type { GuestFile } from '../../guests/conf/guest-file.ts';
 import { listed, quoted, withoutComment } from '../../guests/conf/lines.ts';
 import { namedVolumes, snapshotVolumes } from '../../guests/conf/named-volumes.ts';
 import { isOn, readProperties } from '../../guests/conf/properties.ts';
@@ -9,7 +10,6 @@ import { ALL_CONTENT, findVolume, readStorages, type Storage } from '../../guest
 import { absolutePath, each, matching, oneOf, onOff, wordsOf, type Check } from '../../guests/conf/tables/checks.ts';
 import { STORAGE_TABLE } from '../../guests/conf/tables/storage-table.ts';
 import { entryOf } from '../../guests/conf/tables/table.ts';
-import type { GuestFile } from '../../guests/guest-files.ts';
 import { isWithin } from '../../guests/storages/mounts.ts';
 import { err, ok, type Result } from '../../result.ts';
 

@@ -1,10 +1,11 @@
 /** Makes, finds and deletes single volumes for `pvesm alloc`, `path` and `free`. Errors have the words of Proxmox VE where it has some. */
 import { basename, dirname } from 'node:path';
+import type { GuestFile } from '../../guests/conf/guest-file.ts';
 import { quoted } from '../../guests/conf/lines.ts';
 import { findVolume, locateVolume, type FolderStorage, type Volume } from '../../guests/conf/storage-conf.ts';
 import { deleteVolumes, type DeletionPorts } from '../../guests/deletion/delete.ts';
 import { whyUnreadable } from '../../guests/deletion/may-delete.ts';
-import { guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { allPublished } from '../../guests/reports/published-guests.ts';
 import { needWrites } from '../../guests/guest-ports.ts';
 import { filesOn, volumesOn } from '../../guests/storages/content.ts';

@@ -4,12 +4,12 @@
  */
 import { randomBytes } from 'node:crypto';
 import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
+import { modelOf } from '../../conf/read-model.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { changeableConf, confStages, planText } from '../edit-conf/apply.ts';
 import type { ApplyPlan } from '../edit-conf/plan.ts';
 import { whyNoReload } from '../edit-conf/waiting-edits.ts';
 import { allFacts } from '../../rollout/store.ts';
-import { modelOf } from '../../node/conf-write.ts';
 import { witnessRecipe } from '../../os/witness-host.ts';
 import type { Node } from '../../node/node.ts';
 import { installQdevice, whyNoQdevice } from '../../node/packages/install.ts';

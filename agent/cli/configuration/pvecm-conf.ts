@@ -13,11 +13,12 @@ import {
 import { checkGate } from '../../changes/check-gate.ts';
 import { confirmApply, NotKept, rollBackApply, type Ending } from '../../changes/edit-conf/end-apply.ts';
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { describeLosses, type Loss } from '../../health/baseline/compare.ts';
 import { quote } from '../../shell-word.ts';
 import { messageOf } from '../../result.ts';
 import { allFacts, unreadRecords } from '../../rollout/store.ts';
-import { readTreeConf, versionOf } from '../../node/conf-write.ts';
+import { readTreeConf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import type { ApplyPlan, PlanRequest } from '../../rpc/api.ts';
 import {

@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { Option, type Command } from 'commander';
+import type { GuestKind } from '../../guests/conf/guest-file.ts';
 import { changeGuestOptions, unlockGuest } from '../../guests/options/change-options.ts';
 import { destroyGuest } from '../../guests/deletion/destroy-guest.ts';
 import { resizeDisk } from '../../guests/disks/resize-disk.ts';
 import { typedEntries } from '../../guests/conf/guest-options.ts';
 import { wordsOf } from '../../guests/conf/tables/checks.ts';
-import type { GuestKind } from '../../guests/guest-files.ts';
 import { SWITCH } from '../../guests/conf/tables/table.ts';
 import { fullName } from '../manual/add-help.ts';
 import { readSavedText } from '../../os/saved-text.ts';

@@ -1,9 +1,9 @@
 /** Formats the output of qm and pct in Proxmox VE's columns. */
+import type { GuestFile } from '../../guests/conf/guest-file.ts';
 import { shownValue } from '../../guests/conf/pending.ts';
 import { readProperties } from '../../guests/conf/properties.ts';
 import { GIB, readSize } from '../../guests/conf/sizes.ts';
 import { vmSettings } from '../../guests/conf/vm-settings.ts';
-import type { GuestFile } from '../../guests/guest-files.ts';
 import type { LocalGuest } from '../../guests/guest-runner.ts';
 import { visibleLine } from '../../visible-text.ts';
 

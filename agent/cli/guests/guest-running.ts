@@ -1,7 +1,8 @@
 /** The commands of qm and pct that start, stop and migrate guests. */
 import { Option, type Command } from 'commander';
+import type { GuestKind } from '../../guests/conf/guest-file.ts';
 import { powerGuest, type PowerRequest } from '../../guests/power/power-guest.ts';
-import { type GuestKind, nameOf } from '../../guests/guest-files.ts';
+import { nameOf } from '../../guests/guest-files.ts';
 import { migrateHaAware } from '../../guests/ha/ha-aware.ts';
 import { wholeNumberFrom } from '../pvecm-context.ts';
 import type { Watcher } from '../../procedure.ts';

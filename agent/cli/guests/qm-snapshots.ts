@@ -1,10 +1,10 @@
 /** The commands of qm for snapshots. */
 import type { Command } from 'commander';
+import type { GuestFile } from '../../guests/conf/guest-file.ts';
 import { deleteSnapshot } from '../../guests/snapshots/delete-snapshot.ts';
 import { rollBackGuest } from '../../guests/snapshots/roll-back-guest.ts';
 import { takeSnapshot, type SnapshotRequest } from '../../guests/snapshots/take-snapshot.ts';
 import { snapshotsIn } from '../../guests/conf/snapshots.ts';
-import type { GuestFile } from '../../guests/guest-files.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { answerIn, flag, formatOption, notes, type FormatOption, type GuestContext } from './guest-context.ts';
 import { vmidArgument } from './guest-reading.ts';

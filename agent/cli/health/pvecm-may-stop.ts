@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { CEPH_SCRIPT_MS } from '../../ceph/script.ts';
 import { nodeNamed } from '../../conf/named-node.ts';
 import { answerText, mayStop } from '../../may-stop/may-stop.ts';
+import { forecastScript, readForecast } from '../../pacemaker/stop-forecast.ts';
 import { messageOf } from '../../result.ts';
 import { visibleText } from '../../visible-text.ts';
 import {
@@ -28,7 +29,6 @@ import { stopFacts, type ListedGuest } from '../../may-stop/collect.ts';
 import type { StopFacts } from '../../may-stop/facts.ts';
 import { askWork, type NodeWork } from '../../may-stop/gates/list.ts';
 import { Peers, Unreachable } from '../../node/peers/peers.ts';
-import { forecastScript, readForecast } from '../../pacemaker/simulate.ts';
 import { measuredByPmxcfs } from '../../may-stop/measured.ts';
 import { changeUnderWay } from '../../rollout/store.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';

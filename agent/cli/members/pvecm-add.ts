@@ -1,7 +1,7 @@
 /** `pvecm add`: runs `pvecm addnode` on a member through the system's ssh, and joins with the ticket that it prints. */
 import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { isMemberAsWanted } from '../../changes/join/already-member.ts';
-import { modelOf } from '../../node/conf-write.ts';
+import { modelOf } from '../../conf/read-model.ts';
 import { addressOfHostname, refuseForeign } from '../../changes/create/create.ts';
 import { refuseRolledBack } from '../../changes/join/arrival.ts';
 import { joinCluster, joinSteps } from '../../changes/join/join.ts';

@@ -4,7 +4,7 @@ import { BUNDLED, engineNamed, type EngineKind } from '../../conf/engines.ts';
 import { addNodeToCluster, undoAddNode } from '../../changes/join/add-node.ts';
 import { isMemberAsWanted } from '../../changes/join/already-member.ts';
 import { createCluster, planCreate, refuseForeign, type CreateRequest } from '../../changes/create/create.ts';
-import type { OwnAddress } from '../../os/network-addresses.ts';
+import type { OwnAddress } from '../../conf/stable-addresses.ts';
 import { preflightAdd } from '../../changes/join/preflight.ts';
 import { witnessHint } from './pvecm-qdevice.ts';
 import { addThisNode, planAddThisNode } from './pvecm-add.ts';

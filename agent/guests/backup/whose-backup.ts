@@ -5,14 +5,16 @@
  */
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import type { Clock, TreeAccess } from '../../node/node.ts';
-import { FOLDER, makeFoldersAbove, namesIn, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { makeFoldersAbove, namesIn, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
+import { FOLDER } from '../../tree/file-calls.ts';
+import type { Clock } from '../../procedure.ts';
 import { readArchivedConf } from '../conf/archived-conf.ts';
 import type { BackupName } from '../conf/backup-names.ts';
 import { readGuest, type GuestConf } from '../conf/guest-conf.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { readProperties } from '../conf/properties.ts';
 import { readFromArchive } from '../container/root-archive.ts';
-import type { GuestFile } from '../guest-files.ts';
 import { findFile } from '../storages/storage-files.ts';
 import { decompressed } from './compression.ts';
 import { openVma } from './read-vma.ts';

@@ -1,9 +1,10 @@
 /** The disks of templates, on which linked clones rest: read-only files whose names begin with "base", as in Proxmox VE. */
 import type { TreeAccess } from '../../node/node.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { isUnusedSlot, namedVolumes, snapshotVolumes, type NamedVolume } from '../conf/named-volumes.ts';
 import { findVolume, locateVolume, type Storage } from '../conf/storage-conf.ts';
 import { isOwnDisk, numbersOf, wayOut } from '../deletion/may-delete.ts';
-import { storagesOf, volumeUsers, type GuestFile } from '../guest-files.ts';
+import { storagesOf, volumeUsers } from '../guest-files.ts';
 import { activate } from '../storages/storage.ts';
 import { exists, renameFile, setMode } from '../storages/storage-files.ts';
 

@@ -4,6 +4,7 @@ import { guestFile } from '../../firewall/conf/index.ts';
 import { noteOfNumber } from '../backup/whose-backup.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import { changeGuest, newGuest, readGuest, type GuestConf } from '../conf/guest-conf.ts';
+import type { GuestFile, GuestKind } from '../conf/guest-file.ts';
 import { isOn, readProperties, writeProperties } from '../conf/properties.ts';
 import { findSnapshot, keptOptions } from '../conf/snapshots.ts';
 import { usableStorage, type Storage } from '../conf/storage-conf.ts';
@@ -14,15 +15,7 @@ import { prepareRoot } from '../container/prepare-root.ts';
 import { editGuest, putNewGuest, whileLocked } from '../gate/edit-guest.ts';
 import { holdGuest, holdNumber, NumberTaken, throughGate } from '../gate/gate.ts';
 import type { HeldGuest, HeldNumber } from '../gate/held-guest.ts';
-import {
-  findGuest,
-  storagesOf,
-  type GuestFile,
-  type NamedGuest,
-  nameOf,
-  toolOf,
-  type GuestKind,
-} from '../guest-files.ts';
+import { findGuest, storagesOf, nameOf, toolOf, type NamedGuest } from '../guest-files.ts';
 import { migrateHaAware } from '../ha/ha-aware.ts';
 import { refuseAbsentTarget } from '../migration/migrate-guest.ts';
 import { cloneObstacle, refuse } from '../gate/obstacles.ts';

@@ -1,5 +1,5 @@
 /** The names of backups: vzdump-qemu-100-2026_12_24-18_30_00.vma.zst, as Proxmox VE has them. Pure. */
-import type { GuestKind } from '../guest-files.ts';
+import type { GuestKind } from './guest-file.ts';
 
 const KINDS: Readonly<Record<GuestKind, { readonly word: string; readonly ending: string }>> = {
   vm: { word: 'qemu', ending: 'vma' },

@@ -1,5 +1,5 @@
 /** The options that `qm` and `pct` take, from the tables of their files. Pure. */
-import type { GuestKind } from '../guest-files.ts';
+import type { GuestKind } from './guest-file.ts';
 import { onOff } from './tables/checks.ts';
 import { CONTAINER_TABLE } from './tables/container-table.ts';
 import { entryOf, type Entry, type Table } from './tables/table.ts';

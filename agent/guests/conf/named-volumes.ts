@@ -1,7 +1,7 @@
 /** Lists the volumes that a guest's file names, also when the file has faults. Pure. */
 import { isCloudInitDrive } from './cloud-init.ts';
-import type { GuestKind } from '../guest-files.ts';
 import type { GuestConf } from './guest-conf.ts';
+import type { GuestKind } from './guest-file.ts';
 import { isOff, isOn, readProperties } from './properties.ts';
 import { formatOf, type ImageFormat } from './vm-disks.ts';
 

@@ -1,7 +1,7 @@
 /** Turns options as people type them into the values of a guest's file. Pure. */
 import { err, ok, type Result } from '../../result.ts';
-import type { GuestKind } from '../guest-files.ts';
 import { encodedKeys, whyNoKeys } from './cloud-init.ts';
+import type { GuestKind } from './guest-file.ts';
 import { typedEntries } from './guest-options.ts';
 import { quoted, withoutComment } from './lines.ts';
 import { isOn, readProperties, writeProperties } from './properties.ts';

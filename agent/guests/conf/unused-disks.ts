@@ -1,7 +1,7 @@
 /** Keeps disks that lose their place in a guest's file as `unusedN`, so that nothing but a person's word deletes them. Pure. */
 import { isCloudInitDrive } from './cloud-init.ts';
-import type { GuestFile, GuestKind } from '../guest-files.ts';
 import { changeGuest, readGuest, sectionsOf, type GuestConf } from './guest-conf.ts';
+import type { GuestFile, GuestKind } from './guest-file.ts';
 import {
   firstPart,
   isUnusedSlot,

@@ -1,11 +1,12 @@
 /** Decides whether a volume may be deleted. delete.ts asks for each one. Pure. */
 import { basename, dirname } from 'node:path';
 import type { GuestConf } from '../conf/guest-conf.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { listed } from '../conf/lines.ts';
 import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
 import { isOff } from '../conf/properties.ts';
 import { locateVolume, type Storage } from '../conf/storage-conf.ts';
-import type { GuestFile, VolumeUser } from '../guest-files.ts';
+import type { VolumeUser } from '../guest-files.ts';
 import { isWithin } from '../storages/mounts.ts';
 import { quote } from '../../shell-word.ts';
 

@@ -7,13 +7,13 @@ import { guestsOfPool, readJobs, type BackupJob } from '../conf/backup-jobs.ts';
 import { nextEvent, readCalendarEvent } from '../conf/calendar-event.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import { changeGuest, readGuest, sectionsOf, type GuestConf } from '../conf/guest-conf.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { firstPart, isUnusedSlot, namedVolumes } from '../conf/named-volumes.ts';
 import { pendingOptions } from '../conf/pending.ts';
 import { isOn, readProperties } from '../conf/properties.ts';
 import { readSize } from '../conf/sizes.ts';
 import { snapshotsIn } from '../conf/snapshots.ts';
 import { wordsOf } from '../conf/tables/checks.ts';
-import type { GuestFile } from '../guest-files.ts';
 import type { GuestDetails, GuestSnapshot } from '../reports/report-schemas.ts';
 import { isUsable, type SeenAddress } from './addresses.ts';
 

@@ -2,6 +2,7 @@
 import { dirname, join } from 'node:path';
 import { DRIVE_BYTES } from '../cloud-init/write-drive.ts';
 import { isCloudInitDrive, wantedDriveStorage } from '../conf/cloud-init.ts';
+import type { GuestKind } from '../conf/guest-file.ts';
 import type { IdMap } from '../conf/id-map.ts';
 import { firstPart } from '../conf/named-volumes.ts';
 import { DISK_FORMATS, diskValue, newDisk, type DiskFormat, type NewDisk } from '../conf/new-disk.ts';
@@ -21,7 +22,6 @@ import {
   reserveDisk,
   type MadeDisk,
 } from './make-disk.ts';
-import type { GuestKind } from '../guest-files.ts';
 import { ensureFolder, exists, factsOf, writeText } from '../storages/storage-files.ts';
 import { forgetUnfinished, noteUnfinished } from './unfinished-disks.ts';
 import { SMALL_VARIABLES, variablesFile } from '../vm/firmware.ts';

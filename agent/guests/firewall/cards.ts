@@ -3,9 +3,9 @@ import type { GuestCard } from '../../firewall/guests/plan.ts';
 import { ok, type Result } from '../../result.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import type { GuestConf } from '../conf/guest-conf.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
 import { vethName } from '../container/container-conf.ts';
-import type { GuestFile } from '../guest-files.ts';
 import { macOfCard, tapName } from '../vm/domain-xml.ts';
 
 type Card = GuestCard & { readonly hasFirewall: boolean };

@@ -1,7 +1,8 @@
 /** Keeps the firewalls of this node's guests as their files say, and reports them to the other nodes. Part of the service for guests. */
 import { monotonicMs } from '../../os/monotonic.ts';
 import { RECORD_FILE } from '../../rollout/record.ts';
-import { guestFiles, type GuestFile } from '../guest-files.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
+import { guestFiles } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { isOfGuests } from '../guests.ts';
 import { migratingGuests } from '../migration/migration-journal.ts';

@@ -6,7 +6,7 @@ import { guestRules } from '../../firewall/guests/card-chains.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { readGuest } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../guest-files.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import type { PublishedRefusal } from '../reports/published-guests.ts';
 import { protectedCards } from './cards.ts';
 import { digestOf } from './digest.ts';

@@ -5,9 +5,11 @@
 import { processMark } from '../../os/process-state.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { editFile, errnoOf, makeFoldersAbove, toBase64, unless } from '../../node/tree/tree-files.ts';
+import { editFile, makeFoldersAbove, toBase64, unless } from '../../node/tree/tree-files.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
+import { findGuest, guestPath } from '../guest-files.ts';
 import { whileInPlace } from '../ha/leave-alone.ts';
 import { publishGuests, type PublishedGuests, type PublishedLock } from '../reports/published-guests.ts';
 import type { GuestPorts } from '../guest-ports.ts';

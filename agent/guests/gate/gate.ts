@@ -7,15 +7,8 @@
 import { Procedure, throwIfCancelled, UNWATCHED, type Say, type Step, type Watcher } from '../../procedure.ts';
 import { editFile } from '../../node/tree/tree-files.ts';
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import {
-  findGuest,
-  guestPath,
-  NoSuchGuest,
-  ownGuest,
-  type GuestFile,
-  type NamedGuest,
-  nameOf,
-} from '../guest-files.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
+import { findGuest, guestPath, NoSuchGuest, ownGuest, nameOf, type NamedGuest } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { whyReadOnly, type GuestPorts } from '../guest-ports.ts';
 import { endInterrupted } from './interrupted.ts';

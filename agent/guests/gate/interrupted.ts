@@ -2,7 +2,8 @@
 import { isLiving } from '../../os/process-state.ts';
 import { messageOf } from '../../result.ts';
 import { undoBases } from '../clone/base-images.ts';
-import { storagesOf, type GuestFile } from '../guest-files.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
+import { storagesOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { whileUnmanaged } from '../ha/leave-alone.ts';
 import { publishedBy } from '../reports/published-guests.ts';

@@ -4,6 +4,7 @@
  */
 import { isBaseImage } from '../clone/base-images.ts';
 import { containerSettings } from '../conf/container-settings.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { listed } from '../conf/lines.ts';
 import { firstPart, isUnusedSlot, namedVolumes } from '../conf/named-volumes.ts';
 import { isOn, readProperties } from '../conf/properties.ts';
@@ -11,7 +12,7 @@ import { snapshotDisks } from '../conf/snapshots.ts';
 import { locateVolume, type Storage } from '../conf/storage-conf.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
-import { nameOf, toolOf, type GuestFile } from '../guest-files.ts';
+import { nameOf, toolOf } from '../guest-files.ts';
 import { planVolumes } from '../migration/migration-volumes.ts';
 import type { Intent, Operation } from './held-guest.ts';
 import { whyRefused, type SeenGuest } from './rules.ts';

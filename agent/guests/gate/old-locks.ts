@@ -6,7 +6,8 @@ import { isLiving } from '../../os/process-state.ts';
 import { messageOf } from '../../result.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import { changeGuest } from '../conf/guest-conf.ts';
-import { findGuest, type GuestFile, nameOf } from '../guest-files.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
+import { findGuest, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { publishGuests, publishedBy, type PublishedGuests, type PublishedLock } from '../reports/published-guests.ts';
 

@@ -1,7 +1,8 @@
 /** The rules of the gate: which operation may change a guest in which state, and which one waits for another. Pure. */
 import type { GuestConf } from '../conf/guest-conf.ts';
+import type { GuestKind } from '../conf/guest-file.ts';
 import { isProtected } from '../deletion/may-delete.ts';
-import { type GuestKind, nameOf } from '../guest-files.ts';
+import { nameOf } from '../guest-files.ts';
 import type { Intent, Operation } from './held-guest.ts';
 
 interface Rule {

@@ -1,6 +1,5 @@
 /** Ends the holds that nobody else will end (pacemaker/holds.ts), and tries postponed moves again. Part of each node's service. */
 import { readFileOrNull } from '../../os/durable-file.ts';
-import { CONFIGURATION_FILE } from '../../os/pacemaker-note.ts';
 import { isLiving } from '../../os/process-state.ts';
 import { HOLD, holdsIn, isOfMove, unmanages, type Hold } from '../../pacemaker/holds.ts';
 import {
@@ -11,6 +10,7 @@ import {
   storedConfiguration,
   type SeenPacemaker,
 } from '../../pacemaker/pacemaker.ts';
+import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
 import { onlyId, onlyOnXml } from '../../pacemaker/written.ts';
 import { findGuest } from '../guest-files.ts';
 import { readJournal } from '../migration/migration-journal.ts';

@@ -5,9 +5,10 @@
 import { messageOf } from '../../result.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import type { SeenState } from '../../pacemaker/monitor.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { readStartup } from '../conf/startup.ts';
 import { holdGuest, operationOn, throughGate } from '../gate/gate.ts';
-import { findGuest, type GuestFile, nameOf } from '../guest-files.ts';
+import { findGuest, nameOf } from '../guest-files.ts';
 import { checkMigration, migrateGuest, migrationTask } from '../migration/migrate-guest.ts';
 import { startGuest } from '../power/start-guest.ts';
 import { whyReadOnly, type GuestPorts } from '../guest-ports.ts';

@@ -5,10 +5,11 @@
  */
 import type { SeenState } from '../../pacemaker/monitor.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { moveGuestFile, setLock } from '../gate/edit-guest.ts';
 import { holdForTakeOver } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { findGuest, storagesOf, type GuestFile, nameOf } from '../guest-files.ts';
+import { findGuest, storagesOf, nameOf } from '../guest-files.ts';
 import { endMigration } from '../migration/end-migration.ts';
 import { readJournal, lockMigration } from '../migration/migration-journal.ts';
 import { allRecords, decide } from '../migration/migration-record.ts';

@@ -4,8 +4,8 @@
  */
 import { ok, type Result } from '../../result.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import type { Storage } from '../conf/storage-conf.ts';
-import type { GuestFile } from '../guest-files.ts';
 import { planVolumes } from '../migration/migration-volumes.ts';
 
 /** Rejects with the reason why the guest cannot run on that node. */

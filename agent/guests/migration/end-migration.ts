@@ -5,9 +5,10 @@ import { messageOf } from '../../result.ts';
 import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import { readGuest, withRenamedVolumes } from '../conf/guest-conf.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { deleteArrival, deleteVolumes } from '../deletion/delete.ts';
 import { holdGuest } from '../gate/gate.ts';
-import { findGuest, guestPath, type GuestFile, nameOf, storagesOf } from '../guest-files.ts';
+import { findGuest, guestPath, nameOf, storagesOf } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import {
   runningElsewhere,

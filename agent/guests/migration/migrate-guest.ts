@@ -2,20 +2,21 @@
  * Migrates a guest of this node to another one. This process leads the copy; the rules of migration-steps.ts decide how the migration ends.
  */
 import { randomUUID } from 'node:crypto';
+import { modelOf } from '../../conf/read-model.ts';
 import { bootId } from '../../os/boot-id.ts';
 import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
-import { modelOf } from '../../node/conf-write.ts';
 import { readStandby } from '../../node/standby.ts';
 import { readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { refuseUsedBases } from '../clone/base-images.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { flattenImage, imageInfo } from '../disks/make-disk.ts';
 import { wantsFirewall } from '../firewall/guest-firewalls.ts';
 import type { GuestTask } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { findGuest, storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
+import { findGuest, storagesOf, nameOf, type NamedGuest } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { stopGuest } from '../power/stop-guest.ts';
 import { activate, pathsOf } from '../storages/storage.ts';

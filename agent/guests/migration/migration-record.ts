@@ -4,8 +4,9 @@
  */
 import * as z from 'zod/mini';
 import type { TreeAccess } from '../../node/node.ts';
-import { FOLDER, makeFolder, namesIn, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
-import type { GuestFile } from '../guest-files.ts';
+import { makeFolder, namesIn, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
+import { FOLDER } from '../../tree/file-calls.ts';
 
 /** Raised when an older agent would misread a record. */
 const FORMAT = 1;

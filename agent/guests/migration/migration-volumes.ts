@@ -5,11 +5,11 @@
 import { err, ok, type Result } from '../../result.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import { changeGuest, withRenamedVolumes, type GuestConf } from '../conf/guest-conf.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
 import { readProperties } from '../conf/properties.ts';
 import { findVolume, type Storage } from '../conf/storage-conf.ts';
 import type { ImageFormat } from '../conf/vm-disks.ts';
-import type { GuestFile } from '../guest-files.ts';
 
 export interface MigratingVolume {
   readonly slot: string;

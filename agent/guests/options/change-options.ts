@@ -4,6 +4,7 @@ import { isBaseImage, refuseUsedBases, volumesOf } from '../clone/base-images.ts
 import { withHashedPassword } from '../cloud-init/password.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import { changeGuest, readGuest, type GuestConf } from '../conf/guest-conf.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { takesEffectAtOnce } from '../conf/pending.ts';
 import { ownersOf } from '../conf/id-map.ts';
 import { isUnusedSlot, namedVolumes, volumesAmong } from '../conf/named-volumes.ts';
@@ -17,7 +18,7 @@ import { editGuest, setLock } from '../gate/edit-guest.ts';
 import { throughGate, stepThroughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { conversionObstacle, refuse, removalObstacle } from '../gate/obstacles.ts';
-import { storagesOf, type GuestFile, type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
+import { storagesOf, nameOf, toolOf, type NamedGuest } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { installGuestPrograms } from '../needs/install-programs.ts';
 import type { GuestPorts } from '../guest-ports.ts';

@@ -2,10 +2,10 @@
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { containerSettings, whyNoFeatures } from '../conf/container-settings.ts';
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
+import type { GuestKind } from '../conf/guest-file.ts';
 import { optionOf, whyNotSet } from '../conf/guest-options.ts';
 import { firstPart } from '../conf/named-volumes.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
-import type { GuestKind } from '../guest-files.ts';
 import { withoutEffect } from '../guest-runner.ts';
 import { whyNoBridge } from '../network.ts';
 import { asRawFirmwareDisk } from '../disks/firmware-disk.ts';

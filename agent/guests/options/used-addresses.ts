@@ -2,9 +2,10 @@
 import { plainAddress } from '../../conf/address.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import type { GuestConf } from '../conf/guest-conf.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { isOn, readProperties } from '../conf/properties.ts';
 import { isUsable } from '../details/addresses.ts';
-import { guestFiles, nameOf, type GuestFile } from '../guest-files.ts';
+import { guestFiles, nameOf } from '../guest-files.ts';
 import { allPublished } from '../reports/published-guests.ts';
 
 interface Claim {

@@ -2,9 +2,10 @@
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import { messageOf } from '../../result.ts';
 import { refuseUsedBases, volumesOf } from '../clone/base-images.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { isOn } from '../conf/properties.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { type GuestFile, nameOf } from '../guest-files.ts';
+import { nameOf } from '../guest-files.ts';
 import type { RunOptions } from '../guest-runner.ts';
 import { allPublished, publishGuests, runningElsewhere, runningSince, withGuest } from '../reports/published-guests.ts';
 import { withNfsCause } from '../storages/nfs.ts';

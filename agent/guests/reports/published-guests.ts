@@ -5,8 +5,9 @@
 import * as z from 'zod/mini';
 import { firewallRefusal } from '../../rollout/kinds/firewall-change.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { FOLDER, makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
+import { makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
 import { err, ok, type Result } from '../../result.ts';
+import { FOLDER } from '../../tree/file-calls.ts';
 import { readGuest } from '../conf/guest-conf.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
 

@@ -1,7 +1,8 @@
 /** Ends guests that run on this node although the tree has their file elsewhere. */
 import { messageOf } from '../../result.ts';
+import type { GuestKind } from '../conf/guest-file.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import { nameOf, type GuestKind } from '../guest-files.ts';
+import { nameOf } from '../guest-files.ts';
 import { withGuest, publishGuests } from '../reports/published-guests.ts';
 import { stopPastGate } from '../power/stop-guest.ts';
 import type { LocalGuest } from '../guest-runner.ts';

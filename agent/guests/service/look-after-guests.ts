@@ -2,8 +2,8 @@
 import type { EngineStatus } from '../../engine/engine.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
 import type { FileSystemStatus } from '../../pmxcfs/control.ts';
+import type { GuestKind } from '../conf/guest-file.ts';
 import { guestOwners, isOfGuests } from '../guests.ts';
-import type { GuestKind } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { endInterrupted } from '../gate/interrupted.ts';
 import { migratingGuests } from '../migration/migration-journal.ts';

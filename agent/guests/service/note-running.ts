@@ -3,8 +3,9 @@
  * last backup, and the restore must not make its node stop it.
  */
 import type { TreeAccess } from '../../node/node.ts';
-import { FOLDER, makeFoldersAbove, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
-import type { GuestKind } from '../guest-files.ts';
+import { makeFoldersAbove, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
+import type { GuestKind } from '../conf/guest-file.ts';
+import { FOLDER } from '../../tree/file-calls.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 

@@ -1,7 +1,8 @@
 /** The last steps of a rollback and of the deletion of a snapshot. The node's service repeats them after an interruption. */
+import type { GuestFile } from '../conf/guest-file.ts';
 import { findSnapshot, snapshotDisks, snapshotsIn, withoutSnapshot, type Snapshot } from '../conf/snapshots.ts';
 import { findVolume, locateVolume } from '../conf/storage-conf.ts';
-import { storagesOf, type GuestFile } from '../guest-files.ts';
+import { storagesOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { ABANDONED } from '../gate/old-locks.ts';
 import type { GuestPorts } from '../guest-ports.ts';

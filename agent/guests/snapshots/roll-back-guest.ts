@@ -1,5 +1,6 @@
 /** Rolls a virtual machine of this node back to a snapshot. A running one is ended first, as in Proxmox VE. */
 import { randomBytes } from 'node:crypto';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { isOn } from '../conf/properties.ts';
 import { findSnapshot, rolledBack, type Snapshot } from '../conf/snapshots.ts';
 import { newUuid } from '../conf/typed-options.ts';
@@ -7,7 +8,7 @@ import { deletionView } from '../deletion/delete.ts';
 import { whyNotAlone, whyUnreadable } from '../deletion/may-delete.ts';
 import { readAgain, whileLocked } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
-import { storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
+import { storagesOf, nameOf, type NamedGuest } from '../guest-files.ts';
 import { markStarted } from '../ha/ha-aware.ts';
 import { whileUnmanaged } from '../ha/leave-alone.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';

@@ -1,5 +1,6 @@
 /** Takes a snapshot of a virtual machine of this node: of its options, of its qcow2 disks, and on request of its memory. */
 import { dirname, join } from 'node:path';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { snapshotDisks, whyNotName, withPrepared, withTaken } from '../conf/snapshots.ts';
 import { folderOf, locateVolume, type Storage } from '../conf/storage-conf.ts';
 import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';
@@ -8,7 +9,7 @@ import { whileLocked } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { refuse, snapshotObstacle } from '../gate/obstacles.ts';
-import { storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
+import { storagesOf, nameOf, type NamedGuest } from '../guest-files.ts';
 import { stateOf } from '../guest-runner.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';
 import type { GuestPorts } from '../guest-ports.ts';

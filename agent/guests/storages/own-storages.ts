@@ -2,9 +2,9 @@
  * Finds the disks of a guest that only its node has. While that node is off, no other node can start the guest. Pure.
  */
 import { readGuest, type GuestConf } from '../conf/guest-conf.ts';
+import type { GuestKind } from '../conf/guest-file.ts';
 import { readStorages, type Storage } from '../conf/storage-conf.ts';
 import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
-import type { GuestKind } from '../guest-files.ts';
 
 /** The volumes without which the guest does not start, unless all nodes have their paths. */
 const disksOf = (conf: GuestConf, kind: GuestKind): string[] =>

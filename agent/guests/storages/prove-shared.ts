@@ -8,11 +8,11 @@ import type { Peers } from '../../node/peers/peers.ts';
 import { tryProgram, type Ran } from '../../os/run-program.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
+import type { GuestFile } from '../conf/guest-file.ts';
 import { namedVolumes } from '../conf/named-volumes.ts';
 import { locateVolume, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import type { Sight } from '../deletion/may-delete.ts';
-import type { GuestFile } from '../guest-files.ts';
 import { limited } from './limited-script.ts';
 import type { SharedProof } from './schemas.ts';
 

@@ -17,9 +17,10 @@ import {
 import { listed } from '../../conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
-import { FOLDER, makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
+import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { tryProgram } from '../../os/run-program.ts';
 import { until } from '../../os/wait.ts';
+import { FOLDER } from '../../tree/file-calls.ts';
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
 import { readProperties, writeProperties } from '../conf/properties.ts';
 import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';

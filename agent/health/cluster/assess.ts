@@ -2,6 +2,7 @@
  * The one assessment of a cluster: its partitions, nodes, findings and verdict, from the observations of its hosts. The app gives it
  * those of all hosts, and `pvecm` that of its own node. Nothing else derives these facts, so they cannot contradict each other. Pure.
  */
+import { versionOf } from '../../conf/read-model.ts';
 import { decidingOn, type Votes } from '../../quorum/failures.ts';
 import type { Finding } from '../finding.ts';
 import type { EngineStatus } from '../observation/engine-status.ts';
@@ -13,7 +14,6 @@ import { isFinished } from '../observation/trial-state.ts';
 import { verdictOf, type Verdict } from '../verdict.ts';
 import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
 import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
-import { versionOf } from './inspected.ts';
 import { agentOf, assessNodes, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
 import { clusterFindings } from './rules.ts';

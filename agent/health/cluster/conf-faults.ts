@@ -2,11 +2,12 @@
 import { findEngineErrors, remembered, syntaxErrorOf } from '../../conf/index.ts';
 import { HIDDEN_KEY } from '../../conf/inline-key.ts';
 import { listed } from '../../conf/named-node.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
 import { quote } from '../../shell-word.ts';
 import type { Inspection } from '../observation/inspection.ts';
 import type { Facts } from './facts.ts';
-import { answering, versionOf, type InspectedHost } from './inspected.ts';
+import { answering, type InspectedHost } from './inspected.ts';
 
 const LOCAL_CONF = '/etc/corosync/corosync.conf';
 export const SHARED_CONF = '/etc/pve/corosync.conf';

@@ -1,6 +1,7 @@
 /** Rules for corosync.conf: copies that differ, a file that differs from what runs, an old dialect. */
 import { cmapOf, isOldDialect } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { finding, type Finding, type Rule } from '../finding.ts';
@@ -13,7 +14,7 @@ import {
   SHARED_CONF,
 } from './conf-faults.ts';
 import type { Facts, HostFacts } from './facts.ts';
-import { answering, clusterConf, inspected, versionOf, type InspectedHost } from './inspected.ts';
+import { answering, clusterConf, inspected, type InspectedHost } from './inspected.ts';
 import { checkKeys } from './keys.ts';
 import { listUnloadedKeys, whyRestartFails } from './next-restart.ts';
 import { strandedOf } from './stranded.ts';

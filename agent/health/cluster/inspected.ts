@@ -1,5 +1,4 @@
 /** Reads the facts of the hosts that the app inspects over SSH. */
-import { model, parse } from '../../conf/index.ts';
 import type { Inspection } from '../observation/inspection.ts';
 import type { Facts, HostFacts } from './facts.ts';
 
@@ -13,9 +12,6 @@ export const inspected = ({ hosts }: Facts): InspectedHost[] =>
   );
 
 export const answering = (facts: Facts): InspectedHost[] => inspected(facts).filter(({ isLive }) => isLive);
-
-export const versionOf = (text: string | null): number | null =>
-  text === null ? null : model(parse(text)).totem.configVersion;
 
 /** The file that the cluster's settings are kept in on this host. pmxcfs does not install an empty one. */
 export const clusterConf = ({ conf, manager, treeConf }: Inspection): string | null =>

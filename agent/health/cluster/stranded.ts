@@ -4,9 +4,9 @@
  */
 import { model, parse } from '../../conf/index.ts';
 import { proxmoxName } from '../../conf/named-node.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { listInvalidCopies } from './conf-faults.ts';
 import type { Inspection } from '../observation/inspection.ts';
-import { versionOf } from './inspected.ts';
 
 interface Sighting {
   readonly facts: Inspection;

@@ -1,10 +1,10 @@
 /** Puts the questions of a check-up to one node, and compares its clock with this machine's. The app and `pvecm doctor` use it. */
 import { randomBytes } from 'node:crypto';
 import type { Readable, Writable } from 'node:stream';
-import type { Examination } from '../../health/checkup/facts.ts';
-import { askScript, readSections, type Answers, type Question } from '../../health/readers/sections.ts';
+import { askScript, readSections, type Question } from '../../health/readers/sections.ts';
 import { withinOr } from '../../os/wait.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
+import { QUESTION_S, type NodeAnswers } from './questions.ts';
 
 /** A script that runs as root on the node. */
 export interface OpenScript {
@@ -14,14 +14,6 @@ export interface OpenScript {
   readonly ended: Promise<string>;
   close(): void;
 }
-
-export interface NodeAnswers extends Pick<Examination, 'clock' | 'nowMs'> {
-  readonly answers: Answers;
-  readonly whyNoClock?: string;
-}
-
-/** The time of each question, and of one that starts our agent, in seconds. */
-export const QUESTION_S = 6;
 const SLOW_QUESTION_S = 20;
 const FIRST_ANSWER_MS = 15_000;
 const ALL_MS = 60_000;

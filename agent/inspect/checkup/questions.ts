@@ -14,6 +14,8 @@ import { quoteAll } from '../../shell-word.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
 import { pickQuestions } from '../observation/questions.ts';
 import { BACKUPS_SCRIPT, REPLICATION_SCRIPT } from './proxmox-jobs.ts';
+import type { Examination } from '../../health/checkup/facts.ts';
+import type { Answers } from '../../health/readers/sections.ts';
 
 export interface Subject {
   readonly node: ListedNode;
@@ -162,3 +164,11 @@ export function questionsFor(subject: Subject): Question[] {
     ...pickQuestions('tree-conf'),
   ];
 }
+
+export interface NodeAnswers extends Pick<Examination, 'clock' | 'nowMs'> {
+  readonly answers: Answers;
+  readonly whyNoClock?: string;
+}
+
+/** The time of each question, and of one that starts our agent, in seconds. */
+export const QUESTION_S = 6;

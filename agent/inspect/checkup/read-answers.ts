@@ -18,9 +18,8 @@ import { readVmSupport } from '../../health/readers/vm-support.ts';
 import { messageOf } from '../../result.ts';
 import { readVersions } from '../../updates/versions.ts';
 import { readObservation } from '../observation/read-observation.ts';
-import { QUESTION_S, type NodeAnswers } from './ask-node.ts';
 import { readBackups, readReplication } from './proxmox-jobs.ts';
-import { pingedAddresses, questionsFor, type Subject } from './questions.ts';
+import { pingedAddresses, questionsFor, QUESTION_S, type Subject, type NodeAnswers } from './questions.ts';
 import { readProxmox, summarizeFencing, watchdogOf } from './read-ha.ts';
 import { readDisks, readDiskWait, readInterfaces, readLoggedPauses, readPings } from './read-machine.ts';
 

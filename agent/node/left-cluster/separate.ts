@@ -10,11 +10,12 @@ import { witnessKeyFile } from '../../engine/witness/wire.ts';
 import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layout.ts';
 import { DATABASE } from '../../pmxcfs/store/backups.ts';
 import { asideName, removeOldestAside } from '../../pmxcfs/store/replaced-databases.ts';
+import { FOLDER } from '../../tree/file-calls.ts';
 import { TREE_CONF } from '../conf-write.ts';
 import { forgetTookPart } from '../../pmxcfs/store/restore.ts';
 import { forgetConfRecord } from '../conf-record.ts';
 import type { TreeAccess } from '../node.ts';
-import { FOLDER, namesIn, removeAll } from '../tree/tree-files.ts';
+import { namesIn, removeAll } from '../tree/tree-files.ts';
 import { forgetCertificates } from '../witness/certificates.ts';
 
 /** The cluster's files that were set aside, for a person. Only root reads them. */

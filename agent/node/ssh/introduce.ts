@@ -1,6 +1,6 @@
 /** Makes this node known to the SSH of the others: the last step of creating and of joining a cluster. */
+import { modelOf } from '../../conf/read-model.ts';
 import { messageOf } from '../../result.ts';
-import { modelOf } from '../conf-write.ts';
 import type { Node } from '../node.ts';
 import type { PlannedStep, Say } from '../../procedure.ts';
 import { isLoopback } from '../../conf/valid-names.ts';

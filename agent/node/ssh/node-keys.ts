@@ -5,8 +5,9 @@
  */
 import { createHash } from 'node:crypto';
 import type { EngineNode } from '../../engine/settings.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import type { SshKeys, TreeAccess } from '../node.ts';
-import { errnoOf, makeFolder } from '../tree/tree-files.ts';
+import { makeFolder } from '../tree/tree-files.ts';
 
 export const LOGINS = 'priv/authorized_keys';
 export const HOSTS = 'priv/known_hosts';

@@ -11,8 +11,8 @@ import { isMissing, readFileOrNull, replaceFile, writeNewFile } from '../../os/d
 import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import type { SshKeys, TreeAccess } from '../node.ts';
-import { errnoOf } from '../tree/tree-files.ts';
 import { HOSTS, LOGINS } from './node-keys.ts';
 
 /** The files that ssh looks for (ssh(1), -i), the preferred one first. */

@@ -7,9 +7,9 @@ import type {
   TreeEntry,
 } from '../../pmxcfs/control.ts';
 import type { NodeLayout } from '../../os/layout.ts';
+import { errnoOf } from '../../tree/file-calls.ts';
 import type { TreeAccess } from '../node.ts';
 import { connectSocket, type SocketClient } from '../../os/socket-client.ts';
-import { errnoOf } from './tree-files.ts';
 
 const RETRY_MS = 250;
 

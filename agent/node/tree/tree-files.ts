@@ -1,15 +1,9 @@
 /** Reads and makes files and folders of the tree. */
+import { errnoOf } from '../../tree/file-calls.ts';
 import type { TreeAccess } from '../node.ts';
-
-/** The folder of Ringmaster in the tree. */
-export const FOLDER = 'ringmaster';
 
 export const toBase64 = (text: string): string => Buffer.from(text, 'utf8').toString('base64');
 export const fromBase64 = (base64: string): string => Buffer.from(base64, 'base64').toString('utf8');
-
-/** The errno of a failed call to pmxcfs (pmxcfs/control.ts); null for another error. */
-export const errnoOf = (error: unknown): string | null =>
-  error instanceof Error ? (/^(E[A-Z]+)\b/.exec(error.message)?.[1] ?? null) : null;
 
 export async function unless<T>(errno: string, otherwise: T, work: () => Promise<T>): Promise<T> {
   try {

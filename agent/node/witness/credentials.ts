@@ -1,7 +1,8 @@
 /** The credentials by which the witness knows the nodes. They lie in the part of the tree that only root reads. */
 import * as z from 'zod/mini';
+import { errnoOf } from '../../tree/file-calls.ts';
 import type { TreeAccess } from '../node.ts';
-import { errnoOf, makeFolder, readOrNull, toBase64 } from '../tree/tree-files.ts';
+import { makeFolder, readOrNull, toBase64 } from '../tree/tree-files.ts';
 
 const certificate = z.object({
   kind: z.literal('certificate'),

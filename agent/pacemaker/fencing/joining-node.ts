@@ -1,4 +1,5 @@
 /** Holds a join of our own cluster against its watchdogs: a member tells what the cluster relies on, and the new node checks itself. */
+import type { WatchdogTerms } from '../../changes/join/ticket.ts';
 import type { EngineKind } from '../../conf/engines.ts';
 import { watchdogWaitOf } from '../configuration.ts';
 import { presentConfiguration } from '../pacemaker.ts';
@@ -6,11 +7,6 @@ import { runTool } from '../run-command.ts';
 import { whyNoNewcomer } from './newcomer.ts';
 import { ownSbd } from './own-sbd.ts';
 import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
-
-export interface WatchdogTerms {
-  /** stonith-watchdog-timeout, negative when it is not known. Absent without watchdog fencing, and from an older agent. */
-  readonly watchdogWaitS?: number;
-}
 
 /** Runs on the member that writes the ticket. */
 export async function watchdogTerms(engine: EngineKind): Promise<WatchdogTerms> {

@@ -3,7 +3,7 @@
  * that. So when the last node of a ring has written it, the ring works with this file, and all nodes learn so from the same write.
  */
 import { model, parse } from '../../conf/index.ts';
-import { versionOf } from '../../node/conf-write.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { isMajority } from '../../quorum/majority.ts';
 import type { NodeFacts } from '../record.ts';
 

@@ -3,10 +3,10 @@
  * one forms no ring, and restores a file that somebody removed. The rule is in choose-conf.ts.
  */
 import type { EngineKind } from '../../conf/engines.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import { messageOf } from '../../result.ts';
-import { versionOf } from '../../node/conf-write.ts';
 import type { News } from '../news/news.ts';
 import { giveUp, givesUp, isConfirmed, prove, type Fault } from './choose-conf.ts';
 import type { StoredRecord } from '../../node/conf-record.ts';

@@ -6,6 +6,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { logFolderOf, parse } from '../../conf/index.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import { preferredEngine } from '../../os/engine-preference.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import { readFileOrNull } from '../../os/durable-file.ts';
@@ -19,7 +20,7 @@ import { followKey, keyDisk } from '../../node/key-files.ts';
 import { joinDisk } from '../../node/join-note.ts';
 import { putBackOverdue, trialOn } from '../trial-disk.ts';
 import { localAddresses } from '../../node/network.ts';
-import { isClusterConf, versionOf } from '../../node/conf-write.ts';
+import { isClusterConf } from '../../node/conf-write.ts';
 import { faultOfStarts, faultWords, isKept, startWith, type Candidate } from './choose-conf.ts';
 import { readConfRecord, writeConfRecord } from '../../node/conf-record.ts';
 import { findRepairedConf } from '../../node/repaired-conf.ts';

@@ -5,8 +5,9 @@
 import * as z from 'zod/mini';
 import { listedNodes } from '../../engine/settings.ts';
 import type { TreeAccess } from '../../node/node.ts';
+import { FOLDER } from '../../tree/file-calls.ts';
 import { FACTS, type Rollout } from '../record.ts';
-import { FOLDER, makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
+import { makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
 
 const record = z.object({
   nodeId: z.number(),

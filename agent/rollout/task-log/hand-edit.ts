@@ -4,9 +4,10 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { EngineKind } from '../../conf/engines.ts';
+import { versionOf } from '../../conf/read-model.ts';
 import type { ConfAttempt } from '../../pmxcfs/checked-tree.ts';
-import { versionOf } from '../../node/conf-write.ts';
-import type { Clock, TreeAccess } from '../../node/node.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import type { Clock } from '../../procedure.ts';
 import { fileChange } from '../file-change.ts';
 import { TASK_FORMAT, type Task } from '../../node/task-log/task.ts';
 

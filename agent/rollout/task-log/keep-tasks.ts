@@ -5,10 +5,12 @@
 import type { regularly } from '../../os/regularly.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { knownRun, RUN_FILE, taskOfRun } from '../../node/rolling-run.ts';
+import { knownRun } from '../../node/rolling-run.ts';
+import { FOLDER, errnoOf } from '../../tree/file-calls.ts';
+import { RUN_FILE, taskOfRun } from '../../rolling/run-task.ts';
 import { HISTORY, RECORD_FILE, TASKS } from '../record.ts';
 import { endedRollouts, lastRollout } from '../store.ts';
-import { FOLDER, errnoOf, makeFolder, namesIn, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
+import { makeFolder, namesIn, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { taskOfRollout } from './rollout-task.ts';
 import { isOver, latest, readTask, type Task } from '../../node/task-log/task.ts';
 import { idIn, nameAtEnd, nameByTime, oldestFirst } from '../record-names.ts';

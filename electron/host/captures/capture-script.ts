@@ -5,8 +5,7 @@
 import { machineScript, STORAGE_SCRIPT } from '../../../agent/conf/index.ts';
 import { HIDE_KEY_SED } from '../../../agent/conf/inline-key.ts';
 import type { Question } from '../../../agent/health/readers/sections.ts';
-import { QUESTION_S } from '../../../agent/inspect/checkup/ask-node.ts';
-import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
+import { questionsFor, QUESTION_S } from '../../../agent/inspect/checkup/questions.ts';
 import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/inspect/observation/questions.ts';
 import { CAPTURE_HEADER } from '../../../agent/support-report/capture-format.ts';
 import packageFile from '../../../package.json' with { type: 'json' };

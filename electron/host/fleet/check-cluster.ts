@@ -3,15 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { checkUp, examinationFindings } from '../../../agent/health/checkup/checkup.ts';
 import type { CheckupFacts, Examination } from '../../../agent/health/checkup/facts.ts';
 import { askScript, readSections, textOf, type Question } from '../../../agent/health/readers/sections.ts';
-import {
-  askNode,
-  CLOCK_ROUNDS,
-  ClockBounds,
-  QUESTION_S,
-  type NodeAnswers,
-  type OpenScript,
-} from '../../../agent/inspect/checkup/ask-node.ts';
-import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
+import { askNode, CLOCK_ROUNDS, ClockBounds, type OpenScript } from '../../../agent/inspect/checkup/ask-node.ts';
+import { questionsFor, QUESTION_S, type NodeAnswers } from '../../../agent/inspect/checkup/questions.ts';
 import { readExamination } from '../../../agent/inspect/checkup/read-answers.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { err, messageOf, ok, type Result } from '../../../agent/result.ts';

@@ -1,7 +1,7 @@
 /** Summarizes a host without our agent for the page. The snapshot has the same fields for every host. Pure. */
+import { versionOf } from '../../../agent/conf/read-model.ts';
 import { PROXMOX_WATCHDOG } from '../../../agent/conf/watchdogs/proxmox-limits.ts';
 import { watchdogOfSbd } from '../../../agent/conf/watchdogs/self-fencing.ts';
-import { versionOf } from '../../../agent/health/cluster/inspected.ts';
 import { healthProblemOf } from '../../../agent/health/node/reported.ts';
 import { faultsOf, type Inspection } from '../../../agent/health/observation/inspection.ts';
 import { valueOf } from '../../../agent/health/observation/observation.ts';

@@ -1,11 +1,11 @@
 /** Leads the rolling updates and reboots of clusters without our agent. A run waits while the app is closed. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { taskOfRun } from '../../../agent/node/rolling-run.ts';
 import { messageOf, type Result } from '../../../agent/result.ts';
 import type { SeenCluster } from '../../../agent/rolling/facts.ts';
 import { Leader, makePlan, type LeaderPorts } from '../../../agent/rolling/lead.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
+import { taskOfRun } from '../../../agent/rolling/run-task.ts';
 import { aborted, isUnderWay, newRun, resumed, unattended } from '../../../agent/rolling/run.ts';
 import type { Resumption, Run } from '../../../agent/rolling/run.ts';
 import type { ClusterView, RollingView, Task } from '../api.ts';

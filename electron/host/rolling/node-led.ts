@@ -1,8 +1,8 @@
 /** Follows the rolling updates and reboots of clusters with our agent, whose nodes lead them. */
 import { listed } from '../../../agent/conf/named-node.ts';
 import { isOrAre } from '../../../agent/counted.ts';
-import { RUN_FILE } from '../../../agent/node/rolling-run.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
+import { RUN_FILE } from '../../../agent/rolling/run-task.ts';
 import { isUnderWay, type Resumption, type Run } from '../../../agent/rolling/run.ts';
 import { readStoredRun } from '../../../agent/rolling/stored.ts';
 import type { AgentClient } from '../agent/client.ts';

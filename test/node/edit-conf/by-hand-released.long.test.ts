@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { raiseConfigVersion, setValue } from '../../../agent/conf/index.ts';
-import { versionOf } from '../../../agent/node/conf-write.ts';
+import { versionOf } from '../../../agent/conf/read-model.ts';
 import { until, whyNoLab } from '../lab-nodes.ts';
 import { whyNoRelease } from '../released-agent.ts';
 import { ReleasedLab } from '../released-lab.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../../agent/conf/engines.ts';
 import { raiseConfigVersion, removeNode, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
-import { versionOf } from '../../../agent/node/conf-write.ts';
+import { versionOf } from '../../../agent/conf/read-model.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'] as const;

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
-import { CONFIGURATION_FILE } from '../../../agent/os/pacemaker-note.ts';
+import { CONFIGURATION_FILE } from '../../../agent/pacemaker/read-cib.ts';
 import type { FirewallState, ReachAnswer } from '../../../agent/rpc/api.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { HostApp } from '../../../electron/host/app.ts';

@@ -3,8 +3,8 @@
  * never have an older file again.
  */
 import assert from 'node:assert/strict';
+import { versionOf } from '../../../agent/conf/read-model.ts';
 import { isConfirmed } from '../../../agent/rollout/last-good/choose-conf.ts';
-import { versionOf } from '../../../agent/node/conf-write.ts';
 import type { RolloutCluster } from './cluster.ts';
 import type { Machine } from './machine.ts';
 import { BY_HAND } from './by-hand.ts';

@@ -1,7 +1,7 @@
 /** Makes the status that the engine of a simulated machine would report. */
 import type { EngineKind } from '../../../agent/conf/engines.ts';
+import { versionOf } from '../../../agent/conf/read-model.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { versionOf } from '../../../agent/node/conf-write.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { linkStatuses } from './addresses.ts';
 

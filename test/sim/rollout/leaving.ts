@@ -1,9 +1,10 @@
 /** The parts of a simulated machine by which it leaves its cluster. */
 import type { EngineKind } from '../../../agent/conf/engines.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import type { Clock } from '../../../agent/procedure.ts';
 import { newsFor, removalIn, type News } from '../../../agent/rollout/news/news.ts';
 import type { Heard } from '../../../agent/rollout/news/watch-news.ts';
-import type { Clock, TreeAccess } from '../../../agent/node/node.ts';
+import type { TreeAccess } from '../../../agent/node/node.ts';
 import { Departure } from '../../../agent/changes/remove/departure.ts';
 import type { LeftCluster } from '../../../agent/node/left-cluster/left-cluster.ts';
 import { readRemoved } from '../../../agent/rollout/news/removed-nodes.ts';

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createCluster } from '../../../agent/changes/create/create.ts';
 import { joinCluster } from '../../../agent/changes/join/join.ts';
+import { modelOf } from '../../../agent/conf/read-model.ts';
 import { whyFailed } from '../../../agent/node/packages/apt-get.ts';
 import { installCorosync, installStep, whyNoQdevice } from '../../../agent/node/packages/install.ts';
-import { isExampleConf, modelOf } from '../../../agent/node/conf-write.ts';
+import { isExampleConf } from '../../../agent/node/conf-write.ts';
 import { installFenceAgent } from '../../../agent/pacemaker/fencing/ask-device.ts';
 import { memoryNode, stepWatcher } from '../members/memory-node.ts';
 

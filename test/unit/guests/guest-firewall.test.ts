@@ -9,13 +9,13 @@ import { planGuest } from '../../../agent/firewall/guests/plan.ts';
 import { guestReached } from '../../../agent/firewall/guests/reaches.ts';
 import { guestTables } from '../../../agent/firewall/guests/tables.ts';
 import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../../agent/guests/conf/guest-file.ts';
 import { allCards, protectedCards } from '../../../agent/guests/firewall/cards.ts';
 import { firewallFiles } from '../../../agent/guests/firewall/firewall-texts.ts';
 import { follow, protect, type FirewallHost, type Wanted } from '../../../agent/guests/firewall/guest-firewalls.ts';
 import type { LoadedGuests } from '../../../agent/guests/firewall/guest-kernel.ts';
 import { holdEarlierFiles, holdNothing } from '../../../agent/guests/firewall/held-files.ts';
 import { keepGoodTexts } from '../../../agent/guests/firewall/last-good.ts';
-import type { GuestFile } from '../../../agent/guests/guest-files.ts';
 import { publishGuests } from '../../../agent/guests/reports/published-guests.ts';
 import { memoryNode } from '../members/memory-node.ts';
 

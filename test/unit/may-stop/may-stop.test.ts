@@ -5,9 +5,9 @@ import { describe, test } from 'node:test';
 import { printedAnswer } from '../../../agent/cli/health/printed-findings.ts';
 import type { NodeFacts } from '../../../agent/health/cluster/facts.ts';
 import type { StopFacts, StopGuest } from '../../../agent/may-stop/facts.ts';
-import { readForecast } from '../../../agent/pacemaker/simulate.ts';
 import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
 import { spread } from '../../../agent/may-stop/spread.ts';
+import { readForecast } from '../../../agent/pacemaker/stop-forecast.ts';
 
 const GIB = 1024 ** 3;
 

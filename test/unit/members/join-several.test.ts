@@ -3,9 +3,9 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { modelOf } from '../../../agent/conf/read-model.ts';
 import { agentVersion } from '../../../agent/os/program.ts';
 import { addNodeToCluster } from '../../../agent/changes/join/add-node.ts';
-import { modelOf } from '../../../agent/node/conf-write.ts';
 import { createCluster } from '../../../agent/changes/create/create.ts';
 import type { AddNodeRequest } from '../../../agent/changes/join/new-node.ts';
 import { preflightAdd } from '../../../agent/changes/join/preflight.ts';

@@ -2,13 +2,14 @@
  * Members of one cluster that run procedures at the same time. Each has its own replica of the tree, and applies the
  * total order at its own pace. Time is virtual, and a seed decides the order of events.
  */
+import { modelOf } from '../../../agent/conf/read-model.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { Node } from '../../../agent/node/node.ts';
 import { whyNotInTree } from '../../../agent/changes/edit-conf/conf-refusal.ts';
 import { isOpen, joiningOf, type Outcome } from '../../../agent/rollout/record.ts';
 import { changeRecord, readRecord } from '../../../agent/rollout/store.ts';
 import { toBase64 } from '../../../agent/node/tree/tree-files.ts';
-import { modelOf, replaceTreeConf } from '../../../agent/node/conf-write.ts';
+import { replaceTreeConf } from '../../../agent/node/conf-write.ts';
 import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
 import { CheckedTree } from '../../../agent/pmxcfs/checked-tree.ts';
 import { treeCalls } from '../../../agent/pmxcfs/control-server.ts';

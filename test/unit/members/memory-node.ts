@@ -2,13 +2,13 @@
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { EngineKind } from '../../../agent/conf/engines.ts';
+import { modelOf } from '../../../agent/conf/read-model.ts';
 import type { ServiceName } from '../../../agent/os/supervisor-control.ts';
 import type { Node } from '../../../agent/node/node.ts';
 import type { JoinAnswer } from '../../../agent/node/peers/join-calls.ts';
 import type { Watcher } from '../../../agent/procedure.ts';
 import { noteJoin, rollBackJoin, type JoinDisk, type JoinNote } from '../../../agent/node/join-note.ts';
 import { isOpen, readRollout, RECORD_FILE } from '../../../agent/rollout/record.ts';
-import { modelOf } from '../../../agent/node/conf-write.ts';
 import type { EngineStatus, MemberStatus } from '../../../agent/engine/engine.ts';
 import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
 import type { Step } from '../../../agent/rpc/api.ts';

@@ -1,7 +1,7 @@
 /** The place of a new node in the nodelist: its id, and its address on each link. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { modelOf } from '../../../agent/node/conf-write.ts';
+import { modelOf } from '../../../agent/conf/read-model.ts';
 import { newConf } from '../../../agent/conf/index.ts';
 import { offer, placeFor, type AddNodeRequest, type KnownNodes } from '../../../agent/changes/join/new-node.ts';
 

@@ -12,12 +12,13 @@ import { readLease, watchRun, writeLease } from '../../../agent/changes/rolling/
 import { addRollingCommands } from '../../../agent/cli/rolling/pvecm-rolling.ts';
 import type { EngineStatus, MemberStatus } from '../../../agent/engine/engine.ts';
 import { guestsToStart } from '../../../agent/guests/service/start-at-boot.ts';
-import { readRun, RUN_FILE, taskOfRun } from '../../../agent/node/rolling-run.ts';
+import { readRun } from '../../../agent/node/rolling-run.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 import { isRebootOrdered, orderReboot, whyNoReboot } from '../../../agent/os/reboot.ts';
 import { runProgram } from '../../../agent/os/run-program.ts';
 import { UNWATCHED } from '../../../agent/procedure.ts';
 import { ok } from '../../../agent/result.ts';
+import { RUN_FILE, taskOfRun } from '../../../agent/rolling/run-task.ts';
 import type { Run } from '../../../agent/rolling/run.ts';
 import { actByShell, askByShell, type Shells } from '../../../agent/rolling/scripts.ts';
 import { readStoredRun, storedText } from '../../../agent/rolling/stored.ts';

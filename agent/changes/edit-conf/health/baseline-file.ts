@@ -6,8 +6,9 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { clusterSnapshot, type ClusterSnapshot } from '../../../health/baseline/snapshot.ts';
 import type { TreeAccess } from '../../../node/node.ts';
-import { FOLDER, makeFolder, namesIn, unless } from '../../../node/tree/tree-files.ts';
+import { makeFolder, namesIn, unless } from '../../../node/tree/tree-files.ts';
 import type { Rollout } from '../../../rollout/record.ts';
+import { FOLDER } from '../../../tree/file-calls.ts';
 import { encodeDocument, parseDocument } from '../tree-questions.ts';
 
 export const BASELINES = `${FOLDER}/baselines`;

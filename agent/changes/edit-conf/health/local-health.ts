@@ -4,8 +4,8 @@ import type { EngineStatus } from '../../../engine/engine.ts';
 import { findRejections, mayBeRejected } from '../../../health/baseline/rejections.ts';
 import { clusterSnapshot, nodeSnapshot, readMembership } from '../../../health/baseline/snapshot.ts';
 import { isResourceUp, listWorkloads, readHaState } from '../../../health/baseline/workloads.ts';
-import { FOLDER } from '../../../node/tree/tree-files.ts';
 import type { Trial } from '../../../rollout/record.ts';
+import { FOLDER } from '../../../tree/file-calls.ts';
 import type { ConfPartPorts, HaAnswer } from '../conf-ports.ts';
 import type { Topic } from '../tree-questions.ts';
 

@@ -2,7 +2,7 @@
 import { hostname } from 'node:os';
 import { whyNotAnnounced } from '../../../../agent/changes/edit-conf/plan.ts';
 import { model, namesToResolve, parse } from '../../../../agent/conf/index.ts';
-import { versionOf } from '../../../../agent/health/cluster/inspected.ts';
+import { versionOf } from '../../../../agent/conf/read-model.ts';
 import { Procedure } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import type { ApplyConfRequest, ApplyPlan, ConfFile, NodeConf, OpenedConf } from '../../api.ts';

@@ -1,6 +1,7 @@
 /** Remembers the config_version of each node, and reports the offline nodes that have missed a change. */
 import { model, parse } from '../../../../agent/conf/index.ts';
-import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
+import { versionOf } from '../../../../agent/conf/read-model.ts';
+import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
 import { findMissedChange } from '../../../../agent/health/cluster/missed-change.ts';
 import type { Finding } from '../../../../agent/health/finding.ts';
 import type { Inspection } from '../../../../agent/health/observation/inspection.ts';

@@ -7,7 +7,8 @@ import {
   type Wanted,
 } from '../../../../agent/changes/edit-conf/plan.ts';
 import { waitingEdits, whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.ts';
-import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
+import { versionOf } from '../../../../agent/conf/read-model.ts';
+import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
 import { warnOfOfflineNodes } from '../../../../agent/health/cluster/missed-change.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse, type Machine } from '../../../../agent/conf/index.ts';

@@ -1,7 +1,7 @@
 /** The parts that a join, its rollback and a removal have in common. */
 import { model, parse } from '../../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../../agent/conf/named-node.ts';
-import { versionOf } from '../../../../agent/health/cluster/inspected.ts';
+import { versionOf } from '../../../../agent/conf/read-model.ts';
 import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
 import { fullSentence } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../../../agent/conf/engines.ts';
-import { modelOf } from '../../../../agent/node/conf-write.ts';
+import { modelOf } from '../../../../agent/conf/read-model.ts';
 import type { ConfRecord } from '../../../../agent/node/conf-record.ts';
 import { removeKey, setConfigVersion, setValue } from '../../../../agent/conf/index.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab, type Outcome } from '../../lab-nodes.ts';

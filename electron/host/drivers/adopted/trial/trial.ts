@@ -4,12 +4,12 @@
  */
 import { randomUUID } from 'node:crypto';
 import { listed } from '../../../../../agent/conf/named-node.ts';
+import { versionOf } from '../../../../../agent/conf/read-model.ts';
 import { isOrAre } from '../../../../../agent/counted.ts';
 import { describeLosses } from '../../../../../agent/health/baseline/compare.ts';
 import { hasSafeRollback } from '../../../../../agent/health/baseline/preflight.ts';
 import { changesQDevice } from '../../../../../agent/health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
-import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
 import type { Procedure, Say } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../api.ts';

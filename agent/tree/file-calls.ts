@@ -1,0 +1,8 @@
+/** What all callers of pmxcfs share: the folder of Ringmaster, and the errors. */
+
+/** The folder of Ringmaster in the tree. */
+export const FOLDER = 'ringmaster';
+
+/** The errno of a failed call to pmxcfs (pmxcfs/control.ts); null for another error. */
+export const errnoOf = (error: unknown): string | null =>
+  error instanceof Error ? (/^(E[A-Z]+)\b/.exec(error.message)?.[1] ?? null) : null;
