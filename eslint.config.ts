@@ -4,25 +4,8 @@ import vue from 'eslint-plugin-vue';
 import globals from 'globals';
 import ts from 'typescript-eslint';
 import type { Linter } from 'eslint';
-import { STORAGE_KINDS } from './agent/conf/storage-kinds.ts';
+import { STORAGE_KINDS } from './agent/core/conf/storage-kinds.ts';
 import { forbidden, noLiteralSpread, noNameOf, noParallelDeclaration } from './build/lint-rules.ts';
-
-/** Folders that are plain functions and state machines: the simulator and the browser run them too. */
-const pureFolders = [
-  'agent/ceph',
-  'agent/conf',
-  'agent/firewall',
-  'agent/health',
-  'agent/incidents',
-  'agent/may-stop',
-  'agent/quorum',
-  'agent/rolling',
-  'agent/support-report',
-  'agent/totem',
-  'agent/tree',
-  'agent/replica',
-  'agent/updates',
-];
 
 /** `Date.now()`, `clock.now()` and `node.clock.now()`. */
 const WALL_CLOCKS = "[callee.object.name=/^(Date|clock|nodeClock)$/], [callee.object.property.name='clock']";
@@ -86,13 +69,13 @@ const LOCAL_RULES = {
       'ImportDeclaration[source.value=/virsh\\.ts$/]',
     'A command or a call changes a guest through an operation of agent/guests/, which passes the gate.',
   ),
-  'no-storage-kind': noNameOf(STORAGE_KINDS, 'Ask what the kind of storage can do: agent/conf/storage-kinds.ts.'),
+  'no-storage-kind': noNameOf(STORAGE_KINDS, 'Ask what the kind of storage can do: agent/core/conf/storage-kinds.ts.'),
   'no-literal-spread': noLiteralSpread,
   'no-parallel-declaration': noParallelDeclaration,
   'no-own-message': forbidden(
     "ConditionalExpression[test.operator='instanceof'][test.right.name='Error'][consequent.property.name='message'], " +
       "MemberExpression[property.name='message'][object.typeAnnotation.typeName.name='Error']",
-    'Use messageOf() of agent/result.ts.',
+    'Use messageOf() of agent/core/result.ts.',
   ),
   'no-own-ssh': forbidden(
     ':matches(CallExpression[callee.name!=/^(failureOf|mustSucceed)$/], ArrayExpression)' +
@@ -135,7 +118,8 @@ const config: Linter.Config[] = [
     },
   },
   {
-    files: pureFolders.map((folder) => `${folder}/**/*.ts`),
+    // The simulator and the browser run this code too.
+    files: ['agent/core/**/*.ts'],
     rules: {
       'no-restricted-globals': [
         'error',
@@ -182,7 +166,7 @@ const config: Linter.Config[] = [
   {
     files: [
       ...GUEST_OPERATIONS,
-      'agent/guests/conf/**',
+      'agent/core/guests/conf/**',
       'agent/guests/migration/{arrival,end-migration,migrate-guest}.ts',
     ],
     // The last three remove only files that are their own: a socket, a note and a generated drive.
@@ -274,7 +258,7 @@ const config: Linter.Config[] = [
   {
     files: ['agent/**/*.ts', 'electron/host/**/*.ts'],
     // Its switch has the ports of each kind, and the compiler wants a case for each.
-    ignores: ['agent/firewall/rules/service-flows.ts'],
+    ignores: ['agent/core/firewall/rules/service-flows.ts'],
     rules: { 'local/no-storage-kind': 'error' },
   },
   { files: ['agent/{cli,rpc}/**/*.ts'], rules: { 'local/no-runner-past-gate': 'error' } },

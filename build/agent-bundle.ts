@@ -10,7 +10,7 @@
 import { createHash } from 'node:crypto';
 import { copyFile, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join, parse } from 'node:path';
-import { messageOf } from '../agent/result.ts';
+import { messageOf } from '../agent/core/result.ts';
 import { ARCHES, buildRuntime, readLock, runtimeId, type Arch } from './agent-runtime.ts';
 import { isIntact, type Archive } from './archive.ts';
 import { isCheckout, ownOutput, project, versionOf } from './project.ts';

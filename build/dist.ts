@@ -4,7 +4,7 @@
  */
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { messageOf } from '../agent/result.ts';
+import { messageOf } from '../agent/core/result.ts';
 import { buildAgentBundle } from './agent-bundle.ts';
 import { buildAgentPackage } from './agent-package.ts';
 import { ARCHES } from './agent-runtime.ts';

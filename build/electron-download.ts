@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as ElectronGet from '@electron/get';
 import { runProgram, stderrOf } from '../agent/os/run-program.ts';
-import { err, messageOf, ok, type Result } from '../agent/result.ts';
+import { err, messageOf, ok, type Result } from '../agent/core/result.ts';
 
 export interface DownloadTimes {
   /** The download is given up when no byte has arrived for this long. Nothing else limits it. */

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readFileOrNull } from '../agent/os/durable-file.ts';
 import { patientTimer, withinOr } from '../agent/os/wait.ts';
-import { quote } from '../agent/shell-word.ts';
+import { quote } from '../agent/core/shell-word.ts';
 
 export type WindowEnd =
   /** The user has closed the window, or has ended its process. */

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { unpackTar } from 'modern-tar/fs';
 import { tryProgram } from '../agent/os/run-program.ts';
-import { messageOf } from '../agent/result.ts';
+import { messageOf } from '../agent/core/result.ts';
 import { hashOf } from './archive.ts';
 import { npmCommand } from './npm-command.ts';
 

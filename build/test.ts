@@ -3,7 +3,7 @@ import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs
 import { availableParallelism, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { messageOf } from '../agent/result.ts';
+import { messageOf } from '../agent/core/result.ts';
 import { project } from './project.ts';
 import { testsOfArea, testsOfRoom } from './test-run/areas.ts';
 import { baseOfLanding, presentCommit } from './test-run/changes.ts';

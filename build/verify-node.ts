@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { createTarDecoder } from 'modern-tar';
 import { tryProgram } from '../agent/os/run-program.ts';
-import { messageOf } from '../agent/result.ts';
+import { messageOf } from '../agent/core/result.ts';
 import type { AgentManifest } from './agent-bundle.ts';
 import { ARCHES, type Arch } from './agent-runtime.ts';
 import { hashOf } from './archive.ts';

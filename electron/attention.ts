@@ -1,10 +1,10 @@
 /** When the system should tell the user about a cluster while the window is not in front, the mark on the app's icon, and the tray. Pure. */
-import { counted } from '../agent/counted.ts';
-import { hasUrgentFault, isExplainedByTrial, type ShownCluster } from '../agent/health/trial-scope.ts';
-import { isWorse } from '../agent/health/verdict.ts';
-import { isUnderWay } from '../agent/rolling/run.ts';
-import { restWords } from '../agent/rolling/words.ts';
-import { visibleLine } from '../agent/visible-text.ts';
+import { counted } from '../agent/core/counted.ts';
+import { hasUrgentFault, isExplainedByTrial, type ShownCluster } from '../agent/core/health/trial-scope.ts';
+import { isWorse } from '../agent/core/health/verdict.ts';
+import { isUnderWay } from '../agent/core/rolling/run.ts';
+import { restWords } from '../agent/core/rolling/words.ts';
+import { visibleLine } from '../agent/core/visible-text.ts';
 import type { ClusterView, HostView, OperationView } from './host/api.ts';
 
 type Watched = Pick<ClusterView, 'id' | 'name' | 'rolling' | 'trial'> &

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { moveFile } from '../agent/os/durable-file.ts';
 import { ProgramError, runProgramSync, stderrOf } from '../agent/os/run-program.ts';
-import { messageOf } from '../agent/result.ts';
+import { messageOf } from '../agent/core/result.ts';
 import { openInBrowser } from '../build/open-browser.ts';
 import packageFile from '../package.json' with { type: 'json' };
 import { HostApp } from './host/app.ts';

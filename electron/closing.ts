@@ -1,5 +1,5 @@
 /** The questions before the window closes. Operations stop with this program, and an unconfirmed change is rolled back. */
-import { isUnderWay } from '../agent/rolling/run.ts';
+import { isUnderWay } from '../agent/core/rolling/run.ts';
 import type { ClusterView, ConfTrial, OperationView } from './host/api.ts';
 
 interface ClosingQuestion {

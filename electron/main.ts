@@ -18,8 +18,8 @@ import {
   type ProtocolResponse,
 } from 'electron';
 import * as z from 'zod';
-import { isManualPage } from '../agent/conf/manual.ts';
-import { messageOf } from '../agent/result.ts';
+import { isManualPage } from '../agent/core/conf/manual.ts';
+import { messageOf } from '../agent/core/result.ts';
 import { variablesOfShell } from './desktop.ts';
 import { filesAmong } from './file-arguments.ts';
 import { askWhereToDownload } from './file-dialogs.ts';

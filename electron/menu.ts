@@ -1,6 +1,6 @@
 /** The native menu. On Linux and Windows it appears with the Alt key; its shortcuts always work. */
 import type { ContextMenuParams, MenuItemConstructorOptions } from 'electron';
-import { MANUAL } from '../agent/conf/manual.ts';
+import { MANUAL } from '../agent/core/conf/manual.ts';
 import type { DocumentStatus, FileCommand, LocalFile } from './host/api.ts';
 
 interface FileMenu {

@@ -1,6 +1,6 @@
 /** Operates the page as a user does, over Chromium's DevTools protocol. The self-test and the tests of the window use it. */
 import { until } from '../agent/os/wait.ts';
-import { messageOf } from '../agent/result.ts';
+import { messageOf } from '../agent/core/result.ts';
 
 /** Sends a command of the protocol, and resolves to its result. */
 type SendCommand = (method: string, params?: object) => Promise<unknown>;

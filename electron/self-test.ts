@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { app, type BrowserWindow } from 'electron';
 import { startProgram } from '../agent/os/run-program.ts';
 import { patientTimer, withinOr } from '../agent/os/wait.ts';
-import { messageOf } from '../agent/result.ts';
+import { messageOf } from '../agent/core/result.ts';
 import { readManifest } from './host/agent/bootstrap.ts';
 import type { OperationView, Snapshot } from './host/api.ts';
 import type { HostApp } from './host/app.ts';

@@ -1,12 +1,12 @@
 /** Collects the facts of health/change-gate.ts as one node can know them, without SSH and in a limited time. */
-import { listedNodes } from '../engine/settings.ts';
-import { nameOfMember, type EngineStatus } from '../engine/engine.ts';
-import { whyChangeRefused, type ChangeStage, type GateNode } from '../health/change-gate.ts';
+import { listedNodes } from '../core/engine/settings.ts';
+import { nameOfMember, type EngineStatus } from '../core/engine/engine.ts';
+import { whyChangeRefused, type ChangeStage, type GateNode } from '../core/health/change-gate.ts';
 import type { Node } from '../node/node.ts';
 import { engineStatus } from '../node/wait-for.ts';
 import { withinOr } from '../os/wait.ts';
 import { askAll, proofOf, proofWithoutKey } from '../rollout/news/exchange.ts';
-import { isOpen } from '../rollout/record.ts';
+import { isOpen } from '../core/rollout/record.ts';
 import { allFacts, lastRollout } from '../rollout/store.ts';
 import { HEALTH, type HealthAnswer } from './edit-conf/health/local-health.ts';
 import { askQuestion } from './edit-conf/tree-questions.ts';

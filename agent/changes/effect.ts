@@ -4,11 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import { tryLock } from '../guests/gate/process-lock.ts';
-import type { ChangeStage } from '../health/change-gate.ts';
+import type { ChangeStage } from '../core/health/change-gate.ts';
 import { authorOf, type Node } from '../node/node.ts';
 import type { TaskBegun } from '../node/task-log/record-task.ts';
 import { waitAtMost } from '../node/wait-for.ts';
-import { UNWATCHED } from '../procedure.ts';
+import { UNWATCHED } from '../core/procedure.ts';
 import { asNextRollout, withClusterLock, type Waiting } from '../rollout/wait-turn.ts';
 import { checkGate, checkLocalFileSystem } from './check-gate.ts';
 import type { HaRuleRequest } from './ha/ha-requests.ts';

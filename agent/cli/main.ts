@@ -1,7 +1,7 @@
 /** The entry point of the agent, `ringmaster-agent COMMAND [ARGUMENTS]`. All commands are in one bundled file. */
 import { type NodeLayout, nodeLayout } from '../os/layout.ts';
 import { agentVersion, shownVersion } from '../os/program.ts';
-import { messageOf } from '../result.ts';
+import { messageOf } from '../core/result.ts';
 import { complain } from './terminal.ts';
 import { ignoreWriteErrors } from '../os/daemon-output.ts';
 

@@ -1,28 +1,28 @@
 /** Shared by the commands of pvecm: the node they act on, their output, and the parsing of numbers. */
 import { InvalidArgumentError, Option } from 'commander';
 import { readOpenSummaries } from '../changes/set-aside/record.ts';
-import type { SetAsideSummary } from '../health/set-aside.ts';
-import type { EngineStatus } from '../engine/engine.ts';
+import type { SetAsideSummary } from '../core/health/set-aside.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { withinOr } from '../os/wait.ts';
 import { guestsWaiting } from '../guests/power/boot-starts.ts';
 import { NodeEngine } from '../node/node-engine.ts';
 import type { Node } from '../node/node.ts';
-import { throwIfCancelled, type Watcher } from '../procedure.ts';
+import { throwIfCancelled, type Watcher } from '../core/procedure.ts';
 import { readLeftCluster, removedWords, WAYS_ON } from '../node/left-cluster/left-cluster.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../node/this-node.ts';
 import { nodeInspector } from '../inspect/inspect-node.ts';
 import { quorateWithTree } from '../pmxcfs/quorate.ts';
 import { unusedDatabase } from '../pmxcfs/store/take-over.ts';
-import type { NodeFinding } from '../health/node/fault.ts';
-import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
-import { explainStoreFaults, type StoreFault } from '../health/node/store-fault.ts';
+import type { NodeFinding } from '../core/health/node/fault.ts';
+import { healthProblemOf, type HealthProblem } from '../core/health/node/reported.ts';
+import { explainStoreFaults, type StoreFault } from '../core/health/node/store-fault.ts';
 import { presentStatus } from '../inspect/present-status.ts';
 import { waysOut } from '../inspect/ways-out.ts';
 import { TreeClient } from '../node/tree/tree-client.ts';
 import { notSupervised } from '../rpc/report.ts';
-import type { FileSystemStatus } from '../pmxcfs/control.ts';
+import type { FileSystemStatus } from '../core/pmxcfs/control.ts';
 import { healthProblemWords } from './pvecm-output.ts';
 import { complain, print } from './terminal.ts';
 

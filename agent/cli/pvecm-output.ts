@@ -1,14 +1,14 @@
 /** The texts that pvecm prints. `status` and `nodes` have the layout of corosync-quorumtool(8), as in Proxmox VE's pvecm(1). */
-import type { Consequence } from '../conf/index.ts';
-import { answersAndWarnings } from '../changes/dependents/answer-words.ts';
-import type { EngineStatus, MemberStatus, WitnessContact } from '../engine/engine.ts';
-import type { FileSystemStatus } from '../pmxcfs/control.ts';
+import type { Consequence } from '../core/conf/index.ts';
+import { answersAndWarnings } from '../core/changes/dependents/answer-words.ts';
+import type { EngineStatus, MemberStatus, WitnessContact } from '../core/engine/engine.ts';
+import type { FileSystemStatus } from '../core/pmxcfs/control.ts';
 import { unusedWords } from '../pmxcfs/store/take-over.ts';
-import type { HealthComparison } from '../health/baseline/compare.ts';
-import type { PlannedStep } from '../procedure.ts';
+import type { HealthComparison } from '../core/health/baseline/compare.ts';
+import type { PlannedStep } from '../core/procedure.ts';
 import type { ApplyPlan, Check, HealthProblem, RejectedConf, EndedApply, OpenApply } from '../rpc/api.ts';
-import { formatRingId } from '../totem/ids.ts';
-import { inLines, visibleLine } from '../visible-text.ts';
+import { formatRingId } from '../core/totem/ids.ts';
+import { inLines, visibleLine } from '../core/visible-text.ts';
 
 export const heading = (title: string): string => `${title}\n${'~'.repeat(title.length)}\n`;
 const line = (label: string, value: string): string => `${`${label}:`.padEnd(18)}${value}`.trimEnd();

@@ -1,7 +1,7 @@
 /** `pvecm`: forms, shows and changes a cluster. Commands and options are those of Proxmox VE's pvecm(1), and some more. */
 import { Argument, Command, CommanderError } from 'commander';
 import type { NodeLayout } from '../os/layout.ts';
-import { messageOf } from '../result.ts';
+import { messageOf } from '../core/result.ts';
 import { applyEffects } from './command-effects.ts';
 import { completionScript, type Shell } from './manual/completion.ts';
 import { addManualHelp } from './manual/add-help.ts';

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { createInterface as openLines } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { ReadStream } from 'node:tty';
-import { visibleText } from '../visible-text.ts';
+import { visibleText } from '../core/visible-text.ts';
 
 /** To standard output. */
 export const print = (text: string): void => void process.stdout.write(visibleText(text));

@@ -1,5 +1,5 @@
 /** A set of handlers for one kind of event. */
-import type { Unsubscribe } from './engine.ts';
+import type { Unsubscribe } from '../core/engine/engine.ts';
 
 export class Listeners<Event> {
   readonly #handlers = new Set<(event: Event) => void>();

@@ -1,7 +1,7 @@
 /** Opens the engine that a node uses, for a process that does not have it within. */
-import type { EngineKind } from '../conf/engines.ts';
+import type { EngineKind } from '../core/conf/engines.ts';
 import type { NodeLayout } from '../os/layout.ts';
-import type { Engine } from './engine.ts';
+import type { Engine } from '../core/engine/engine.ts';
 import { openCorosync } from './corosync/corosync-engine.ts';
 import { BundledEngineClient } from './bundled/client.ts';
 

@@ -2,7 +2,7 @@
  * An engine that can be replaced by the other one while its process runs on. To its groups this looks like an engine that
  * was lost and is back.
  */
-import type { EngineKind } from '../conf/engines.ts';
+import type { EngineKind } from '../core/conf/engines.ts';
 import {
   EngineDown,
   type Delivery,
@@ -13,10 +13,10 @@ import {
   type ReloadReport,
   type Unsubscribe,
   type View,
-} from './engine.ts';
-import type { LinkReading } from '../health/link-history/reading.ts';
-import type { NodeId, RingId } from '../totem/ids.ts';
-import type { StartupSettings } from './startup-settings.ts';
+} from '../core/engine/engine.ts';
+import type { LinkReading } from '../core/health/link-history/reading.ts';
+import type { NodeId, RingId } from '../core/totem/ids.ts';
+import type { StartupSettings } from '../core/engine/startup-settings.ts';
 import { Listeners } from './listeners.ts';
 
 export class SwitchableEngine implements GroupEngine {

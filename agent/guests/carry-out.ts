@@ -1,7 +1,7 @@
 /** The changes that the desktop asks for, each on one guest of this node, as procedures with steps. */
-import type { Watcher } from '../procedure.ts';
+import type { Watcher } from '../core/procedure.ts';
 import type { Node } from '../node/node.ts';
-import type { GuestFile } from './conf/guest-file.ts';
+import type { GuestFile } from '../core/guests/conf/guest-file.ts';
 import { findGuest } from './guest-files.ts';
 import { migrateHaAware } from './ha/ha-aware.ts';
 import type { MigrationRequest } from './migration/migrate-guest.ts';

@@ -4,7 +4,7 @@
  */
 import type { Node, TreeAccess } from '../node/node.ts';
 import { readOrNull, toBase64 } from '../node/tree/tree-files.ts';
-import { FOLDER } from '../tree/file-calls.ts';
+import { FOLDER } from '../core/tree/file-calls.ts';
 
 const FILE = `${FOLDER}/first-cluster-name`;
 

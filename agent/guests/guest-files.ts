@@ -1,11 +1,11 @@
 /** Finds and reads the files of guests in the tree. */
-import { err, ok, type Result } from '../result.ts';
+import { err, ok, type Result } from '../core/result.ts';
 import type { TreeAccess } from '../node/node.ts';
 import { readOrNull } from '../node/tree/tree-files.ts';
 import { ARCHIVE } from '../rollout/news/removed-nodes.ts';
-import { readGuest } from './conf/guest-conf.ts';
-import type { GuestFile, GuestKind } from './conf/guest-file.ts';
-import { readStorages, type Storage } from './conf/storage-conf.ts';
+import { readGuest } from '../core/guests/conf/guest-conf.ts';
+import type { GuestFile, GuestKind } from '../core/guests/conf/guest-file.ts';
+import { readStorages, type Storage } from '../core/guests/conf/storage-conf.ts';
 import { allGuests, guestsOf, type Guest } from './guests.ts';
 
 export type NamedGuest = Pick<GuestFile, 'kind' | 'vmid'>;

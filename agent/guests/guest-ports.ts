@@ -3,8 +3,8 @@ import type { AsksNode } from '../os/layout.ts';
 import type { TreeAccess } from '../node/node.ts';
 import type { Peers } from '../node/peers/peers.ts';
 import type { TaskLog } from '../node/task-log/record-task.ts';
-import type { GuestKind } from './conf/guest-file.ts';
-import type { Clock } from '../procedure.ts';
+import type { GuestKind } from '../core/guests/conf/guest-file.ts';
+import type { Clock } from '../core/procedure.ts';
 import type { GuestRunner } from './guest-runner.ts';
 
 export interface GuestPorts extends AsksNode {

@@ -1,5 +1,5 @@
 /** The programs that run guests on this node, behind one interface: libvirt for virtual machines, lxc for containers. */
-import type { GuestFile, GuestKind } from './conf/guest-file.ts';
+import type { GuestFile, GuestKind } from '../core/guests/conf/guest-file.ts';
 
 export interface LocalGuest {
   readonly vmid: number;

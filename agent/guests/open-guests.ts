@@ -1,6 +1,6 @@
 /** Opens the guests of this node for the commands, the app and the service. */
 import { join } from 'node:path';
-import type { MemberStatus } from '../engine/engine.ts';
+import type { MemberStatus } from '../core/engine/engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import type { Node } from '../node/node.ts';
 import { Peers } from '../node/peers/peers.ts';

@@ -1,8 +1,8 @@
 /** Collects the facts about an engine that runs without the others: its address and port, and the answers of the absent nodes. */
-import type { EngineStatus, MemberStatus } from '../engine/engine.ts';
-import type { EndpointFacts, PeerAnswer } from '../health/node/facts.ts';
-import { fault, type NodeFinding } from '../health/node/fault.ts';
-import { endpointFault, peerFault } from '../health/node/ring.ts';
+import type { EngineStatus, MemberStatus } from '../core/engine/engine.ts';
+import type { EndpointFacts, PeerAnswer } from '../core/health/node/facts.ts';
+import { fault, type NodeFinding } from '../core/health/node/fault.ts';
+import { endpointFault, peerFault } from '../core/health/node/ring.ts';
 import { ownerOfUdpPort } from '../os/port-owner.ts';
 import { greet, onAnyLink, proofOf, proofWithoutKey, type Greeting } from '../rollout/news/exchange.ts';
 import type { Node } from '../node/node.ts';

@@ -2,10 +2,10 @@
 import { access, constants, stat, statfs } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { dirname } from 'node:path';
-import { dialectOfEngine } from '../conf/engines.ts';
-import { diagnose, type Diagnostic } from '../conf/index.ts';
-import { listedNodes, localNode } from '../engine/settings.ts';
-import type { DiskFacts, MachineFacts } from '../health/node/facts.ts';
+import { dialectOfEngine } from '../core/conf/engines.ts';
+import { diagnose, type Diagnostic } from '../core/conf/index.ts';
+import { listedNodes, localNode } from '../core/engine/settings.ts';
+import type { DiskFacts, MachineFacts } from '../core/health/node/facts.ts';
 import { preferredEngine } from '../os/engine-preference.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { withinOr } from '../os/wait.ts';

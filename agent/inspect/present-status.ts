@@ -1,6 +1,6 @@
 /** The status of the engine without its last words, where it does not answer. */
-import type { EngineStatus } from '../engine/engine.ts';
-import type { HealthProblem } from '../health/node/reported.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
+import type { HealthProblem } from '../core/health/node/reported.ts';
 
 export function presentStatus(status: EngineStatus, trouble: HealthProblem | null): EngineStatus {
   if (trouble?.part !== 'engine') return status;

@@ -1,11 +1,11 @@
 /** pmxcfs is the rollback timer of a node with our agent. This module finds a trial that it will not end. */
-import { isFileSystemHang } from '../health/change-gate.ts';
-import { fault, type NodeFinding } from '../health/node/fault.ts';
-import { TIMER_STOPPED } from '../health/observation/stopped-timer.ts';
+import { isFileSystemHang } from '../core/health/change-gate.ts';
+import { fault, type NodeFinding } from '../core/health/node/fault.ts';
+import { TIMER_STOPPED } from '../core/health/observation/stopped-timer.ts';
 import type { Node } from '../node/node.ts';
 import { instantOn } from '../os/boot-id.ts';
 import type { NodeLayout } from '../os/layout.ts';
-import { timeLeft } from '../os/stored-deadline.ts';
+import { timeLeft } from '../core/stored-deadline.ts';
 import type { ServiceState } from '../os/supervisor-control.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
 

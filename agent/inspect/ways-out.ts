@@ -1,13 +1,13 @@
 /** Says how a node gets out of a state that does not end by itself. manual/recovery.md lists the same ways. */
-import { listed, nameOrId } from '../conf/named-node.ts';
-import { modelOf } from '../conf/read-model.ts';
-import type { EngineStatus } from '../engine/engine.ts';
-import { listedNodes, localNode } from '../engine/settings.ts';
-import { fault, type NodeFinding } from '../health/node/fault.ts';
+import { listed, nameOrId } from '../core/conf/named-node.ts';
+import { modelOf } from '../core/conf/read-model.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
+import { listedNodes, localNode } from '../core/engine/settings.ts';
+import { fault, type NodeFinding } from '../core/health/node/fault.ts';
 import { isExampleConf } from '../node/conf-write.ts';
 import { localAddresses } from '../node/network.ts';
 import type { Node } from '../node/node.ts';
-import { quoteAll } from '../shell-word.ts';
+import { quoteAll } from '../core/shell-word.ts';
 import { endpointFacts } from './alone.ts';
 
 /** The machine has the files of a cluster, and is none of its nodes. So is a server that was copied from a member's disk. */

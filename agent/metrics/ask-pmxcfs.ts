@@ -1,7 +1,7 @@
 /** Asks pmxcfs on its socket, never through /etc/pve, which may hang. */
 import type { NodeLayout } from '../os/layout.ts';
 import { connectSocket, type SocketClient } from '../os/socket-client.ts';
-import type { FileSystemControl, LinkControl } from '../pmxcfs/control.ts';
+import type { FileSystemControl, LinkControl } from '../core/pmxcfs/control.ts';
 
 const ANSWER_MS = 2_000;
 

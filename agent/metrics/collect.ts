@@ -1,8 +1,8 @@
 /** Collects the metrics of this node. It asks no other node and never touches /etc/pve, and each part has a time limit. */
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { BUNDLED } from '../conf/engines.ts';
-import type { EngineStatus } from '../engine/engine.ts';
+import { BUNDLED } from '../core/conf/engines.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
 import type { NodeEngine } from '../node/node-engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { monotonicMs } from '../os/monotonic.ts';
@@ -11,9 +11,9 @@ import { agentVersion } from '../os/program.ts';
 import { failureOf } from '../os/run-program.ts';
 import { underSystemd } from '../os/services.ts';
 import { withinOr } from '../os/wait.ts';
-import { CONFIGURATION_FILE } from '../pacemaker/read-cib.ts';
+import { CONFIGURATION_FILE } from '../core/pacemaker/read-cib.ts';
 import { runTool } from '../pacemaker/run-command.ts';
-import type { FileSystemStatus } from '../pmxcfs/control.ts';
+import type { FileSystemStatus } from '../core/pmxcfs/control.ts';
 import { askPmxcfs } from './ask-pmxcfs.ts';
 import { engineMetrics } from './engine-metrics.ts';
 import { pacemakerMetrics } from './pacemaker-metrics.ts';

@@ -2,10 +2,10 @@
  * The metrics of the ring, on either engine. Those named ha_cluster_corosync_* have the names, labels and meanings of
  * ha_cluster_exporter (its doc/metrics.md). Pure.
  */
-import type { EngineStatus } from '../engine/engine.ts';
-import type { LinkReading } from '../health/link-history/reading.ts';
-import { formatRingId } from '../totem/ids.ts';
-import type { PathReading } from '../totem/links/path-reading.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
+import type { LinkReading } from '../core/health/link-history/reading.ts';
+import { formatRingId } from '../core/totem/ids.ts';
+import type { PathReading } from '../core/totem/links/path-reading.ts';
 import { counter, gauge, type Labels, type Metric, type Sample } from './text-format.ts';
 
 export function engineMetrics(status: EngineStatus, reading: LinkReading | null): Metric[] {

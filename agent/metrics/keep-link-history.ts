@@ -1,11 +1,11 @@
 /** Records the history of this node's links and load. It runs in pmxcfs, which has the engine and is always there. */
 import { uptime } from 'node:os';
-import type { LinkReading } from '../health/link-history/reading.ts';
-import { LinkRecorder, type ReadingTime } from '../health/link-history/recorder.ts';
-import { HISTORY_MS, type Row } from '../health/link-history/row.ts';
+import type { LinkReading } from '../core/health/link-history/reading.ts';
+import { LinkRecorder, type ReadingTime } from '../core/health/link-history/recorder.ts';
+import { HISTORY_MS, type Row } from '../core/health/link-history/row.ts';
 import { withinOr } from '../os/wait.ts';
-import type { LinkControl } from '../pmxcfs/control.ts';
-import { messageOf } from '../result.ts';
+import type { LinkControl } from '../core/pmxcfs/control.ts';
+import { messageOf } from '../core/result.ts';
 
 export const READ_EVERY_MS = 10_000;
 /** Rows without a loss are written together after this time. The others are written at once, because the node may be fenced next. */

@@ -4,10 +4,10 @@
  */
 import { appendFile, open, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { HISTORY_MS, readRows, type Row } from '../health/link-history/row.ts';
+import { HISTORY_MS, readRows, type Row } from '../core/health/link-history/row.ts';
 import { isMissing } from '../os/durable-file.ts';
 import type { NodeLayout } from '../os/layout.ts';
-import { seriesOf, type NodeSeries, type SeriesQuery } from '../health/link-history/series.ts';
+import { seriesOf, type NodeSeries, type SeriesQuery } from '../core/health/link-history/series.ts';
 import { askPmxcfs } from './ask-pmxcfs.ts';
 
 type Home = Pick<NodeLayout, 'home'>;

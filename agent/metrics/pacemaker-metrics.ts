@@ -1,6 +1,6 @@
 /** Pacemaker's metrics, with the names, labels and meanings of ha_cluster_exporter (its collector/pacemaker). Pure. */
 import type { Element } from '@xmldom/xmldom';
-import { allIn, childOf, childrenOf, readXml, valueOf } from '../pacemaker/xml.ts';
+import { allIn, childOf, childrenOf, readXml, valueOf } from '../core/pacemaker/xml.ts';
 import { gauge, untyped, type Metric, type Sample } from './text-format.ts';
 
 const NODE_STATES = 'online standby standby_onfail maintenance pending unclean shutdown expected_up dc'.split(' ');

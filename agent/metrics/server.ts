@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { endpointOf, type MetricsPort } from '../os/metrics-port.ts';
 import { monotonicMs } from '../os/monotonic.ts';
-import { messageOf } from '../result.ts';
+import { messageOf } from '../core/result.ts';
 import { CONTENT_TYPE } from './text-format.ts';
 
 export const MAX_CONNECTIONS = 32;

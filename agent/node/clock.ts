@@ -1,7 +1,7 @@
 /** The machine's clock. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../os/monotonic.ts';
-import type { Clock } from '../procedure.ts';
+import type { Clock } from '../core/procedure.ts';
 
 export const nodeClock: Clock = {
   now: () => Date.now(),

@@ -5,11 +5,11 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { ENGINES } from '../conf/engines.ts';
-import { remembered } from '../conf/index.ts';
+import { ENGINES } from '../core/conf/engines.ts';
+import { remembered } from '../core/conf/index.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile, replaceFileLater } from '../os/durable-file.ts';
-import { steadyDeadline } from '../os/stored-deadline.ts';
+import { steadyDeadline } from '../core/stored-deadline.ts';
 import { repairedConfStore } from './repaired-conf.ts';
 
 const proven = z.object({

@@ -2,14 +2,14 @@
  * Reads and replaces corosync.conf in the tree, and waits until this node runs a version. pmxcfs installs the file in
  * /etc/corosync on every node and reloads the engine.
  */
-import { BUNDLED, type EngineKind } from '../conf/engines.ts';
-import { modelOf, versionOf } from '../conf/read-model.ts';
-import { allowanceOf } from '../engine/allowance.ts';
-import type { CorosyncConf } from '../conf/index.ts';
-import { engineSettings } from '../engine/settings.ts';
-import type { ExpectedFile } from '../pmxcfs/control.ts';
+import { BUNDLED, type EngineKind } from '../core/conf/engines.ts';
+import { modelOf, versionOf } from '../core/conf/read-model.ts';
+import { allowanceOf } from '../core/engine/allowance.ts';
+import type { CorosyncConf } from '../core/conf/index.ts';
+import { engineSettings } from '../core/engine/settings.ts';
+import type { ExpectedFile } from '../core/pmxcfs/control.ts';
 import type { Node } from './node.ts';
-import { Failure, type Say } from '../procedure.ts';
+import { Failure, type Say } from '../core/procedure.ts';
 import { readOrNull, toBase64 } from './tree/tree-files.ts';
 import { waitFor } from './wait-for.ts';
 

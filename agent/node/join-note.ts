@@ -5,13 +5,13 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { ENGINES, type EngineKind } from '../conf/engines.ts';
-import { modelOf } from '../conf/read-model.ts';
+import { ENGINES, type EngineKind } from '../core/conf/engines.ts';
+import { modelOf } from '../core/conf/read-model.ts';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { isExampleConf } from './conf-write.ts';
 import type { EngineControl, NodeFiles } from './node.ts';
-import { steadyDeadline } from '../os/stored-deadline.ts';
+import { steadyDeadline } from '../core/stored-deadline.ts';
 
 /** A host has so many milliseconds for its join when its leading process has died. The members wait a little less (joining.ts). */
 export const COME_MS = 30_000;

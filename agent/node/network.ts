@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { isIP, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import type { OwnAddress } from '../conf/stable-addresses.ts';
+import type { OwnAddress } from '../core/conf/stable-addresses.ts';
 import type { NodeNetwork } from './node.ts';
 import { callMembers } from './peers/join-calls.ts';
 

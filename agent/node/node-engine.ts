@@ -1,8 +1,8 @@
 /** The engine that this node uses. Connected only while the node is in a cluster. */
 import { existsSync } from 'node:fs';
-import type { EngineKind } from '../conf/engines.ts';
+import type { EngineKind } from '../core/conf/engines.ts';
 import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
-import type { Engine, EngineStatus, Unsubscribe } from '../engine/engine.ts';
+import type { Engine, EngineStatus, Unsubscribe } from '../core/engine/engine.ts';
 import { openEngine } from '../engine/open-engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { localConf } from '../os/local-conf.ts';

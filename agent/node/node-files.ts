@@ -16,7 +16,7 @@ import { setClusterFilesAside } from './left-cluster/separate.ts';
 import { withdrawNotice } from './left-cluster/take-notice.ts';
 import { BEFORE_JOIN, COME_MS, joinDisk, noteJoin, rollBackJoin } from './join-note.ts';
 import { instantOn } from '../os/boot-id.ts';
-import { deadlineIn } from '../os/stored-deadline.ts';
+import { deadlineIn } from '../core/stored-deadline.ts';
 
 /** Suffixes of the files that SQLite keeps for one database. */
 const DATABASE_PARTS = ['', '-wal', '-shm', '-journal'];

@@ -2,15 +2,15 @@
  * A node as everything above this folder uses it: its files, services, engine, tree and network. this-node.ts has the real one; tests
  * pass their own.
  */
-import type { EngineKind } from '../conf/engines.ts';
-import type { OwnAddress } from '../conf/stable-addresses.ts';
+import type { EngineKind } from '../core/conf/engines.ts';
+import type { OwnAddress } from '../core/conf/stable-addresses.ts';
 import type { AsksHostname } from '../os/layout.ts';
-import type { EngineStatus } from '../engine/engine.ts';
-import type { FileSystemControl, FileSystemStatus } from '../pmxcfs/control.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
+import type { FileSystemControl, FileSystemStatus } from '../core/pmxcfs/control.ts';
 import type { RefusedConf } from './conf-record.ts';
 import type { LeftCluster } from './left-cluster/left-cluster.ts';
 import type { Services } from '../os/services.ts';
-import type { Say, Clock } from '../procedure.ts';
+import type { Say, Clock } from '../core/procedure.ts';
 import type { Login } from '../os/login.ts';
 import type { Caller, JoinCalls } from './peers/join-calls.ts';
 import type { TaskLog } from './task-log/record-task.ts';

@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { namesToResolve, parse, pathsToLookAt, type Environment, type PathFact } from '../conf/index.ts';
+import { namesToResolve, parse, pathsToLookAt, type Environment, type PathFact } from '../core/conf/index.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { localNetwork } from './network.ts';
 

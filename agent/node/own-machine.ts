@@ -10,7 +10,7 @@ import {
   readStorageServers,
   STORAGE_SCRIPT,
   type Machine,
-} from '../conf/index.ts';
+} from '../core/conf/index.ts';
 import { networkAddresses } from '../os/network-addresses.ts';
 import { runProgram } from '../os/run-program.ts';
 

@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { removeKey } from '../conf/index.ts';
+import { removeKey } from '../core/conf/index.ts';
 import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { localConf } from '../os/local-conf.ts';

@@ -1,9 +1,9 @@
 /** Keeps the record of the last rolling update or reboot in the tree. A write succeeds only if the record is as it was read. */
-import type { ExpectedFile } from '../pmxcfs/control.ts';
-import { RUN_FILE } from '../rolling/run-task.ts';
-import { isUnderWay, type Run } from '../rolling/run.ts';
-import { hasEnded, readStoredRun, storedText } from '../rolling/stored.ts';
-import { errnoOf } from '../tree/file-calls.ts';
+import type { ExpectedFile } from '../core/pmxcfs/control.ts';
+import { RUN_FILE } from '../core/rolling/run-task.ts';
+import { isUnderWay, type Run } from '../core/rolling/run.ts';
+import { hasEnded, readStoredRun, storedText } from '../core/rolling/stored.ts';
+import { errnoOf } from '../core/tree/file-calls.ts';
 import type { TreeAccess } from './node.ts';
 import { readOrNull, toBase64 } from './tree/tree-files.ts';
 

@@ -1,6 +1,6 @@
 /** Keeps in the tree which nodes are in standby, so that every administrator's app knows it. */
 import * as z from 'zod/mini';
-import { FOLDER } from '../tree/file-calls.ts';
+import { FOLDER } from '../core/tree/file-calls.ts';
 import type { TreeAccess } from './node.ts';
 import { makeFoldersAbove, namesIn, readOrNull, removeAll, toBase64 } from './tree/tree-files.ts';
 

@@ -1,7 +1,7 @@
 /** Waits for a state, with a deadline. Looks every tenth of a second. */
-import type { EngineStatus } from '../engine/engine.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
 import type { Node } from './node.ts';
-import { Failure, throwIfCancelled, type Cause } from '../procedure.ts';
+import { Failure, throwIfCancelled, type Cause } from '../core/procedure.ts';
 
 const POLL_MS = 100;
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { readFileOrNull, writeNewFile } from './durable-file.ts';
 import type { NodeLayout } from './layout.ts';
 import { monotonicMs } from './monotonic.ts';
-import type { Instant } from './stored-deadline.ts';
+import type { Instant } from '../core/stored-deadline.ts';
 
 export const bootId = ({ run }: Pick<NodeLayout, 'run'>): string => onceABoot(run, 'boot-id', randomUUID);
 

@@ -1,6 +1,6 @@
 /** Finds out whether this host, or a database on it, belongs to other software. */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { messageOf } from '../result.ts';
+import { messageOf } from '../core/result.ts';
 import type { NodeLayout } from './layout.ts';
 import { databaseOwner, FIRST_PAGE_BYTES, type DatabaseOwner } from './database-mark.ts';
 import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from './foreign-software.ts';

@@ -1,7 +1,7 @@
 /** Shows a sentence above the login prompt of the machine's console (agetty(8)). */
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { visibleLine } from '../visible-text.ts';
+import { visibleLine } from '../core/visible-text.ts';
 import type { NodeLayout } from './layout.ts';
 import { runProgram } from './run-program.ts';
 

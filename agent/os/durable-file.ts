@@ -20,7 +20,7 @@ import {
 } from 'node:fs';
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { messageOf } from '../result.ts';
+import { messageOf } from '../core/result.ts';
 
 /** Replaces `file` in one step: readers see the old contents or the new ones, and the file is never absent. */
 export function replaceFile(file: string, data: string | Uint8Array, mode = 0o644): void {

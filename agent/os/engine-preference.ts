@@ -1,7 +1,7 @@
 /** Stores which engine this node uses, as one word in a file, which services read when they start. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BUNDLED, type EngineKind } from '../conf/engines.ts';
+import { BUNDLED, type EngineKind } from '../core/conf/engines.ts';
 import { replaceFile } from './durable-file.ts';
 import type { NodeLayout } from './layout.ts';
 

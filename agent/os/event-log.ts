@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync } fr
 import { join } from 'node:path';
 import { appendLine } from './durable-file.ts';
 import type { NodeLayout } from './layout.ts';
-import { visibleText } from '../visible-text.ts';
+import { visibleText } from '../core/visible-text.ts';
 
 export type EventSeverity = 'info' | 'notice' | 'warning' | 'error';
 type EventSource = 'engine' | 'pmxcfs' | 'supervisor' | 'cluster';

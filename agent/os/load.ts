@@ -5,7 +5,7 @@ import {
   readLoadCounters,
   type LoadCounters,
   type MachineLoad,
-} from '../health/readers/machine-questions.ts';
+} from '../core/health/readers/machine-questions.ts';
 import { readFileOrNull } from './durable-file.ts';
 
 const EVERY_MS = 5_000;

@@ -1,8 +1,8 @@
 /** The addresses of this machine's network interfaces. */
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { addressBytes } from '../conf/address.ts';
-import type { OwnAddress } from '../conf/stable-addresses.ts';
+import { addressBytes } from '../core/conf/address.ts';
+import type { OwnAddress } from '../core/conf/stable-addresses.ts';
 
 export interface NetworkAddress extends OwnAddress {
   readonly interface: string;

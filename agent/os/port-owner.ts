@@ -1,6 +1,6 @@
 /** Finds the program that listens on a UDP port of this machine, as ss(8) does. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { addressBytes } from '../conf/address.ts';
+import { addressBytes } from '../core/conf/address.ts';
 
 export interface PortOwner {
   readonly pid: number;

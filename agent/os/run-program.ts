@@ -1,6 +1,6 @@
 /** Runs other programs, each with a time limit. Secrets go through standard input: everybody sees the arguments of a process. */
 import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { Cancelled } from '../procedure.ts';
+import { Cancelled } from '../core/procedure.ts';
 import { patientTimer } from './wait.ts';
 
 /** The agent may have been started with a short PATH, and that of an ordinary account lacks the sbin folders. */

@@ -4,14 +4,14 @@
  */
 import { existsSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { BUNDLED, type EngineKind } from '../conf/engines.ts';
+import { BUNDLED, type EngineKind } from '../core/conf/engines.ts';
 import { readFileOrNull, replaceFile } from './durable-file.ts';
 import { changeEngine, engineState, type ServiceVerb } from './engine-in-pmxcfs.ts';
 import { noteGuests } from './guests-note.ts';
 import { metricsPortFile } from './metrics-port.ts';
 import { notePacemaker } from './pacemaker-note.ts';
 import type { NodeLayout } from './layout.ts';
-import { messageOf } from '../result.ts';
+import { messageOf } from '../core/result.ts';
 import { programFolder } from './program.ts';
 import { runProgram, stderrOf } from './run-program.ts';
 import { connectSocket } from './socket-client.ts';

@@ -2,8 +2,8 @@
  * Shell scripts for the host that becomes the witness of a cluster. They run there as root through SSH, report on standard error, and
  * print their result on standard output. For Corosync the witness is Debian's corosync-qnetd, for the bundled engine our agent.
  */
-import type { EngineKind } from '../conf/engines.ts';
-import { quote } from '../shell-word.ts';
+import type { EngineKind } from '../core/conf/engines.ts';
+import { quote } from '../core/shell-word.ts';
 
 export interface HostStep {
   readonly title: string;

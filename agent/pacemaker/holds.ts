@@ -3,9 +3,9 @@
  * ("Using Rules to Control Resource Options" in Pacemaker Explained), so its removal restores what the administrator has set.
  */
 import * as z from 'zod/mini';
-import type { Configuration } from './configuration.ts';
+import type { Configuration } from '../core/pacemaker/configuration.ts';
 import { runToolWell } from './run-command.ts';
-import { escaped } from './xml.ts';
+import { escaped } from '../core/pacemaker/xml.ts';
 
 export const HOLD = 'ringmaster-hold';
 

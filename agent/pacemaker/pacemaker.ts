@@ -3,12 +3,12 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readFileOrNull } from '../os/durable-file.ts';
 import type { Services } from '../os/services.ts';
-import { messageOf } from '../result.ts';
-import { isDevice, readConfiguration, removalWord, type Configuration } from './configuration.ts';
-import { readMonitor, type SeenState } from './monitor.ts';
-import { CONFIGURATION_FILE } from './read-cib.ts';
+import { messageOf } from '../core/result.ts';
+import { isDevice, readConfiguration, removalWord, type Configuration } from '../core/pacemaker/configuration.ts';
+import { readMonitor, type SeenState } from '../core/pacemaker/monitor.ts';
+import { CONFIGURATION_FILE } from '../core/pacemaker/read-cib.ts';
 import { runTool, runToolWell } from './run-command.ts';
-import { allIn, escaped, readXml, valueOf } from './xml.ts';
+import { allIn, escaped, readXml, valueOf } from '../core/pacemaker/xml.ts';
 
 const PACEMAKERD = '/usr/sbin/pacemakerd';
 export const isInstalled = (): boolean => existsSync(PACEMAKERD) && existsSync('/usr/sbin/crm_resource');

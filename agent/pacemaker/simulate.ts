@@ -1,10 +1,10 @@
 /** Predicts where Pacemaker would run each resource after a change, or without a node. crm_simulate(8) works on a copy, and changes nothing. */
 import { XMLSerializer, type Element } from '@xmldom/xmldom';
 import { HOLD, holdXml, type Hold } from './holds.ts';
-import { seenResources } from './monitor.ts';
+import { seenResources } from '../core/pacemaker/monitor.ts';
 import { runToolWell } from './run-command.ts';
-import { readAnswer, SIMULATE, NO_ANSWER } from './stop-forecast.ts';
-import { allIn, childOf, escaped, readXml, valueOf } from './xml.ts';
+import { readAnswer, SIMULATE, NO_ANSWER } from '../core/pacemaker/stop-forecast.ts';
+import { allIn, childOf, escaped, readXml, valueOf } from '../core/pacemaker/xml.ts';
 
 export interface Imagined {
   readonly standby?: { readonly node: string; readonly isOn: boolean };

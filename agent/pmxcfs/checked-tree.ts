@@ -2,10 +2,10 @@
  * The tree as programs on this node may change it, through the mount or the control socket. Refuses a corosync.conf
  * that no node would install, and removes a lock only when it has expired. Other operations pass unchanged.
  */
-import { applyOperation } from '../tree/apply.ts';
-import { isLockPath, LockWatch } from '../tree/locks.ts';
-import { splitPath } from '../tree/names.ts';
-import { Tree } from '../tree/tree.ts';
+import { applyOperation } from '../core/tree/apply.ts';
+import { isLockPath, LockWatch } from '../core/tree/locks.ts';
+import { splitPath } from '../core/tree/names.ts';
+import { Tree } from '../core/tree/tree.ts';
 import {
   NEVER,
   ROOT_INODE,
@@ -16,7 +16,7 @@ import {
   type Errno,
   type Operation,
   type TreeNode,
-} from '../tree/types.ts';
+} from '../core/tree/types.ts';
 import { loginOf, programOf, type Login } from '../os/login.ts';
 import type { Withdraw } from './tree-service.ts';
 

@@ -1,6 +1,6 @@
 /** Reads the votes that the cluster has agreed on from the tree's corosync.conf. */
-import { model, parse } from '../conf/index.ts';
-import type { VoteTable } from '../replica/provenance.ts';
+import { model, parse } from '../core/conf/index.ts';
+import type { VoteTable } from '../core/replica/provenance.ts';
 
 /** The table is sent to the other members, so a number from a faulty file must still be encodable. */
 const isCount = (value: number | null): value is number =>

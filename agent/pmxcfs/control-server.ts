@@ -9,9 +9,9 @@ import { createBirpc } from 'birpc';
 import { NO_ENGINE, type EngineInPmxcfs } from '../os/engine-in-pmxcfs.ts';
 import { jsonLines, WrittenResult } from '../os/json-lines.ts';
 import { regularly } from '../os/regularly.ts';
-import { type Appearance, followLinks, list, present, type VirtualFile } from '../tree/presentation.ts';
-import type { Tree } from '../tree/tree.ts';
-import type { AnyOperation, Condition, Errno, Operation } from '../tree/types.ts';
+import { type Appearance, followLinks, list, present, type VirtualFile } from '../core/tree/presentation.ts';
+import type { Tree } from '../core/tree/tree.ts';
+import type { AnyOperation, Condition, Errno, Operation } from '../core/tree/types.ts';
 import type { CheckedErrno } from './checked-tree.ts';
 import { listAsJson, OpenLists, wholeList } from './directory-parts.ts';
 import type {
@@ -24,7 +24,7 @@ import type {
   LinkControl,
   MembershipControl,
   TreeEntry,
-} from './control.ts';
+} from '../core/pmxcfs/control.ts';
 
 export interface ControlPort {
   readonly hostname: string;

@@ -2,7 +2,7 @@
  * Lists a directory in parts. The thread that answers also passes on the ring's token, which must not wait until 100 000 entries are
  * listed.
  */
-import type { ListedPart, TreeEntry } from './control.ts';
+import type { ListedPart, TreeEntry } from '../core/pmxcfs/control.ts';
 
 /** Listing and writing so many entries takes about a millisecond. */
 const ENTRIES = 500;

@@ -2,8 +2,8 @@
  * Computes the hashes of changed files shortly after the change. When a node joins or leaves, the nodes compare the hashes of all
  * files, and the ring waits meanwhile. With a full tree that would take half a second if the hashes were not known already.
  */
-import { hashOf, type Hash } from '../tree/codec.ts';
-import type { Change, TreeNode } from '../tree/types.ts';
+import { hashOf, type Hash } from '../core/tree/codec.ts';
+import type { Change, TreeNode } from '../core/tree/types.ts';
 
 /** A file that is written often is hashed once in this time. Milliseconds. */
 const DELAY_MS = 200;

@@ -6,11 +6,11 @@
  * is not synchronized before it has the files of the others. The finding is then stored in the tree: it reaches all nodes, and
  * outlasts restarts and new files.
  */
-import { model, parse } from '../conf/index.ts';
-import type { EmptiedTree, OfferedBackup } from '../health/observation/observation.ts';
-import { EMPTIED_FILE, isAgentFile } from '../tree/own-files.ts';
-import type { Tree } from '../tree/tree.ts';
-import { ROOT_INODE, type AnyOperation } from '../tree/types.ts';
+import { model, parse } from '../core/conf/index.ts';
+import type { EmptiedTree, OfferedBackup } from '../core/health/observation/observation.ts';
+import { EMPTIED_FILE, isAgentFile } from '../core/tree/own-files.ts';
+import type { Tree } from '../core/tree/tree.ts';
+import { ROOT_INODE, type AnyOperation } from '../core/tree/types.ts';
 import type { UsefulBackup } from './store/make-backup.ts';
 
 interface Ports {

@@ -1,6 +1,6 @@
 /** One meaning of quorum: a node is quorate where its engine has quorum and /etc/pve takes writes. */
-import type { EngineStatus } from '../engine/engine.ts';
-import type { FileSystemStatus } from './control.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
+import type { FileSystemStatus } from '../core/pmxcfs/control.ts';
 
 interface Shown {
   readonly quorum: Pick<EngineStatus['quorum'], 'quorate' | 'flags'>;

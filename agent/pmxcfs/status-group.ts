@@ -1,7 +1,7 @@
 /** Shares each node's status and log with the other nodes through a group of the engine (shared-status.ts). */
 import * as z from 'zod/mini';
-import type { Group, GroupEngine } from '../engine/engine.ts';
-import type { StoreProblem } from '../health/node/store-fault.ts';
+import type { Group, GroupEngine } from '../core/engine/engine.ts';
+import type { StoreProblem } from '../core/health/node/store-fault.ts';
 import { until } from '../os/wait.ts';
 import { nodeStatusReader, rrdLine } from './node-status.ts';
 import { SharedStatus } from './virtual/shared-status.ts';

@@ -1,12 +1,12 @@
 /** Checks this node's disk, publishes its problem, and keeps the list of members that cannot store writes up to date. */
-import type { GroupEngine } from '../engine/engine.ts';
-import { explainStoreFaults, type StoreHealth } from '../health/node/store-fault.ts';
+import type { GroupEngine } from '../core/engine/engine.ts';
+import { explainStoreFaults, type StoreHealth } from '../core/health/node/store-fault.ts';
 import { preferredEngine } from '../os/engine-preference.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { regularly } from '../os/regularly.ts';
 import { openServices } from '../os/services.ts';
-import { treeVotes } from '../quorum/tree-votes.ts';
-import type { ReplicaWritability } from '../replica/types.ts';
+import { treeVotes } from '../core/quorum/tree-votes.ts';
+import type { ReplicaWritability } from '../core/replica/types.ts';
 import type { StatusGroup } from './status-group.ts';
 import { describeStoreProblem } from './store-problems.ts';
 import { StoreWatch } from './store-watch.ts';

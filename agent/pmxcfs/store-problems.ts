@@ -1,5 +1,5 @@
 /** Words why this node cannot store writes, for the administrator of any node. Pure. */
-import type { StoreProblem } from '../health/node/store-fault.ts';
+import type { StoreProblem } from '../core/health/node/store-fault.ts';
 import type { DiskProblem } from './store/disk-problem.ts';
 
 /** Why the replica has stopped writing until pmxcfs restarts. */

@@ -1,6 +1,6 @@
 /** Finds the members of the ring that cannot store writes. The status, may-stop and the app all get that fact from here. */
-import type { EngineStatus } from '../engine/engine.ts';
-import type { StoreFault, StoreHealth, StoreProblem } from '../health/node/store-fault.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
+import type { StoreFault, StoreHealth, StoreProblem } from '../core/health/node/store-fault.ts';
 
 /** A pmxcfs that starts or restarts joins the group a moment after its node has joined the ring. */
 const JOINING_MS = 5_000;

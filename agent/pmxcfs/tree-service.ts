@@ -5,9 +5,9 @@
 import { performance } from 'node:perf_hooks';
 import { hash } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { BUNDLED } from '../conf/engines.ts';
-import { BriefMap } from '../totem/brief-map.ts';
-import type { EngineStatus, Group, GroupEngine } from '../engine/engine.ts';
+import { BUNDLED } from '../core/conf/engines.ts';
+import { BriefMap } from '../core/totem/brief-map.ts';
+import type { EngineStatus, Group, GroupEngine } from '../core/engine/engine.ts';
 import { openAlarm } from '../os/poll-loop.ts';
 import type {
   Compression,
@@ -16,14 +16,14 @@ import type {
   ReplicaImage,
   ReplicaInput,
   ReplicaStatus,
-} from '../replica/types.ts';
-import { treeVotes } from '../quorum/tree-votes.ts';
-import type { CopyReport } from '../replica/copy-report.ts';
-import { Replica } from '../replica/replica.ts';
-import type { Result } from '../result.ts';
-import { sameRing, type NodeId, type RingId } from '../totem/ids.ts';
-import type { Tree } from '../tree/tree.ts';
-import type { AnyOperation, Change, Errno } from '../tree/types.ts';
+} from '../core/replica/types.ts';
+import { treeVotes } from '../core/quorum/tree-votes.ts';
+import type { CopyReport } from '../core/replica/copy-report.ts';
+import { Replica } from '../core/replica/replica.ts';
+import type { Result } from '../core/result.ts';
+import { sameRing, type NodeId, type RingId } from '../core/totem/ids.ts';
+import type { Tree } from '../core/tree/tree.ts';
+import type { AnyOperation, Change, Errno } from '../core/tree/types.ts';
 import { readVotes } from './conf-votes.ts';
 import { EarlyHashes } from './early-hashes.ts';
 import { DiskRefuses, StoreDamaged } from './store/store.ts';

@@ -3,7 +3,7 @@
  * day. So pmxcfs makes these calls itself after its start, by operations that change nothing. Measured in the first 0.6 s of writing:
  * 430 writes a second after 200 such operations, 600 after 800.
  */
-import type { AnyOperation, Errno } from '../tree/types.ts';
+import type { AnyOperation, Errno } from '../core/tree/types.ts';
 
 const OPERATIONS = 800;
 /**

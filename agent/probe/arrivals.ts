@@ -1,7 +1,7 @@
 /** Counts what one host hears from another on one link. Pure. */
 import type { Packet } from './packet.ts';
-import { msOf, packetsBy, packetsOf, type ProbePlan } from './plan.ts';
-import type { Heard } from './report.ts';
+import { msOf, packetsBy, packetsOf, type ProbePlan } from '../core/probe/plan.ts';
+import type { Heard } from '../core/probe/report.ts';
 
 /** After this time without any packet, those that the plan has due count as lost. Milliseconds. */
 const SILENCE_MS = 1_500;

@@ -8,16 +8,16 @@ import type { KeyObject } from 'node:crypto';
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { isIP, isIPv6 } from 'node:net';
 import { endpointsOf } from '../engine/bundled/udp/link-sockets.ts';
-import { listedNodes } from '../engine/settings.ts';
+import { listedNodes } from '../core/engine/settings.ts';
 import { ownCommand } from '../os/program.ts';
 import type { regularly } from '../os/regularly.ts';
-import { messageOf } from '../result.ts';
+import { messageOf } from '../core/result.ts';
 import type { NodeFiles } from '../node/node.ts';
 import { localAddresses } from '../node/network.ts';
-import { isLoopback } from '../conf/valid-names.ts';
+import { isLoopback } from '../core/conf/valid-names.ts';
 import { comingPacket, decodePacket, invitedTo, testKeyOf } from './packet.ts';
 import { answerPacket, DOOR_PORT, type JoinAnswer, type JoinCall } from '../node/peers/join-calls.ts';
-import type { ProbePlan } from './plan.ts';
+import type { ProbePlan } from '../core/probe/plan.ts';
 
 /** How often the addresses and the key are read again. Milliseconds. */
 const POLL_MS = 5_000;

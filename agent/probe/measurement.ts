@@ -6,8 +6,8 @@
 import type { KeyObject } from 'node:crypto';
 import { Arrivals } from './arrivals.ts';
 import { decodePacket, encodePacket, invitationTo, isComing, isInvitation, type Packet } from './packet.ts';
-import { lastsMs, packetsBy, packetsOf, pathsFrom, SIZES, type ProbeHost, type ProbePlan } from './plan.ts';
-import type { HostFacts, HostReport } from './report.ts';
+import { lastsMs, packetsBy, packetsOf, pathsFrom, SIZES, type ProbeHost, type ProbePlan } from '../core/probe/plan.ts';
+import type { HostFacts, HostReport } from '../core/probe/report.ts';
 import { RoundTrips } from './round-trips.ts';
 import { PublishedReports } from './published-reports.ts';
 

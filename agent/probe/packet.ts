@@ -9,7 +9,7 @@ import {
   TEST_MAC_BYTES as MAC_BYTES,
   TEST_VERSION as VERSION,
 } from '../engine/bundled/test-packet.ts';
-import { readPlan, type ProbePlan } from './plan.ts';
+import { readPlan, type ProbePlan } from '../core/probe/plan.ts';
 
 const NONE = 0xffff_ffff;
 

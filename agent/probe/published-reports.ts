@@ -3,7 +3,7 @@
  * report also arrives where the direct way is cut. Pure.
  */
 import { pack, unpack } from './packet.ts';
-import { readReport, type HostReport } from './report.ts';
+import { readReport, type HostReport } from '../core/probe/report.ts';
 
 /** Characters of one part. With the head it fits the smallest MTU of IPv6 (RFC 8200, section 5). */
 const PART = 900;

@@ -4,7 +4,7 @@
  * and such round trips are left out. Pure.
  */
 import type { Packet } from './packet.ts';
-import type { Latency } from './report.ts';
+import type { Latency } from '../core/probe/report.ts';
 
 /** Sending takes some microseconds, or some tens on a busy host. A longer time was an interruption. */
 const LATE_MS = 0.5;

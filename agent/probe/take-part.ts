@@ -3,16 +3,16 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { getPriority, networkInterfaces, setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { multicastGroup } from '../conf/index.ts';
-import type { LinkStatus } from '../engine/engine.ts';
+import { multicastGroup } from '../core/conf/index.ts';
+import type { LinkStatus } from '../core/engine/engine.ts';
 import { sockaddr } from '../engine/bundled/udp/socket-calls.ts';
-import { messageOf } from '../result.ts';
+import { messageOf } from '../core/result.ts';
 import { localNetwork } from '../node/network.ts';
 import { Measurement, type MeasurementOptions, type ProbeTime, type Outgoing } from './measurement.ts';
 import { DOOR_PORT } from '../node/peers/join-calls.ts';
-import { pathsFrom, TEST_PORT, type ProbeAddress, type ProbeHost } from './plan.ts';
-import type { HostReport } from './report.ts';
-import { storageTraffic } from './storage-traffic.ts';
+import { pathsFrom, TEST_PORT, type ProbeAddress, type ProbeHost } from '../core/probe/plan.ts';
+import type { HostReport } from '../core/probe/report.ts';
+import { storageTraffic } from '../core/probe/storage-traffic.ts';
 import { openClock, openTestSocket, watchEnginePort, type TestSocket, type TestSocketPlan } from './test-socket.ts';
 
 export interface TakingPart extends Omit<MeasurementOptions, 'facts'> {

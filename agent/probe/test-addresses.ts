@@ -4,10 +4,10 @@
  */
 import { createHash } from 'node:crypto';
 import { localAddresses, localNetwork } from '../node/network.ts';
-import { resultOf } from './result.ts';
+import { resultOf } from '../core/probe/result.ts';
 import { testKeyOf } from './packet.ts';
-import { enginePorts, leastInterval, type ProbePlan } from './plan.ts';
-import { networkFindings } from '../health/network/rules.ts';
+import { enginePorts, leastInterval, type ProbePlan } from '../core/probe/plan.ts';
+import { networkFindings } from '../core/health/network/rules.ts';
 import { takePart } from './take-part.ts';
 import type { TestedNetwork, TestRequest, TestWatcher } from './test-cluster.ts';
 

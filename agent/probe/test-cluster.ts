@@ -1,20 +1,20 @@
 /** Begins a network test between the nodes of this node's cluster. The others hear of it by themselves (door.ts). */
 import { randomBytes } from 'node:crypto';
-import { bundledTransport, parse } from '../conf/index.ts';
-import { listedNodes, localNode } from '../engine/settings.ts';
+import { bundledTransport, parse } from '../core/conf/index.ts';
+import { listedNodes, localNode } from '../core/engine/settings.ts';
 import { endpointsOf } from '../engine/bundled/udp/link-sockets.ts';
-import type { ProbeResult } from '../health/network/facts.ts';
-import { nodeId } from '../totem/ids.ts';
-import type { EngineStatus, LinkStatus } from '../engine/engine.ts';
+import type { ProbeResult } from '../core/health/network/facts.ts';
+import { nodeId } from '../core/totem/ids.ts';
+import type { EngineStatus, LinkStatus } from '../core/engine/engine.ts';
 import type { Node } from '../node/node.ts';
-import type { Check } from '../procedure.ts';
+import type { Check } from '../core/procedure.ts';
 import { localAddresses } from '../node/network.ts';
-import { networkChecks, notTested, testedBeforeChange } from './checks.ts';
-import { resultOf } from './result.ts';
+import { networkChecks, notTested, testedBeforeChange } from '../core/probe/checks.ts';
+import { resultOf } from '../core/probe/result.ts';
 import { testKeyOf } from './packet.ts';
-import { enginePorts, leastInterval, TEST_PORT, type ProbePlan } from './plan.ts';
-import type { HostReport } from './report.ts';
-import { networkFindings, type NetworkFinding } from '../health/network/rules.ts';
+import { enginePorts, leastInterval, TEST_PORT, type ProbePlan } from '../core/probe/plan.ts';
+import type { HostReport } from '../core/probe/report.ts';
+import { networkFindings, type NetworkFinding } from '../core/health/network/rules.ts';
 import { takePart } from './take-part.ts';
 
 /** A node that has said nothing by then is not there. */

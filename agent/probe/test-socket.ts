@@ -3,7 +3,7 @@
  * many milliseconds later, which is no fault of the network.
  */
 import { isIP } from 'node:net';
-import { addressBytes } from '../conf/address.ts';
+import { addressBytes } from '../core/conf/address.ts';
 import { loadKoffi, loadLibc } from '../os/native-calls.ts';
 import {
   ERRNO,

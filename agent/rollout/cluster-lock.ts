@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import * as z from 'zod/mini';
 import type { Node } from '../node/node.ts';
 import { makeFolder, readOrNull, toBase64 } from '../node/tree/tree-files.ts';
-import { errnoOf, FOLDER } from '../tree/file-calls.ts';
+import { errnoOf, FOLDER } from '../core/tree/file-calls.ts';
 
 const LOCK_FILE = `${FOLDER}/lock.json`;
 const RENEW_MS = 5_000;

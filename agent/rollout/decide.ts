@@ -4,7 +4,7 @@
  * A node that hears nothing rolls back by its own clock: a change that cuts the network must not need the network to be
  * rolled back. Pure.
  */
-import { joinNames } from '../counted.ts';
+import { joinNames } from '../core/counted.ts';
 import { SILENCE_MS, SYNC_MS } from './joining.ts';
 import {
   isByHand,
@@ -18,8 +18,8 @@ import {
   type Rollout,
   type Stage,
   type Trial,
-} from './record.ts';
-import { addedBy } from './kinds/conf-change.ts';
+} from '../core/rollout/record.ts';
+import { addedBy } from '../core/rollout/kinds/conf-change.ts';
 
 /** The progress of a rollout's nodes. Times in milliseconds of a clock that never goes back. */
 export interface Progress {

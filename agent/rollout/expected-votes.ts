@@ -2,10 +2,10 @@
  * Both engines forget at a reload what "pvecm expected" has set. The last node of a cluster would lose its quorum with each
  * change that it makes, so the votes expected before a reload are expected after it too.
  */
-import { listedNodes } from '../engine/settings.ts';
-import type { Clock } from '../procedure.ts';
-import { type CountedVotes, loweredVotes } from '../quorum/absent-votes.ts';
-import { isMajority } from '../quorum/majority.ts';
+import { listedNodes } from '../core/engine/settings.ts';
+import type { Clock } from '../core/procedure.ts';
+import { type CountedVotes, loweredVotes } from '../core/quorum/absent-votes.ts';
+import { isMajority } from '../core/quorum/majority.ts';
 
 interface Ports {
   readonly clock: Clock;

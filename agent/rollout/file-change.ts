@@ -3,11 +3,11 @@
  * the history of corosync.conf and the log of tasks have every version.
  */
 import { randomUUID } from 'node:crypto';
-import { dialectOfEngine } from '../conf/engines.ts';
-import { plannedChanges, setConfigVersion } from '../conf/index.ts';
-import { versionOf } from '../conf/read-model.ts';
+import { dialectOfEngine } from '../core/conf/engines.ts';
+import { plannedChanges, setConfigVersion } from '../core/conf/index.ts';
+import { versionOf } from '../core/conf/read-model.ts';
 import type { Node } from '../node/node.ts';
-import type { Outcome, Rollout } from './record.ts';
+import type { Outcome, Rollout } from '../core/rollout/record.ts';
 import { fileEnded } from './store.ts';
 
 export interface FiledChange {

@@ -3,16 +3,16 @@
  * and writes the result into the tree for the other nodes. No command has to keep running for a rollout to finish or to
  * be rolled back.
  */
-import type { EngineStatus } from '../engine/engine.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
 import { IDLE_POLL_MS, type Idle } from '../os/idle.ts';
-import type { ExpectedFile } from '../pmxcfs/control.ts';
-import type { Clock } from '../procedure.ts';
-import { messageOf } from '../result.ts';
+import type { ExpectedFile } from '../core/pmxcfs/control.ts';
+import type { Clock } from '../core/procedure.ts';
+import { messageOf } from '../core/result.ts';
 import type { TreeAccess } from '../node/node.ts';
 import type { JoinAnswer, JoinCall } from '../node/peers/join-calls.ts';
 import { TREE_CONF } from '../node/conf-write.ts';
 import { readOrNull } from '../node/tree/tree-files.ts';
-import { errnoOf } from '../tree/file-calls.ts';
+import { errnoOf } from '../core/tree/file-calls.ts';
 import { nextStep, REPLACED, steer, steered, type Course, type SeenRollout } from './decide.ts';
 import { arrivedIn, LONGEST_START_MS } from './joining.ts';
 import {
@@ -24,7 +24,7 @@ import {
   type Rollout,
   type Stage,
   type Trial,
-} from './record.ts';
+} from '../core/rollout/record.ts';
 import { allFacts, changeRecord, readRecord, writeFacts, type RecordRead } from './store.ts';
 
 /**

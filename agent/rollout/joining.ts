@@ -3,10 +3,10 @@
  * when those nodes are in the ring and in sync; otherwise every member rolls back by its own clock. From one node to two the
  * cluster has no quorum before the arrival, so that nothing but this clock can decide there. Pure.
  */
-import { BUNDLED, type EngineKind } from '../conf/engines.ts';
-import { setConfigVersion } from '../conf/index.ts';
-import { isOpen, joiningOf, type Rollout, type Stage } from './record.ts';
-import type { ConfChange } from './kinds/conf-change.ts';
+import { BUNDLED, type EngineKind } from '../core/conf/engines.ts';
+import { setConfigVersion } from '../core/conf/index.ts';
+import { isOpen, joiningOf, type Rollout, type Stage } from '../core/rollout/record.ts';
+import type { ConfChange } from '../core/rollout/kinds/conf-change.ts';
 
 /** The members wait so long for a node that does not call them (node/peers/join-calls.ts). Older agents hear no calls. */
 export const ARRIVAL_MS = 25_000;

@@ -1,16 +1,31 @@
 /** Begins a rollout, shows how it goes, and says how it ended. The nodes carry it out by themselves: this only watches. */
 import { randomUUID } from 'node:crypto';
-import { allowanceOf } from '../engine/allowance.ts';
-import type { EngineStatus } from '../engine/engine.ts';
-import { listed } from '../conf/named-node.ts';
-import { hasOrHave } from '../counted.ts';
-import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
+import { allowanceOf } from '../core/engine/allowance.ts';
+import type { EngineStatus } from '../core/engine/engine.ts';
+import { listed } from '../core/conf/named-node.ts';
+import { hasOrHave } from '../core/counted.ts';
+import { evidenceTimeouts } from '../core/health/baseline/timeouts.ts';
 import type { Login } from '../os/login.ts';
-import { messageOf } from '../result.ts';
+import { messageOf } from '../core/result.ts';
 import type { Node } from '../node/node.ts';
-import { Cancelled, throwIfCancelled, UNWATCHED, type PlannedStep, type Procedure, type Say } from '../procedure.ts';
+import {
+  Cancelled,
+  throwIfCancelled,
+  UNWATCHED,
+  type PlannedStep,
+  type Procedure,
+  type Say,
+} from '../core/procedure.ts';
 import { steered } from './decide.ts';
-import { isOpen, loadTimeOf, stageOf, type Outcome, wordsOf, type Rollout, type Stage } from './record.ts';
+import {
+  isOpen,
+  loadTimeOf,
+  stageOf,
+  type Outcome,
+  wordsOf,
+  type Rollout,
+  type Stage,
+} from '../core/rollout/record.ts';
 import { allFacts, beginRollout, changeRecord, findRollout, readRecord } from './store.ts';
 
 const POLL_MS = 150;

@@ -3,12 +3,12 @@
  * succeeds only if the record has not changed since it was read.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { ExpectedFile } from '../pmxcfs/control.ts';
+import type { ExpectedFile } from '../core/pmxcfs/control.ts';
 import { ConfChanged, TREE_CONF } from '../node/conf-write.ts';
 import type { TreeAccess } from '../node/node.ts';
 import { holdingRun, readRun } from '../node/rolling-run.ts';
 import { fromBase64, makeFolder, namesIn, readOrNull, toBase64 } from '../node/tree/tree-files.ts';
-import { FOLDER, errnoOf } from '../tree/file-calls.ts';
+import { FOLDER, errnoOf } from '../core/tree/file-calls.ts';
 import {
   FACTS,
   HISTORY,
@@ -23,7 +23,7 @@ import {
   wordsOf,
   type NodeFacts,
   type Rollout,
-} from './record.ts';
+} from '../core/rollout/record.ts';
 import { idIn, nameAtEnd, oldestFirst } from './record-names.ts';
 
 /** Ended rollouts that are kept. */

@@ -10,9 +10,9 @@ import type { NodeLayout } from '../os/layout.ts';
 import { localConf } from '../os/local-conf.ts';
 import { isConfirmed } from './last-good/choose-conf.ts';
 import { readConfRecord } from '../node/conf-record.ts';
-import { readTrial, type Trial } from './record.ts';
+import { readTrial, type Trial } from '../core/rollout/record.ts';
 import { instantOn } from '../os/boot-id.ts';
-import { timeLeft } from '../os/stored-deadline.ts';
+import { timeLeft } from '../core/stored-deadline.ts';
 
 /** Each write is on stable storage when the call returns. */
 export interface TrialDisk {

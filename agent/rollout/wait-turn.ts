@@ -1,9 +1,9 @@
 /** Lets changes of the cluster that were asked for at the same time run one after the other. */
 import type { Node } from '../node/node.ts';
 import { knownHoldingRun } from '../node/rolling-run.ts';
-import { throwIfCancelled, type Say } from '../procedure.ts';
+import { throwIfCancelled, type Say } from '../core/procedure.ts';
 import { ClusterLock, holderWords } from './cluster-lock.ts';
-import { isOpen, joiningOf, stageOf, wordsOf, type Rollout } from './record.ts';
+import { isOpen, joiningOf, stageOf, wordsOf, type Rollout } from '../core/rollout/record.ts';
 import { inTurn, lastRollout } from './store.ts';
 
 /** The longest wait for one other change. */

@@ -10,11 +10,11 @@ import {
   type Effect,
 } from '../changes/effect.ts';
 import type { FileOutcome } from '../changes/edit-files/edit-files.ts';
-import type { ChangeStage } from '../health/change-gate.ts';
+import type { ChangeStage } from '../core/health/change-gate.ts';
 import { dismissalTask } from '../changes/set-aside/review.ts';
 import type { Node } from '../node/node.ts';
 import { readStandby } from '../node/standby.ts';
-import { UNWATCHED } from '../procedure.ts';
+import { UNWATCHED } from '../core/procedure.ts';
 import type { AgentApi } from './api.ts';
 
 /** The desktop shows no wait, so it soon gets the refusal, which names the other change. */

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { serveBrowser } from '../../electron/host/web/server.ts';
 import { onUsualPort } from '../../electron/host/web/usual-port.ts';
 import { openInBrowser } from '../open-browser.ts';

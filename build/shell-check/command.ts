@@ -1,6 +1,6 @@
 /** `npm run check:shell`: every script of the product passes ShellCheck. `--print FILE` shows the scripts that a file builds. */
 import { parseArgs } from 'node:util';
-import { counted } from '../../agent/counted.ts';
+import { counted } from '../../agent/core/counted.ts';
 import { ensurePackages } from '../fresh-machine.ts';
 import { checkScripts, SHELLCHECK } from './check-scripts.ts';
 import { productFiles } from './sources.ts';

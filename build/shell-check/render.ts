@@ -4,7 +4,7 @@
  * condition that depends on one is rendered both ways. Each piece of the result knows its place in the source.
  */
 import ts from 'typescript';
-import { quote } from '../../agent/shell-word.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import { declarationOf, type Declaration, type Sources } from './sources.ts';
 
 export const STAND_IN = 'value';
@@ -314,6 +314,6 @@ export const isFollowed = (node: ts.SignatureDeclaration): boolean =>
 
 /** quote() needs a regular expression, so the real one is called. */
 const isQuote = (node: Callable): boolean =>
-  node.getSourceFile().fileName === 'agent/shell-word.ts' &&
+  node.getSourceFile().fileName === 'agent/core/shell-word.ts' &&
   ts.isVariableDeclaration(node.parent) &&
   node.parent.name.getText() === 'quote';

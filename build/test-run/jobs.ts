@@ -1,7 +1,7 @@
 /** The jobs of a test run: the checks, the test files, and what those need first. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { npmCommand } from '../npm-command.ts';
 import { GENERATED } from './areas.ts';
 import { whyNeedsLinux } from './needs-linux.ts';

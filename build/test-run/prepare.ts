@@ -4,7 +4,7 @@ import { existsSync, globSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { GUEST_PROGRAMS } from '../../electron/lab/namespace/requirements.ts';
 import { buildAgentBundle } from '../agent-bundle.ts';
 import { ensurePackages, type Need } from '../fresh-machine.ts';

@@ -5,7 +5,7 @@
 import { createBirpc, type BirpcReturn } from 'birpc';
 import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
 import { jsonLines } from '../../agent/os/json-lines.ts';
-import type { FileSystemControl } from '../../agent/pmxcfs/control.ts';
+import type { FileSystemControl } from '../../agent/core/pmxcfs/control.ts';
 import type { AgentApi, NodeReport } from '../../agent/rpc/api.ts';
 import type { Clock } from '../simulator/clock.ts';
 import { pathOf, type Machine } from '../simulator/machine/machine.ts';

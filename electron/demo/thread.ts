@@ -1,10 +1,10 @@
 /** The thread in which the machines of the demo run. build/demo.ts bundles it. */
 import { posix } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
-import { model, newConf, parse } from '../../agent/conf/index.ts';
+import { model, newConf, parse } from '../../agent/core/conf/index.ts';
 import { newAuthkey } from '../../agent/node/key-files.ts';
-import { messageOf } from '../../agent/result.ts';
-import { nodeId } from '../../agent/totem/ids.ts';
+import { messageOf } from '../../agent/core/result.ts';
+import { nodeId } from '../../agent/core/totem/ids.ts';
 import packageFile from '../../package.json' with { type: 'json' };
 import { Cabling, verdictOf } from '../simulator/cabling.ts';
 import { imageBytes } from '../simulator/machine/disk.ts';

@@ -2,11 +2,11 @@
  * The interface between the page and the desktop's back end, carried by Electron IPC or a WebSocket, with birpc on
  * both. The back end holds all state and pushes complete snapshots. Types only.
  */
-import type { TimerChange } from '../../agent/conf/watchdogs/dependent-timers.ts';
-import type { EngineKind } from '../../agent/conf/engines.ts';
-import type { Refreshed } from '../../agent/updates/refresh.ts';
-import type { NodeSoftware } from '../../agent/updates/software.ts';
-import type { Upgrade } from '../../agent/updates/upgrade.ts';
+import type { TimerChange } from '../../agent/core/conf/watchdogs/dependent-timers.ts';
+import type { EngineKind } from '../../agent/core/conf/engines.ts';
+import type { Refreshed } from '../../agent/core/updates/refresh.ts';
+import type { NodeSoftware } from '../../agent/core/updates/software.ts';
+import type { Upgrade } from '../../agent/core/updates/upgrade.ts';
 import type {
   ApplyMethod,
   ApplyPlan,
@@ -36,11 +36,11 @@ import type {
   TaskOutcome,
   TaskQuery,
 } from '../../agent/rpc/api.ts';
-import type { Machine } from '../../agent/conf/index.ts';
-import type { LinkStatus, QuorumStatus } from '../../agent/engine/engine.ts';
-import type { Cell } from '../../agent/health/network/facts.ts';
-import type { NetworkFinding } from '../../agent/health/network/rules.ts';
-import type { TreeEntry } from '../../agent/pmxcfs/control.ts';
+import type { Machine } from '../../agent/core/conf/index.ts';
+import type { LinkStatus, QuorumStatus } from '../../agent/core/engine/engine.ts';
+import type { Cell } from '../../agent/core/health/network/facts.ts';
+import type { NetworkFinding } from '../../agent/core/health/network/rules.ts';
+import type { TreeEntry } from '../../agent/core/pmxcfs/control.ts';
 import type { ForeignSoftware } from '../../agent/os/foreign-software.ts';
 import type {
   BridgeCalls,

@@ -3,7 +3,7 @@
  * without a window. The calls are in calls/.
  */
 import type { FetchRuntime } from './agent/bootstrap.ts';
-import { worstFirst } from '../../agent/health/finding.ts';
+import { worstFirst } from '../../agent/core/health/finding.ts';
 import type { EventEntry } from '../../agent/rpc/api.ts';
 import { within } from '../../agent/os/wait.ts';
 import type { Lab } from '../lab/lab.ts';

@@ -1,9 +1,9 @@
 /** Operations that the user started: their live steps, their result, and how to cancel them. */
 import { randomBytes } from 'node:crypto';
-import type { ClusterOperation } from '../../agent/health/cluster/assess.ts';
-import { ALL_EFFECTS } from '../../agent/health/cluster/running-changes.ts';
-import type { ChangeEffect } from '../../agent/health/cluster/facts.ts';
-import { messageOf } from '../../agent/result.ts';
+import type { ClusterOperation } from '../../agent/core/health/cluster/assess.ts';
+import { ALL_EFFECTS } from '../../agent/core/health/cluster/running-changes.ts';
+import type { ChangeEffect } from '../../agent/core/health/cluster/facts.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';
 import { runChange } from './command-scope.ts';

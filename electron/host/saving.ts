@@ -4,7 +4,7 @@
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { appendLine } from '../../agent/os/durable-file.ts';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 
 /**
  * A lock that is older than this was left behind, because no write takes that long: its process has ended, or ran on another

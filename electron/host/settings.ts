@@ -3,7 +3,7 @@ import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import type { Inferred } from '../../agent/inferred.ts';
+import type { Inferred } from '../../agent/core/inferred.ts';
 import { readFileOrNull, replaceFile } from '../../agent/os/durable-file.ts';
 import { CLUSTER_COLOURS, type SavedMark } from './cluster-marks.ts';
 import type { HostAddress } from './api.ts';

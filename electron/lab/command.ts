@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { parseArgs } from 'node:util';
-import { engineNamed, type EngineKind } from '../../agent/conf/engines.ts';
-import { messageOf } from '../../agent/result.ts';
+import { engineNamed, type EngineKind } from '../../agent/core/conf/engines.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { ensurePackages, type Need } from '../../build/fresh-machine.ts';
 import type { Lab } from './lab.ts';

@@ -1,14 +1,14 @@
 /** Forms the cluster of a lab: installs the agent on all nodes over SSH, creates the cluster, and joins the others. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../agent/result.ts';
-import { allowanceMs } from '../../agent/engine/allowance.ts';
+import { messageOf } from '../../agent/core/result.ts';
+import { allowanceMs } from '../../agent/core/engine/allowance.ts';
 import type { AgentEvents, NodeReport } from '../../agent/rpc/api.ts';
 import { bootstrapAgent } from '../host/agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../host/agent/client.ts';
 import { joinHosts, requestOf } from '../host/drivers/agent/join.ts';
 import { openConnection, type SshConnection } from '../host/ssh/connection.ts';
 import type { LabNode, LabStatus } from './lab.ts';
-import { model, parse } from '../../agent/conf/index.ts';
+import { model, parse } from '../../agent/core/conf/index.ts';
 
 const CLUSTER_NAME = 'lab';
 

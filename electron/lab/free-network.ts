@@ -1,7 +1,7 @@
 /** Finds a network for a lab that nothing on this machine uses. */
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
-import { familyOf, isInSubnet } from '../../agent/conf/address.ts';
+import { familyOf, isInSubnet } from '../../agent/core/conf/address.ts';
 
 /** Networks wider than this, such as a VPN route to all of 10/8, are used only when nothing else is free. */
 const WIDE_BITS = 16;

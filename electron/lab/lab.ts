@@ -1,7 +1,7 @@
 /**
  * The lab: a cluster of real nodes on this machine. Its interface, and what differs between its two kinds. Types only.
  */
-import type { EngineKind } from '../../agent/conf/engines.ts';
+import type { EngineKind } from '../../agent/core/conf/engines.ts';
 import type { LabPaths, LabState, NodeState } from './state.ts';
 
 export interface LabNode {

@@ -8,8 +8,8 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
-import { ENGINES } from '../../agent/conf/engines.ts';
-import { offerOf } from '../../agent/conf/named-node.ts';
+import { ENGINES } from '../../agent/core/conf/engines.ts';
+import { offerOf } from '../../agent/core/conf/named-node.ts';
 
 const nodeState = z.object({
   name: z.string().regex(/^(pve|spare)[0-9]{1,3}$/),

@@ -1,7 +1,7 @@
 /** Connects simulated machines: finds the machine of an address, and lets the firewalls and network.ts decide the fate of each packet. */
 import type { IFs } from 'memfs';
-import { familyOf } from '../../agent/conf/address.ts';
-import type { NodeId } from '../../agent/totem/ids.ts';
+import { familyOf } from '../../agent/core/conf/address.ts';
+import type { NodeId } from '../../agent/core/totem/ids.ts';
 import { seeded } from './chance.ts';
 import { Clock } from './clock.ts';
 import type { Connection } from './machine/connection.ts';

@@ -13,7 +13,7 @@ const IDLE_AFTER_MS = 2_000;
 const IDLE_WAKES_MS = 400;
 /**
  * In slow motion they wake at this interval, and so run for a quarter of the time. A slower pace would leave gaps in the graphs
- * (MAX_APART_MS of agent/health/link-history/recorder.ts).
+ * (MAX_APART_MS of agent/core/health/link-history/recorder.ts).
  */
 const SLOW_WAKES_MS = 4 * CATCHES_UP_MS;
 /** Timers of this length are due after time was left out. Shorter ones, such as those of the ring, do not notice it. Milliseconds. */

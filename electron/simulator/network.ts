@@ -1,5 +1,5 @@
 /** The network between simulated nodes, with its faults. */
-import type { NodeId } from '../../agent/totem/ids.ts';
+import type { NodeId } from '../../agent/core/totem/ids.ts';
 import type { Chance } from './chance.ts';
 
 export interface PacketFaults {

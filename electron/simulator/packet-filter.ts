@@ -2,8 +2,8 @@
  * The netfilter of a simulated machine. It reads the tables that the agent writes for nft(8), and decides by the chains `input` and
  * `output` of the table for the node. Simulated guests send no packets, so that their tables are only kept.
  */
-import { addressBits } from '../../agent/conf/address.ts';
-import { TABLE } from '../../agent/firewall/rules/nft-text.ts';
+import { addressBits } from '../../agent/core/conf/address.ts';
+import { TABLE } from '../../agent/core/firewall/rules/nft-text.ts';
 
 export interface Endpoint {
   readonly address: string;

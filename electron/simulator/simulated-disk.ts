@@ -2,9 +2,9 @@
  * The disk of a simulated node. Records are written in order; those that arrive during a commit share the next commit, as
  * in production. After a kill, the commit in progress is either complete or missing.
  */
-import { FRESH_IMAGE, type ReplicaImage, type SessionRow, type StoreRecord } from '../../agent/replica/types.ts';
-import type { NodeId } from '../../agent/totem/ids.ts';
-import type { TreeNode } from '../../agent/tree/types.ts';
+import { FRESH_IMAGE, type ReplicaImage, type SessionRow, type StoreRecord } from '../../agent/core/replica/types.ts';
+import type { NodeId } from '../../agent/core/totem/ids.ts';
+import type { TreeNode } from '../../agent/core/tree/types.ts';
 
 export interface Stored {
   readonly ticket: number;

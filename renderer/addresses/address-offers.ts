@@ -1,6 +1,6 @@
 /** The addresses that a node can have on a link. Pure. */
-import { model, networkOf, parse, plainAddress, type ConfNode } from '../../agent/conf/index.ts';
-import { listStableAddresses } from '../../agent/conf/stable-addresses.ts';
+import { model, networkOf, parse, plainAddress, type ConfNode } from '../../agent/core/conf/index.ts';
+import { listStableAddresses } from '../../agent/core/conf/stable-addresses.ts';
 import type { ClusterView, HostView, ShownReport } from '../../electron/host/api.ts';
 
 export interface Offer {

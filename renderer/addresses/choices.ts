@@ -1,6 +1,6 @@
 /** The addresses that the nodes of a cluster can have on a link, and the request that follows from a choice. Pure. */
-import { BUNDLED } from '../../agent/conf/engines.ts';
-import { plainAddress } from '../../agent/conf/index.ts';
+import { BUNDLED } from '../../agent/core/conf/engines.ts';
+import { plainAddress } from '../../agent/core/conf/index.ts';
 import type { ClusterView, HostView, LiveRequest } from '../../electron/host/api.ts';
 import { machineOf, offersFor, type Offer } from './address-offers.ts';
 

@@ -1,8 +1,8 @@
 <script setup lang="ts">
 import { computed, ref, shallowRef, watch } from 'vue';
-import type { ProposedChange } from '../../agent/conf/change-report/change-report.ts';
-import type { Machine } from '../../agent/conf/index.ts';
-import { checkProfile, type ProfileId } from '../../agent/conf/profiles.ts';
+import type { ProposedChange } from '../../agent/core/conf/change-report/change-report.ts';
+import type { Machine } from '../../agent/core/conf/index.ts';
+import { checkProfile, type ProfileId } from '../../agent/core/conf/profiles.ts';
 import type { ApplyConfRequest, ClusterView, ConfPlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';

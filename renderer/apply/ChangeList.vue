@@ -1,6 +1,6 @@
 <script setup lang="ts">
-import { tagOfChange } from '../../agent/conf/change-report/outline.ts';
-import type { ReviewedChange } from '../../agent/conf/review.ts';
+import { tagOfChange } from '../../agent/core/conf/change-report/outline.ts';
+import type { ReviewedChange } from '../../agent/core/conf/review.ts';
 import Badge from '../ui/Badge.vue';
 
 /** The changes in plain sentences, each with its effect on the running nodes. */

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { ArrowRight, CircleCheck, ShieldAlert, TriangleAlert } from '@lucide/vue';
-import type { Consequence } from '../../agent/conf/index.ts';
+import type { Consequence } from '../../agent/core/conf/index.ts';
 
 /** The consequences of a corosync.conf, as before → after. With a listener for `reveal`, a row leads to its line. */
 const { rows, onReveal = null } = defineProps<{

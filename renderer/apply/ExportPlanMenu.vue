@@ -4,9 +4,9 @@ import {
   buildChangeReport,
   type ChangeReport,
   type ProposedChange,
-} from '../../agent/conf/change-report/change-report.ts';
-import { formatAsHtml } from '../../agent/conf/change-report/html.ts';
-import { formatAsMarkdown } from '../../agent/conf/change-report/markdown.ts';
+} from '../../agent/core/conf/change-report/change-report.ts';
+import { formatAsHtml } from '../../agent/core/conf/change-report/html.ts';
+import { formatAsMarkdown } from '../../agent/core/conf/change-report/markdown.ts';
 import Button from '../ui/Button.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import { saveFile } from '../ui/save-file.ts';

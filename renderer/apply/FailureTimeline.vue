@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { ArrowRight } from '@lucide/vue';
 import { computed } from 'vue';
-import { formatStep, type FailureTimeline, type Span } from '../../agent/conf/watchdogs/failure-timeline.ts';
+import { formatStep, type FailureTimeline, type Span } from '../../agent/core/conf/watchdogs/failure-timeline.ts';
 
 /** The times from the failure of a node to the restart of its services, as before → after. A bar's solid part is the range of its step. */
 const { timeline } = defineProps<{ timeline: FailureTimeline }>();

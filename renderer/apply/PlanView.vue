@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Server } from '@lucide/vue';
 import { computed } from 'vue';
-import { formatStep } from '../../agent/conf/watchdogs/failure-timeline.ts';
+import { formatStep } from '../../agent/core/conf/watchdogs/failure-timeline.ts';
 import type { ConfPlan } from '../../electron/host/api.ts';
 import DependentAnswers from './DependentAnswers.vue';
 import ChangeList from './ChangeList.vue';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed, ref, shallowRef } from 'vue';
-import type { Loss } from '../../agent/health/baseline/compare.ts';
-import type { StoppedTrial } from '../../agent/health/cluster/facts.ts';
+import type { Loss } from '../../agent/core/health/baseline/compare.ts';
+import type { StoppedTrial } from '../../agent/core/health/cluster/facts.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useFleet } from '../stores/fleet.ts';

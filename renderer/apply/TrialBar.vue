@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, shallowRef, watch } from 'vue';
-import type { Loss } from '../../agent/health/baseline/compare.ts';
+import type { Loss } from '../../agent/core/health/baseline/compare.ts';
 import type { ClusterView, ConfTrial } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useNow } from '../design/environment.ts';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import type { HealthRow } from '../../agent/health/baseline/compare.ts';
+import type { HealthRow } from '../../agent/core/health/baseline/compare.ts';
 import type { ApplyCheck } from '../../electron/host/api.ts';
 
 /** The health of the cluster before the apply and now, in one line. Topology has the whole table. */

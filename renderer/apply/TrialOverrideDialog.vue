@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import type { Loss } from '../../agent/health/baseline/compare.ts';
+import type { Loss } from '../../agent/core/health/baseline/compare.ts';
 import { backend } from '../connection/backend.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 

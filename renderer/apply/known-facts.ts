@@ -1,6 +1,6 @@
 /** The facts of a cluster that the checks and the consequences of a draft take. */
-import { dialectOfEngine } from '../../agent/conf/engines.ts';
-import type { ConfFacts, KnownMember } from '../../agent/conf/facts.ts';
+import { dialectOfEngine } from '../../agent/core/conf/engines.ts';
+import type { ConfFacts, KnownMember } from '../../agent/core/conf/facts.ts';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 
 /** Leaves out the latencies and times. They change with every snapshot, and each change would validate the draft again. */

@@ -1,7 +1,7 @@
 /** Explains the rollbacks of corosync.conf to the person who edits it next. Pure. */
-import { changesBetween, sentenceOf, type Change } from '../../agent/conf/difference.ts';
-import { parse, type Diagnostic } from '../../agent/conf/index.ts';
-import { listed } from '../../agent/conf/named-node.ts';
+import { changesBetween, sentenceOf, type Change } from '../../agent/core/conf/difference.ts';
+import { parse, type Diagnostic } from '../../agent/core/conf/index.ts';
+import { listed } from '../../agent/core/conf/named-node.ts';
 import type { EndedApply } from '../../electron/host/api.ts';
 
 type Ended = Pick<EndedApply, 'after' | 'before' | 'incomplete' | 'outcome' | 'reason' | 'version'>;

@@ -1,8 +1,12 @@
 /** Opens and saves captures. */
 import { Camera } from '@lucide/vue';
 import { ref } from 'vue';
-import { CAPTURE_TOO_LARGE, looksLikeCapture, MAX_CAPTURE_BYTES } from '../../agent/support-report/capture-format.ts';
-import { decodeText } from '../../agent/text-encoding.ts';
+import {
+  CAPTURE_TOO_LARGE,
+  looksLikeCapture,
+  MAX_CAPTURE_BYTES,
+} from '../../agent/core/support-report/capture-format.ts';
+import { decodeText } from '../../agent/core/text-encoding.ts';
 import type { CaptureFile, ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { base64Of } from '../connection/decode.ts';

@@ -1,8 +1,8 @@
 <script setup lang="ts">
 import { computed, reactive, ref, watch } from 'vue';
-import { model, parse, type ConfFacts } from '../../agent/conf/index.ts';
-import { suggestNode, validateNode, withNode } from '../../agent/conf/node-edits.ts';
-import { suggestAddresses } from '../../agent/conf/suggestions.ts';
+import { model, parse, type ConfFacts } from '../../agent/core/conf/index.ts';
+import { suggestNode, validateNode, withNode } from '../../agent/core/conf/node-edits.ts';
+import { suggestAddresses } from '../../agent/core/conf/suggestions.ts';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import TextField from '../ui/TextField.vue';

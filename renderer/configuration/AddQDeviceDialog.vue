@@ -1,12 +1,12 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
-import type { ConfFacts } from '../../agent/conf/index.ts';
+import type { ConfFacts } from '../../agent/core/conf/index.ts';
 import {
   suggestAlgorithm,
   validateAlgorithm,
   validateQDeviceHost,
   withQDevice,
-} from '../../agent/conf/qdevice-edits.ts';
+} from '../../agent/core/conf/qdevice-edits.ts';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Field from '../ui/Field.vue';

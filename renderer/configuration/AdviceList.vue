@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { ChevronDown, ChevronRight, Lightbulb, Plus, ShieldAlert, Wrench } from '@lucide/vue';
 import { ref, watch } from 'vue';
-import type { Advice } from '../../agent/conf/index.ts';
+import type { Advice } from '../../agent/core/conf/index.ts';
 import FindingItem from '../editor/FindingItem.vue';
 import Button from '../ui/Button.vue';
 

@@ -1,8 +1,14 @@
 <script setup lang="ts">
 import { FileX, History, RotateCcw, Send } from '@lucide/vue';
 import { computed, ref, shallowRef, useTemplateRef, watch } from 'vue';
-import { BUNDLED } from '../../agent/conf/engines.ts';
-import { isOldDialect, reviewChange, withoutVersion, type Machine, type ReviewFacts } from '../../agent/conf/index.ts';
+import { BUNDLED } from '../../agent/core/conf/engines.ts';
+import {
+  isOldDialect,
+  reviewChange,
+  withoutVersion,
+  type Machine,
+  type ReviewFacts,
+} from '../../agent/core/conf/index.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import ApplyDialog from '../apply/ApplyDialog.vue';
 import ConfHistoryDialog from '../apply/ConfHistoryDialog.vue';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { CircleCheck } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import { plannedChanges } from '../../agent/conf/index.ts';
+import { plannedChanges } from '../../agent/core/conf/index.ts';
 import type { OpenedConf } from '../../electron/host/api.ts';
 import SelectInput from '../ui/SelectInput.vue';
 import { count } from '../words/time.ts';

@@ -1,10 +1,10 @@
 <script setup lang="ts">
 import { computed, nextTick, ref, shallowRef, useTemplateRef, watch } from 'vue';
-import type { ProposedChange } from '../../agent/conf/change-report/change-report.ts';
-import { applyEdits, setConfigVersion } from '../../agent/conf/index.ts';
-import type { Diagnostic, Machine, Review, ReviewFacts } from '../../agent/conf/index.ts';
-import { nextLink } from '../../agent/conf/link-edits.ts';
-import { PROFILE_IDS, PROFILES, type ProfileId } from '../../agent/conf/profiles.ts';
+import type { ProposedChange } from '../../agent/core/conf/change-report/change-report.ts';
+import { applyEdits, setConfigVersion } from '../../agent/core/conf/index.ts';
+import type { Diagnostic, Machine, Review, ReviewFacts } from '../../agent/core/conf/index.ts';
+import { nextLink } from '../../agent/core/conf/link-edits.ts';
+import { PROFILE_IDS, PROFILES, type ProfileId } from '../../agent/core/conf/profiles.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { machinesOf } from '../addresses/address-offers.ts';
 import ChangeList from '../apply/ChangeList.vue';

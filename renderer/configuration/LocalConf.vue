@@ -1,10 +1,10 @@
 <script setup lang="ts">
 import { FileCog, FilePlus, RotateCcw, Save } from '@lucide/vue';
 import { computed, useTemplateRef, watch } from 'vue';
-import { configVersionOf, detectProgram, diagnose, reviewChange } from '../../agent/conf/index.ts';
-import type { Dialect, ReviewFacts } from '../../agent/conf/index.ts';
-import type { ProfileId } from '../../agent/conf/profiles.ts';
-import { findFatalError } from '../../agent/conf/review.ts';
+import { configVersionOf, detectProgram, diagnose, reviewChange } from '../../agent/core/conf/index.ts';
+import type { Dialect, ReviewFacts } from '../../agent/core/conf/index.ts';
+import type { ProfileId } from '../../agent/core/conf/profiles.ts';
+import { findFatalError } from '../../agent/core/conf/review.ts';
 import DiffPane from '../editor/DiffPane.vue';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';

@@ -1,8 +1,8 @@
 <script setup lang="ts">
 import { Plus, X } from '@lucide/vue';
 import { computed, nextTick, reactive, ref, useId, useTemplateRef } from 'vue';
-import { fillAddresses, generateConf, MAX_LINKS, type ConfTarget } from '../../agent/conf/new-file.ts';
-import { suggestNodeName } from '../../agent/conf/suggestions.ts';
+import { fillAddresses, generateConf, MAX_LINKS, type ConfTarget } from '../../agent/core/conf/new-file.ts';
+import { suggestNodeName } from '../../agent/core/conf/suggestions.ts';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Field from '../ui/Field.vue';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { listed } from '../../agent/conf/named-node.ts';
+import { listed } from '../../agent/core/conf/named-node.ts';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 
 /** Shows in one line which config_version the nodes run, and names those that differ. */

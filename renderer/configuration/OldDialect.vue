@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed, ref, watch } from 'vue';
-import { BUNDLED } from '../../agent/conf/engines.ts';
-import { isOldDialect, recogniseDialect, rrpToKnet } from '../../agent/conf/index.ts';
+import { BUNDLED } from '../../agent/core/conf/engines.ts';
+import { isOldDialect, recogniseDialect, rrpToKnet } from '../../agent/core/conf/index.ts';
 import type { EngineKind } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';

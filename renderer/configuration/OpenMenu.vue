@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Download, FileClock, FileInput, FilePlus, FileSearch, FileText, FolderOpen, Import } from '@lucide/vue';
 import { useTemplateRef } from 'vue';
-import { TEMPLATES } from '../../agent/conf/index.ts';
+import { TEMPLATES } from '../../agent/core/conf/index.ts';
 import { isDesktop } from '../connection/local-files.ts';
 import { goTo } from '../routing/route.ts';
 import Button from '../ui/Button.vue';

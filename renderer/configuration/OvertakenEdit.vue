@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import type { Side } from '../../agent/conf/index.ts';
+import type { Side } from '../../agent/core/conf/index.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import { count } from '../words/time.ts';

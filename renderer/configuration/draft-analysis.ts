@@ -1,7 +1,7 @@
 /** Keeps the diagram and the consequences of the last text that could be parsed, while the user types. */
 import { computed } from 'vue';
-import { reviewChange, type Review, type ReviewFacts } from '../../agent/conf/index.ts';
-import { findFatalError } from '../../agent/conf/review.ts';
+import { reviewChange, type Review, type ReviewFacts } from '../../agent/core/conf/index.ts';
+import { findFatalError } from '../../agent/core/conf/review.ts';
 import { steady } from '../ui/steady.ts';
 import { draftRing } from './picture/draft-ring.ts';
 

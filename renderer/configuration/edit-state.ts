@@ -12,8 +12,8 @@ import {
   withoutVersion,
   type Conflict,
   type Side,
-} from '../../agent/conf/index.ts';
-import { mergeDraft } from '../../agent/conf/membership-edits.ts';
+} from '../../agent/core/conf/index.ts';
+import { mergeDraft } from '../../agent/core/conf/membership-edits.ts';
 import type { EndedApply, OpenedConf } from '../../electron/host/api.ts';
 import type { DraftText } from '../drafts/drafts.ts';
 

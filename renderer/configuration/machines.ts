@@ -1,6 +1,6 @@
 /** Keeps the facts about the cluster's machines fresh while somebody edits its corosync.conf. */
 import { computed, onActivated, onDeactivated, ref, watch, type ShallowRef } from 'vue';
-import { isHostName, namesToResolve, parse, type Machine } from '../../agent/conf/index.ts';
+import { isHostName, namesToResolve, parse, type Machine } from '../../agent/core/conf/index.ts';
 import { backend } from '../connection/backend.ts';
 
 /** A name is resolved when the typing pauses for this time. */

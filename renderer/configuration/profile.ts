@@ -1,6 +1,6 @@
 /** The platform whose values a cluster is checked against. This browser or desktop remembers the choice. */
 import { computed, ref, type WritableComputedRef } from 'vue';
-import { PROFILE_IDS, type ProfileId } from '../../agent/conf/profiles.ts';
+import { PROFILE_IDS, type ProfileId } from '../../agent/core/conf/profiles.ts';
 
 export function useClusterProfile(clusterId: () => string): WritableComputedRef<ProfileId | ''> {
   const chosen = ref(new Map<string, string>());

@@ -1,4 +1,4 @@
-import { lookupTable } from '../../agent/lookup-table.ts';
+import { lookupTable } from '../../agent/core/lookup-table.ts';
 
 /** The algorithms that the editor offers for a QDevice. */
 export const ALGORITHMS = [

@@ -1,6 +1,6 @@
 /** Shows on the line of config_version which number the next apply or save gives the file. Pure. */
-import { configVersionOf, parse, setConfigVersion } from '../../agent/conf/index.ts';
-import { entryAt, lineRange, sectionsAt, valueRange } from '../../agent/conf/syntax.ts';
+import { configVersionOf, parse, setConfigVersion } from '../../agent/core/conf/index.ts';
+import { entryAt, lineRange, sectionsAt, valueRange } from '../../agent/core/conf/syntax.ts';
 import type { LineNote } from '../editor/line-note.ts';
 
 export interface VersionStep {

@@ -2,7 +2,7 @@
  * Texts that somebody edits and has not saved: corosync.conf and files of /etc/pve. They survive a reload and a restart. Pure;
  * `useDrafts` in store.ts keeps them in this browser's storage.
  */
-import { isSecretPath } from '../../agent/secret-path.ts';
+import { isSecretPath } from '../../agent/core/secret-path.ts';
 
 export interface DraftText {
   readonly text: string;

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { onBeforeUnmount, onMounted, ref, useTemplateRef, watch } from 'vue';
-import type { Diagnostic, Machine } from '../../agent/conf/index.ts';
-import { editsBetween } from '../../agent/conf/line-changes.ts';
+import type { Diagnostic, Machine } from '../../agent/core/conf/index.ts';
+import { editsBetween } from '../../agent/core/conf/line-changes.ts';
 import { copyAddress } from '../ui/copy-address.ts';
 import type { Target } from '../routing/route.ts';
 import { useTheme } from '../stores/theme.ts';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import type { OutlineItem } from '../../agent/conf/index.ts';
+import type { OutlineItem } from '../../agent/core/conf/index.ts';
 
 /** The sections of the file. A click moves the cursor there. */
 const { items } = defineProps<{ items: readonly OutlineItem[] }>();

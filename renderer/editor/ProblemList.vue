@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { CircleAlert, CircleCheck, Info, TriangleAlert, Wrench } from '@lucide/vue';
-import type { Diagnostic } from '../../agent/conf/index.ts';
+import type { Diagnostic } from '../../agent/core/conf/index.ts';
 import Button from '../ui/Button.vue';
 import FindingItem from './FindingItem.vue';
 

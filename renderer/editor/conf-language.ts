@@ -1,7 +1,7 @@
-/** corosync.conf for Monaco: colours, folding, format and renaming, all from agent/conf. */
+/** corosync.conf for Monaco: colours, folding, format and renaming, all from agent/core/conf. */
 import type * as Monaco from 'monaco-editor/editor/editor.api.js';
-import { completions, foldings, format, hover, nameAt, outline, renameNode } from '../../agent/conf/index.ts';
-import { valueRange } from '../../agent/conf/syntax.ts';
+import { completions, foldings, format, hover, nameAt, outline, renameNode } from '../../agent/core/conf/index.ts';
+import { valueRange } from '../../agent/core/conf/syntax.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { rangeOf, registerHelp } from './text-help.ts';
 

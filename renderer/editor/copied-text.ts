@@ -1,6 +1,6 @@
 /** Gives copied text the changes that the editor shows as notes, such as the next config_version. Pure. */
-import { applyEdits, type TextEdit } from '../../agent/conf/edits.ts';
-import { editsBetween } from '../../agent/conf/line-changes.ts';
+import { applyEdits, type TextEdit } from '../../agent/core/conf/edits.ts';
+import { editsBetween } from '../../agent/core/conf/line-changes.ts';
 
 /** Offsets into the text. */
 export interface Span {

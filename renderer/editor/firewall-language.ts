@@ -1,6 +1,6 @@
-/** cluster.fw and host.fw for Monaco: colours and folding here, the rest from agent/firewall/conf. */
+/** cluster.fw and host.fw for Monaco: colours and folding here, the rest from agent/core/firewall/conf. */
 import type * as Monaco from 'monaco-editor/editor/editor.api.js';
-import { firewallCompletions, firewallHover, firewallOutline } from '../../agent/firewall/conf/index.ts';
+import { firewallCompletions, firewallHover, firewallOutline } from '../../agent/core/firewall/conf/index.ts';
 import { registerHelp } from './text-help.ts';
 
 /** The names of the languages in Monaco are those of the files. */

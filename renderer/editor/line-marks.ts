@@ -1,5 +1,5 @@
 /** The marks beside and inside the lines of an edited text. */
-import { lineChanges, type ChangeMark } from '../../agent/conf/line-changes.ts';
+import { lineChanges, type ChangeMark } from '../../agent/core/conf/line-changes.ts';
 import type { LineNote } from './line-note.ts';
 import { monaco } from './monaco.ts';
 

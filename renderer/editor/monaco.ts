@@ -28,7 +28,7 @@ import 'monaco-editor/editor/standalone/browser/quickAccess/standaloneGotoLineQu
 import 'monaco-editor/editor/standalone/browser/quickAccess/standaloneGotoSymbolQuickAccess.js';
 import * as monaco from 'monaco-editor/editor/editor.api.js';
 import EditorWorker from 'monaco-editor/editor/editor.worker.js?worker';
-import { detectIndent } from '../../agent/conf/index.ts';
+import { detectIndent } from '../../agent/core/conf/index.ts';
 import { isDesktop, localFiles } from '../connection/local-files.ts';
 import { registerFileLanguages } from './file-languages.ts';
 import { registerFirewallLanguages } from './firewall-language.ts';

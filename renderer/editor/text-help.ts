@@ -1,6 +1,6 @@
 /** Gives the editor its aids for each language: completion, hover texts, outline, problems and quick fixes. */
 import type * as Monaco from 'monaco-editor/editor/editor.api.js';
-import type { Completion, Diagnostic, Hover, Machine, OutlineItem } from '../../agent/conf/index.ts';
+import type { Completion, Diagnostic, Hover, Machine, OutlineItem } from '../../agent/core/conf/index.ts';
 
 /** `companion`: another file, whose names this one uses; '' when there is none. */
 export interface TextHelp {

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, shallowRef } from 'vue';
-import { isSecretPath } from '../../agent/secret-path.ts';
+import { isSecretPath } from '../../agent/core/secret-path.ts';
 import type { FileOutcome } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';

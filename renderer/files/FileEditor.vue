@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { CornerDownRight, EllipsisVertical, EyeOff, FileX, History, RefreshCw } from '@lucide/vue';
 import { computed, defineAsyncComponent, ref, useTemplateRef, watch } from 'vue';
-import { isSecretPath } from '../../agent/secret-path.ts';
+import { isSecretPath } from '../../agent/core/secret-path.ts';
 import type { TreeEntry } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { goTo, type Target } from '../routing/route.ts';

@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { ArchiveRestore, EyeOff, FileX, Folder } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import { listed } from '../../agent/conf/named-node.ts';
-import { counted } from '../../agent/counted.ts';
-import { describeLostFile } from '../../agent/health/set-aside.ts';
+import { listed } from '../../agent/core/conf/named-node.ts';
+import { counted } from '../../agent/core/counted.ts';
+import { describeLostFile } from '../../agent/core/health/set-aside.ts';
 import type { SetAsideChanges } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';

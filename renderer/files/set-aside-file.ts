@@ -1,8 +1,8 @@
 /** The selected file of the set-aside changes: its two versions, and the way to restore it. */
 import { computed, ref, shallowRef, watch, type ComputedRef, type ShallowRef } from 'vue';
-import { guestOfPath } from '../../agent/conf/guest-numbers.ts';
-import { nodeOfGuestPath, whyNotRestorable, type SetAsideFile } from '../../agent/health/set-aside.ts';
-import { isSecretPath } from '../../agent/secret-path.ts';
+import { guestOfPath } from '../../agent/core/conf/guest-numbers.ts';
+import { nodeOfGuestPath, whyNotRestorable, type SetAsideFile } from '../../agent/core/health/set-aside.ts';
+import { isSecretPath } from '../../agent/core/secret-path.ts';
 import { backend } from '../connection/backend.ts';
 import { asError, useCall, type Call } from '../connection/call.ts';
 import { bytesOf, digestOf } from '../connection/decode.ts';

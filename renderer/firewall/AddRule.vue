@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Plus } from '@lucide/vue';
 import { computed, reactive, ref, useId } from 'vue';
-import { diagnoseFirewall, MACROS, parseFirewall } from '../../agent/firewall/conf/index.ts';
+import { diagnoseFirewall, MACROS, parseFirewall } from '../../agent/core/firewall/conf/index.ts';
 import Button from '../ui/Button.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { ref } from 'vue';
-import { guestOfFile } from '../../agent/firewall/conf/index.ts';
+import { guestOfFile } from '../../agent/core/firewall/conf/index.ts';
 import type { ClusterView, FirewallText } from '../../electron/host/api.ts';
 import TrialTime from '../apply/TrialTime.vue';
 import DiffPane from '../editor/DiffPane.vue';

@@ -1,14 +1,14 @@
 <script setup lang="ts">
 import { BrickWallShield, FileX, RefreshCw, RotateCcw, Send } from '@lucide/vue';
 import { computed, nextTick, ref, shallowRef, useTemplateRef, watch } from 'vue';
-import { applyEdits, type Diagnostic } from '../../agent/conf/index.ts';
+import { applyEdits, type Diagnostic } from '../../agent/core/conf/index.ts';
 import {
   diagnoseFirewall,
   firewallOutline,
   guestFile,
   guestOfFile,
   kindOfFile as kindOf,
-} from '../../agent/firewall/conf/index.ts';
+} from '../../agent/core/firewall/conf/index.ts';
 import type { ClusterView, FirewallState } from '../../electron/host/api.ts';
 import DiffPane from '../editor/DiffPane.vue';
 import EditorPane from '../editor/EditorPane.vue';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Wrench } from '@lucide/vue';
 import { computed } from 'vue';
-import type { Diagnostic } from '../../agent/conf/index.ts';
+import type { Diagnostic } from '../../agent/core/conf/index.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 

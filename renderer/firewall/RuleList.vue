@@ -11,9 +11,9 @@ import {
   Trash2,
 } from '@lucide/vue';
 import { computed } from 'vue';
-import type { Diagnostic } from '../../agent/conf/index.ts';
-import type { Rule } from '../../agent/firewall/conf/index.ts';
-import type { RuleInForce } from '../../agent/firewall/rules/in-force.ts';
+import type { Diagnostic } from '../../agent/core/conf/index.ts';
+import type { Rule } from '../../agent/core/firewall/conf/index.ts';
+import type { RuleInForce } from '../../agent/core/firewall/rules/in-force.ts';
 import Badge from '../ui/Badge.vue';
 import IconButton from '../ui/IconButton.vue';
 import Menu from '../ui/Menu.vue';

@@ -1,8 +1,8 @@
 <script setup lang="ts">
 import { LockOpen } from '@lucide/vue';
 import { computed } from 'vue';
-import type { Diagnostic } from '../../agent/conf/index.ts';
-import { optionIn, parseFirewall, type FirewallFile, type Action } from '../../agent/firewall/conf/index.ts';
+import type { Diagnostic } from '../../agent/core/conf/index.ts';
+import { optionIn, parseFirewall, type FirewallFile, type Action } from '../../agent/core/firewall/conf/index.ts';
 import type { GuestFirewall, NodeFirewall } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import Fold from '../ui/Fold.vue';

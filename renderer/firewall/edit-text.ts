@@ -1,5 +1,5 @@
 /** Changes of a firewall file that the page makes for people: each returns the new text and leaves all other lines alone. Pure. */
-import { parseFirewall } from '../../agent/firewall/conf/index.ts';
+import { parseFirewall } from '../../agent/core/firewall/conf/index.ts';
 
 /** `onProxmox`: its own page has port 8006, which is open to the nodes' network only unless a rule says more. */
 export const firstFile = (onProxmox: boolean): string => `[OPTIONS]

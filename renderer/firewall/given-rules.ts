@@ -1,10 +1,10 @@
 /** The rules that a node gets although no file has them, for the texts that the page shows. Pure. */
-import type { Diagnostic } from '../../agent/conf/index.ts';
-import { rulesInForce, type RuleInForce } from '../../agent/firewall/rules/in-force.ts';
-import { draftPlan, type FirewallTexts } from '../../agent/firewall/rules/plan.ts';
-import { asOnProxmox } from '../../agent/firewall/rules/proxmox-given.ts';
-import { blockedByFiles, shadowedGiven } from '../../agent/firewall/rules/shadowed-given.ts';
-import { usualSurroundings, type Surroundings } from '../../agent/firewall/rules/surroundings.ts';
+import type { Diagnostic } from '../../agent/core/conf/index.ts';
+import { rulesInForce, type RuleInForce } from '../../agent/core/firewall/rules/in-force.ts';
+import { draftPlan, type FirewallTexts } from '../../agent/core/firewall/rules/plan.ts';
+import { asOnProxmox } from '../../agent/core/firewall/rules/proxmox-given.ts';
+import { blockedByFiles, shadowedGiven } from '../../agent/core/firewall/rules/shadowed-given.ts';
+import { usualSurroundings, type Surroundings } from '../../agent/core/firewall/rules/surroundings.ts';
 import type { ClusterView, FirewallState, NodeFirewall } from '../../electron/host/api.ts';
 
 export interface GivenRules {

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import type { StopFacts } from '../../agent/may-stop/facts.ts';
-import { spread } from '../../agent/may-stop/spread.ts';
+import type { StopFacts } from '../../agent/core/may-stop/facts.ts';
+import { spread } from '../../agent/core/may-stop/spread.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import { count } from '../words/time.ts';

@@ -1,5 +1,5 @@
 /** The nodes that can take a guest. Pure. */
-import type { NodeRoom } from '../../agent/may-stop/facts.ts';
+import type { NodeRoom } from '../../agent/core/may-stop/facts.ts';
 import type { ClusterView, ShownReport } from '../../electron/host/api.ts';
 
 /** The node with the most free memory comes first. */

@@ -1,5 +1,5 @@
 /** The nodes of a place that can take a guest. */
-import type { NodeRoom } from '../../agent/may-stop/facts.ts';
+import type { NodeRoom } from '../../agent/core/may-stop/facts.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { nodesByRoom } from './node-room.ts';
 

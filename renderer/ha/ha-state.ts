@@ -1,6 +1,6 @@
 /** Polls the state of HA while the page shows it. */
 import { onBeforeUnmount, onMounted, shallowRef, watch, type ShallowRef } from 'vue';
-import { haFindings } from '../../agent/health/checkup/ha-rules.ts';
+import { haFindings } from '../../agent/core/health/checkup/ha-rules.ts';
 import type { HaView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';

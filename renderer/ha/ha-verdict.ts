@@ -1,5 +1,5 @@
 /** Says in one sentence whether HA protects what it manages. Pure. */
-import type { Finding } from '../../agent/health/finding.ts';
+import type { Finding } from '../../agent/core/health/finding.ts';
 import type { HaView } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
 import { count } from '../words/time.ts';

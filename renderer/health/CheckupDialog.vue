@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { CircleQuestionMark } from '@lucide/vue';
 import { computed } from 'vue';
-import { uncheckedWords, verdictWords } from '../../agent/health/checkup/checkup.ts';
+import { uncheckedWords, verdictWords } from '../../agent/core/health/checkup/checkup.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import Banner from '../ui/Banner.vue';

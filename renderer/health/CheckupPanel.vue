@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { CircleAlert, CircleCheck, History, Info, RotateCw, TriangleAlert } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import { verdictWords } from '../../agent/health/checkup/checkup.ts';
+import { verdictWords } from '../../agent/core/health/checkup/checkup.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { captureOf } from '../routing/address.ts';

@@ -1,8 +1,8 @@
 <script setup lang="ts" generic="Found extends Finding">
 import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
-import { splitManualSteps } from '../../agent/conf/repair-advice.ts';
-import type { Finding } from '../../agent/health/finding.ts';
+import { splitManualSteps } from '../../agent/core/conf/repair-advice.ts';
+import type { Finding } from '../../agent/core/health/finding.ts';
 import { SEVERITY_WORDS } from '../words/health-words.ts';
 
 /** Shows findings, whichever rule has made them. Nothing when there are none. */

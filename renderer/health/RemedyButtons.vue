@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import type { Action, Finding } from '../../agent/health/finding.ts';
-import { isRepairable } from '../../agent/health/ways-out.ts';
+import type { Action, Finding } from '../../agent/core/health/finding.ts';
+import { isRepairable } from '../../agent/core/health/ways-out.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { reviewSetAside } from '../routing/set-aside-link.ts';

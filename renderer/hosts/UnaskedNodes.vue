@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { listed } from '../../agent/conf/named-node.ts';
+import { listed } from '../../agent/core/conf/named-node.ts';
 import type { ClusterMember, ClusterView, HostView } from '../../electron/host/api.ts';
 import { route, type Screen } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';

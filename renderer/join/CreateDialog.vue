@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed, reactive, ref, shallowRef, watch } from 'vue';
-import { listStableAddresses } from '../../agent/conf/stable-addresses.ts';
-import { BUNDLED } from '../../agent/conf/engines.ts';
+import { listStableAddresses } from '../../agent/core/conf/stable-addresses.ts';
+import { BUNDLED } from '../../agent/core/conf/engines.ts';
 import type { EngineKind, ProcedurePlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';

@@ -1,5 +1,5 @@
 /** Says how many votes a cluster has after a join, and which failures it then survives. It predicts the same file as the plan. Pure. */
-import { BUNDLED } from '../../agent/conf/engines.ts';
+import { BUNDLED } from '../../agent/core/conf/engines.ts';
 import {
   deviceOf,
   fitVotes,
@@ -10,10 +10,10 @@ import {
   removeKey,
   setValue,
   withDevice,
-} from '../../agent/conf/index.ts';
-import { addNodes, fitPacemakerVotes, renewDevice } from '../../agent/conf/predicted-conf.ts';
-import { votingOf } from '../../agent/conf/voting.ts';
-import { survivableFailures } from '../../agent/quorum/failures.ts';
+} from '../../agent/core/conf/index.ts';
+import { addNodes, fitPacemakerVotes, renewDevice } from '../../agent/core/conf/predicted-conf.ts';
+import { votingOf } from '../../agent/core/conf/voting.ts';
+import { survivableFailures } from '../../agent/core/quorum/failures.ts';
 import type { AdoptedCluster, ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
 

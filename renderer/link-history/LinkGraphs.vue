@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, ref, shallowRef, useId, useTemplateRef, watch } from 'vue';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import type { LinkHistory } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';

@@ -1,5 +1,5 @@
 /** The graphs of a history, with their words. Pure. */
-import type { Points } from '../../agent/health/link-history/series.ts';
+import type { Points } from '../../agent/core/health/link-history/series.ts';
 import type { LinkHistory } from '../../electron/host/api.ts';
 import { amount, latency, momentWords } from '../words/time.ts';
 

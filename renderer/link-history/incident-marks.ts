@@ -1,6 +1,6 @@
 /** The incidents of the last day, as marks for the graphs. */
 import { shallowRef, watch, type ShallowRef } from 'vue';
-import { HISTORY_MS } from '../../agent/health/link-history/row.ts';
+import { HISTORY_MS } from '../../agent/core/health/link-history/row.ts';
 import { backend } from '../connection/backend.ts';
 import type { Mark } from './graphs.ts';
 

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { ref } from 'vue';
-import type { StopKind } from '../../agent/may-stop/facts.ts';
+import type { StopKind } from '../../agent/core/may-stop/facts.ts';
 import MigrateAway from '../guests/MigrateAway.vue';
 import FindingList from '../health/FindingList.vue';
 import Banner from '../ui/Banner.vue';

@@ -1,6 +1,6 @@
 /** Adds what only this app knows, its own operations, to the facts about a node that is to stop. Pure. */
-import { stopFacts, type Known as Collected } from '../../agent/may-stop/collect.ts';
-import type { StopFacts, StopKind } from '../../agent/may-stop/facts.ts';
+import { stopFacts, type Known as Collected } from '../../agent/core/may-stop/collect.ts';
+import type { StopFacts, StopKind } from '../../agent/core/may-stop/facts.ts';
 import type { ClusterView, OperationView } from '../../electron/host/api.ts';
 
 export interface Known extends Omit<Collected, 'cluster' | 'verdict'> {

@@ -1,8 +1,8 @@
 /** The answer for a node, which follows the state of its cluster while it is shown. */
 import { computed, onMounted, onUnmounted, shallowRef, type ComputedRef, type Ref } from 'vue';
-import type { StopFacts, StopKind } from '../../agent/may-stop/facts.ts';
-import { gateFindings } from '../../agent/may-stop/gates/list.ts';
-import { mayStop, type StopAnswer } from '../../agent/may-stop/may-stop.ts';
+import type { StopFacts, StopKind } from '../../agent/core/may-stop/facts.ts';
+import { gateFindings } from '../../agent/core/may-stop/gates/list.ts';
+import { mayStop, type StopAnswer } from '../../agent/core/may-stop/may-stop.ts';
 import type { StopDetails } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';

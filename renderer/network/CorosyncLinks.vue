@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
+import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import FindingList from '../health/FindingList.vue';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';

@@ -2,7 +2,7 @@
 import { ArrowLeft, EllipsisVertical, SquareTerminal } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
-import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
+import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { openConsole } from '../console/consoles.ts';
 import Part from '../guests/page/Part.vue';
 import FindingList from '../health/FindingList.vue';

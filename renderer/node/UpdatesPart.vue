@@ -1,8 +1,8 @@
 <script setup lang="ts">
 import { Package, RefreshCw, ScrollText } from '@lucide/vue';
 import { computed, shallowRef } from 'vue';
-import { listed } from '../../agent/conf/named-node.ts';
-import type { Upgrade } from '../../agent/updates/upgrade.ts';
+import { listed } from '../../agent/core/conf/named-node.ts';
+import type { Upgrade } from '../../agent/core/updates/upgrade.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
 import { useNow } from '../design/environment.ts';

@@ -1,6 +1,6 @@
 /** Asks a host for its software while its page is open. A look costs apt seconds of a processor, so it is repeated seldom. */
 import { onScopeDispose, shallowRef, watch, type ShallowRef } from 'vue';
-import type { NodeSoftware } from '../../agent/updates/software.ts';
+import type { NodeSoftware } from '../../agent/core/updates/software.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
 import { isHidden } from '../design/environment.ts';

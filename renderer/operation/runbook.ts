@@ -3,8 +3,8 @@
  * and output are the words of other people and machines, and nothing in them may run. Pure.
  */
 import type { HostAddress, HostView, OperationView } from '../../electron/host/api.ts';
-import { quote, quoteAll } from '../../agent/shell-word.ts';
-import { visibleText } from '../../agent/visible-text.ts';
+import { quote, quoteAll } from '../../agent/core/shell-word.ts';
+import { visibleText } from '../../agent/core/visible-text.ts';
 
 type PlacedStep = OperationView['steps'][number];
 

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
+import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { fragmentOf } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { brokenIn } from '../words/member-links.ts';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { listed } from '../../agent/conf/named-node.ts';
+import { listed } from '../../agent/core/conf/named-node.ts';
 import type { RepairPlan, RepairRequest } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import RepairCauses from './RepairCauses.vue';

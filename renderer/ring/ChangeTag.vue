@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import type { ChangeMark } from '../../agent/conf/line-changes.ts';
+import type { ChangeMark } from '../../agent/core/conf/line-changes.ts';
 
 /** Says that a draft adds, changes or removes a part of the ring. `brief`: there is room for one sign only. */
 const { brief = false } = defineProps<{ mark: ChangeMark; brief?: boolean }>();

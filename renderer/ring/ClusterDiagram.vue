@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, onBeforeUnmount, onMounted, shallowRef, useTemplateRef } from 'vue';
-import type { Box, Size } from '../../agent/conf/diagram/ring-layout.ts';
+import type { Box, Size } from '../../agent/core/conf/diagram/ring-layout.ts';
 import { steady } from '../ui/steady.ts';
 import AddressTable from './AddressTable.vue';
 import { chooseCards } from './card-styles.ts';

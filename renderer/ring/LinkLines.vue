@@ -10,7 +10,7 @@ import {
   traceStubs,
   type DiagramLayout,
   type Point,
-} from '../../agent/conf/diagram/ring-layout.ts';
+} from '../../agent/core/conf/diagram/ring-layout.ts';
 import { linkColor } from './link-color.ts';
 import LinkNumber from './LinkNumber.vue';
 import { isActive, type LinkState, type NodeState } from './parts.ts';

@@ -1,7 +1,7 @@
 /** Chooses the most detailed node cards that fit on the ring. Pure. */
-import type { ConfAddress } from '../../agent/conf/model.ts';
+import type { ConfAddress } from '../../agent/core/conf/model.ts';
 import { shortNames } from './short-names.ts';
-import { layOutRing, type DiagramLayout, type Size } from '../../agent/conf/diagram/ring-layout.ts';
+import { layOutRing, type DiagramLayout, type Size } from '../../agent/core/conf/diagram/ring-layout.ts';
 import { shortenAddresses } from './short-addresses.ts';
 import { voteBars } from './vote-bars.ts';
 

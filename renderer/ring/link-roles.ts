@@ -1,5 +1,5 @@
 /** The priority of each link, and the links that carry the cluster's traffic. Pure. */
-import type { LinkPolicy } from '../../agent/conf/link-policy.ts';
+import type { LinkPolicy } from '../../agent/core/conf/link-policy.ts';
 import type { BrokenPair } from '../words/member-links.ts';
 
 export interface LinkRole {

@@ -1,5 +1,5 @@
 /** The nodes and links as the diagram draws them, whether they come from a running cluster, a draft or a log. */
-import type { ChangeMark } from '../../agent/conf/line-changes.ts';
+import type { ChangeMark } from '../../agent/core/conf/line-changes.ts';
 import type { LinkRole } from './link-roles.ts';
 import type { Subnet } from './subnets.ts';
 

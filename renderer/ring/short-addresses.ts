@@ -1,5 +1,5 @@
 /** Shortens the addresses of one link so that the part in which they differ stays visible. Pure. */
-import { familyOf } from '../../agent/conf/address.ts';
+import { familyOf } from '../../agent/core/conf/address.ts';
 
 /** Each part ends with its separators. */
 const splitAddress = (address: string): string[] => address.match(/[^.:-]*[.:-]+|[^.:-]+/g) ?? [];

@@ -1,6 +1,6 @@
 /** The subnet of a link, as far as it is known. Pure. */
-import { familyOf, isInSubnet, plainAddress } from '../../agent/conf/address.ts';
-import type { Machine as HostFacts } from '../../agent/conf/index.ts';
+import { familyOf, isInSubnet, plainAddress } from '../../agent/core/conf/address.ts';
+import type { Machine as HostFacts } from '../../agent/core/conf/index.ts';
 import type { Machine } from '../addresses/address-offers.ts';
 import { findCommonPrefix } from './short-addresses.ts';
 

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed, reactive } from 'vue';
-import { lostIn, type Lost } from '../../agent/rolling/ledger.ts';
-import type { Run } from '../../agent/rolling/run.ts';
+import { lostIn, type Lost } from '../../agent/core/rolling/ledger.ts';
+import type { Run } from '../../agent/core/rolling/run.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useToasts } from '../stores/toasts.ts';

@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { PackageCheck, RotateCw, X } from '@lucide/vue';
 import { computed, onUnmounted, reactive, ref, watch } from 'vue';
-import type { Stuck } from '../../agent/rolling/placement.ts';
-import { USUAL_PATIENCE_S, type RollingPlan, type RollingRequest } from '../../agent/rolling/plan.ts';
-import { turnWords } from '../../agent/rolling/words.ts';
+import type { Stuck } from '../../agent/core/rolling/placement.ts';
+import { USUAL_PATIENCE_S, type RollingPlan, type RollingRequest } from '../../agent/core/rolling/plan.ts';
+import { turnWords } from '../../agent/core/rolling/words.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';

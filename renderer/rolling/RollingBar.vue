@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { stateWords } from '../../agent/rolling/words.ts';
+import { stateWords } from '../../agent/core/rolling/words.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { goTo, route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';

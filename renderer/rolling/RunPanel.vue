@@ -1,13 +1,13 @@
 <script setup lang="ts">
 import { Check, Circle, CirclePause, LoaderCircle, Minus, TriangleAlert, X } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import { guestName } from '../../agent/rolling/facts.ts';
-import { lostIn } from '../../agent/rolling/ledger.ts';
-import { updateId } from '../../agent/rolling/next-step.ts';
-import { ALL } from '../../agent/rolling/placement.ts';
-import { choicesOf, type Choice } from '../../agent/rolling/run.ts';
-import { chooseMark, nodeWords, stateWords } from '../../agent/rolling/words.ts';
-import { listed } from '../../agent/conf/named-node.ts';
+import { guestName } from '../../agent/core/rolling/facts.ts';
+import { lostIn } from '../../agent/core/rolling/ledger.ts';
+import { updateId } from '../../agent/core/rolling/next-step.ts';
+import { ALL } from '../../agent/core/rolling/placement.ts';
+import { choicesOf, type Choice } from '../../agent/core/rolling/run.ts';
+import { chooseMark, nodeWords, stateWords } from '../../agent/core/rolling/words.ts';
+import { listed } from '../../agent/core/conf/named-node.ts';
 import type { ClusterView, RollingView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';

@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { ledgerOf } from '../../agent/rolling/ledger.ts';
-import { durationWords, packageWords, tripWords } from '../../agent/rolling/result.ts';
-import type { Run } from '../../agent/rolling/run.ts';
-import { stateWords } from '../../agent/rolling/words.ts';
+import { ledgerOf } from '../../agent/core/rolling/ledger.ts';
+import { durationWords, packageWords, tripWords } from '../../agent/core/rolling/result.ts';
+import type { Run } from '../../agent/core/rolling/run.ts';
+import { stateWords } from '../../agent/core/rolling/words.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import { count } from '../words/time.ts';

@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { Check, Minus, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
-import type { Run } from '../../agent/rolling/run.ts';
-import { chooseMark, nodeWords } from '../../agent/rolling/words.ts';
-import type { Size } from '../../agent/conf/diagram/ring-layout.ts';
+import type { Run } from '../../agent/core/rolling/run.ts';
+import { chooseMark, nodeWords } from '../../agent/core/rolling/words.ts';
+import type { Size } from '../../agent/core/conf/diagram/ring-layout.ts';
 import { arrowBetween, type Card } from './arrows.ts';
 import type { Planning } from './planning.ts';
 

@@ -1,5 +1,5 @@
 /** The way of an arrow from one card of the ring to another. Pure: CSS pixels. */
-import type { Point, Size } from '../../agent/conf/diagram/ring-layout.ts';
+import type { Point, Size } from '../../agent/core/conf/diagram/ring-layout.ts';
 
 /** `x` and `y` are its middle. */
 export type Card = Point & Size;

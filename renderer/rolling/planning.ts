@@ -1,7 +1,7 @@
 /** The rolling update or reboot that the user is planning. The panel and the ring both show it. */
 import { RefreshCw } from '@lucide/vue';
 import { ref } from 'vue';
-import type { RollingPlan, RollingRequest } from '../../agent/rolling/plan.ts';
+import type { RollingPlan, RollingRequest } from '../../agent/core/rolling/plan.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { goTo } from '../routing/route.ts';
 import type { MenuEntry } from '../ui/Menu.vue';

@@ -1,7 +1,7 @@
 /** Tells which run of a cluster the page shows, and whether that explains the cluster's state. */
 import { ref } from 'vue';
-import { isWorse } from '../../agent/health/verdict.ts';
-import { isUnderWay } from '../../agent/rolling/run.ts';
+import { isWorse } from '../../agent/core/health/verdict.ts';
+import { isUnderWay } from '../../agent/core/rolling/run.ts';
 import type { ClusterView, RollingView } from '../../electron/host/api.ts';
 
 /** A run takes nodes and their links away on purpose. A failed node, a risk and a lost quorum still give an alarm. */

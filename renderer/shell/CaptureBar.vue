@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Camera } from '@lucide/vue';
 import { computed, onScopeDispose, ref } from 'vue';
-import { listed } from '../../agent/conf/named-node.ts';
+import { listed } from '../../agent/core/conf/named-node.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { captureOf } from '../routing/address.ts';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
+import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { connectionState, retryNow } from '../connection/backend.ts';
 import { silentSince } from '../connection/freshness.ts';
 import { useNow } from '../design/environment.ts';

@@ -1,10 +1,10 @@
 /** Tells outside of the page's contents how the clusters are: toasts, notifications, the window's title and its icon. */
 import { computed, watch, watchEffect } from 'vue';
-import { isWorse } from '../../agent/health/verdict.ts';
-import { isUnderWay } from '../../agent/rolling/run.ts';
-import { restWords } from '../../agent/rolling/words.ts';
+import { isWorse } from '../../agent/core/health/verdict.ts';
+import { isUnderWay } from '../../agent/core/rolling/run.ts';
+import { restWords } from '../../agent/core/rolling/words.ts';
 import type { ClusterHealth, ClusterView } from '../../electron/host/api.ts';
-import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
+import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { useLocalConf } from '../configuration/local-file.ts';
 import { silentSince } from '../connection/freshness.ts';
 import icon from '../design/icon.svg?raw';

@@ -1,7 +1,7 @@
 /** Decides whether a running operation may explain the state of a cluster. Its progress then says enough. Pure. */
-import { isWorse } from '../../agent/health/verdict.ts';
+import { isWorse } from '../../agent/core/health/verdict.ts';
 import type { ClusterView, OperationView } from '../../electron/host/api.ts';
-import { hasUrgentFault } from '../../agent/health/trial-scope.ts';
+import { hasUrgentFault } from '../../agent/core/health/trial-scope.ts';
 
 type Operation = Pick<OperationView, 'clusterId' | 'guests' | 'kind' | 'state'>;
 

@@ -1,5 +1,5 @@
 /** Joins what the nodes say into one entry for each storage. Pure. */
-import type { UsableKind } from '../../agent/conf/storage-kinds.ts';
+import type { UsableKind } from '../../agent/core/conf/storage-kinds.ts';
 import type { ClusterStorages, SharedProof, StorageReport } from '../../electron/host/api.ts';
 
 export interface ShownStorage extends Pick<StorageReport, 'id' | 'type' | 'isShared' | 'content' | 'options'> {

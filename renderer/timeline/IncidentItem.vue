@@ -1,8 +1,8 @@
 <script setup lang="ts">
 import { CircleAlert, History, Info, Logs, TriangleAlert } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import { gapTitle, sidesOf } from '../../agent/incidents/incident.ts';
-import { visibleText } from '../../agent/visible-text.ts';
+import { gapTitle, sidesOf } from '../../agent/core/incidents/incident.ts';
+import { visibleText } from '../../agent/core/visible-text.ts';
 import type { Incident } from '../../electron/host/api.ts';
 import { goTo } from '../routing/route.ts';
 import Badge from '../ui/Badge.vue';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { nextTick, shallowRef, useTemplateRef } from 'vue';
-import type { LinesAround } from '../../agent/incidents/lines/lines-around.ts';
+import type { LinesAround } from '../../agent/core/incidents/lines/lines-around.ts';
 import type { EvidenceLine } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { EvidenceLine } from '../../electron/host/api.ts';
-import { visibleText } from '../../agent/visible-text.ts';
+import { visibleText } from '../../agent/core/visible-text.ts';
 import Name from '../ui/Name.vue';
 import { clockTime, wholeTime } from '../words/time.ts';
 

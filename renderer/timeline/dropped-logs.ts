@@ -1,9 +1,9 @@
 /** The saved logs that the user has dropped or chosen. They stay open while other pages are shown. */
 import { shallowRef } from 'vue';
-import type { LinesAround, WantedLine } from '../../agent/incidents/lines/lines-around.ts';
-import { MAX_FILES } from '../../agent/incidents/lines/unpack.ts';
-import { messageOf } from '../../agent/result.ts';
-import { visibleLine } from '../../agent/visible-text.ts';
+import type { LinesAround, WantedLine } from '../../agent/core/incidents/lines/lines-around.ts';
+import { MAX_FILES } from '../../agent/core/incidents/lines/unpack.ts';
+import { messageOf } from '../../agent/core/result.ts';
+import { visibleLine } from '../../agent/core/visible-text.ts';
 import { isCapture, openCaptureFiles } from '../captures/captures.ts';
 import { goTo } from '../routing/route.ts';
 import { bytes } from '../words/time.ts';

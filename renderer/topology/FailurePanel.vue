@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Check, CircleQuestionMark, FlaskConical, X } from '@lucide/vue';
 import { computed } from 'vue';
-import { listNics, listSwitches, nicKey, switchKey } from '../../agent/health/topology/cabling.ts';
+import { listNics, listSwitches, nicKey, switchKey } from '../../agent/core/health/topology/cabling.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { linksOf } from '../addresses/choices.ts';
 import Badge from '../ui/Badge.vue';

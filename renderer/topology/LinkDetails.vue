@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Cable, EllipsisVertical, X } from '@lucide/vue';
 import { computed, onScopeDispose, shallowRef, watch } from 'vue';
-import type { LinkPair } from '../../agent/health/topology/link-pairs.ts';
+import type { LinkPair } from '../../agent/core/health/topology/link-pairs.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';

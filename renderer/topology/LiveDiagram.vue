@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { EllipsisVertical } from '@lucide/vue';
 import { computed, useTemplateRef } from 'vue';
-import type { Box, Size } from '../../agent/conf/diagram/ring-layout.ts';
+import type { Box, Size } from '../../agent/core/conf/diagram/ring-layout.ts';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import type { Gain } from '../join/gain.ts';
 import GhostCard from '../join/GhostCard.vue';

@@ -2,7 +2,7 @@
 import { EllipsisVertical, Gauge, ScrollText, SquareTerminal, X } from '@lucide/vue';
 import { computed, useTemplateRef, watch } from 'vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
-import { isExplainedByTrial } from '../../agent/health/trial-scope.ts';
+import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { openConsole } from '../console/consoles.ts';
 import NodeGuests from '../guests/NodeGuests.vue';
 import { formatGuestNames, runs } from '../words/guest-facts.ts';

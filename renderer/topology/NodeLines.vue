@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Crown, TriangleAlert, Zap, ZapOff } from '@lucide/vue';
 import { computed } from 'vue';
-import type { NodeServices } from '../../agent/health/topology/services.ts';
+import type { NodeServices } from '../../agent/core/health/topology/services.ts';
 import DownWords from '../ring/DownWords.vue';
 import type { NodeFacts } from '../ring/node-facts.ts';
 import { useGuests } from '../stores/guests.ts';

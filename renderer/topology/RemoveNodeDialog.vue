@@ -14,7 +14,7 @@ import { useGuests } from '../stores/guests.ts';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
 import RemovalVotes from './RemovalVotes.vue';
-import { listed } from '../../agent/conf/named-node.ts';
+import { listed } from '../../agent/core/conf/named-node.ts';
 import { lastSpread } from '../guests/request.ts';
 
 const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();

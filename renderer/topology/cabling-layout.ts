@@ -9,7 +9,7 @@ import {
   nicKey,
   switchKey,
   type Device,
-} from '../../agent/health/topology/cabling.ts';
+} from '../../agent/core/health/topology/cabling.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { brokenPairs, linksToBlame } from '../words/member-links.ts';
 

@@ -1,7 +1,7 @@
 /** Says what would happen if nodes, a link or hardware failed now. Pure. */
-import { listNames } from '../../agent/conf/named-node.ts';
-import { listStoreFaults } from '../../agent/health/cluster/store-faults.ts';
-import { describeStoreFaults } from '../../agent/health/node/store-fault.ts';
+import { listNames } from '../../agent/core/conf/named-node.ts';
+import { listStoreFaults } from '../../agent/core/health/cluster/store-faults.ts';
+import { describeStoreFaults } from '../../agent/core/health/node/store-fault.ts';
 import {
   isCutBy,
   isTraced,
@@ -10,9 +10,9 @@ import {
   nicKey,
   switchKey,
   type NodeCabling,
-} from '../../agent/health/topology/cabling.ts';
-import type { Votes } from '../../agent/quorum/failures.ts';
-import { partAfter } from '../../agent/quorum/part-after.ts';
+} from '../../agent/core/health/topology/cabling.ts';
+import type { Votes } from '../../agent/core/quorum/failures.ts';
+import { partAfter } from '../../agent/core/quorum/part-after.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { linksOf } from '../addresses/choices.ts';
 import type { BrokenPair } from '../words/member-links.ts';

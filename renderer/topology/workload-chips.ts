@@ -1,5 +1,5 @@
 /** The resources and guests of a node as chips. Pure. */
-import type { NodeServices } from '../../agent/health/topology/services.ts';
+import type { NodeServices } from '../../agent/core/health/topology/services.ts';
 import type { GuestView } from '../../electron/host/api.ts';
 import { dragToMigrate, nameOf, runs, stateOf } from '../words/guest-facts.ts';
 import type { Tone } from '../words/host-words.ts';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
-import { mayStop } from '../../agent/may-stop/may-stop.ts';
+import { mayStop } from '../../agent/core/may-stop/may-stop.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import AskedDependents from '../apply/AskedDependents.vue';
 import { backend } from '../connection/backend.ts';

@@ -1,9 +1,9 @@
 /** Labels and sentences about a cluster, its engine, and clusters without our agent. Pure. */
-import { BUNDLED } from '../../agent/conf/engines.ts';
-import { listNames } from '../../agent/conf/named-node.ts';
-import { counted } from '../../agent/counted.ts';
-import { listStoreFaults } from '../../agent/health/cluster/store-faults.ts';
-import type { VotesLeft } from '../../agent/quorum/failures.ts';
+import { BUNDLED } from '../../agent/core/conf/engines.ts';
+import { listNames } from '../../agent/core/conf/named-node.ts';
+import { counted } from '../../agent/core/counted.ts';
+import { listStoreFaults } from '../../agent/core/health/cluster/store-faults.ts';
+import type { VotesLeft } from '../../agent/core/quorum/failures.ts';
 import type {
   AdoptedCluster,
   AdoptedManager,

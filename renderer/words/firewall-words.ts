@@ -8,9 +8,9 @@ import {
   readProtocol,
   type FirewallFile,
   type Rule,
-} from '../../agent/firewall/conf/index.ts';
-import type { RuleInForce } from '../../agent/firewall/rules/in-force.ts';
-import { lookupTable } from '../../agent/lookup-table.ts';
+} from '../../agent/core/firewall/conf/index.ts';
+import type { RuleInForce } from '../../agent/core/firewall/rules/in-force.ts';
+import { lookupTable } from '../../agent/core/lookup-table.ts';
 import type { NodeFirewall } from '../../electron/host/api.ts';
 
 interface RuleWords {

@@ -1,5 +1,5 @@
 /** Says in words what is wrong with a cluster. Pure. */
-import { findingText } from '../../agent/health/finding.ts';
+import { findingText } from '../../agent/core/health/finding.ts';
 import type { ClusterHealth, ClusterMember, ClusterView, HostView } from '../../electron/host/api.ts';
 import { brokenIn, linkNames } from './member-links.ts';
 import type { Tone } from './host-words.ts';

@@ -1,5 +1,5 @@
 /** Finds the host that a name or an address in corosync.conf stands for. Pure. */
-import { plainAddress } from '../../agent/conf/index.ts';
+import { plainAddress } from '../../agent/core/conf/index.ts';
 import type { HostView } from '../../electron/host/api.ts';
 
 const normalize = (name: string): string => plainAddress(name).toLowerCase();

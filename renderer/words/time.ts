@@ -55,4 +55,4 @@ export function latency(us: number): string {
 /** `10,000`, with the separator of the system. */
 export const amount = (number: number): string => number.toLocaleString();
 
-export { counted as count } from '../../agent/counted.ts';
+export { counted as count } from '../../agent/core/counted.ts';

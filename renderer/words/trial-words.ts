@@ -1,6 +1,6 @@
 /** Tells the course of a trial of corosync.conf in words. Pure. */
-import { describeLosses, type Loss } from '../../agent/health/baseline/compare.ts';
-import { counted } from '../../agent/counted.ts';
+import { describeLosses, type Loss } from '../../agent/core/health/baseline/compare.ts';
+import { counted } from '../../agent/core/counted.ts';
 import type { ApplyCheck, ClusterView, ConfTrial } from '../../electron/host/api.ts';
 import { nameList, sentence } from './health-words.ts';
 import { linkNames } from './member-links.ts';

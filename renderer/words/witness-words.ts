@@ -1,5 +1,5 @@
 /** The witness of a cluster in words. Pure. */
-import { BUNDLED } from '../../agent/conf/engines.ts';
+import { BUNDLED } from '../../agent/core/conf/engines.ts';
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import type { Tone } from './host-words.ts';
 

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import type {
   ClusterView,
   ConfPlan,

@@ -1,5 +1,5 @@
 /** Follows the guests and resources of a target through one combination, and notes which nodes the faults hit. */
-import { effectiveTimers, parse } from '../../agent/conf/index.ts';
+import { effectiveTimers, parse } from '../../agent/core/conf/index.ts';
 import { until } from '../../agent/os/wait.ts';
 import { evaluateHistory, type Availability, type History, type Impact } from './availability.ts';
 import type { Target } from './target.ts';

@@ -1,7 +1,7 @@
 /** The fault `node-loses-power`: a member stays off until the cluster has recovered without it, or should have. */
 import assert from 'node:assert/strict';
 import { until } from '../../agent/os/wait.ts';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import type { AppSession } from './app-session.ts';
 import type { AvailabilityMonitor } from './availability-monitor.ts';
 import type { PowerLoss } from './combinations.ts';

@@ -1,7 +1,7 @@
 /** Brings a target into the starting state of a scenario, and blocks its ports. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { configVersionOf, setConfigVersion } from '../../agent/conf/index.ts';
+import { configVersionOf, setConfigVersion } from '../../agent/core/conf/index.ts';
 import { until } from '../../agent/os/wait.ts';
 import { compareFacts } from './invariant.ts';
 import { LOCAL_CONF, parseFacts, readNodes, TRIAL_FILES, type NodeState } from './node-state.ts';

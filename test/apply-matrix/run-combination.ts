@@ -1,7 +1,7 @@
 /** Runs one combination of the apply matrix: resets the target, applies the edit, injects the fault and checks the invariant. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../agent/os/wait.ts';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { AppSession, disarmsByDefault } from './app-session.ts';
 import { AvailabilityMonitor } from './availability-monitor.ts';
 import type { Combination } from './combinations.ts';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { until } from '../../agent/os/wait.ts';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import type { OperationView } from '../../electron/host/api.ts';
 import { AppSession } from './app-session.ts';
 import { AvailabilityMonitor } from './availability-monitor.ts';

@@ -1,8 +1,8 @@
 /** Turns a combination into its starting file, its edit, its blocked port and the facts that a kept edit changes. Pure. */
 import assert from 'node:assert/strict';
-import { addInterface, addLink, changeLink, removeKey, removeLink } from '../../agent/conf/index.ts';
-import { setConfigVersion, setValue } from '../../agent/conf/index.ts';
-import type { Result } from '../../agent/result.ts';
+import { addInterface, addLink, changeLink, removeKey, removeLink } from '../../agent/core/conf/index.ts';
+import { setConfigVersion, setValue } from '../../agent/core/conf/index.ts';
+import type { Result } from '../../agent/core/result.ts';
 import type { Combination } from './combinations.ts';
 import type { Facts } from './node-state.ts';
 import type { StartingPoint, Target } from './target.ts';

@@ -4,7 +4,7 @@ import { relative } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { COMMIT } from '../../build/test-run/environment.ts';
 import { lotOf } from '../../build/test-run/turns.ts';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { formatCombination, isMembership, parseCombination } from './combinations.ts';
 import { chooseDefaultRun, chooseMemberships, chooseRun, COMMON_STATES, type AnyCombination } from './combinations.ts';
 import type { Report } from './invariant.ts';

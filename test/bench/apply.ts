@@ -10,7 +10,7 @@
 import assert from 'node:assert/strict';
 import { availableParallelism, loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import { effectiveTimers, parse, setValue } from '../../agent/conf/index.ts';
+import { effectiveTimers, parse, setValue } from '../../agent/core/conf/index.ts';
 import { until } from '../../agent/os/wait.ts';
 import { AppSession } from '../apply-matrix/app-session.ts';
 import { findLeftovers } from '../apply-matrix/invariant.ts';

@@ -4,7 +4,7 @@ import { existsSync, globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
-import type { EngineKind } from '../../agent/conf/engines.ts';
+import type { EngineKind } from '../../agent/core/conf/engines.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { bringUp, enterNode, takeDown, type Progress } from '../../electron/lab/open.ts';
 import type { Lab } from '../../electron/lab/lab.ts';

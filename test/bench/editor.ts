@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { newConf, reviewChange } from '../../agent/conf/index.ts';
+import { newConf, reviewChange } from '../../agent/core/conf/index.ts';
 import { until } from '../../agent/os/wait.ts';
 import { openPage } from '../e2e/app.ts';
 import { inventedSnapshot } from '../e2e/invented-clusters.ts';

@@ -13,7 +13,7 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { EngineKind } from '../../agent/conf/engines.ts';
+import type { EngineKind } from '../../agent/core/conf/engines.ts';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';
 import { whyNoLab } from '../node/lab-nodes.ts';
 import { BenchLab } from './bench-lab.ts';

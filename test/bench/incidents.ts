@@ -5,7 +5,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { explainFiles } from '../../agent/incidents/explain-files.ts';
+import { explainFiles } from '../../agent/core/incidents/explain-files.ts';
 import { whyNoFencedLab } from '../node/fenced-nodes.ts';
 import { recordFencing } from '../node/incidents/fencing.ts';
 import { asFiles, doneIn, judge, textsIn, type Judged } from '../node/incidents/judge.ts';

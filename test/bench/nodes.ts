@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { EngineKind } from '../../agent/conf/engines.ts';
+import type { EngineKind } from '../../agent/core/conf/engines.ts';
 import type { Lab } from '../../electron/lab/lab.ts';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';
 import { IN_THE_MOUNT, until, whyNoCorosyncLab, whyNoLab } from '../node/lab-nodes.ts';

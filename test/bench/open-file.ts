@@ -6,7 +6,7 @@
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { TEMPLATES } from '../../agent/conf/index.ts';
+import { TEMPLATES } from '../../agent/core/conf/index.ts';
 import { buildPackagedApp, whyNoPackagedApp } from '../e2e/packaged-app.ts';
 import { openDesktop, type Desktop } from '../e2e/real-window.ts';
 import { bareElectron } from './window.ts';

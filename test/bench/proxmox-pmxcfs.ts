@@ -1,7 +1,7 @@
 /** Runs an unchanged pmxcfs of Proxmox VE beside ours, on the same Corosync and the same disk. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { quote } from '../../agent/shell-word.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import { labPaths } from '../../electron/lab/state.ts';
 import { until } from '../node/lab-nodes.ts';
 import type { BenchLab } from './bench-lab.ts';

@@ -6,8 +6,8 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { diagnose, format, mergeConf, newConf, plannedChanges } from '../../agent/conf/index.ts';
-import { latest, matching, type Task } from '../../agent/node/task-log/task.ts';
+import { diagnose, format, mergeConf, newConf, plannedChanges } from '../../agent/core/conf/index.ts';
+import { latest, matching, type Task } from '../../agent/core/task-log/task.ts';
 import { find } from '../../renderer/palette/match.ts';
 
 const RUNS = 7;

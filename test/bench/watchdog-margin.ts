@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
-import { effectiveTimers, parse, setValue } from '../../agent/conf/index.ts';
+import { effectiveTimers, parse, setValue } from '../../agent/core/conf/index.ts';
 import { AppSession } from '../apply-matrix/app-session.ts';
 import { AvailabilityMonitor } from '../apply-matrix/availability-monitor.ts';
 import { findLeftovers, findViolations } from '../apply-matrix/invariant.ts';

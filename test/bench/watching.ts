@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { until } from '../../agent/os/wait.ts';
-import { quote } from '../../agent/shell-word.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import { resetTarget } from '../apply-matrix/prepare.ts';
 import { buildScenario } from '../apply-matrix/scenario.ts';

@@ -1,5 +1,5 @@
 /** What a fault is, and the shell scripts that several faults share. Pure. */
-import { quote } from '../../agent/shell-word.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import type { Chance } from '../../electron/simulator/chance.ts';
 import { pick, shuffle } from './choose.ts';
 import { NODES, type NodeName, type SPARE, type TargetType } from './cluster.ts';

@@ -1,7 +1,7 @@
 /** The app's state for the recorded real clusters, for tests of the page. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { inspectionOf } from '../../agent/health/observation/inspection.ts';
+import { inspectionOf } from '../../agent/core/health/observation/inspection.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { emptyClusters } from '../../electron/host/fleet/clusters.ts';
 import { hostReportOf } from '../../electron/host/fleet/host-report.ts';

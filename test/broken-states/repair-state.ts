@@ -1,7 +1,7 @@
 /** Repairs a broken state as an administrator would: runs each plan, or else follows its commands. Then reboots all nodes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../agent/os/wait.ts';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { findContradiction } from '../node/repair/status-agrees.ts';
 import { GUESTS, NODES, type ClusterType } from './cluster.ts';
 import { readTools, type Log } from './drive-cluster.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { relative } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { whyNoHosts } from '../hosts/lab/host-lab.ts';
 import { isAgent, type TargetType } from './cluster.ts';
 import { REPAIR_RESULTS } from './repair-plan.ts';

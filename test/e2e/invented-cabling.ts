@@ -1,5 +1,5 @@
 /** Network devices for invented clusters. */
-import type { Cabling, Device } from '../../agent/health/topology/cabling.ts';
+import type { Cabling, Device } from '../../agent/core/health/topology/cabling.ts';
 
 /** `on`: the name of its switch; null without LLDP. */
 export const nic = (name: string, on: string | null, port = 1, more: Partial<Device> = {}): Device => ({

@@ -1,6 +1,6 @@
 /** The check-up of an invented cluster: its nodes cannot be examined, so only the rules that need no shell find something. */
-import { checkUp } from '../../agent/health/checkup/checkup.ts';
-import type { Finding } from '../../agent/health/finding.ts';
+import { checkUp } from '../../agent/core/health/checkup/checkup.ts';
+import type { Finding } from '../../agent/core/health/finding.ts';
 import type { ClusterCheckup, ClusterView } from '../../electron/host/api.ts';
 import { withCheckup } from '../../electron/host/fleet/cluster-view.ts';
 

@@ -2,12 +2,12 @@
  * Clusters that do not exist, for pictures of states and sizes that this machine cannot run. The reports of their nodes are
  * invented; everything that the app derives from them is real. serve-invented.ts shows them in the real page.
  */
-import { newConf } from '../../agent/conf/index.ts';
-import { observeAgent } from '../../agent/health/observation/from-agent.ts';
-import { absent, known as knownFact, type Observation } from '../../agent/health/observation/observation.ts';
-import type { Cabling } from '../../agent/health/topology/cabling.ts';
+import { newConf } from '../../agent/core/conf/index.ts';
+import { observeAgent } from '../../agent/core/health/observation/from-agent.ts';
+import { absent, known as knownFact, type Observation } from '../../agent/core/health/observation/observation.ts';
+import type { Cabling } from '../../agent/core/health/topology/cabling.ts';
 import type { NodeReport } from '../../agent/rpc/api.ts';
-import { nodeId } from '../../agent/totem/ids.ts';
+import { nodeId } from '../../agent/core/totem/ids.ts';
 import type {
   ClusterMark,
   ConnectionState,

@@ -1,8 +1,8 @@
 /** The corosync.conf of invented clusters: it can be opened and planned, and has a history. */
 import { createHash } from 'node:crypto';
-import { planApply, type Known } from '../../agent/changes/edit-conf/plan.ts';
-import { newConf, setConfigVersion, setValue } from '../../agent/conf/index.ts';
-import { nodeId } from '../../agent/totem/ids.ts';
+import { planApply, type Known } from '../../agent/core/changes/edit-conf/plan.ts';
+import { newConf, setConfigVersion, setValue } from '../../agent/core/conf/index.ts';
+import { nodeId } from '../../agent/core/totem/ids.ts';
 import type { BackendApi, ClusterView, ConfFile, EndedApply } from '../../electron/host/api.ts';
 
 /** The corosync.conf that the cluster would have. */

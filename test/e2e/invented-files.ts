@@ -3,16 +3,16 @@
  * files.
  */
 import { treeCalls } from '../../agent/pmxcfs/control-server.ts';
-import type { FileSystemStatus } from '../../agent/pmxcfs/control.ts';
+import type { FileSystemStatus } from '../../agent/core/pmxcfs/control.ts';
 import { HistoryArchive, historyFolder } from '../../agent/pmxcfs/history/archive.ts';
 import { HistoryRecorder } from '../../agent/pmxcfs/history/recorder.ts';
 import { FolderPages } from '../../agent/changes/edit-files/folder-pages.ts';
 import { makeNewFolder, removeFile, renameFile, writeFile } from '../../agent/changes/edit-files/edit-files.ts';
 import { fileHistory, fileVersion } from '../../agent/changes/edit-files/file-history.ts';
 import type { TreeAccess } from '../../agent/node/node.ts';
-import { applyOperation } from '../../agent/tree/apply.ts';
-import { Tree } from '../../agent/tree/tree.ts';
-import type { AnyOperation, Errno } from '../../agent/tree/types.ts';
+import { applyOperation } from '../../agent/core/tree/apply.ts';
+import { Tree } from '../../agent/core/tree/tree.ts';
+import type { AnyOperation, Errno } from '../../agent/core/tree/types.ts';
 import type { BackendApi } from '../../electron/host/api.ts';
 
 type FileCalls = Pick<

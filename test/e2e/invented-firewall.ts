@@ -2,12 +2,12 @@
  * The firewall of invented clusters. Rules and answers are computed by the product from the files in the invented tree; no
  * packet is sent.
  */
-import { planGuest } from '../../agent/firewall/guests/plan.ts';
-import { guestReached } from '../../agent/firewall/guests/reaches.ts';
-import { planFirewall, type FirewallPlan } from '../../agent/firewall/rules/plan.ts';
-import { reached } from '../../agent/firewall/rules/reaches.ts';
-import type { Surroundings } from '../../agent/firewall/rules/surroundings.ts';
-import { err } from '../../agent/result.ts';
+import { planGuest } from '../../agent/core/firewall/guests/plan.ts';
+import { guestReached } from '../../agent/core/firewall/guests/reaches.ts';
+import { planFirewall, type FirewallPlan } from '../../agent/core/firewall/rules/plan.ts';
+import { reached } from '../../agent/core/firewall/rules/reaches.ts';
+import type { Surroundings } from '../../agent/core/firewall/rules/surroundings.ts';
+import { err } from '../../agent/core/result.ts';
 import type {
   BackendApi,
   ClusterView,

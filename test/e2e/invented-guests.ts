@@ -1,5 +1,5 @@
 /** Guests on clusters that do not exist. The page is the real one, and its requests are recorded. */
-import { describeGuest } from '../../agent/guests/details/describe-guest.ts';
+import { describeGuest } from '../../agent/core/guests/details/describe-guest.ts';
 import type { BackendApi, ClusterGuests, GuestMaterial, GuestsRequest, GuestView } from '../../electron/host/api.ts';
 import { Screens } from '../../electron/host/guests/screens.ts';
 import { inventedScreen, type InventedScreen } from './invented-screen.ts';

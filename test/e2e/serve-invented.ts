@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { listLinkPairs } from '../../agent/health/topology/link-pairs.ts';
+import { listLinkPairs } from '../../agent/core/health/topology/link-pairs.ts';
 import { buildPage } from '../../build/page.ts';
 import type { BackendApi, Snapshot } from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';

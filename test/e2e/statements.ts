@@ -1,6 +1,6 @@
 /** The statements that the page makes about a cluster, as texts, and the rules by which two of them contradict each other. */
-import { parseFirewall } from '../../agent/firewall/conf/index.ts';
-import { mayStop } from '../../agent/may-stop/may-stop.ts';
+import { parseFirewall } from '../../agent/core/firewall/conf/index.ts';
+import { mayStop } from '../../agent/core/may-stop/may-stop.ts';
 import type { ClusterView, FirewallState, GuestView, HostView } from '../../electron/host/api.ts';
 import { factsOf } from '../../renderer/may-stop/facts-of.ts';
 import { nodeFacts } from '../../renderer/ring/node-facts.ts';

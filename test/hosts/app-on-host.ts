@@ -4,7 +4,7 @@ import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { bootstrapAgent } from '../../electron/host/agent/bootstrap.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import { openConnection, type ConnectFailure, type SshConnection } from '../../electron/host/ssh/connection.ts';
-import type { Result } from '../../agent/result.ts';
+import type { Result } from '../../agent/core/result.ts';
 import type { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 

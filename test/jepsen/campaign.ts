@@ -7,7 +7,7 @@ import { createWriteStream, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../agent/conf/engines.ts';
+import type { EngineKind } from '../../agent/core/conf/engines.ts';
 import type { ClientSettings } from './client/main.ts';
 import { operationsOf, type Event, type FaultEvent, type Final, type History, type NetworkEvent } from './history.ts';
 import { tooFew } from './judge.ts';

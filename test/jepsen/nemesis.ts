@@ -1,7 +1,7 @@
 /** Injects faults, one lane for nodes and one for the network, until it is stopped; then heals everything. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ACK_PORT } from '../../agent/conf/index.ts';
+import { ACK_PORT } from '../../agent/core/conf/index.ts';
 import { seeded, type Chance } from '../../electron/simulator/chance.ts';
 import type { FaultEvent, NetworkEvent } from './history.ts';
 import type { Nodes } from './nodes.ts';

@@ -4,7 +4,7 @@ import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../agent/conf/engines.ts';
+import type { EngineKind } from '../../agent/core/conf/engines.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { ensurePackages } from '../../build/fresh-machine.ts';
 import type { Lab } from '../../electron/lab/lab.ts';

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { newConf, setValue } from '../../agent/conf/index.ts';
+import { newConf, setValue } from '../../agent/core/conf/index.ts';
 import type { HostAddress } from '../../electron/host/api.ts';
 import { namespaceLab } from '../../electron/lab/namespace/namespace-lab.ts';
 import { freeSubnet, processesIn, removeNetwork, nodeNamespace } from '../../electron/lab/namespace/network.ts';

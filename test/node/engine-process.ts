@@ -6,7 +6,7 @@ import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { EngineKind } from '../../agent/conf/engines.ts';
+import type { EngineKind } from '../../agent/core/conf/engines.ts';
 import { preferEngine } from '../../agent/os/engine-preference.ts';
 import { nodeLayout, type NodeLayout } from '../../agent/os/layout.ts';
 import type { Answer, NumberedRequest } from './engine-requests.ts';

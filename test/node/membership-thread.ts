@@ -1,8 +1,8 @@
 /** The thread of membership.ts. */
 import { parentPort, type MessagePort } from 'node:worker_threads';
-import type { EngineStatus } from '../../agent/engine/engine.ts';
+import type { EngineStatus } from '../../agent/core/engine/engine.ts';
 import { connectSocket } from '../../agent/os/socket-client.ts';
-import type { MembershipControl } from '../../agent/pmxcfs/control.ts';
+import type { MembershipControl } from '../../agent/core/pmxcfs/control.ts';
 
 /** Null when no pmxcfs runs, or the node is in no cluster. `unanswered`: pmxcfs runs, and the call failed. */
 export type Membership = EngineStatus | null | 'unanswered';

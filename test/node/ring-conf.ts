@@ -1,6 +1,6 @@
 /** Makes the corosync.conf for the rings of tests and benches, for either engine. */
-import type { EngineKind } from '../../agent/conf/engines.ts';
-import { newConf } from '../../agent/conf/index.ts';
+import type { EngineKind } from '../../agent/core/conf/engines.ts';
+import { newConf } from '../../agent/core/conf/index.ts';
 import { address4 } from './namespaces.ts';
 
 export interface ConfOptions {

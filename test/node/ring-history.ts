@@ -1,7 +1,7 @@
 /** Records the views and messages of one node's group, and checks the histories of several nodes against each other. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import type { Delivery, View } from '../../agent/engine/engine.ts';
+import type { Delivery, View } from '../../agent/core/engine/engine.ts';
 
 const HEADER = 8;
 

@@ -1,9 +1,9 @@
 /** A program that uses the node's engine as pmxcfs does, for ring-node.ts. It tells the test what the engine tells it. */
 import { engineOfPmxcfs } from '../../agent/cli/file-system/pmxcfs.ts';
-import type { EngineStatus, Group, DeliveryKind, View } from '../../agent/engine/engine.ts';
+import type { EngineStatus, Group, DeliveryKind, View } from '../../agent/core/engine/engine.ts';
 import type { ServiceVerb } from '../../agent/os/engine-in-pmxcfs.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
-import { nodeId } from '../../agent/totem/ids.ts';
+import { nodeId } from '../../agent/core/totem/ids.ts';
 import { holdLinkReading } from './corosync-link-reading.ts';
 import { takeRequests } from './engine-requests.ts';
 import { History } from './ring-history.ts';

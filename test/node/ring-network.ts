@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { engineSettings } from '../../agent/engine/settings.ts';
+import { engineSettings } from '../../agent/core/engine/settings.ts';
 import { builtProgram } from './built-program.ts';
 import { encloseCorosync, type EngineHost } from './engine-process.ts';
 import { TestNetwork, type Host, type NetworkOptions } from './namespaces.ts';

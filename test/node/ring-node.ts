@@ -1,5 +1,5 @@
 /** A node of a ring whose program records what its group delivers. */
-import type { Delivery, Engine, EngineStatus, ReloadReport, View } from '../../agent/engine/engine.ts';
+import type { Delivery, Engine, EngineStatus, ReloadReport, View } from '../../agent/core/engine/engine.ts';
 import { openEngine } from '../../agent/engine/open-engine.ts';
 import { downStatus } from '../../agent/engine/bundled/down-status.ts';
 import type { Answer } from './engine-requests.ts';

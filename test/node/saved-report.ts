@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { quote } from '../../agent/shell-word.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import { PLANTED_FILES, SECRET_MARK } from '../unit/health/planted-secrets.ts';
 
 const PATHS = Object.keys(PLANTED_FILES).map((path) => `/${path}`);

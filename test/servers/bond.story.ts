@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import type { BridgePlan } from '../../agent/changes/bridge/bridge-requests.ts';
-import { quote } from '../../agent/shell-word.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import { containerScript } from '../../electron/lab/guests/tiny-guests.ts';
 import { bootsWell, formCluster, hasVotes, onEach, scene } from './cluster.ts';
 import { m1, m2, m3, servers, TEMPLATE, type Server } from './servers.ts';

@@ -1,9 +1,9 @@
 /** The app's command reads real bonds and VLANs, which the kernel of the other tests lacks. The second member of the bond is a veth. */
 import assert from 'node:assert/strict';
-import { CABLING_SHELL, readCabling } from '../../agent/health/readers/read-cabling.ts';
-import { findCablingFaults } from '../../agent/health/topology/cabling-rules.ts';
-import { flattenDevices, type Device } from '../../agent/health/topology/cabling.ts';
-import { quote } from '../../agent/shell-word.ts';
+import { CABLING_SHELL, readCabling } from '../../agent/core/health/readers/read-cabling.ts';
+import { findCablingFaults } from '../../agent/core/health/topology/cabling-rules.ts';
+import { flattenDevices, type Device } from '../../agent/core/health/topology/cabling.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import { scene } from './cluster.ts';
 import { m1, servers } from './servers.ts';
 

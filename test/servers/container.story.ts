@@ -1,6 +1,6 @@
 /** An unprivileged container with systemd runs under AppArmor and cgroups version 2, on two nodes. m3 serves NFS. */
 import assert from 'node:assert/strict';
-import { quote } from '../../agent/shell-word.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import { bootsWell, formCluster, scene, serveNfs } from './cluster.ts';
 import { m1, m2, m3, servers, TEMPLATE, type Server } from './servers.ts';
 

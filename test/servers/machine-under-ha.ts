@@ -1,7 +1,7 @@
 /** Three nodes with sbd on softdog keep a machine under HA. Its disk is on the NFS server m4, which watches it. */
 import assert from 'node:assert/strict';
 import { until } from '../../agent/os/wait.ts';
-import { quote } from '../../agent/shell-word.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import { diskOf, readPulse, vmScript, type Pulse } from '../../electron/lab/guests/tiny-guests.ts';
 import { assertResets, formCluster, haHas, onEach, runsOn, serveNfs } from './cluster.ts';
 import { m1, m2, m3, m4, servers, type Server } from './servers.ts';

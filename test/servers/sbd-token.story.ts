@@ -2,7 +2,7 @@
  * Three nodes with diskless sbd and its default watchdog timeout of 5 s lose one node, with ever longer token timeouts. No survivor
  * may be reset, although token + consensus is far longer than the watchdog timeout.
  */
-import { newConf, setConfigVersion, setValue } from '../../agent/conf/index.ts';
+import { newConf, setConfigVersion, setValue } from '../../agent/core/conf/index.ts';
 import { assertResets, haHas, onEach, runsOn, scene } from './cluster.ts';
 import { m1, m2, m3, servers, type Server } from './servers.ts';
 

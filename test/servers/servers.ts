@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
-import { quote } from '../../agent/shell-word.ts';
+import { quote } from '../../agent/core/shell-word.ts';
 import { run, type Ran } from '../../electron/lab/run.ts';
 
 export const SCRIPT = join(import.meta.dirname, 'servers.sh');

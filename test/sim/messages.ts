@@ -1,5 +1,5 @@
 /** The messages of simulated nodes: from the application, or about a node's votes. */
-import { nodeId, type NodeId } from '../../agent/totem/ids.ts';
+import { nodeId, type NodeId } from '../../agent/core/totem/ids.ts';
 
 const HEAD_BYTES = 16;
 export const MIN_MESSAGE_SIZE = HEAD_BYTES;

@@ -1,7 +1,7 @@
 /** The plan of a run, drawn from its seed: the cluster's configuration, the faults and the load. */
-import { quorumSettingsOf, type QuorumSettings } from '../../agent/quorum/quorum.ts';
-import { nodeId, type NodeId } from '../../agent/totem/ids.ts';
-import type { RingTimeouts } from '../../agent/totem/ring-types.ts';
+import { quorumSettingsOf, type QuorumSettings } from '../../agent/core/quorum/quorum.ts';
+import { nodeId, type NodeId } from '../../agent/core/totem/ids.ts';
+import type { RingTimeouts } from '../../agent/core/totem/ring-types.ts';
 import { seeded, type Chance } from '../../electron/simulator/chance.ts';
 import type { PacketFaults } from '../../electron/simulator/network.ts';
 import type { Machine } from './processors.ts';

@@ -2,7 +2,7 @@
  * Processors that the simulated nodes share. Each packet costs time, and a node waits for its turn, as on a busy machine. Without this
  * cost, a protocol that sends N² packets every few milliseconds looks as good as one that sends N.
  */
-import type { NodeId } from '../../agent/totem/ids.ts';
+import type { NodeId } from '../../agent/core/totem/ids.ts';
 
 /** Times in milliseconds. */
 export interface Machine {

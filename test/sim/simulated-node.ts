@@ -8,11 +8,11 @@ import {
   type QuorumInput,
   type QuorumMemory,
   type QuorumState,
-} from '../../agent/quorum/quorum.ts';
-import type { NodeId } from '../../agent/totem/ids.ts';
-import { Mesh } from '../../agent/totem/links/mesh.ts';
-import { Ring } from '../../agent/totem/ring.ts';
-import type { RingInput, RingPhase } from '../../agent/totem/ring-types.ts';
+} from '../../agent/core/quorum/quorum.ts';
+import type { NodeId } from '../../agent/core/totem/ids.ts';
+import { Mesh } from '../../agent/core/totem/links/mesh.ts';
+import { Ring } from '../../agent/core/totem/ring.ts';
+import type { RingInput, RingPhase } from '../../agent/core/totem/ring-types.ts';
 import type { Standing } from './checkers/checker.ts';
 import type { Plan } from './plan.ts';
 

@@ -1,10 +1,10 @@
 /** Runs many nodes with the production code of ring and votes, in virtual time on a faulty network. A seed determines the run. */
-import { quorumStatus, quorumReport, type QuorumReport } from '../../agent/quorum/quorum.ts';
-import { sequenceWithoutDisk, type NodeId, type RingId } from '../../agent/totem/ids.ts';
-import { clusterTag, isRingPacket } from '../../agent/totem/packet.ts';
-import type { MeshEffect } from '../../agent/totem/links/mesh.ts';
-import type { Multicast } from '../../agent/totem/packing.ts';
-import type { RingEffect, RingInput, RingPhase } from '../../agent/totem/ring-types.ts';
+import { quorumStatus, quorumReport, type QuorumReport } from '../../agent/core/quorum/quorum.ts';
+import { sequenceWithoutDisk, type NodeId, type RingId } from '../../agent/core/totem/ids.ts';
+import { clusterTag, isRingPacket } from '../../agent/core/totem/packet.ts';
+import type { MeshEffect } from '../../agent/core/totem/links/mesh.ts';
+import type { Multicast } from '../../agent/core/totem/packing.ts';
+import type { RingEffect, RingInput, RingPhase } from '../../agent/core/totem/ring-types.ts';
 import { seeded, type Chance } from '../../electron/simulator/chance.ts';
 import { checkers } from './checkers/all.ts';
 import { showRing, type Checker, type Invariant } from './checkers/checker.ts';

@@ -1,6 +1,6 @@
 /** A run with random incidents, after which the network heals and all invariants must hold. */
-import type { NodeId } from '../../agent/totem/ids.ts';
-import type { RingPhase } from '../../agent/totem/ring-types.ts';
+import type { NodeId } from '../../agent/core/totem/ids.ts';
+import type { RingPhase } from '../../agent/core/totem/ring-types.ts';
 import { CALM, type Plan } from './plan.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { Simulation, type Breach } from './simulation.ts';

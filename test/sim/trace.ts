@@ -1,6 +1,6 @@
 /** Describes packets for the trace. */
-import { formatRingId } from '../../agent/totem/ids.ts';
-import { decode } from '../../agent/totem/packet.ts';
+import { formatRingId } from '../../agent/core/totem/ids.ts';
+import { decode } from '../../agent/core/totem/packet.ts';
 
 /** One line: kind, ring and the important fields. */
 export function packetInWords(bytes: Uint8Array, tag: number): string {

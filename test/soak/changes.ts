@@ -7,7 +7,7 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { agentDirectory } from '../../build/agent-bundle.ts';
-import { setValue } from '../../agent/conf/index.ts';
+import { setValue } from '../../agent/core/conf/index.ts';
 import { readManifest } from '../../electron/host/agent/bootstrap.ts';
 import type { Chance } from '../../electron/simulator/chance.ts';
 import { otherAgent } from '../node/installation/broken-agent.ts';

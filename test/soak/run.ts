@@ -1,6 +1,6 @@
 /** `npm run soak`: draws changes for a cluster that has everything switched on, with restarts of nodes between them. */
 import { parseArgs } from 'node:util';
-import { messageOf } from '../../agent/result.ts';
+import { messageOf } from '../../agent/core/result.ts';
 import { installPackages } from '../../build/test-run/prepare.ts';
 import { seeded } from '../../electron/simulator/chance.ts';
 import { whyNoLab } from '../node/lab-nodes.ts';

@@ -2,7 +2,7 @@
  * Plans a change of addresses or links while the ring runs, and describes it before anything is changed. New addresses are used
  * beside the old ones first, and the old ones go when every node has met every other at the new ones. Pure.
  */
-import { BUNDLED, dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
+import { BUNDLED, dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
 import {
   addInterface,
   addLink,
@@ -19,18 +19,18 @@ import {
   rrpToKnet,
   setValue,
   type ConfNode,
-} from '../../conf/index.ts';
-import { interfacesOf, setInSection } from '../../conf/edits.ts';
-import { spareLink, bundledTransportOf, withoutLink, withRingMode } from '../../conf/link-edits.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+} from '../../core/conf/index.ts';
+import { interfacesOf, setInSection } from '../../core/conf/edits.ts';
+import { spareLink, bundledTransportOf, withoutLink, withRingMode } from '../../core/conf/link-edits.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
-import { err, ok, type Result } from '../../result.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 import { confStages } from '../edit-conf/apply.ts';
-import { whyNoReload } from '../edit-conf/waiting-edits.ts';
-import { nodeNamed } from '../../conf/named-node.ts';
-import type { Stage } from '../../rollout/record.ts';
-import { checkNodeAddress } from '../../conf/valid-names.ts';
-import { quote } from '../../shell-word.ts';
+import { whyNoReload } from '../../core/changes/edit-conf/waiting-edits.ts';
+import { nodeNamed } from '../../core/conf/named-node.ts';
+import type { Stage } from '../../core/rollout/record.ts';
+import { checkNodeAddress } from '../../core/conf/valid-names.ts';
+import { quote } from '../../core/shell-word.ts';
 import { joinMemberNames, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
 
 /** Addresses by the name or the id of a node. */

@@ -2,23 +2,23 @@
  * Changes addresses, links and names of the running cluster. Each change is a rollout without a person's confirmation: it ends
  * done on every node or rolled back on every node.
  */
-import { listedNodes } from '../../engine/settings.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
 import { agentVersion } from '../../os/program.ts';
-import { err } from '../../result.ts';
+import { err } from '../../core/result.ts';
 import { changeableConf, endedApplies } from '../edit-conf/apply.ts';
 import type { Node } from '../../node/node.ts';
 import { checkAddresses, type NewAddress } from '../../probe/test-cluster.ts';
-import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
-import type { Rollout } from '../../rollout/record.ts';
+import { Procedure, throwIfCancelled, type Watcher } from '../../core/procedure.ts';
+import type { Rollout } from '../../core/rollout/record.ts';
 import { newRollout, runRollout, type Begun } from '../../rollout/run-rollout.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { lacksAddress, planAddresses, type AddressRequest, type AddressPlan } from './addresses.ts';
 import type { ChangePlan, Known } from './change-plan.ts';
 import { planNames, type NameRequest, type NamePlan } from './names.ts';
 import { filesBelow, filesWith } from './node-folder.ts';
-import { answerLines } from '../dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
-import { changesOfEdit, type ShapeChange } from '../dependents/change.ts';
+import { changesOfEdit, type ShapeChange } from '../../core/changes/dependents/change.ts';
 import { renameUnderHa } from '../ha/follow-members.ts';
 
 export type LiveRequest = AddressRequest | NameRequest;

@@ -2,14 +2,14 @@
  * A change of the whole cluster that needs no person's confirmation, because the nodes can tell themselves whether it works. It is
  * described before anything is changed. Pure.
  */
-import { setConfigVersion } from '../../conf/index.ts';
-import { versionOf } from '../../conf/read-model.ts';
-import type { MemberStatus } from '../../engine/engine.ts';
-import type { WithDependents } from '../dependents/change.ts';
-import { highestVersion, type Known as KnownConf } from '../edit-conf/plan.ts';
-import type { PlannedStep } from '../../procedure.ts';
-import type { Stage } from '../../rollout/record.ts';
-import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
+import { setConfigVersion } from '../../core/conf/index.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import type { MemberStatus } from '../../core/engine/engine.ts';
+import type { WithDependents } from '../../core/changes/dependents/change.ts';
+import { highestVersion, type Known as KnownConf } from '../../core/changes/edit-conf/plan.ts';
+import type { PlannedStep } from '../../core/procedure.ts';
+import type { Stage } from '../../core/rollout/record.ts';
+import type { ConfChange } from '../../core/rollout/kinds/conf-change.ts';
 
 /** The plan holds the whole texts, so that exactly the plan that was shown is carried out. */
 export interface ChangePlan

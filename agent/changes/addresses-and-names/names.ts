@@ -1,15 +1,15 @@
 /** Plans another name for a node or for the cluster. Pure. */
-import { dialectOfEngine } from '../../conf/engines.ts';
-import { counted } from '../../counted.ts';
+import { dialectOfEngine } from '../../core/conf/engines.ts';
+import { counted } from '../../core/counted.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
-import { findEngineErrors, model, parse, setNodeKey, setValue } from '../../conf/index.ts';
-import { err, ok, type Result } from '../../result.ts';
+import { findEngineErrors, model, parse, setNodeKey, setValue } from '../../core/conf/index.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 import { confStages } from '../edit-conf/apply.ts';
-import { whyNoReload } from '../edit-conf/waiting-edits.ts';
+import { whyNoReload } from '../../core/changes/edit-conf/waiting-edits.ts';
 import { pauseMs } from '../move-engine/express.ts';
-import { nodeNamed } from '../../conf/named-node.ts';
-import { checkClusterName, checkNodeName } from '../../conf/valid-names.ts';
-import { quote, quoteAll } from '../../shell-word.ts';
+import { nodeNamed } from '../../core/conf/named-node.ts';
+import { checkClusterName, checkNodeName } from '../../core/conf/valid-names.ts';
+import { quote, quoteAll } from '../../core/shell-word.ts';
 import { NODE_LISTS } from './node-lists.ts';
 import { joinMemberNames, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
 

@@ -1,7 +1,7 @@
 /** The folder of a node in the tree, nodes/NAME: finds its files, and moves them when the node gets another name. */
 import type { TreeAccess } from '../../node/node.ts';
 import { makeFolder, readOrNull } from '../../node/tree/tree-files.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 
 /** Paths of all files below a folder, relative to it. Empty where there is no such folder. */
 export async function filesBelow(tree: TreeAccess, folder: string): Promise<string[]> {

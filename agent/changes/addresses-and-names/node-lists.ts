@@ -1,7 +1,7 @@
 /** Gives a node its new name in the files that bind a storage or a backup job to nodes. Every other byte stays. Pure. */
-import { withChangedSection } from '../../guests/conf/edit-sections.ts';
-import { readSections } from '../../guests/conf/sections.ts';
-import { wordsOf } from '../../guests/conf/tables/checks.ts';
+import { withChangedSection } from '../../core/guests/conf/edit-sections.ts';
+import { readSections } from '../../core/guests/conf/sections.ts';
+import { wordsOf } from '../../core/guests/conf/tables/checks.ts';
 
 export const NODE_LISTS = [
   { path: 'storage.cfg', option: 'nodes' },

@@ -6,8 +6,8 @@ import { NODE_LISTS, withRenamedNode } from './node-lists.ts';
 import { moveNodeFolder } from './node-folder.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import type { Said } from '../../rollout/follower.ts';
-import type { ConfRollout, Rollout } from '../../rollout/record.ts';
-import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
+import type { ConfRollout, Rollout } from '../../core/rollout/record.ts';
+import type { ConfChange } from '../../core/rollout/kinds/conf-change.ts';
 
 export interface RenamingPorts {
   readonly self: { readonly nodeId: number };

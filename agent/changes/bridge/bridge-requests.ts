@@ -1,5 +1,5 @@
 /** The types of a request for a bridge and of its plan. The app imports them too. */
-import type { WithDependents } from '../dependents/change.ts';
+import type { WithDependents } from '../../core/changes/dependents/change.ts';
 import type { NetworkFile } from './files/network-file.ts';
 
 export interface BridgeRequest {

@@ -1,12 +1,12 @@
 /** Plans a bridge for all nodes, and makes it on one after the other, so that the others keep their quorum. */
-import type { EngineStatus } from '../../engine/engine.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { restartRisk } from '../../conf/watchdogs/quorum-risk.ts';
-import { Procedure, type Watcher } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import { restartRisk } from '../../core/conf/watchdogs/quorum-risk.ts';
+import { Procedure, type Watcher } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import { changeUnderWay } from '../../rollout/store.ts';
 import { askDependents } from '../dependents/ask.ts';
 import type { BridgePlan, BridgeRequest, NodeBridgePlan } from './bridge-requests.ts';

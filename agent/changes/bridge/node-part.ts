@@ -7,7 +7,7 @@ import { underSystemd } from '../../os/services.ts';
 import { until } from '../../os/wait.ts';
 import { engineStatus } from '../../node/wait-for.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { knock } from '../../os/knock.ts';
 import type { NodeBridgePlan } from './bridge-requests.ts';
 import { lostSettings, type Card } from './card.ts';

@@ -3,7 +3,7 @@ import { existsSync, globSync, lstatSync, readdirSync, realpathSync, statSync } 
 import { basename } from 'node:path';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { ProgramError, runProgram, tryProgram, type Ran } from '../../os/run-program.ts';
-import { err } from '../../result.ts';
+import { err } from '../../core/result.ts';
 import { isFree, readCards, type Card } from './card.ts';
 import type { CardSource, NetworkProgram } from './files/by-hand.ts';
 import { bridgeByIfupdown, configures, INTERFACES, sourcesOf } from './files/ifupdown.ts';

@@ -1,8 +1,8 @@
 /** Calls node-part.ts on a node. Each call to another node is a new SSH connection, so its answer proves that the node is reached. */
-import type { MemberStatus } from '../../engine/engine.ts';
+import type { MemberStatus } from '../../core/engine/engine.ts';
 import { OlderAgent, Unreachable, type Peers } from '../../node/peers/peers.ts';
 import { DISK_JOB_MS, failureOf } from '../../os/run-program.ts';
-import type { Result } from '../../result.ts';
+import type { Result } from '../../core/result.ts';
 import type { BridgeCall } from './node-part.ts';
 
 export const nameOf = ({ name, nodeId }: MemberStatus): string => name ?? `node ${nodeId}`;

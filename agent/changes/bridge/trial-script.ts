@@ -4,7 +4,7 @@
  * Its folder has the files `new.N` and `old.N`, and the link `verdict`. The kernel lets only one process make that link, so a
  * confirmation and the deadline cannot both win.
  */
-import { quote, quoteAll } from '../../shell-word.ts';
+import { quote, quoteAll } from '../../core/shell-word.ts';
 import type { Card } from './card.ts';
 import { routeCommand } from './files/by-hand.ts';
 import type { Rewrite } from './files/network-file.ts';

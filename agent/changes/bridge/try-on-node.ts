@@ -1,7 +1,7 @@
 /** Leads the trial of a bridge on one node: confirms it when the node is as reachable as before, and else sees it roll back. */
 import { waitAtMost, type Look } from '../../node/wait-for.ts';
-import { fullSentence, throwIfCancelled, UNWATCHED, type Say, type Clock } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import { fullSentence, throwIfCancelled, UNWATCHED, type Say, type Clock } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import { withoutPrefix } from './card.ts';
 import type { Before, BridgeCall } from './node-part.ts';
 

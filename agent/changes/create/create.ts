@@ -1,17 +1,17 @@
 /** `pvecm create`: this node becomes the first node of a new cluster. */
-import { BUNDLED, dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
-import { diagnose, newConf } from '../../conf/index.ts';
-import { modelOf, versionOf } from '../../conf/read-model.ts';
-import { messageOf } from '../../result.ts';
-import { formatRingId } from '../../totem/ids.ts';
+import { BUNDLED, dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
+import { diagnose, newConf } from '../../core/conf/index.ts';
+import { modelOf, versionOf } from '../../core/conf/read-model.ts';
+import { messageOf } from '../../core/result.ts';
+import { formatRingId } from '../../core/totem/ids.ts';
 import { isExampleConf, ConfChanged, readTreeConf, replaceTreeConf, TREE_CONF } from '../../node/conf-write.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
-import type { LinkAddress } from '../join/new-node.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
+import type { LinkAddress } from '../../core/changes/join/new-node.ts';
 import { installCorosync, installStep } from '../../node/packages/install.ts';
 import { removedWords, WAYS_ON } from '../../node/left-cluster/left-cluster.ts';
 import type { Node } from '../../node/node.ts';
-import { type PlannedStep, Procedure, type Say, type Watcher } from '../../procedure.ts';
-import { checkClusterName, checkNodeId, checkNodeName, checkVotes, isLoopback } from '../../conf/valid-names.ts';
+import { type PlannedStep, Procedure, type Say, type Watcher } from '../../core/procedure.ts';
+import { checkClusterName, checkNodeId, checkNodeName, checkVotes, isLoopback } from '../../core/conf/valid-names.ts';
 import { removeAll, toBase64 } from '../../node/tree/tree-files.ts';
 import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
 import { waitFor, whyNotWritable } from '../../node/wait-for.ts';

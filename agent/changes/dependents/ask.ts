@@ -1,17 +1,17 @@
 /** Asks the dependents about a change, with the facts of the real cluster. */
-import type { EngineStatus } from '../../engine/engine.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { guestFiles } from '../../guests/guest-files.ts';
 import { publishedBy } from '../../guests/reports/published-guests.ts';
 import type { Node } from '../../node/node.ts';
 import { namesIn, readOrNull } from '../../node/tree/tree-files.ts';
 import { within } from '../../os/wait.ts';
-import { fencingKind } from '../../pacemaker/configuration.ts';
+import { fencingKind } from '../../core/pacemaker/configuration.ts';
 import { deviceTrier } from '../../pacemaker/fencing/ask-device.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { lookAtPacemaker, storedConfiguration } from '../../pacemaker/pacemaker.ts';
-import { fullSentence } from '../../procedure.ts';
+import { fullSentence } from '../../core/procedure.ts';
 import { allFacts } from '../../rollout/store.ts';
-import type { DependentAnswer, ShapeChange } from './change.ts';
+import type { DependentAnswer, ShapeChange } from '../../core/changes/dependents/change.ts';
 import { warns, type Facts, type HaFacts } from './dependent.ts';
 import { answersTo } from './list.ts';
 

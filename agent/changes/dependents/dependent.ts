@@ -1,15 +1,15 @@
 /** The form of a dependent: something that relies on the names, addresses, members, key or engine of the cluster. Pure. */
-import { listed } from '../../conf/named-node.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
-import type { GuestFile } from '../../guests/conf/guest-file.ts';
+import { listed } from '../../core/conf/named-node.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import type { PublishedGuests } from '../../guests/reports/published-guests.ts';
-import type { Configuration } from '../../pacemaker/configuration.ts';
-import type { Sbd } from '../../pacemaker/fencing/sbd.ts';
-import type { SeenState } from '../../pacemaker/monitor.ts';
+import type { Configuration } from '../../core/pacemaker/configuration.ts';
+import type { Sbd } from '../../core/pacemaker/fencing/sbd.ts';
+import type { SeenState } from '../../core/pacemaker/monitor.ts';
 import type { WrittenDevice } from '../../pacemaker/written.ts';
-import type { Result } from '../../result.ts';
-import type { NodeFacts } from '../../rollout/record.ts';
-import type { AddressChange, ChangeKind, ShapeChange, DependentVerdict } from './change.ts';
+import type { Result } from '../../core/result.ts';
+import type { NodeFacts } from '../../core/rollout/record.ts';
+import type { AddressChange, ChangeKind, ShapeChange, DependentVerdict } from '../../core/changes/dependents/change.ts';
 
 export interface HaFacts {
   readonly configuration: Configuration;

@@ -1,13 +1,13 @@
 /** Says what a change of the cluster means to HA, to its fence devices and to sbd. changes/ha/follow-members.ts carries it out. Pure. */
-import { deviceOf, model, parse } from '../../conf/index.ts';
-import { listed, nameOrId } from '../../conf/named-node.ts';
-import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
-import { fencingKind, guestOf, isDevice, nameOfResource } from '../../pacemaker/configuration.ts';
+import { deviceOf, model, parse } from '../../core/conf/index.ts';
+import { listed, nameOrId } from '../../core/conf/named-node.ts';
+import { isTrue } from '../../core/conf/watchdogs/pacemaker-values.ts';
+import { fencingKind, guestOf, isDevice, nameOfResource } from '../../core/pacemaker/configuration.ts';
 import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
-import { restartRisk } from '../../conf/watchdogs/quorum-risk.ts';
-import { isArmed, judgeSelfFencing, whyNotBeside, type SbdState } from '../../conf/watchdogs/self-fencing.ts';
-import { quote, quoteAll } from '../../shell-word.ts';
-import type { ChangeKind, ShapeChange } from './change.ts';
+import { restartRisk } from '../../core/conf/watchdogs/quorum-risk.ts';
+import { isArmed, judgeSelfFencing, whyNotBeside, type SbdState } from '../../core/conf/watchdogs/self-fencing.ts';
+import { quote, quoteAll } from '../../core/shell-word.ts';
+import type { ChangeKind, ShapeChange } from '../../core/changes/dependents/change.ts';
 import { follows, refuses, unconcernedBy, warns } from './dependent.ts';
 import type { Answering, Dependent, Facts, HaFacts, Said } from './dependent.ts';
 

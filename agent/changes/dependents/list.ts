@@ -2,17 +2,17 @@
  * Lists all that depends on the shape of the cluster, with its answer to each kind of change: it follows, warns, refuses, or is not
  * concerned. Every plan asks this list through ask.ts. Pure.
  */
-import { guestsStayWords, witnessKnowsNameWords } from '../../conf/refusals/names.ts';
-import { deviceOf, restingHost } from '../../conf/index.ts';
-import { listed } from '../../conf/named-node.ts';
-import { counted } from '../../counted.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
-import { guestOfFile } from '../../firewall/conf/index.ts';
-import { readJobs } from '../../guests/conf/backup-jobs.ts';
-import { linesOf } from '../../guests/conf/lines.ts';
-import { quote } from '../../shell-word.ts';
-import { ENGINE_NAMES } from '../../conf/engines.ts';
-import type { AddressChange, ChangeKind, DependentAnswer, ShapeChange } from './change.ts';
+import { guestsStayWords, witnessKnowsNameWords } from '../../core/conf/refusals/names.ts';
+import { deviceOf, restingHost } from '../../core/conf/index.ts';
+import { listed } from '../../core/conf/named-node.ts';
+import { counted } from '../../core/counted.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import { guestOfFile } from '../../core/firewall/conf/index.ts';
+import { readJobs } from '../../core/guests/conf/backup-jobs.ts';
+import { linesOf } from '../../core/guests/conf/lines.ts';
+import { quote } from '../../core/shell-word.ts';
+import { ENGINE_NAMES } from '../../core/conf/engines.ts';
+import type { AddressChange, ChangeKind, DependentAnswer, ShapeChange } from '../../core/changes/dependents/change.ts';
 import { follows, refuses, givenUp, idsOf, unconcernedBy, warns } from './dependent.ts';
 import type { Answering, Dependent, Facts, Said } from './dependent.ts';
 import { FENCE_DEVICES, HA, SBD } from './ha-and-fencing.ts';

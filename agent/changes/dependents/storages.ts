@@ -1,9 +1,9 @@
 /** Says how each change of the cluster affects its storages. */
-import { isInSubnet } from '../../conf/address.ts';
-import { plainAddress, STORAGE_RISK, withPrefixes } from '../../conf/index.ts';
-import { listed } from '../../conf/named-node.ts';
-import { readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
-import type { AddressChange } from './change.ts';
+import { isInSubnet } from '../../core/conf/address.ts';
+import { plainAddress, STORAGE_RISK, withPrefixes } from '../../core/conf/index.ts';
+import { listed } from '../../core/conf/named-node.ts';
+import { readStorages, type Storage } from '../../core/guests/conf/storage-conf.ts';
+import type { AddressChange } from '../../core/changes/dependents/change.ts';
 import { follows, givenUp, idsOf, unconcernedBy, warns } from './dependent.ts';
 import type { Dependent, Facts, Said } from './dependent.ts';
 

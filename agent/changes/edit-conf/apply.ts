@@ -2,20 +2,20 @@
  * An apply of corosync.conf: a rollout that rolls back unless a person confirms it. Says before what it would do, and begins it;
  * end-apply.ts ends it.
  */
-import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
-import { listed } from '../../conf/named-node.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
-import { evidenceTimeouts } from '../../health/baseline/timeouts.ts';
+import { dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
+import { listed } from '../../core/conf/named-node.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import { evidenceTimeouts } from '../../core/health/baseline/timeouts.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
-import { needsQDeviceVote, runPreflight } from '../../health/baseline/preflight.ts';
-import { changesQDevice } from '../../health/baseline/promises.ts';
+import { needsQDeviceVote, runPreflight } from '../../core/health/baseline/preflight.ts';
+import { changesQDevice } from '../../core/health/baseline/promises.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 
-import { warningsIn } from '../dependents/answer-words.ts';
+import { warningsIn } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
-import { changesOfEdit } from '../dependents/change.ts';
-import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
+import { changesOfEdit } from '../../core/changes/dependents/change.ts';
+import { Procedure, type PlannedStep, type Watcher } from '../../core/procedure.ts';
 import {
   isByHand,
   isOfConf,
@@ -25,8 +25,8 @@ import {
   type ConfRollout,
   type Rollout,
   type Stage,
-} from '../../rollout/record.ts';
-import type { ApplyMethod } from '../../rollout/kinds/conf-change.ts';
+} from '../../core/rollout/record.ts';
+import type { ApplyMethod } from '../../core/rollout/kinds/conf-change.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { allFacts, endedRollouts, openRolloutText, lastRollout } from '../../rollout/store.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
@@ -43,9 +43,9 @@ import {
   whyNotAnnounced,
   type ApplyPlan,
   type PlanRequest,
-} from './plan.ts';
+} from '../../core/changes/edit-conf/plan.ts';
 import { armedWatchdog } from '../../pacemaker/fencing/own-sbd.ts';
-import { whyLeftBehind } from '../../rollout/links.ts';
+import { whyLeftBehind } from '../../core/rollout/links.ts';
 
 export interface ApplyRequest {
   /** The text that the plan returned. */

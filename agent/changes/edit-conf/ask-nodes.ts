@@ -1,9 +1,9 @@
 /** Asks every online node what it would say in the check of an apply, so that the plan can say it first. */
 import * as z from 'zod/mini';
-import type { PreflightFacts } from '../../health/baseline/preflight.ts';
+import type { PreflightFacts } from '../../core/health/baseline/preflight.ts';
 import type { Node } from '../../node/node.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
 import { askQuestion, type Topic } from './tree-questions.ts';
 
 /** A node needs some seconds for a name that no resolver answers. */

@@ -1,5 +1,5 @@
 /** Begins a rollout when the tree has a corosync.conf that somebody has written there by hand. */
-import { versionOf } from '../../conf/read-model.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
 import { ConfChanged, TREE_CONF } from '../../node/conf-write.ts';
 import { whyNotNewer } from './conf-refusal.ts';

@@ -1,9 +1,9 @@
 /** The extra steps that a change of corosync.conf needs besides loading the file. The plan and the nodes share these rules. Pure. */
-import { methodOf } from '../../conf/effects.ts';
-import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
-import { plannedChanges } from '../../conf/index.ts';
-import { changesQDevice, derivePromises } from '../../health/baseline/promises.ts';
-import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
+import { methodOf } from '../../core/conf/effects.ts';
+import { dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
+import { plannedChanges } from '../../core/conf/index.ts';
+import { changesQDevice, derivePromises } from '../../core/health/baseline/promises.ts';
+import type { ConfChange } from '../../core/rollout/kinds/conf-change.ts';
 
 type Texts = Pick<ConfChange, 'after' | 'before'>;
 

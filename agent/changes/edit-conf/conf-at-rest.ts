@@ -2,7 +2,7 @@
  * Keeps this node's corosync.conf at that of the cluster while no rollout is under way: a node that was away takes what the others
  * have confirmed.
  */
-import { versionOf } from '../../conf/read-model.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
 import { faultIn, faultWords } from '../../rollout/last-good/choose-conf.ts';
 import { isCommonConf, isRunInRing, wasCommonConf } from '../../rollout/last-good/common-conf.ts';
@@ -13,8 +13,8 @@ import { whyNotNewer } from './conf-refusal.ts';
 import { noteConfirmed, type ConfTrial } from './conf-trial.ts';
 import { RepairedFollower } from './repaired-follower.ts';
 import type { Look } from '../../rollout/follower.ts';
-import { isByHand, isOfConf, type Rollout } from '../../rollout/record.ts';
-import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
+import { isByHand, isOfConf, type Rollout } from '../../core/rollout/record.ts';
+import type { ConfChange } from '../../core/rollout/kinds/conf-change.ts';
 
 /** A new ring's nodes have written which file they run after this time. Milliseconds. */
 const TOLD_MS = 3_000;

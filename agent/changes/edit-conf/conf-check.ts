@@ -1,20 +1,20 @@
 /** Checks whether this node can run a new corosync.conf. No node uses the file before all nodes have agreed. */
-import { dialectOfEngine } from '../../conf/engines.ts';
-import { diagnoseMachines, refusalOf, type Machine } from '../../conf/index.ts';
+import { dialectOfEngine } from '../../core/conf/engines.ts';
+import { diagnoseMachines, refusalOf, type Machine } from '../../core/conf/index.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
 import { isSameFile } from '../../node/repaired-conf.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { knownMachines } from './known-machines.ts';
-import { runPreflight, type PreflightFacts } from '../../health/baseline/preflight.ts';
-import { counted } from '../../counted.ts';
-import { messageOf } from '../../result.ts';
+import { runPreflight, type PreflightFacts } from '../../core/health/baseline/preflight.ts';
+import { counted } from '../../core/counted.ts';
+import { messageOf } from '../../core/result.ts';
 import { faultWords } from '../../rollout/last-good/choose-conf.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { noteConfirmed, type ConfTrial } from './conf-trial.ts';
 import type { Said } from '../../rollout/follower.ts';
-import { whyLeftBehind } from '../../rollout/links.ts';
-import { changesOfEdit } from '../dependents/change.ts';
-import { isByHand, leavingOf, titleOf, type ConfRollout } from '../../rollout/record.ts';
+import { whyLeftBehind } from '../../core/rollout/links.ts';
+import { changesOfEdit } from '../../core/changes/dependents/change.ts';
+import { isByHand, leavingOf, titleOf, type ConfRollout } from '../../core/rollout/record.ts';
 import type { Renaming } from '../addresses-and-names/renaming.ts';
 
 export const cannotWrite = (error: unknown): string => `it cannot be written here: ${messageOf(error)}`;

@@ -1,14 +1,14 @@
 /** The tree's corosync.conf follows the record of a rollout. The node that takes the record on calls this before each change of it. */
-import { modelOf } from '../../conf/read-model.ts';
-import { listedNodes } from '../../engine/settings.ts';
-import type { ExpectedFile } from '../../pmxcfs/control.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
+import type { ExpectedFile } from '../../core/pmxcfs/control.ts';
 import { keepFirstClusterName } from '../../guests/first-cluster-name.ts';
 import { TREE_CONF } from '../../node/conf-write.ts';
 import { writeRemoved } from '../../rollout/news/removed-nodes.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import { renameNodeKeys } from '../../node/ssh/node-keys.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
-import { isByHand, type ConfRollout } from '../../rollout/record.ts';
+import { isByHand, type ConfRollout } from '../../core/rollout/record.ts';
 import type { Renaming } from '../addresses-and-names/renaming.ts';
 import type { RecordRead } from '../../rollout/store.ts';
 

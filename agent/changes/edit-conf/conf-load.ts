@@ -1,11 +1,11 @@
 /** Has the engine of this node run a new corosync.conf, and the old one again during a rollback. */
-import { plannedChanges } from '../../conf/index.ts';
-import { versionOf } from '../../conf/read-model.ts';
-import { changesQDevice, derivePromises } from '../../health/baseline/promises.ts';
-import { evidenceTimeouts } from '../../health/baseline/timeouts.ts';
-import { messageOf } from '../../result.ts';
-import { allowanceOf } from '../../engine/allowance.ts';
-import { EngineDown } from '../../engine/engine.ts';
+import { plannedChanges } from '../../core/conf/index.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import { changesQDevice, derivePromises } from '../../core/health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../core/health/baseline/timeouts.ts';
+import { messageOf } from '../../core/result.ts';
+import { allowanceOf } from '../../core/engine/allowance.ts';
+import { EngineDown } from '../../core/engine/engine.ts';
 import { rollbackNeedsRestart } from './change-needs.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';
@@ -14,9 +14,9 @@ import { faultWords } from '../../rollout/last-good/choose-conf.ts';
 import { withoutVersion } from '../../rollout/last-good/outdated-conf.ts';
 import type { Said } from '../../rollout/follower.ts';
 import { regainVotes } from '../../rollout/expected-votes.ts';
-import { keepsAddresses, silentLinks } from '../../rollout/links.ts';
-import { isByHand, joiningOf, type ConfRollout, type Stage } from '../../rollout/record.ts';
-import { textOf, type ApplyMethod, type ConfChange } from '../../rollout/kinds/conf-change.ts';
+import { keepsAddresses, silentLinks } from '../../core/rollout/links.ts';
+import { isByHand, joiningOf, type ConfRollout, type Stage } from '../../core/rollout/record.ts';
+import { textOf, type ApplyMethod, type ConfChange } from '../../core/rollout/kinds/conf-change.ts';
 
 /** A node has at least this time to run the file after the request to load it. */
 const LOAD_MS: Readonly<Record<ApplyMethod, number>> = {

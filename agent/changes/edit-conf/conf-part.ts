@@ -2,13 +2,13 @@
  * A node's part in a new corosync.conf: it checks the file, installs it, has the engine load it, and rolls back by its own
  * clock unless the rollout is confirmed. Every step may be repeated from anywhere.
  */
-import { versionOf } from '../../conf/read-model.ts';
-import { messageOf } from '../../result.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import { messageOf } from '../../core/result.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
-import type { ExpectedFile } from '../../pmxcfs/control.ts';
+import type { ExpectedFile } from '../../core/pmxcfs/control.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';
 import { ConfAtRest } from './conf-at-rest.ts';
-import { roundTripsOf } from '../../conf/index.ts';
+import { roundTripsOf } from '../../core/conf/index.ts';
 import { PLANS } from './ask-nodes.ts';
 import { cannotWrite, checkConf, othersLeave, readPreflightFacts, whyNotHere } from './conf-check.ts';
 import { changeTreeConf } from './conf-in-tree.ts';
@@ -27,8 +27,8 @@ import {
   type Rollout,
   type Stage,
   type Trial,
-} from '../../rollout/record.ts';
-import { textOf } from '../../rollout/kinds/conf-change.ts';
+} from '../../core/rollout/record.ts';
+import { textOf } from '../../core/rollout/kinds/conf-change.ts';
 import { Renaming } from '../addresses-and-names/renaming.ts';
 import type { RecordRead } from '../../rollout/store.ts';
 

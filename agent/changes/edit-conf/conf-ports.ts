@@ -1,21 +1,21 @@
 /** The functions of a node that a change of corosync.conf uses. Types only. */
-import type { EngineKind } from '../../conf/engines.ts';
-import type { EngineStatus, ReloadReport } from '../../engine/engine.ts';
-import type { Clock } from '../../procedure.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import type { EngineStatus, ReloadReport } from '../../core/engine/engine.ts';
+import type { Clock } from '../../core/procedure.ts';
 import type { Fault } from '../../rollout/last-good/choose-conf.ts';
 import type { RefusedConf } from '../../node/conf-record.ts';
 import type { RepairedConfStore } from '../../node/repaired-conf.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
 import type { WitnessClient } from '../witness/client.ts';
-import type { NodeFacts } from '../../rollout/record.ts';
+import type { NodeFacts } from '../../core/rollout/record.ts';
 import type { RenamingPorts } from '../addresses-and-names/renaming.ts';
 import type { TrialDisk } from '../../rollout/trial-disk.ts';
-import type { Instant } from '../../os/stored-deadline.ts';
-import type { ShapeChange } from '../dependents/change.ts';
+import type { Instant } from '../../core/stored-deadline.ts';
+import type { ShapeChange } from '../../core/changes/dependents/change.ts';
 import type { ClusterService } from '../../os/cluster-services.ts';
-import type { PreflightFacts } from '../../health/baseline/preflight.ts';
-import type { ClusterSnapshot } from '../../health/baseline/snapshot.ts';
+import type { PreflightFacts } from '../../core/health/baseline/preflight.ts';
+import type { ClusterSnapshot } from '../../core/health/baseline/snapshot.ts';
 
 /** The state of HA, and its resources that run. Both are null without HA. */
 export interface HaAnswer {

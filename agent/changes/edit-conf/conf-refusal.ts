@@ -1,8 +1,8 @@
 /** Says why a corosync.conf must not be written into the tree. Pure. */
-import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
-import { findEngineErrors } from '../../conf/index.ts';
-import { versionOf } from '../../conf/read-model.ts';
-import { whyNotNamed } from '../../conf/valid-names.ts';
+import { dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
+import { findEngineErrors } from '../../core/conf/index.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import { whyNotNamed } from '../../core/conf/valid-names.ts';
 
 /**
  * Why `text` must not replace `present` in the tree, or null. Checked before the write, so that its writer hears of a mistake that the

@@ -1,12 +1,12 @@
 /** The corosync.conf that is on trial on this node: what the node rolls back to, and when. */
-import type { EngineKind } from '../../conf/engines.ts';
-import { versionOf } from '../../conf/read-model.ts';
-import { messageOf } from '../../result.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import { messageOf } from '../../core/result.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { awaitsNode } from './hand-written.ts';
 import { patienceMs } from '../../rollout/decide.ts';
-import { isByHand, type ConfRollout, type Rollout, type Trial } from '../../rollout/record.ts';
-import { deadlineIn, timeLeft } from '../../os/stored-deadline.ts';
+import { isByHand, type ConfRollout, type Rollout, type Trial } from '../../core/rollout/record.ts';
+import { deadlineIn, timeLeft } from '../../core/stored-deadline.ts';
 
 type Ports = Pick<ConfPartPorts, 'clock' | 'confirmed' | 'disk' | 'engine' | 'instant' | 'log' | 'monotonic'>;
 

@@ -1,11 +1,11 @@
 /** Ends the trial of an apply: keeps the file when the cluster is as healthy as planned, or rolls it back. */
-import { describeLosses, whyNotKept, type ApplyHealth } from '../../health/baseline/compare.ts';
+import { describeLosses, whyNotKept, type ApplyHealth } from '../../core/health/baseline/compare.ts';
 import { readTreeConf, TREE_CONF } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import { engineStatus } from '../../node/wait-for.ts';
 import { steered } from '../../rollout/decide.ts';
-import { isOfConf, isOpen, joiningOf, stageOf, titleOf, wordsOf, type ConfRollout } from '../../rollout/record.ts';
+import { isOfConf, isOpen, joiningOf, stageOf, titleOf, wordsOf, type ConfRollout } from '../../core/rollout/record.ts';
 import { requestRollback, untilRolledBack } from '../../rollout/run-rollout.ts';
 import { changeRecord, endedRollouts, findRollout, lastRollout, readRecord } from '../../rollout/store.ts';
 import { examineRollback, examineTrial, type BaselinedApply } from './health/apply-health.ts';

@@ -6,16 +6,16 @@
  * kept beside it as corosync.conf.refused. Real pmxcfs leaves the refused text in its place. But then the next join or edit
  * would begin with a file that no node uses, and a node that starts would find two different files.
  */
-import { dialectOfEngine } from '../../conf/engines.ts';
-import { modelOf, versionOf } from '../../conf/read-model.ts';
+import { dialectOfEngine } from '../../core/conf/engines.ts';
+import { modelOf, versionOf } from '../../core/conf/read-model.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
-import { plannedChanges, setConfigVersion, type CorosyncConf } from '../../conf/index.ts';
+import { plannedChanges, setConfigVersion, type CorosyncConf } from '../../core/conf/index.ts';
 import { confStages } from './apply.ts';
-import { proposalOf, whyRefused } from '../../conf/refusals/refusals.ts';
-import { costsQuorum, cutsMemberOff } from '../../conf/refusals/ring.ts';
-import type { MemberStatus } from '../../engine/engine.ts';
-import { BY_HAND, isByHand, type Rollout } from '../../rollout/record.ts';
-import { addedBy } from '../../rollout/kinds/conf-change.ts';
+import { proposalOf, whyRefused } from '../../core/conf/refusals/refusals.ts';
+import { costsQuorum, cutsMemberOff } from '../../core/conf/refusals/ring.ts';
+import type { MemberStatus } from '../../core/engine/engine.ts';
+import { BY_HAND, isByHand, type Rollout } from '../../core/rollout/record.ts';
+import { addedBy } from '../../core/rollout/kinds/conf-change.ts';
 import { newRollout, type Begun } from '../../rollout/run-rollout.ts';
 
 /**

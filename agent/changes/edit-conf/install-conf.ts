@@ -2,24 +2,24 @@
  * Changes corosync.conf on one node, without quorum and without a running engine or pmxcfs (pvecm manual, "Write Configuration When
  * Not Quorate"). A repair and an administrator both use this. pmxcfs does the rest: repaired-follower.ts.
  */
-import { setConfigVersion } from '../../conf/index.ts';
-import { versionOf } from '../../conf/read-model.ts';
-import { whyNotNamed } from '../../conf/valid-names.ts';
-import { allowanceOf } from '../../engine/allowance.ts';
+import { setConfigVersion } from '../../core/conf/index.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import { whyNotNamed } from '../../core/conf/valid-names.ts';
+import { allowanceOf } from '../../core/engine/allowance.ts';
 import { readConfRecord, writeConfRecord, type ConfRecord } from '../../node/conf-record.ts';
 import { isClusterConf, readTreeConf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { isSameFile, repairedConfStore, type RepairedConfStore } from '../../node/repaired-conf.ts';
 import { waitFor, whyNotWritable } from '../../node/wait-for.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { Procedure, type Say, type Watcher } from '../../procedure.ts';
+import { Procedure, type Say, type Watcher } from '../../core/procedure.ts';
 import { faultWords, type Fault } from '../../rollout/last-good/choose-conf.ts';
 import { startFault } from '../../rollout/last-good/start-check.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { putBackOverdue, trialDisk } from '../../rollout/trial-disk.ts';
-import { answerLines } from '../dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { askInEmergency } from '../dependents/ask.ts';
-import { changesOfEdit } from '../dependents/change.ts';
+import { changesOfEdit } from '../../core/changes/dependents/change.ts';
 import { refuseErrors } from '../join/add-node.ts';
 
 /** A ring of Corosync with nine nodes forms in 8 s (measured). */

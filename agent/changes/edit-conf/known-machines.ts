@@ -1,7 +1,7 @@
 /** The machines of a cluster, as their nodes have described them in the tree. Pure. */
-import { roundTripsOf, withPrefixes, type Machine } from '../../conf/index.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
-import type { NodeFacts } from '../../rollout/record.ts';
+import { roundTripsOf, withPrefixes, type Machine } from '../../core/conf/index.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import type { NodeFacts } from '../../core/rollout/record.ts';
 
 /** `asked`: the facts that nodes have told just now, by node id. */
 export const knownMachines = (

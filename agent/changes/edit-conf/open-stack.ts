@@ -1,6 +1,6 @@
 /** The programs around the engine of a real node: their state, their log, and how they pause for a restart of Corosync. */
-import type { EngineKind } from '../../conf/engines.ts';
-import { corosyncLogScript } from '../../health/baseline/rejections.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import { corosyncLogScript } from '../../core/health/baseline/rejections.ts';
 import { listClusterServices, runsDlm } from '../../os/cluster-services.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram } from '../../os/run-program.ts';

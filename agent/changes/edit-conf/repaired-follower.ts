@@ -3,16 +3,16 @@
  * it goes into /etc/pve if all online nodes have it, and gives way to the cluster's file otherwise. Only that write raises
  * config_version. No command has to keep running for any of this.
  */
-import { setConfigVersion } from '../../conf/index.ts';
-import { modelOf, versionOf } from '../../conf/read-model.ts';
+import { setConfigVersion } from '../../core/conf/index.ts';
+import { modelOf, versionOf } from '../../core/conf/read-model.ts';
 import { ConfChanged, replaceTreeConf } from '../../node/conf-write.ts';
 import { isSameFile, type RepairedConf, type RepairedConfStore } from '../../node/repaired-conf.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { fileChange } from '../../rollout/file-change.ts';
 import type { Look } from '../../rollout/follower.ts';
 import { faultWords } from '../../rollout/last-good/choose-conf.ts';
 import { withoutVersion } from '../../rollout/last-good/outdated-conf.ts';
-import { isOfConf } from '../../rollout/record.ts';
+import { isOfConf } from '../../core/rollout/record.ts';
 import { endedRollouts } from '../../rollout/store.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { noteConfirmed } from './conf-trial.ts';

@@ -2,7 +2,7 @@
  * Restarts the engine during a trial, in the order of pcs: Pacemaker stops first and starts last, and the QDevice client is between it
  * and Corosync.
  */
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { faultWords } from '../../rollout/last-good/choose-conf.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';

@@ -2,8 +2,8 @@
 import type { Node } from '../../node/node.ts';
 import { waitFor, whyNotWritable } from '../../node/wait-for.ts';
 import { withinOr } from '../../os/wait.ts';
-import { UNWATCHED } from '../../procedure.ts';
-import { isOpen } from '../../rollout/record.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
+import { isOpen } from '../../core/rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
 
 const ANSWER_MS = 5_000;

@@ -1,9 +1,9 @@
 /** Reads for how long sbd sleeps at each start of Corosync, while Pacemaker waits for it (SBD_DELAY_START in sbd(8)). */
 import { existsSync } from 'node:fs';
-import type { PreflightFacts } from '../../health/baseline/preflight.ts';
+import type { PreflightFacts } from '../../core/health/baseline/preflight.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { readStartDelay, sbdSleepS, secondsOf, systemdSecondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
-import { readSbd, SBD_FILES, SBD_SHELL, settingsIn } from '../../pacemaker/fencing/sbd.ts';
+import { readStartDelay, sbdSleepS, secondsOf, systemdSecondsOf } from '../../core/conf/watchdogs/pacemaker-values.ts';
+import { readSbd, SBD_FILES, SBD_SHELL, settingsIn } from '../../core/pacemaker/fencing/sbd.ts';
 
 const ASK_MS = 4_000;
 

@@ -1,11 +1,11 @@
 /** Waits until corosync.conf can be changed. */
-import { allowanceOf } from '../../engine/allowance.ts';
+import { allowanceOf } from '../../core/engine/allowance.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 import { knownHoldingRun } from '../../node/rolling-run.ts';
-import { Failure, throwIfCancelled, type Say } from '../../procedure.ts';
+import { Failure, throwIfCancelled, type Say } from '../../core/procedure.ts';
 import { LONGEST_JOIN_MS } from '../../rollout/joining.ts';
-import { isOpen, joiningOf } from '../../rollout/record.ts';
+import { isOpen, joiningOf } from '../../core/rollout/record.ts';
 import { lastRollout, openRolloutText, readRecord, refuseNewer } from '../../rollout/store.ts';
 import { whyNotWritable } from '../../node/wait-for.ts';
 

@@ -5,9 +5,9 @@
 import { createHash } from 'node:crypto';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { makeFoldersAbove, moveFolder, unless } from '../../node/tree/tree-files.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
-import { followLinks } from '../../tree/presentation.ts';
-import { lockIn, lockRefusal, refuseLocked } from './locked-guests.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
+import { followLinks } from '../../core/tree/presentation.ts';
+import { lockIn, lockRefusal, refuseLocked } from '../../core/changes/edit-files/locked-guests.ts';
 
 type Editor = Pick<Node, 'hostname' | 'tree'>;
 

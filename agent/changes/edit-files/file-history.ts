@@ -1,6 +1,6 @@
 /** The history of a file in /etc/pve, as this node has kept it (pmxcfs/history). */
 import { diffIndices } from 'node-diff3';
-import { changeGuest } from '../../guests/conf/guest-conf.ts';
+import { changeGuest } from '../../core/guests/conf/guest-conf.ts';
 import {
   historyFolder,
   recentVersions,
@@ -9,10 +9,10 @@ import {
   withoutContents,
 } from '../../pmxcfs/history/archive.ts';
 import type { FormerVersion, StoredVersion } from '../../pmxcfs/history/version.ts';
-import { historyRule, type HistoryRule } from '../../tree/history-rule.ts';
+import { historyRule, type HistoryRule } from '../../core/tree/history-rule.ts';
 import type { Node } from '../../node/node.ts';
 import { fromBase64, makeFoldersAbove, toBase64, unless } from '../../node/tree/tree-files.ts';
-import { lockIn, lockRefusal } from './locked-guests.ts';
+import { lockIn, lockRefusal } from '../../core/changes/edit-files/locked-guests.ts';
 
 interface ChangedLines {
   readonly removed: readonly string[];

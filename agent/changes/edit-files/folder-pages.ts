@@ -2,10 +2,10 @@
  * The folders that a desktop has open, read once and kept current by the changes that pmxcfs tells. Sorting 100 000 names takes up to a
  * second, so this belongs into the process that serves the desktop, and not into the one of the ring.
  */
-import type { TreeEntry } from '../../pmxcfs/control.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
-import { inOrder, pageOf, placeOf, type Page, type PageQuery } from '../../tree/folder-order.ts';
-import { LINKS } from '../../tree/presentation.ts';
+import type { TreeEntry } from '../../core/pmxcfs/control.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
+import { inOrder, pageOf, placeOf, type Page, type PageQuery } from '../../core/tree/folder-order.ts';
+import { LINKS } from '../../core/tree/presentation.ts';
 import type { TreeAccess } from '../../node/node.ts';
 
 /** Folders that are kept; the oldest is dropped first. */

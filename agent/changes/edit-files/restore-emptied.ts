@@ -6,9 +6,9 @@ import { renewHeldNotes } from '../../guests/firewall/held-files.ts';
 import { listRunningGuests, RUNNING, type RunningGuest } from '../../guests/service/note-running.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { makeFolder, makeFoldersAbove, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
-import { EMPTIED_FILE } from '../../tree/own-files.ts';
-import type { Tree } from '../../tree/tree.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
+import { EMPTIED_FILE } from '../../core/tree/own-files.ts';
+import type { Tree } from '../../core/tree/tree.ts';
 
 const CONF = 'corosync.conf';
 /** Locks, open changes and the reports of the nodes were true only at the time of the backup. */

@@ -1,8 +1,8 @@
 /** Restarts the engine of this node alone, and waits until it takes part again. */
-import { messageOf } from '../../result.ts';
-import { allowanceOf } from '../../engine/allowance.ts';
+import { messageOf } from '../../core/result.ts';
+import { allowanceOf } from '../../core/engine/allowance.ts';
 import type { Node } from '../../node/node.ts';
-import { Procedure, type Watcher } from '../../procedure.ts';
+import { Procedure, type Watcher } from '../../core/procedure.ts';
 import { engineStatus, waitFor } from '../../node/wait-for.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
 

@@ -2,8 +2,8 @@
  * Answers whether a new connection would reach a port of a node, from the files in the tree and the facts that the node
  * reports.
  */
-import { networkOf } from '../../conf/index.ts';
-import { reached } from '../../firewall/rules/reaches.ts';
+import { networkOf } from '../../core/conf/index.ts';
+import { reached } from '../../core/firewall/rules/reaches.ts';
 import type { Node } from '../../node/node.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from './firewall-part.ts';

@@ -1,10 +1,10 @@
 /** A change of the firewall: a rollout that rolls back unless a person confirms it through a new way in. */
-import { guestOfFile } from '../../firewall/conf/index.ts';
+import { guestOfFile } from '../../core/firewall/conf/index.ts';
 import type { Node } from '../../node/node.ts';
-import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
+import { Procedure, type PlannedStep, type Watcher } from '../../core/procedure.ts';
 import { steered } from '../../rollout/decide.ts';
-import type { FirewallChange } from '../../rollout/kinds/firewall-change.ts';
-import { isOpen, stageOf, type NodeFacts, type Rollout, type Stage } from '../../rollout/record.ts';
+import type { FirewallChange } from '../../core/rollout/kinds/firewall-change.ts';
+import { isOpen, stageOf, type NodeFacts, type Rollout, type Stage } from '../../core/rollout/record.ts';
 import { newRollout, requestRollback, runRollout, untilRolledBack } from '../../rollout/run-rollout.ts';
 import { allFacts, changeRecord, lastRollout, readRecord } from '../../rollout/store.ts';
 import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';

@@ -3,12 +3,12 @@
  * pmxcfs, must not stop for that time.
  */
 import { setPriority } from 'node:os';
-import { nftText } from '../../firewall/rules/nft-text.ts';
-import { newMeaningOf, planFirewall, type FirewallTexts, type Mistake } from '../../firewall/rules/plan.ts';
-import type { Surroundings } from '../../firewall/rules/surroundings.ts';
+import { nftText } from '../../core/firewall/rules/nft-text.ts';
+import { newMeaningOf, planFirewall, type FirewallTexts, type Mistake } from '../../core/firewall/rules/plan.ts';
+import type { Surroundings } from '../../core/firewall/rules/surroundings.ts';
 import { ownCommand } from '../../os/program.ts';
 import { outputOf, startProgram } from '../../os/run-program.ts';
-import { ok, type Result } from '../../result.ts';
+import { ok, type Result } from '../../core/result.ts';
 import type { Judged, JudgeRequest } from './judge-on-node.ts';
 
 export type Around = Omit<Surroundings, 'loggedIn'>;

@@ -2,12 +2,12 @@
  * Finds the facts outside of the firewall files on which the rules of this node depend: the addresses and ports of its cluster,
  * and the ports of its sshd.
  */
-import { bundledLinks, model, networkOf, parse, remembered, restingHost, cmapOf } from '../../conf/index.ts';
-import type { OwnAddress } from '../../conf/stable-addresses.ts';
-import { readRange, type PortRange } from '../../firewall/conf/index.ts';
-import type { Surroundings } from '../../firewall/rules/surroundings.ts';
+import { bundledLinks, model, networkOf, parse, remembered, restingHost, cmapOf } from '../../core/conf/index.ts';
+import type { OwnAddress } from '../../core/conf/stable-addresses.ts';
+import { readRange, type PortRange } from '../../core/firewall/conf/index.ts';
+import type { Surroundings } from '../../core/firewall/rules/surroundings.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { err, ok, type Result } from '../../result.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 
 export interface FoundPorts {
   /** Every corosync.conf that the cluster runs, or is changing to. */

@@ -2,15 +2,15 @@
  * A node's part in a change of the firewall: it checks the files, loads their rules on trial, and rolls back by its own clock unless the
  * change is confirmed. Between changes it follows the files that somebody writes into /etc/pve.
  */
-import { CLUSTER_FILE, guestOfFile, hostFile } from '../../firewall/conf/paths.ts';
-import type { FirewallTexts } from '../../firewall/rules/plan.ts';
+import { CLUSTER_FILE, guestOfFile, hostFile } from '../../core/firewall/conf/paths.ts';
+import type { FirewallTexts } from '../../core/firewall/rules/plan.ts';
 import type { NetworkAddress } from '../../os/network-addresses.ts';
-import { fullSentence } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import { fullSentence } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import { patienceMs } from '../../rollout/decide.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';
-import type { FirewallChange } from '../../rollout/kinds/firewall-change.ts';
-import { isOpen, type NodeFacts, type Rollout, type Stage } from '../../rollout/record.ts';
+import type { FirewallChange } from '../../core/rollout/kinds/firewall-change.ts';
+import { isOpen, type NodeFacts, type Rollout, type Stage } from '../../core/rollout/record.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import type { Judged } from './judge-on-node.ts';

@@ -2,17 +2,22 @@
  * Holds new files of the firewall against this node's end of each flow to a storage, within Ceph and to a fence device, and against
  * its open connections. pmxcfs has it done in a process of its own (compile.ts).
  */
-import { replicationFlows, type Flow, type FlowFacts } from '../../firewall/rules/flows.ts';
-import { blockedWords, judgeFiles } from '../../firewall/rules/judge-files.ts';
-import { seeFlows } from '../../firewall/rules/open-connections.ts';
-import type { FirewallTexts } from '../../firewall/rules/plan.ts';
-import { namesOfServers, serviceFlows, unresolvedServers, type Services } from '../../firewall/rules/service-flows.ts';
-import { allowing, type FilesOf } from '../../firewall/rules/shadowed-given.ts';
-import { REMEMBERED_S, type Surroundings } from '../../firewall/rules/surroundings.ts';
-import { readStorages } from '../../guests/conf/storage-conf.ts';
+import { replicationFlows, type Flow, type FlowFacts } from '../../core/firewall/rules/flows.ts';
+import { blockedWords, judgeFiles } from '../../core/firewall/rules/judge-files.ts';
+import { seeFlows } from '../../core/firewall/rules/open-connections.ts';
+import type { FirewallTexts } from '../../core/firewall/rules/plan.ts';
+import {
+  namesOfServers,
+  serviceFlows,
+  unresolvedServers,
+  type Services,
+} from '../../core/firewall/rules/service-flows.ts';
+import { allowing, type FilesOf } from '../../core/firewall/rules/shadowed-given.ts';
+import { REMEMBERED_S, type Surroundings } from '../../core/firewall/rules/surroundings.ts';
+import { readStorages } from '../../core/guests/conf/storage-conf.ts';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { fenceDevices } from '../../pacemaker/configuration.ts';
+import { fenceDevices } from '../../core/pacemaker/configuration.ts';
 import { storedConfiguration } from '../../pacemaker/pacemaker.ts';
 import { resolveNames, type FlowSources } from './new-flows.ts';
 import { sshSessions } from './ssh-sessions.ts';

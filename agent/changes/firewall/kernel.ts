@@ -1,9 +1,9 @@
 /** Loads the rules into the kernel through nft(8). */
 import * as z from 'zod/mini';
-import { loggedInSetName, nftText, TABLE } from '../../firewall/rules/nft-text.ts';
-import type { Login } from '../../firewall/rules/surroundings.ts';
+import { loggedInSetName, nftText, TABLE } from '../../core/firewall/rules/nft-text.ts';
+import type { Login } from '../../core/firewall/rules/surroundings.ts';
 import { ProgramError, tryProgram } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 
 export interface Kernel {
   /** Asks nft(8) whether it would take these rules. Resolves to its complaint, or to null. */

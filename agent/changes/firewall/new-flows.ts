@@ -1,18 +1,25 @@
 /** Tests firewall rules with new connections to the other nodes, the witness and the servers that the node needs. Connection tracking lets old ones pass. */
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
-import { DATACENTER_FILE } from '../../conf/datacenter.ts';
-import { machineScript, readMachine, withPrefixes } from '../../conf/index.ts';
-import { listed } from '../../conf/named-node.ts';
-import { type MemberStatus, nameOfMember } from '../../engine/engine.ts';
-import { flowWords, lostNames, namesOfFlows, ownFlows, type Flow, type FlowFacts } from '../../firewall/rules/flows.ts';
-import { CEPH_FILE } from '../../firewall/rules/service-flows.ts';
+import { DATACENTER_FILE } from '../../core/conf/datacenter.ts';
+import { machineScript, readMachine, withPrefixes } from '../../core/conf/index.ts';
+import { listed } from '../../core/conf/named-node.ts';
+import { type MemberStatus, nameOfMember } from '../../core/engine/engine.ts';
+import {
+  flowWords,
+  lostNames,
+  namesOfFlows,
+  ownFlows,
+  type Flow,
+  type FlowFacts,
+} from '../../core/firewall/rules/flows.ts';
+import { CEPH_FILE } from '../../core/firewall/rules/service-flows.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import { knock } from '../../os/knock.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { withinOr } from '../../os/wait.ts';
-import { err, ok, type Result } from '../../result.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 import { allFacts } from '../../rollout/store.ts';
 
 /** These facts from /etc/pve determine which connections the nodes need. Another process gets them as JSON. */

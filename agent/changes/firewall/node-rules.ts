@@ -2,11 +2,11 @@
  * Loads the rules of this node: the kept ones, and those on trial. Only the kernel has the rules on trial, so that a machine
  * that restarts has the old ones.
  */
-import { clusterRulesText, loginsText, nftText } from '../../firewall/rules/nft-text.ts';
-import type { FirewallTexts, Mistake } from '../../firewall/rules/plan.ts';
-import { REMEMBERED_S, type Login } from '../../firewall/rules/surroundings.ts';
-import { messageOf, err, type Result } from '../../result.ts';
-import type { FirewallRefusal } from '../../rollout/kinds/firewall-change.ts';
+import { clusterRulesText, loginsText, nftText } from '../../core/firewall/rules/nft-text.ts';
+import type { FirewallTexts, Mistake } from '../../core/firewall/rules/plan.ts';
+import { REMEMBERED_S, type Login } from '../../core/firewall/rules/surroundings.ts';
+import { messageOf, err, type Result } from '../../core/result.ts';
+import type { FirewallRefusal } from '../../core/rollout/kinds/firewall-change.ts';
 import type { Around, Compile, Compiled } from './compile.ts';
 import type { Kernel } from './kernel.ts';
 import { trialLeftMs, type FirewallTrial, type StoredFirewall, type RulesDisk } from './stored-rules.ts';

@@ -1,8 +1,8 @@
 /** The firewalls of guests as the commands and the app see them: their state, a question, and their part in a change. */
-import { networkOf } from '../../conf/index.ts';
-import { CLUSTER_FILE, diagnoseFirewall, guestFile, guestOfFile } from '../../firewall/conf/index.ts';
-import { planGuest } from '../../firewall/guests/plan.ts';
-import { guestReached } from '../../firewall/guests/reaches.ts';
+import { networkOf } from '../../core/conf/index.ts';
+import { CLUSTER_FILE, diagnoseFirewall, guestFile, guestOfFile } from '../../core/firewall/conf/index.ts';
+import { planGuest } from '../../core/firewall/guests/plan.ts';
+import { guestReached } from '../../core/firewall/guests/reaches.ts';
 import { allCards } from '../../guests/firewall/cards.ts';
 import { digestOf } from '../../guests/firewall/digest.ts';
 import { firewallFiles } from '../../guests/firewall/firewall-texts.ts';

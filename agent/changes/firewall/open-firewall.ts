@@ -1,7 +1,7 @@
 /** The firewall of the node that this process runs on. */
 import { existsSync } from 'node:fs';
-import { DATACENTER_FILE, isInNetwork, readMigration } from '../../conf/datacenter.ts';
-import { type EngineStatus, nameOfMember } from '../../engine/engine.ts';
+import { DATACENTER_FILE, isInNetwork, readMigration } from '../../core/conf/datacenter.ts';
+import { type EngineStatus, nameOfMember } from '../../core/engine/engine.ts';
 import { witnessedClusters } from '../../engine/witness/server.ts';
 import { bootId } from '../../os/boot-id.ts';
 import type { NodeLayout } from '../../os/layout.ts';
@@ -9,7 +9,7 @@ import { localConf } from '../../os/local-conf.ts';
 import { networkAddresses } from '../../os/network-addresses.ts';
 import type { Idle } from '../../os/idle.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { removedNodes } from '../../rollout/news/removed-nodes.ts';
 import { requestRollback } from '../../rollout/run-rollout.ts';
 import { allFacts } from '../../rollout/store.ts';

@@ -1,8 +1,8 @@
 /** Plans the firewall of any node, from the files in the tree and the facts that the node reports. */
-import type { MemberStatus } from '../../engine/engine.ts';
-import { planFirewall, type FirewallPlan } from '../../firewall/rules/plan.ts';
+import type { MemberStatus } from '../../core/engine/engine.ts';
+import { planFirewall, type FirewallPlan } from '../../core/firewall/rules/plan.ts';
 import { firewallFiles } from '../../guests/firewall/firewall-texts.ts';
-import type { FirewallFacts } from '../../rollout/record.ts';
+import type { FirewallFacts } from '../../core/rollout/record.ts';
 import { allFacts } from '../../rollout/store.ts';
 import type { Node } from '../../node/node.ts';
 import { engineStatus } from '../../node/wait-for.ts';

@@ -1,8 +1,8 @@
 /** The surroundings of any node, from those of this one and the facts that the other reports. */
-import { networkOf } from '../../conf/index.ts';
-import type { MemberStatus } from '../../engine/engine.ts';
-import { REMEMBERED_S, type Surroundings } from '../../firewall/rules/surroundings.ts';
-import type { FirewallFacts } from '../../rollout/record.ts';
+import { networkOf } from '../../core/conf/index.ts';
+import type { MemberStatus } from '../../core/engine/engine.ts';
+import { REMEMBERED_S, type Surroundings } from '../../core/firewall/rules/surroundings.ts';
+import type { FirewallFacts } from '../../core/rollout/record.ts';
 import type { Around } from './compile.ts';
 
 export function publishedSurroundings(here: Around, member: MemberStatus, facts: FirewallFacts): Surroundings {

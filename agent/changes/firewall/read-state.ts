@@ -1,7 +1,7 @@
 /** The firewall of all nodes, as they tell it in the tree. */
-import { type EngineStatus, nameOfMember } from '../../engine/engine.ts';
-import { flowsForEditor, type Flow } from '../../firewall/rules/flows.ts';
-import { isOpen, stageOf, type NodeFacts, type Rollout } from '../../rollout/record.ts';
+import { type EngineStatus, nameOfMember } from '../../core/engine/engine.ts';
+import { flowsForEditor, type Flow } from '../../core/firewall/rules/flows.ts';
+import { isOpen, stageOf, type NodeFacts, type Rollout } from '../../core/rollout/record.ts';
 import { allFacts, lastRollout } from '../../rollout/store.ts';
 import type { Node } from '../../node/node.ts';
 import { engineStatus } from '../../node/wait-for.ts';

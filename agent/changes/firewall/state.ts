@@ -1,8 +1,8 @@
 /** The firewall of all nodes as the app and `pvecm firewall status` show it. Types only. */
-import type { Action } from '../../firewall/conf/index.ts';
-import type { Flow } from '../../firewall/rules/flows.ts';
-import type { Surroundings } from '../../firewall/rules/surroundings.ts';
-import type { FirewallRefusal } from '../../rollout/kinds/firewall-change.ts';
+import type { Action } from '../../core/firewall/conf/index.ts';
+import type { Flow } from '../../core/firewall/rules/flows.ts';
+import type { Surroundings } from '../../core/firewall/rules/surroundings.ts';
+import type { FirewallRefusal } from '../../core/rollout/kinds/firewall-change.ts';
 
 /** A file of the firewall in the tree: `firewall/cluster.fw`, `nodes/NODE/host.fw` or `firewall/VMID.fw`. */
 export interface FirewallText {

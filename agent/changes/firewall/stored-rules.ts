@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { firewallRefusal } from '../../rollout/kinds/firewall-change.ts';
+import { firewallRefusal } from '../../core/rollout/kinds/firewall-change.ts';
 
 const texts = z.object({ cluster: z.string(), host: z.string() });
 

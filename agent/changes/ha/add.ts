@@ -3,13 +3,13 @@
  * the fencing.
  */
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
-import { readStartup } from '../../guests/conf/startup.ts';
+import { readStartup } from '../../core/guests/conf/startup.ts';
 import { DOWN_S } from '../../guests/power/start-order.ts';
 import { SOFTDOG_LIMIT } from '../../pacemaker/fencing/softdog.ts';
 import { isInstalled, lookAtPacemaker, presentConfiguration, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
 import { groupXml, guestXml, onlyOnXml, serviceXml } from '../../pacemaker/written.ts';
-import { Procedure, throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import { Procedure, throwIfCancelled, type Say, type Watcher } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import type { Node } from '../../node/node.ts';
 import { moveEngine, planMove } from '../move-engine/move.ts';
 import { possibleNodes } from '../../guests/ha/where-it-can-run.ts';

@@ -2,14 +2,14 @@
  * Asks the nodes for what Pacemaker does not know: why it is missing on one, whether a watchdog returns after a reboot, and whether the
  * storages of guests answer. The nodes need only a shell, so older agents answer too.
  */
-import type { FolderStorage } from '../../guests/conf/storage-conf.ts';
+import type { FolderStorage } from '../../core/guests/conf/storage-conf.ts';
 import { ANSWERS_WITHIN_MS } from '../../guests/storages/limited-script.ts';
 import { MOUNT_OF, readNfsMount, whyLockStays } from '../../guests/storages/nfs.ts';
 import { reasonOf, runOnNode, type ProofPorts } from '../../guests/storages/prove-shared.ts';
 import { readWatchdog, WATCHDOG_SHELL, whyNoSoftdog } from '../../pacemaker/fencing/softdog.ts';
-import type { HaFencing } from '../../pacemaker/ha-state.ts';
-import type { Check } from '../../procedure.ts';
-import { err, ok, type Result } from '../../result.ts';
+import type { HaFencing } from '../../core/pacemaker/ha-state.ts';
+import type { Check } from '../../core/procedure.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 
 /** The arguments are the folders of storages, which are asked at once. NFS answers statfs(2) from no cache. */
 const MEMBER_SHELL = `${WATCHDOG_SHELL}

@@ -1,6 +1,6 @@
 /** High availability as the app calls it. */
 import { fenceParameters } from '../../pacemaker/fencing/ask-device.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { addToHa, planHa } from './add.ts';
 import { clearHaError } from './clear-error.ts';

@@ -4,10 +4,10 @@
  */
 import { waitAtMost } from '../../node/wait-for.ts';
 import type { Node } from '../../node/node.ts';
-import type { HaResource } from '../../pacemaker/ha-state.ts';
-import { clearedWords, hasError, isCleared } from '../../pacemaker/monitor.ts';
+import type { HaResource } from '../../core/pacemaker/ha-state.ts';
+import { clearedWords, hasError, isCleared } from '../../core/pacemaker/monitor.ts';
 import { lookAtPacemaker, refreshResource } from '../../pacemaker/pacemaker.ts';
-import { UNWATCHED } from '../../procedure.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
 import { findResource } from './find-resource.ts';
 
 const CLEARED_MS = 60_000;

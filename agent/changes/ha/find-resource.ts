@@ -5,8 +5,8 @@ import {
   nameOfResource,
   type Configuration,
   type Primitive,
-} from '../../pacemaker/configuration.ts';
-import { err, ok, type Result } from '../../result.ts';
+} from '../../core/pacemaker/configuration.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 import { readName } from './names.ts';
 
 /** `text`: 100, vm:100, ct:101, service:nginx, or the id of the resource in Pacemaker. */

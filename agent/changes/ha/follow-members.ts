@@ -2,22 +2,22 @@
  * Has Pacemaker follow the members of the cluster: a node that joins, gets another name, or leaves. Otherwise it would take that
  * node for failed, or could not fence it. changes/dependents/ha-and-fencing.ts says beforehand whether that is possible.
  */
-import type { EngineKind } from '../../conf/engines.ts';
-import { listed } from '../../conf/named-node.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import { listed } from '../../core/conf/named-node.ts';
 import { handOver, movePorts } from '../../guests/ha/moves.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { engineStatus } from '../../node/wait-for.ts';
 import { until } from '../../os/wait.ts';
-import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
-import { fencingKind, type Configuration } from '../../pacemaker/configuration.ts';
+import { isTrue } from '../../core/conf/watchdogs/pacemaker-values.ts';
+import { fencingKind, type Configuration } from '../../core/pacemaker/configuration.ts';
 import { askDevice, deviceTrier } from '../../pacemaker/fencing/ask-device.ts';
 import { layered } from '../../pacemaker/fencing/device-options.ts';
 import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
-import type { HaNode } from '../../pacemaker/ha-state.ts';
+import type { HaNode } from '../../core/pacemaker/ha-state.ts';
 import { forgetNode, lookAtPacemaker, removeDeviceOf, renameInRules, setProperty } from '../../pacemaker/pacemaker.ts';
 import { setStandby, type SeenPacemaker } from '../../pacemaker/pacemaker.ts';
-import { fullSentence, type Say } from '../../procedure.ts';
+import { fullSentence, type Say } from '../../core/procedure.ts';
 import { findRollout, formerNames } from '../../rollout/store.ts';
 import { haFacts } from '../dependents/ask.ts';
 import { planWatchdogs } from './plan-watchdogs.ts';

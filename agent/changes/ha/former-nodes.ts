@@ -5,10 +5,10 @@
  * enough: a controller remembers the node, and writes it back when it is elected (seen with 2.1.5). A join that was rolled back leaves
  * one too.
  */
-import { listedNodes } from '../../engine/settings.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
 import { readFileOrNull } from '../../os/durable-file.ts';
-import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
-import { messageOf } from '../../result.ts';
+import { CONFIGURATION_FILE } from '../../core/pacemaker/read-cib.ts';
+import { messageOf } from '../../core/result.ts';
 import type { Look } from '../../rollout/follower.ts';
 
 const AGAIN_MS = 10_000;

@@ -1,7 +1,7 @@
 /** Requests for high availability, and the plan that a person sees before anything is changed. Types only. */
 import type { FenceParameter } from '../../pacemaker/fencing/agent-parameters.ts';
-import type { HaState } from '../../pacemaker/ha-state.ts';
-import type { Check, PlannedStep } from '../../procedure.ts';
+import type { HaState } from '../../core/pacemaker/ha-state.ts';
+import type { Check, PlannedStep } from '../../core/procedure.ts';
 
 export interface HaRequest {
   /** Guests and services: 100, vm:100, ct:101, service:nginx. Several run on one node, and start in this order. */

@@ -1,5 +1,5 @@
 /** Reads the names of guests and services that HA is to manage: 100, vm:100, ct:101, service:nginx. Pure. */
-import { err, ok, type Result } from '../../result.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 
 export type HaName =
   | { readonly kind: 'guest'; readonly vmid: number; readonly type: 'vm' | 'ct' | null }

@@ -2,7 +2,7 @@
  * Prepares one node for Pacemaker. The node that carries out a request calls this on every node. Each call may be repeated.
  */
 import { existsSync } from 'node:fs';
-import type { GuestFile } from '../../guests/conf/guest-file.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { readSbdStartSettings, type SbdStartSettings } from '../edit-conf/sbd-start.ts';
 import { restartEngine } from '../engine/restart-engine.ts';
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
@@ -15,11 +15,11 @@ import { systemctl } from '../../os/services.ts';
 import { askDevice, fenceAgents, installFenceAgent, ownController } from '../../pacemaker/fencing/ask-device.ts';
 import type { DeviceAnswer } from '../../pacemaker/fencing/judge-device.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
-import { SBD_FILE, watchdogSettings, type Sbd } from '../../pacemaker/fencing/sbd.ts';
+import { SBD_FILE, watchdogSettings, type Sbd } from '../../core/pacemaker/fencing/sbd.ts';
 import { ensureWatchdog, ownMachine, type Watchdog } from '../../pacemaker/fencing/softdog.ts';
-import type { FencingTimes } from '../../conf/watchdogs/times.ts';
+import type { FencingTimes } from '../../core/conf/watchdogs/times.ts';
 import { isInstalled, leavePacemaker, lookAtPacemaker } from '../../pacemaker/pacemaker.ts';
-import { UNWATCHED, type Say } from '../../procedure.ts';
+import { UNWATCHED, type Say } from '../../core/procedure.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
 import { installCorosync } from '../../node/packages/install.ts';
 import type { Node } from '../../node/node.ts';

@@ -1,12 +1,12 @@
 /** Plans watchdog fencing: the timeouts for this cluster, and the nodes that need them. Pure. */
-import { watchdogWaitOf, type Configuration } from '../../pacemaker/configuration.ts';
-import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
+import { watchdogWaitOf, type Configuration } from '../../core/pacemaker/configuration.ts';
+import { isArmed } from '../../core/conf/watchdogs/self-fencing.ts';
 import { isSoftdog, SOFTDOG_LIMIT, whyNoSoftdog } from '../../pacemaker/fencing/softdog.ts';
-import { sbdSleepS } from '../../conf/watchdogs/pacemaker-values.ts';
-import { describeStartTimeout } from '../../conf/watchdogs/timer-advice.ts';
-import { computeStartTimeoutS, outlastsStartTimeout } from '../../conf/watchdogs/timer-limits.ts';
-import { fencingTimes, type FencingTimes } from '../../conf/watchdogs/times.ts';
-import type { Check } from '../../procedure.ts';
+import { sbdSleepS } from '../../core/conf/watchdogs/pacemaker-values.ts';
+import { describeStartTimeout } from '../../core/conf/watchdogs/timer-advice.ts';
+import { computeStartTimeoutS, outlastsStartTimeout } from '../../core/conf/watchdogs/timer-limits.ts';
+import { fencingTimes, type FencingTimes } from '../../core/conf/watchdogs/times.ts';
+import type { Check } from '../../core/procedure.ts';
 import type { FencingRequest } from './ha-requests.ts';
 import type { HaNodeFacts } from './node-part.ts';
 

@@ -2,18 +2,18 @@
  * Plans high availability (HA) for guests and services: which parts it has, which parts the plan adds, and what a person must
  * do first. Pure.
  */
-import type { EngineStatus } from '../../engine/engine.ts';
-import type { GuestFile } from '../../guests/conf/guest-file.ts';
-import { isOn } from '../../guests/conf/properties.ts';
-import type { Storage } from '../../guests/conf/storage-conf.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { isOn } from '../../core/guests/conf/properties.ts';
+import type { Storage } from '../../core/guests/conf/storage-conf.ts';
 import { possibleNodes } from '../../guests/ha/where-it-can-run.ts';
-import { fencingKind, guestOf, type Configuration } from '../../pacemaker/configuration.ts';
+import { fencingKind, guestOf, type Configuration } from '../../core/pacemaker/configuration.ts';
 import { whyNotOptions } from '../../pacemaker/fencing/device-options.ts';
 import { devicesOf } from '../../pacemaker/fencing/node-devices.ts';
 import { SOFTDOG_LIMIT, whyNoSoftdog } from '../../pacemaker/fencing/softdog.ts';
 import type { SeenPacemaker } from '../../pacemaker/pacemaker.ts';
 import { guestId, serviceId } from '../../pacemaker/written.ts';
-import type { Check, PlannedStep } from '../../procedure.ts';
+import type { Check, PlannedStep } from '../../core/procedure.ts';
 import { whyNotInHa, type Answers } from './ask-members.ts';
 import type { FencingRequest, HaRequest, HaPlan } from './ha-requests.ts';
 import type { HaName } from './names.ts';

@@ -1,7 +1,7 @@
 /** Calls node-part.ts on every node: directly on this one, through SSH on the others. */
 import type { Node } from '../../node/node.ts';
 import { OlderAgent, Peers } from '../../node/peers/peers.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import { nodePart, type HaNodePart } from './node-part.ts';
 
 /** The functions that another node may call on this one. */

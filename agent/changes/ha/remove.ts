@@ -1,5 +1,5 @@
 /** Takes guests and services out of Pacemaker. They go on running, but nothing restarts them any more. */
-import type { Configuration, Primitive } from '../../pacemaker/configuration.ts';
+import type { Configuration, Primitive } from '../../core/pacemaker/configuration.ts';
 import {
   presentConfiguration,
   refreshResource,
@@ -7,7 +7,7 @@ import {
   setProperty,
   storedHistory,
 } from '../../pacemaker/pacemaker.ts';
-import { Procedure, type Watcher } from '../../procedure.ts';
+import { Procedure, type Watcher } from '../../core/procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { findResource } from './find-resource.ts';
 

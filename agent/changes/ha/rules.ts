@@ -1,12 +1,12 @@
 /** Sets rules about where resources run: two on one node, two on different nodes, or one rather on a certain node. */
 import { movePorts, moveByOrder } from '../../guests/ha/moves.ts';
 import { constraintsIn, presentCib } from '../../pacemaker/simulate.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import { findResource } from './find-resource.ts';
-import { nameOfResource, type Configuration, type Primitive } from '../../pacemaker/configuration.ts';
+import { nameOfResource, type Configuration, type Primitive } from '../../core/pacemaker/configuration.ts';
 import { lookAtPacemaker, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
 import { pairXml, preferXml } from '../../pacemaker/written.ts';
-import { readXml, valueOf } from '../../pacemaker/xml.ts';
+import { readXml, valueOf } from '../../core/pacemaker/xml.ts';
 import type { Node } from '../../node/node.ts';
 import type { HaRuleRequest } from './ha-requests.ts';
 import { removeRule } from './remove.ts';

@@ -1,8 +1,8 @@
 /** Gives the cluster fencing, and tests everything about it that fences no node. */
 import { until as poll } from '../../os/wait.ts';
-import { namesToSet } from '../../conf/watchdogs/fencing-properties.ts';
-import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
-import { type Configuration } from '../../pacemaker/configuration.ts';
+import { namesToSet } from '../../core/conf/watchdogs/fencing-properties.ts';
+import { isTrue } from '../../core/conf/watchdogs/pacemaker-values.ts';
+import { type Configuration } from '../../core/pacemaker/configuration.ts';
 import { givenOptions, layered, storedOptions } from '../../pacemaker/fencing/device-options.ts';
 import { judgeDevice, sharedDevice, type TriedDevice } from '../../pacemaker/fencing/judge-device.ts';
 import {
@@ -14,7 +14,7 @@ import {
   setProperty,
 } from '../../pacemaker/pacemaker.ts';
 import { deviceId, deviceOptionId, deviceXml, notOnItsOwnNode, type WrittenDevice } from '../../pacemaker/written.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import type { FencingRequest } from './ha-requests.ts';
 import type { NodeWith } from './reach-nodes.ts';
 

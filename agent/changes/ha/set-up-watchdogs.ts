@@ -1,8 +1,8 @@
 /** Sets up watchdog fencing in an order in which Pacemaker never finds sbd missing, or slower than it waits for. */
-import { isTrue } from '../../conf/watchdogs/pacemaker-values.ts';
+import { isTrue } from '../../core/conf/watchdogs/pacemaker-values.ts';
 import { presentConfiguration, setProperty } from '../../pacemaker/pacemaker.ts';
-import type { Say } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import type { Say } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import type { WatchdogWork } from './plan-watchdogs.ts';
 import type { NodeWith, ReachedNode } from './reach-nodes.ts';
 import { allowFencing, until } from './set-up-fencing.ts';

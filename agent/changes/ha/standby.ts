@@ -1,10 +1,10 @@
 /**
  * Empties a node before work on it, by moving everything that Pacemaker runs there, and takes it back into use afterwards.
  */
-import { messageOf } from '../../result.ts';
-import { listed } from '../../conf/named-node.ts';
+import { messageOf } from '../../core/result.ts';
+import { listed } from '../../core/conf/named-node.ts';
 import { handOver, movePorts, orderWithoutWaiting } from '../../guests/ha/moves.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import { lookAtPacemaker, setStandby } from '../../pacemaker/pacemaker.ts';
 import type { Node } from '../../node/node.ts';
 import { beginStandby, endStandby } from '../../node/standby.ts';

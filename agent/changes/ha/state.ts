@@ -1,8 +1,8 @@
 /** The state of high availability, as the commands and the app show it. */
-import type { EngineStatus } from '../../engine/engine.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { diskStorages } from '../../guests/storages/nfs.ts';
-import type { HaState } from '../../pacemaker/ha-state.ts';
+import type { HaState } from '../../core/pacemaker/ha-state.ts';
 import { holdsIn, isOfMove } from '../../pacemaker/holds.ts';
 import {
   hasConfiguration,
@@ -11,8 +11,8 @@ import {
   setProperty,
   type SeenPacemaker,
 } from '../../pacemaker/pacemaker.ts';
-import type { Check } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import type { Check } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import type { Node } from '../../node/node.ts';
 import { proofPorts } from '../storage/check-shared.ts';
 import {

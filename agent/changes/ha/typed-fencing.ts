@@ -1,5 +1,5 @@
 /** Reads how a person types the fencing: watchdog, or an agent with its options. Pure. */
-import { err, ok, type Result } from '../../result.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 import type { FencingRequest } from './ha-requests.ts';
 
 /**

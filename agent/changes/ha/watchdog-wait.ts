@@ -1,7 +1,7 @@
 /** Sets the time for which Pacemaker waits until a lost node has reset itself. */
-import { watchdogWaitOf } from '../../pacemaker/configuration.ts';
-import { namesToSet, readFencingTimeout, readWatchdogWait } from '../../conf/watchdogs/fencing-properties.ts';
-import type { FencingTimes } from '../../conf/watchdogs/times.ts';
+import { watchdogWaitOf } from '../../core/pacemaker/configuration.ts';
+import { namesToSet, readFencingTimeout, readWatchdogWait } from '../../core/conf/watchdogs/fencing-properties.ts';
+import type { FencingTimes } from '../../core/conf/watchdogs/times.ts';
 import { presentConfiguration, setProperty } from '../../pacemaker/pacemaker.ts';
 
 /** Lengthens the time for which Pacemaker waits for a watchdog, where it does so. False when Pacemaker does not answer here. */

@@ -1,24 +1,24 @@
 /**
  * Has the members add nodes: they run a corosync.conf with the new nodes on trial, until those nodes are in the ring.
  */
-import { dialectOfEngine } from '../../conf/engines.ts';
-import { modelOf, versionOf } from '../../conf/read-model.ts';
+import { dialectOfEngine } from '../../core/conf/engines.ts';
+import { modelOf, versionOf } from '../../core/conf/read-model.ts';
 import { idsInRing } from '../../probe/test-cluster.ts';
-import { findEngineErrors, restingHost } from '../../conf/index.ts';
-import { allowanceOf } from '../../engine/allowance.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
-import { messageOf } from '../../result.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { findEngineErrors, restingHost } from '../../core/conf/index.ts';
+import { allowanceOf } from '../../core/engine/allowance.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import { messageOf } from '../../core/result.ts';
+import { quoteAll } from '../../core/shell-word.ts';
 import { ConfChanged, isEncrypted, readTreeConf, waitForRunningVersion } from '../../node/conf-write.ts';
-import { listed } from '../../conf/named-node.ts';
-import type { AddNodeRequest, KnownNodes } from './new-node.ts';
+import { listed } from '../../core/conf/named-node.ts';
+import type { AddNodeRequest, KnownNodes } from '../../core/changes/join/new-node.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { knownNodes, refuseApart, withNodes } from './places.ts';
-import { Failure, fullSentence, Procedure, type Say, type Watcher, throwIfCancelled } from '../../procedure.ts';
+import { Failure, fullSentence, Procedure, type Say, type Watcher, throwIfCancelled } from '../../core/procedure.ts';
 import { owedVotes } from './first-votes.ts';
 import { joinStages, newcomersConf } from '../../rollout/joining.ts';
-import { FACTS, isOpen, joiningOf, type ConfRollout, type Rollout } from '../../rollout/record.ts';
-import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
+import { FACTS, isOpen, joiningOf, type ConfRollout, type Rollout } from '../../core/rollout/record.ts';
+import type { ConfChange } from '../../core/rollout/kinds/conf-change.ts';
 import { newRollout, requestRollback, untilRolledBack } from '../../rollout/run-rollout.ts';
 import { beginRollout, endedRollouts, findRollout, lastRollout, RolloutOpen } from '../../rollout/store.ts';
 import { removeAll } from '../../node/tree/tree-files.ts';
@@ -26,9 +26,9 @@ import { takeOut } from './take-out.ts';
 import { engineStatus, waitFor, whyNotWritable } from '../../node/wait-for.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';
 import { watchdogTerms } from '../../pacemaker/fencing/joining-node.ts';
-import { answerLines } from '../dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents, haFacts } from '../dependents/ask.ts';
-import type { JoinTicket } from './ticket.ts';
+import type { JoinTicket } from '../../core/changes/join/ticket.ts';
 
 const WRITABLE_DEADLINE_MS = 15_000;
 /** The members check the file, have it on their disks and load it. A rollout that fails says so sooner. */

@@ -1,8 +1,8 @@
 /** Recognises a repeated `pvecm create` or `pvecm add`, so that scripts can run them again. */
-import type { EngineKind } from '../../conf/engines.ts';
-import { modelOf } from '../../conf/read-model.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
 import { isExampleConf } from '../../node/conf-write.ts';
-import type { LinkAddress } from './new-node.ts';
+import type { LinkAddress } from '../../core/changes/join/new-node.ts';
 import type { Node } from '../../node/node.ts';
 
 /** The settings that the command asks for. A null, or a link that is left out, accepts any setting. */

@@ -2,13 +2,13 @@
 import type { Node } from '../../node/node.ts';
 import { DOOR_PORT, type JoinCalls } from '../../node/peers/join-calls.ts';
 import { waitAtMost, type Look } from '../../node/wait-for.ts';
-import { enginePorts } from '../../probe/plan.ts';
-import { Failure, fullSentence } from '../../procedure.ts';
+import { enginePorts } from '../../core/probe/plan.ts';
+import { Failure, fullSentence } from '../../core/procedure.ts';
 import { ARRIVAL_MS, LONGEST_JOIN_MS, SILENCE_MS } from '../../rollout/joining.ts';
-import { isOpen, joiningOf } from '../../rollout/record.ts';
+import { isOpen, joiningOf } from '../../core/rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
-import { formatRingId } from '../../totem/ids.ts';
-import type { JoinTicket } from './ticket.ts';
+import { formatRingId } from '../../core/totem/ids.ts';
+import type { JoinTicket } from '../../core/changes/join/ticket.ts';
 
 /** A program that was started may take so long until it answers. */
 const ENGINE_MS = 30_000;

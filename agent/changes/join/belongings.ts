@@ -2,18 +2,18 @@
  * Takes the guests and files of a new node into the cluster. A join replaces the node's tree by that of the cluster; afterwards
  * the node writes its own files back where their paths are free. A guest whose number is taken gets a free one.
  */
-import { guestOfPath, nextNumber, type GuestNumbers } from '../../conf/guest-numbers.ts';
-import { guestFile, guestOfFile } from '../../firewall/conf/paths.ts';
+import { guestOfPath, nextNumber, type GuestNumbers } from '../../core/conf/guest-numbers.ts';
+import { guestFile, guestOfFile } from '../../core/firewall/conf/paths.ts';
 import { noteOfNumber, recordOfNumber } from '../../guests/backup/whose-backup.ts';
-import { readGuest, type GuestConf } from '../../guests/conf/guest-conf.ts';
-import { namedVolumes } from '../../guests/conf/named-volumes.ts';
+import { readGuest, type GuestConf } from '../../core/guests/conf/guest-conf.ts';
+import { namedVolumes } from '../../core/guests/conf/named-volumes.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { numbersOfVolumes, takenNumbers } from '../../guests/create/taken-numbers.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { fromBase64, makeFoldersAbove, readOrNull } from '../../node/tree/tree-files.ts';
 import { ARCHIVE } from '../../rollout/news/removed-nodes.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 
 export interface OwnFile {
   /** Relative to the mount. */

@@ -4,19 +4,19 @@
  * differ by the vote of one node, or by two added to an even number. So the file that adds several hosts gives them no vote, and each gets its vote by a change of
  * its own once all have joined.
  */
-import { fitExpectedVotes, raiseConfigVersion, setNodeKey } from '../../conf/index.ts';
-import { listed } from '../../conf/named-node.ts';
-import { modelOf } from '../../conf/read-model.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
-import { listedNodes } from '../../engine/settings.ts';
-import { couldBothHaveQuorum } from '../../conf/two-quorums.ts';
+import { fitExpectedVotes, raiseConfigVersion, setNodeKey } from '../../core/conf/index.ts';
+import { listed } from '../../core/conf/named-node.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
+import { couldBothHaveQuorum } from '../../core/conf/two-quorums.ts';
 import { ConfChanged } from '../../node/conf-write.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import type { Clock } from '../../procedure.ts';
+import type { Clock } from '../../core/procedure.ts';
 import type { Look } from '../../rollout/follower.ts';
 import { voteStages } from '../../rollout/joining.ts';
-import { isOfConf, type ConfRollout, type Rollout } from '../../rollout/record.ts';
-import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
+import { isOfConf, type ConfRollout, type Rollout } from '../../core/rollout/record.ts';
+import type { ConfChange } from '../../core/rollout/kinds/conf-change.ts';
 import { newRollout } from '../../rollout/run-rollout.ts';
 import { beginRollout, endedRollouts, RolloutOpen } from '../../rollout/store.ts';
 

@@ -1,10 +1,10 @@
 /** The new node's part of a join: takes the cluster's configuration and, once quorate, the cluster's tree. */
-import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
-import { deviceOf, hasHalves, restingHost } from '../../conf/index.ts';
-import { modelOf } from '../../conf/read-model.ts';
-import { counted } from '../../counted.ts';
-import { messageOf } from '../../result.ts';
-import { allowanceMs } from '../../engine/allowance.ts';
+import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
+import { deviceOf, hasHalves, restingHost } from '../../core/conf/index.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
+import { counted } from '../../core/counted.ts';
+import { messageOf } from '../../core/result.ts';
+import { allowanceMs } from '../../core/engine/allowance.ts';
 import { bringBelongings, readBelongings } from './belongings.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 import { refuseForeign, refuseMembers } from '../create/create.ts';
@@ -17,7 +17,7 @@ import {
   type Say,
   throwIfCancelled,
   type Watcher,
-} from '../../procedure.ts';
+} from '../../core/procedure.ts';
 import { refuseUnfitNewcomer } from '../../pacemaker/fencing/joining-node.ts';
 import { deleteOwnCib, refuseOwnCib } from './own-cib.ts';
 import { enterHa } from '../ha/follow-members.ts';
@@ -25,7 +25,7 @@ import type { JoinCalls } from '../../node/peers/join-calls.ts';
 import { refuseRolledBack, untilInSync, untilMember } from './arrival.ts';
 import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
 import { waitFor } from '../../node/wait-for.ts';
-import type { JoinTicket } from './ticket.ts';
+import type { JoinTicket } from '../../core/changes/join/ticket.ts';
 
 /** With Corosync the node installs corosync-qdevice in this time. */
 const WITNESS_MS: Readonly<Record<EngineKind, number>> = { [BUNDLED]: 30_000, corosync: 120_000 };

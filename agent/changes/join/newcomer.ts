@@ -2,12 +2,12 @@
  * Decides how a host's join ends, whatever fails: the host is a member, or it is again what it was. It stays a member when the
  * cluster has kept the file that lists it. Pure: join-note.ts has the host's notes on its disk.
  */
-import { listedNodes } from '../../engine/settings.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
 import type { News } from '../../rollout/news/news.ts';
 import { COME_MS } from '../../node/join-note.ts';
 import { SYNC_MS } from '../../rollout/joining.ts';
-import { isOpen, joiningOf, type Rollout } from '../../rollout/record.ts';
-import { timeLeft, type Instant, type StoredDeadline } from '../../os/stored-deadline.ts';
+import { isOpen, joiningOf, type Rollout } from '../../core/rollout/record.ts';
+import { timeLeft, type Instant, type StoredDeadline } from '../../core/stored-deadline.ts';
 
 /** The host rolls back at the deadline, unless it has told the cluster before that it arrived. */
 export interface JoinUnderWay extends StoredDeadline {

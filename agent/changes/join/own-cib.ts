@@ -6,9 +6,9 @@ import {
   readCibCopies,
   whyCibIsInUse,
   type CibCopy,
-} from '../../pacemaker/cib-copies.ts';
+} from '../../core/pacemaker/cib-copies.ts';
 import { hasCibFiles, leavePacemaker } from '../../pacemaker/pacemaker.ts';
-import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
+import { CONFIGURATION_FILE } from '../../core/pacemaker/read-cib.ts';
 import { runToolWell } from '../../pacemaker/run-command.ts';
 
 async function listOwnCibs(): Promise<CibCopy[]> {

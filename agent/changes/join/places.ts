@@ -1,6 +1,6 @@
 /** The places of new nodes in corosync.conf: with which ids, addresses and votes they enter its nodelist. */
-import { modelOf } from '../../conf/read-model.ts';
-import { counted } from '../../counted.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
+import { counted } from '../../core/counted.ts';
 import {
   addNode,
   deviceOf,
@@ -10,12 +10,12 @@ import {
   raiseConfigVersion,
   restingHost,
   withoutDevice,
-} from '../../conf/index.ts';
-import { listedNodes } from '../../engine/settings.ts';
+} from '../../core/conf/index.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
 import { agentVersion } from '../../os/program.ts';
-import { ok, type Result } from '../../result.ts';
-import { listed } from '../../conf/named-node.ts';
-import { placeFor, type AddNodeRequest, type KnownNodes, type NewPlace } from './new-node.ts';
+import { ok, type Result } from '../../core/result.ts';
+import { listed } from '../../core/conf/named-node.ts';
+import { placeFor, type AddNodeRequest, type KnownNodes, type NewPlace } from '../../core/changes/join/new-node.ts';
 import type { Node } from '../../node/node.ts';
 import { REMOVED } from '../../rollout/news/removed-nodes.ts';
 import { allFacts } from '../../rollout/store.ts';

@@ -1,21 +1,21 @@
 /** The checks before a join, on the new node and on a member. They change nothing. */
-import { modelOf } from '../../conf/read-model.ts';
-import { counted } from '../../counted.ts';
-import { messageOf } from '../../result.ts';
-import { formatRingId } from '../../totem/ids.ts';
-import type { AddNodeRequest, NewPlace } from './new-node.ts';
-import { type Cause, causeOf, type Check } from '../../procedure.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
+import { counted } from '../../core/counted.ts';
+import { messageOf } from '../../core/result.ts';
+import { formatRingId } from '../../core/totem/ids.ts';
+import type { AddNodeRequest, NewPlace } from '../../core/changes/join/new-node.ts';
+import { type Cause, causeOf, type Check } from '../../core/procedure.ts';
 import { isExampleConf, readTreeConf } from '../../node/conf-write.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { publishedBy } from '../../guests/reports/published-guests.ts';
 import type { Node } from '../../node/node.ts';
-import { answerChecks } from '../dependents/answer-words.ts';
+import { answerChecks } from '../../core/changes/dependents/answer-words.ts';
 import { askDependents } from '../dependents/ask.ts';
 import { refuseOwnCib } from './own-cib.ts';
 import { hasCibFiles } from '../../pacemaker/pacemaker.ts';
 import { knownNodes, whyApart, withNodes } from './places.ts';
 import { removedWords } from '../../node/left-cluster/left-cluster.ts';
-import { checkNodeName, isLoopback } from '../../conf/valid-names.ts';
+import { checkNodeName, isLoopback } from '../../core/conf/valid-names.ts';
 import { whyNotWritable } from '../../node/wait-for.ts';
 
 const TOTEM_PORT = 5405;

@@ -1,10 +1,10 @@
 /** Takes a node that has not joined out of corosync.conf. */
-import { fitVotes, raiseConfigVersion, removeNode } from '../../conf/index.ts';
-import { modelOf } from '../../conf/read-model.ts';
+import { fitVotes, raiseConfigVersion, removeNode } from '../../core/conf/index.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
 import { confStages } from '../edit-conf/apply.ts';
 import { ConfChanged } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import { newRollout, untilEnded } from '../../rollout/run-rollout.ts';
 import { beginRollout, RolloutOpen } from '../../rollout/store.ts';
 import { engineStatus } from '../../node/wait-for.ts';

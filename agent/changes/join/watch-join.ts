@@ -2,8 +2,8 @@
  * Finishes a join whose leading process has died, for instance by a power cut: the host stays a member, or becomes what it was.
  * Runs inside pmxcfs of that host.
  */
-import { allowanceOf } from '../../engine/allowance.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import { allowanceOf } from '../../core/engine/allowance.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { isLiving } from '../../os/process-state.ts';
 import { TREE_CONF } from '../../node/conf-write.ts';
 import type { News } from '../../rollout/news/news.ts';
@@ -12,7 +12,7 @@ import { readOrNull } from '../../node/tree/tree-files.ts';
 import type { JoinDisk } from '../../node/join-note.ts';
 import { lateBy, newcomersStep } from './newcomer.ts';
 import { lastRollout } from '../../rollout/store.ts';
-import type { Instant } from '../../os/stored-deadline.ts';
+import type { Instant } from '../../core/stored-deadline.ts';
 
 export interface JoinWatchPorts {
   readonly disk: JoinDisk;

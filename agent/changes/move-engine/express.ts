@@ -1,5 +1,5 @@
 /** Rewrites corosync.conf for the other engine. Pure. */
-import { ENGINE_NAMES, BUNDLED, dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
+import { ENGINE_NAMES, BUNDLED, dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
 import {
   bundledTransport,
   diagnose,
@@ -10,9 +10,9 @@ import {
   parse,
   rrpToKnet,
   setValue,
-} from '../../conf/index.ts';
-import { twoQuorumsOf } from '../../conf/two-quorums.ts';
-import { err, ok, type Result } from '../../result.ts';
+} from '../../core/conf/index.ts';
+import { twoQuorumsOf } from '../../core/conf/two-quorums.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 
 export interface Expressed {

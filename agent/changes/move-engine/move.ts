@@ -2,22 +2,22 @@
  * Moves a cluster to the other engine. The ring stops for a few seconds, and /etc/pve stays mounted. The move is a rollout of
  * corosync.conf that starts the other engine; no person has to confirm it.
  */
-import { ENGINE_NAMES, BUNDLED, type EngineKind } from '../../conf/engines.ts';
-import { raiseConfigVersion } from '../../conf/index.ts';
-import { versionOf } from '../../conf/read-model.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import { ENGINE_NAMES, BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
+import { raiseConfigVersion } from '../../core/conf/index.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { agentVersion } from '../../os/program.ts';
-import { err, ok, type Result } from '../../result.ts';
-import { answerLines } from '../dependents/answer-words.ts';
+import { err, ok, type Result } from '../../core/result.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
-import type { WithDependents } from '../dependents/change.ts';
+import type { WithDependents } from '../../core/changes/dependents/change.ts';
 import { afterRollback, leaveHa } from '../ha/follow-members.ts';
 import { withNodes } from '../ha/reach-nodes.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
-import type { PastApply } from '../edit-conf/plan.ts';
+import type { PastApply } from '../../core/changes/edit-conf/plan.ts';
 import type { Node } from '../../node/node.ts';
-import { Procedure, type Watcher } from '../../procedure.ts';
-import type { NodeFacts } from '../../rollout/record.ts';
+import { Procedure, type Watcher } from '../../core/procedure.ts';
+import type { NodeFacts } from '../../core/rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { expressFor, pauseMs, whyNotKey } from './express.ts';

@@ -3,8 +3,8 @@
  * When the others keep it, it returns. Without an engine it cannot read their decision in the tree, so it asks them
  * (rollout/news/).
  */
-import type { Clock } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import type { Clock } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import type { News } from '../../rollout/news/news.ts';
 import type { LeftCluster } from '../../node/left-cluster/left-cluster.ts';
 

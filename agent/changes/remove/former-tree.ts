@@ -1,6 +1,6 @@
 /** `pvecm restore-tree`: gives a host that has left its cluster the tree from before it joined. */
 import type { Node } from '../../node/node.ts';
-import { Procedure, type Watcher } from '../../procedure.ts';
+import { Procedure, type Watcher } from '../../core/procedure.ts';
 import { waitFor } from '../../node/wait-for.ts';
 
 const START_MS = 20_000;

@@ -2,14 +2,14 @@
  * Makes a host of its own of a machine that cannot tell its cluster: a node that will not meet the others again, or a copy of a node's
  * disk. It sends nothing to the cluster, which may have a node of the same name.
  */
-import { sectionIn, withChangedSection } from '../../guests/conf/edit-sections.ts';
+import { sectionIn, withChangedSection } from '../../core/guests/conf/edit-sections.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
-import { listedNodes } from '../../engine/settings.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
 import { writeLeftCluster } from '../../node/left-cluster/left-cluster.ts';
 import { authorOf, type Node, type TreeAccess } from '../../node/node.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { isInstalled, leavePacemaker } from '../../pacemaker/pacemaker.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import { planLeavingAlone, standAlone } from './remove-node.ts';
 
 export async function leaveAlone(

@@ -4,8 +4,8 @@
  */
 import type { Node } from '../../node/node.ts';
 import { waitFor } from '../../node/wait-for.ts';
-import { Cancelled, UNWATCHED, type Say } from '../../procedure.ts';
-import { stageOf, type Rollout } from '../../rollout/record.ts';
+import { Cancelled, UNWATCHED, type Say } from '../../core/procedure.ts';
+import { stageOf, type Rollout } from '../../core/rollout/record.ts';
 import { cancelRollout, TOO_LATE_TO_CANCEL } from '../../rollout/run-rollout.ts';
 import { findRollout } from '../../rollout/store.ts';
 

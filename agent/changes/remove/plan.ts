@@ -1,15 +1,15 @@
 /** Plans the removal of nodes, and describes it before anything is changed. Pure. */
-import { modelOf } from '../../conf/read-model.ts';
-import { counted } from '../../counted.ts';
-import { fitVotes, removeKey, removeNode } from '../../conf/index.ts';
-import { type EngineStatus, type MemberStatus, nameOfMember } from '../../engine/engine.ts';
-import { err, ok, type Result } from '../../result.ts';
-import { loweredVotes, mayGoOnElsewhere } from '../../quorum/absent-votes.ts';
-import { waitingEdits, waitingWarning } from '../edit-conf/waiting-edits.ts';
-import { planApply, type ApplyPlan, type Known } from '../edit-conf/plan.ts';
-import type { DependentAnswer, WithDependents } from '../dependents/change.ts';
-import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
-import { isMajority, majorityOf } from '../../quorum/majority.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
+import { counted } from '../../core/counted.ts';
+import { fitVotes, removeKey, removeNode } from '../../core/conf/index.ts';
+import { type EngineStatus, type MemberStatus, nameOfMember } from '../../core/engine/engine.ts';
+import { err, ok, type Result } from '../../core/result.ts';
+import { loweredVotes, mayGoOnElsewhere } from '../../core/quorum/absent-votes.ts';
+import { waitingEdits, waitingWarning } from '../../core/changes/edit-conf/waiting-edits.ts';
+import { planApply, type ApplyPlan, type Known } from '../../core/changes/edit-conf/plan.ts';
+import type { DependentAnswer, WithDependents } from '../../core/changes/dependents/change.ts';
+import { listed, nameOrId, nodeNamed } from '../../core/conf/named-node.ts';
+import { isMajority, majorityOf } from '../../core/quorum/majority.ts';
 
 interface Votes {
   readonly present: number;

@@ -3,13 +3,13 @@
  * the nodes that are to be removed, the other nodes are told to expect fewer votes. That is safe only while the removed nodes
  * do not run (pvecm manual: "If the command failed, because the remaining node in the cluster lost quorum").
  */
-import type { EngineStatus } from '../../engine/engine.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
-import { listed } from '../../conf/named-node.ts';
+import { listed } from '../../core/conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
-import { type Say, throwIfCancelled } from '../../procedure.ts';
+import { type Say, throwIfCancelled } from '../../core/procedure.ts';
 import { engineStatus } from '../../node/wait-for.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { quoteAll } from '../../core/shell-word.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';
 import { knock } from '../../os/knock.ts';
 import { runProgram } from '../../os/run-program.ts';

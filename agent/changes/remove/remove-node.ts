@@ -2,27 +2,27 @@
  * `pvecm delnode`, `pvecm leave` and `pvecm dissolve`. A removal is a rollout: the node leaves the ring, the others run a
  * corosync.conf without it, and then remove its traces and change their key. The commands begin it and watch.
  */
-import type { EngineKind } from '../../conf/engines.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
 import { downStatus } from '../../engine/bundled/down-status.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
-import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
+import { listed, nameOrId, nodeNamed } from '../../core/conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
-import { answerLines } from '../dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { askDependents, askInEmergency, consentOfDependents, refusalIn } from '../dependents/ask.ts';
-import type { DependentAnswer, ShapeChange } from '../dependents/change.ts';
+import type { DependentAnswer, ShapeChange } from '../../core/changes/dependents/change.ts';
 import { afterRollback, forgetInHa, leaveHa } from '../ha/follow-members.ts';
-import { Procedure, UNWATCHED, type PlannedStep, type Watcher } from '../../procedure.ts';
-import type { Stage } from '../../rollout/record.ts';
+import { Procedure, UNWATCHED, type PlannedStep, type Watcher } from '../../core/procedure.ts';
+import type { Stage } from '../../core/rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { allFacts, beginRollout, lastRollout } from '../../rollout/store.ts';
 import { waitFor } from '../../node/wait-for.ts';
 import { followLocalRemoval, waitUntilStandalone } from './local-removal.ts';
 import { planRemoval, withAnswers, type PlannedRemoval, type RemovalPlan } from './plan.ts';
 import { regainQuorum, withoutQuorum } from './regain-quorum.ts';
-import { quote, quoteAll } from '../../shell-word.ts';
+import { quote, quoteAll } from '../../core/shell-word.ts';
 import { readRemoved } from '../../rollout/news/removed-nodes.ts';
 import { isKeyRefusedForSbd } from '../replace-key/replace-key.ts';
 

@@ -3,21 +3,21 @@
  * others a new key, so that the removed node cannot return even if it is switched on. Every step may be repeated, and no
  * command has to keep running for it.
  */
-import { counted } from '../../counted.ts';
+import { counted } from '../../core/counted.ts';
 import { endStandby } from '../../node/standby.ts';
 import { isEncrypted, readTreeConf } from '../../node/conf-write.ts';
-import type { Clock } from '../../procedure.ts';
+import type { Clock } from '../../core/procedure.ts';
 import { isKeyRefusedForSbd, newKeyRollout } from '../replace-key/replace-key.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
-import { listedNodes } from '../../engine/settings.ts';
-import { offerOf } from '../../conf/named-node.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
+import { offerOf } from '../../core/conf/named-node.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { FACTS } from '../../rollout/record.ts';
+import { FACTS } from '../../core/rollout/record.ts';
 import type { Look } from '../../rollout/follower.ts';
 import { beginRollout } from '../../rollout/store.ts';
 import { makeFolder, moveFolder, namesIn, removeAll } from '../../node/tree/tree-files.ts';
 import { forgetNodeKeys } from '../../node/ssh/node-keys.ts';
-import { quote } from '../../shell-word.ts';
+import { quote } from '../../core/shell-word.ts';
 import {
   ARCHIVE,
   forgetRemoved,

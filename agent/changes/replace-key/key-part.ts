@@ -6,14 +6,14 @@
  * Corosync knows one key. All its nodes change to the new file together with one reload, and the ring stays (measured on
  * 3.1.7). So every node first has the new file on its disk.
  */
-import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
-import { messageOf } from '../../result.ts';
+import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
+import { messageOf } from '../../core/result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { digestOfKey, fingerprint, type KeyDisk, type KeysOnDisk } from '../../node/key-files.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';
-import type { NodeFacts, Rollout, Stage } from '../../rollout/record.ts';
-import { keyFile, type KeyChange } from '../../rollout/kinds/key-change.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
+import type { NodeFacts, Rollout, Stage } from '../../core/rollout/record.ts';
+import { keyFile, type KeyChange } from '../../core/rollout/kinds/key-change.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 
 export interface KeyPartPorts {
   readonly self: { readonly nodeId: number };

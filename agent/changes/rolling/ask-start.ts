@@ -1,11 +1,11 @@
 /** Asks a node whether a guest would start there again. An update may leave an older agent on the nodes that wait. */
-import { isCloudInitDrive } from '../../guests/conf/cloud-init.ts';
-import { isUnusedSlot, namedVolumes } from '../../guests/conf/named-volumes.ts';
-import { locateVolume } from '../../guests/conf/storage-conf.ts';
+import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
+import { isUnusedSlot, namedVolumes } from '../../core/guests/conf/named-volumes.ts';
+import { locateVolume } from '../../core/guests/conf/storage-conf.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import type { Connection } from '../../node/peers/peers.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { quoteAll } from '../../core/shell-word.ts';
 import type { RollingPart } from './node-part.ts';
 
 interface StartQuestion {

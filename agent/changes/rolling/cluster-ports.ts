@@ -4,7 +4,7 @@
  */
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { guestOwners } from '../../guests/guests.ts';
-import { assessReports } from '../../health/cluster/assess.ts';
+import { assessReports } from '../../core/health/cluster/assess.ts';
 import { engineStatus } from '../../node/wait-for.ts';
 import type { Node } from '../../node/node.ts';
 import { OlderAgent, Peers, type Connection } from '../../node/peers/peers.ts';
@@ -12,15 +12,21 @@ import { readRun, writeRun } from '../../node/rolling-run.ts';
 import { readStandby } from '../../node/standby.ts';
 import { failureOf } from '../../os/run-program.ts';
 import { within, withinOr } from '../../os/wait.ts';
-import { readStandbyForecast, standbyForecastScript } from '../../pacemaker/standby-forecast.ts';
-import { err, messageOf, ok, type Result } from '../../result.ts';
-import { sentence, type InquiryReply, type Question, type SeenCluster, type SeenGuest } from '../../rolling/facts.ts';
-import type { LeaderPorts } from '../../rolling/lead.ts';
-import type { Run } from '../../rolling/run.ts';
-import { actByShell, askByShell, isByShell, type Shells } from '../../rolling/scripts.ts';
-import type { Action } from '../../rolling/steps.ts';
+import { readStandbyForecast, standbyForecastScript } from '../../core/pacemaker/standby-forecast.ts';
+import { err, messageOf, ok, type Result } from '../../core/result.ts';
+import {
+  sentence,
+  type InquiryReply,
+  type Question,
+  type SeenCluster,
+  type SeenGuest,
+} from '../../core/rolling/facts.ts';
+import type { LeaderPorts } from '../../core/rolling/lead.ts';
+import type { Run } from '../../core/rolling/run.ts';
+import { actByShell, askByShell, isByShell, type Shells } from '../../core/rolling/scripts.ts';
+import type { Action } from '../../core/rolling/steps.ts';
 import { ClusterLock, holderWords } from '../../rollout/cluster-lock.ts';
-import { isOpen } from '../../rollout/record.ts';
+import { isOpen } from '../../core/rollout/record.ts';
 import { lastRollout, openRolloutText } from '../../rollout/store.ts';
 import { askStart } from './ask-start.ts';
 import { guestOfFile, type ClusterReport, type NodeLook, type RollingPart } from './node-part.ts';

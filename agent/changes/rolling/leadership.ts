@@ -2,7 +2,7 @@
  * Gives a run that is under way one leader. The pmxcfs of every node watches a lease in the tree, and the one that holds it starts the
  * leading process. Two leaders would do no harm, because each step is a conditional write of the record.
  */
-import type { EngineStatus } from '../../engine/engine.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { readRun } from '../../node/rolling-run.ts';
 import { readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
@@ -10,10 +10,10 @@ import { startBound } from '../../os/bound-program.ts';
 import { ownCommand } from '../../os/program.ts';
 import type { regularly } from '../../os/regularly.ts';
 import { DISK_JOB_MS, failureOf, outputOf } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
-import { RUN_FILE } from '../../rolling/run-task.ts';
-import { isUnderWay } from '../../rolling/run.ts';
-import { errnoOf, FOLDER } from '../../tree/file-calls.ts';
+import { messageOf } from '../../core/result.ts';
+import { RUN_FILE } from '../../core/rolling/run-task.ts';
+import { isUnderWay } from '../../core/rolling/run.ts';
+import { errnoOf, FOLDER } from '../../core/tree/file-calls.ts';
 
 /** Its line has the id of the run, the name of the leading node, and then the process and the time of the last renewal. */
 const LEASE_FILE = `${FOLDER}/rolling-leader`;

@@ -1,10 +1,10 @@
 /** Compares a set-aside database with the present /etc/pve. */
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { modelOf } from '../../conf/read-model.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
 import { TREE_CONF } from '../../node/conf-write.ts';
 import { readDatabase } from '../../pmxcfs/store/read-database.ts';
-import { treeOf, type Tree } from '../../tree/tree.ts';
+import { treeOf, type Tree } from '../../core/tree/tree.ts';
 import { findLostChanges, withoutGuestLock, type LostChange, type Side } from './lost-changes.ts';
 import { fitFiles, SET_ASIDE_FORMAT, type LostFile, type SetAsideRecord } from './record.ts';
 

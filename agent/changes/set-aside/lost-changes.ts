@@ -2,14 +2,14 @@
  * Finds the changes that only the losing side of a merge has. Every entry carries the version of its last change, so the point at which
  * the two histories forked tells a lost change from a later change of the winning side. The result therefore holds long after the merge. Pure.
  */
-import { guestOfPath } from '../../conf/guest-numbers.ts';
-import { changeGuest, readGuest } from '../../guests/conf/guest-conf.ts';
-import type { SetAsideFile } from '../../health/set-aside.ts';
-import type { ClosedEpoch, ReplicaImage } from '../../replica/types.ts';
-import { sameBytes } from '../../totem/bytes.ts';
-import { isBookkeeping } from '../../tree/bookkeeping.ts';
-import type { Tree } from '../../tree/tree.ts';
-import { NEVER, sameVersion, type TreeNode, type Version } from '../../tree/types.ts';
+import { guestOfPath } from '../../core/conf/guest-numbers.ts';
+import { changeGuest, readGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { SetAsideFile } from '../../core/health/set-aside.ts';
+import type { ClosedEpoch, ReplicaImage } from '../../core/replica/types.ts';
+import { sameBytes } from '../../core/totem/bytes.ts';
+import { isBookkeeping } from '../../core/tree/bookkeeping.ts';
+import type { Tree } from '../../core/tree/tree.ts';
+import { NEVER, sameVersion, type TreeNode, type Version } from '../../core/tree/types.ts';
 
 export interface Side extends Pick<ReplicaImage, 'version' | 'branch' | 'lineage'> {
   readonly tree: Tree;

@@ -3,13 +3,13 @@
  * merge, and the databases that an older release has left.
  */
 import { existsSync } from 'node:fs';
-import { describePaths } from '../../health/set-aside.ts';
+import { describePaths } from '../../core/health/set-aside.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { makeFoldersAbove, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { regularly } from '../../os/regularly.ts';
 import { setAsideDatabases } from '../../pmxcfs/store/replaced-databases.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { examineCopy, type Examination } from './examine-copy.ts';
 import { isReleased, notedDatabases, readNote, removeNote, setReleased, writeNote } from './local-notes.ts';
 import {

@@ -3,10 +3,10 @@
  * names the files only: their contents stay in the databases of the nodes that lost.
  */
 import * as z from 'zod/mini';
-import type { SetAsideSummary } from '../../health/set-aside.ts';
+import type { SetAsideSummary } from '../../core/health/set-aside.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { namesIn, readOrNull } from '../../node/tree/tree-files.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
 
 /** Only root reads it, because it has the digests of secret files. */
 export const RECORDS = `priv/${FOLDER}/set-aside`;

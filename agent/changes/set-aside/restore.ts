@@ -1,15 +1,15 @@
 /** Restores a set-aside file for `pvecm`, on any node. The app fetches the contents itself, and uses its normal write. */
 import * as z from 'zod/mini';
-import { guestOfPath } from '../../conf/guest-numbers.ts';
-import { describeMissingCopy, whyNotRestorable } from '../../health/set-aside.ts';
+import { guestOfPath } from '../../core/conf/guest-numbers.ts';
+import { describeMissingCopy, whyNotRestorable } from '../../core/health/set-aside.ts';
 import { TREE_CONF } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { makeFolder, makeFoldersAbove } from '../../node/tree/tree-files.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
-import { messageOf } from '../../result.ts';
-import { quote, quoteAll } from '../../shell-word.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
+import { messageOf } from '../../core/result.ts';
+import { quote, quoteAll } from '../../core/shell-word.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 import { restoreVersion } from '../edit-files/file-history.ts';
 import { parseStored, type SetAsideRecord } from './record.ts';
 import { describeRecord, findRecord, listGuestFiles, readOwnContents } from './review.ts';

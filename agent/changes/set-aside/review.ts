@@ -1,10 +1,10 @@
 /** Lets an administrator list, read and dismiss the changes that were set aside. The commands and the app share it. */
 import { existsSync } from 'node:fs';
-import { guestOfPath } from '../../conf/guest-numbers.ts';
-import type { SetAsideFile } from '../../health/set-aside.ts';
+import { guestOfPath } from '../../core/conf/guest-numbers.ts';
+import type { SetAsideFile } from '../../core/health/set-aside.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { namesIn, toBase64, unless } from '../../node/tree/tree-files.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 import { readCopy, sha256 } from './examine-copy.ts';
 import { notedDatabases, readNote } from './local-notes.ts';
 import { withoutGuestLock } from './lost-changes.ts';

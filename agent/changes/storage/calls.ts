@@ -1,11 +1,11 @@
 /** What the desktop and `pvesm` ask about the storages of this node. */
-import { storageNotes, usableStorage, type FolderStorage } from '../../guests/conf/storage-conf.ts';
+import { storageNotes, usableStorage, type FolderStorage } from '../../core/guests/conf/storage-conf.ts';
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { volumesOn } from '../../guests/storages/content.ts';
-import type { NodeStorages, SharedProof, StoredVolume } from '../../guests/storages/schemas.ts';
+import type { NodeStorages, SharedProof, StoredVolume } from '../../core/guests/storages/schemas.ts';
 import { spaceWhenActive, storageReports } from '../../guests/storages/status.ts';
 import type { Node } from '../../node/node.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
 import { changeStorage } from './change-storage.ts';
 import { checkShared } from './check-shared.ts';

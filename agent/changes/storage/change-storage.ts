@@ -1,16 +1,16 @@
 /** Adds, changes and removes a storage in storage.cfg. None of these touches a file on the storage. */
-import { readSections } from '../../guests/conf/sections.ts';
-import { storageNotes, usableStorage, type Storage } from '../../guests/conf/storage-conf.ts';
+import { readSections } from '../../core/guests/conf/sections.ts';
+import { storageNotes, usableStorage, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { guestFiles } from '../../guests/guest-files.ts';
 import { needWrites } from '../../guests/guest-ports.ts';
 import { nfsSource } from '../../guests/storages/storage.ts';
 import { whyNoAccess } from '../../guests/storages/nfs.ts';
 import { onStorage, ANSWERS_WITHIN_MS } from '../../guests/storages/limited-script.ts';
-import type { SharedProof } from '../../guests/storages/schemas.ts';
+import type { SharedProof } from '../../core/guests/storages/schemas.ts';
 import type { Node } from '../../node/node.ts';
 import { readOrNull, unless } from '../../node/tree/tree-files.ts';
-import { throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';
-import { quote, quoteAll } from '../../shell-word.ts';
+import { throwIfCancelled, type Say, type Watcher } from '../../core/procedure.ts';
+import { quote, quoteAll } from '../../core/shell-word.ts';
 import { oneStepTask } from './one-step-task.ts';
 import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
 import {

@@ -1,18 +1,18 @@
 /** Has every node that is to have a storage mount it, and proves that it is shared. */
-import { withNewSection } from '../../guests/conf/edit-sections.ts';
-import type { FolderStorage, Storage } from '../../guests/conf/storage-conf.ts';
+import { withNewSection } from '../../core/guests/conf/edit-sections.ts';
+import type { FolderStorage, Storage } from '../../core/guests/conf/storage-conf.ts';
 import { mounts } from '../../guests/storages/mounts.ts';
 import { canMountNfs } from '../../guests/needs/programs.ts';
 import { activate, nfsSource } from '../../guests/storages/storage.ts';
 import { limited } from '../../guests/storages/limited-script.ts';
 import { proveShared, reasonOf, runOnNode, whyShared, type ProofPorts } from '../../guests/storages/prove-shared.ts';
-import type { SharedProof } from '../../guests/storages/schemas.ts';
+import type { SharedProof } from '../../core/guests/storages/schemas.ts';
 import { namesInFolder } from '../../guests/storages/storage-files.ts';
 import type { Node } from '../../node/node.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
 import { OlderAgent, Peers } from '../../node/peers/peers.ts';
-import type { Say } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import type { Say } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 
 /** It includes the installation of nfs-common. */
 const MOUNT_MS = 300_000;

@@ -1,15 +1,15 @@
 /** Downloads one file into a storage. It gets its name only when it is whole and has its checksum; nothing else stays behind. */
 import { createHash, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { folderOf, type FolderStorage } from '../../guests/conf/storage-conf.ts';
+import { folderOf, type FolderStorage } from '../../core/guests/conf/storage-conf.ts';
 import { inUnits, Progress } from '../../guests/migration/progress.ts';
 import { ANSWERS_WITHIN_MS, onStorage, silent, spaceOf } from '../../guests/storages/limited-script.ts';
-import { EXISTS, receiveScript, RESERVE } from '../../guests/storages/receive-script.ts';
+import { EXISTS, receiveScript, RESERVE } from '../../core/guests/storages/receive-script.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
 import { DISK_JOB_MS, failureOf, runProgram, startProgram } from '../../os/run-program.ts';
 import { within, withinOr } from '../../os/wait.ts';
-import { throwIfCancelled, type Say } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import { throwIfCancelled, type Say } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import { bodyOf, httpGet, shownUrl, type HttpSettings } from './http-get.ts';
 
 /** The number of hexadecimal digits of each. */

@@ -1,14 +1,14 @@
 /** Downloads an image into a storage of this node: from a URL, or one of the usual images by its name. */
-import { DATACENTER_FILE, datacenterValue } from '../../conf/datacenter.ts';
-import { quoted } from '../../guests/conf/lines.ts';
-import { contentOf, usableStorage } from '../../guests/conf/storage-conf.ts';
+import { DATACENTER_FILE, datacenterValue } from '../../core/conf/datacenter.ts';
+import { quoted } from '../../core/guests/conf/lines.ts';
+import { contentOf, usableStorage } from '../../core/guests/conf/storage-conf.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
 import { activate } from '../../guests/storages/storage.ts';
 import { formatOfFile } from '../../guests/storages/content.ts';
 import type { Node } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
-import type { Watcher } from '../../procedure.ts';
-import { quoteAll } from '../../shell-word.ts';
+import type { Watcher } from '../../core/procedure.ts';
+import { quoteAll } from '../../core/shell-word.ts';
 import { oneStepTask } from './one-step-task.ts';
 import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
 import { ALGORITHMS, downloadFile, type Checksum, type Downloaded, type WantedFile } from './download-file.ts';

@@ -4,8 +4,8 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import tls from 'node:tls';
 import { within } from '../../os/wait.ts';
-import { throwIfCancelled } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import { throwIfCancelled } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 
 export interface HttpSettings {
   /** `http_proxy` of datacenter.cfg. Without it, http_proxy, https_proxy and no_proxy of the environment count. */

@@ -1,6 +1,6 @@
 /** Runs an operation on a storage as a procedure of one step, and records it in the log of tasks. */
 import type { GuestPorts } from '../../guests/guest-ports.ts';
-import { Procedure, type Say, type Watcher } from '../../procedure.ts';
+import { Procedure, type Say, type Watcher } from '../../core/procedure.ts';
 
 interface NamedTask {
   readonly kind: string;

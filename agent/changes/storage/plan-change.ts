@@ -1,17 +1,25 @@
 /** Checks a change of storage.cfg, and makes the new file. Errors have the words of Proxmox VE where it has some. Pure. */
 import { posix } from 'node:path';
-import { abilitiesOf, USABLE_KINDS } from '../../conf/storage-kinds.ts';
-import { sectionIn, withChangedSection, withNewSection, withoutSection } from '../../guests/conf/edit-sections.ts';
-import type { GuestFile } from '../../guests/conf/guest-file.ts';
-import { listed, quoted, withoutComment } from '../../guests/conf/lines.ts';
-import { namedVolumes, snapshotVolumes } from '../../guests/conf/named-volumes.ts';
-import { isOn, readProperties } from '../../guests/conf/properties.ts';
-import { ALL_CONTENT, findVolume, readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
-import { absolutePath, each, matching, oneOf, onOff, wordsOf, type Check } from '../../guests/conf/tables/checks.ts';
-import { STORAGE_TABLE } from '../../guests/conf/tables/storage-table.ts';
-import { entryOf } from '../../guests/conf/tables/table.ts';
+import { abilitiesOf, USABLE_KINDS } from '../../core/conf/storage-kinds.ts';
+import { sectionIn, withChangedSection, withNewSection, withoutSection } from '../../core/guests/conf/edit-sections.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { listed, quoted, withoutComment } from '../../core/guests/conf/lines.ts';
+import { namedVolumes, snapshotVolumes } from '../../core/guests/conf/named-volumes.ts';
+import { isOn, readProperties } from '../../core/guests/conf/properties.ts';
+import { ALL_CONTENT, findVolume, readStorages, type Storage } from '../../core/guests/conf/storage-conf.ts';
+import {
+  absolutePath,
+  each,
+  matching,
+  oneOf,
+  onOff,
+  wordsOf,
+  type Check,
+} from '../../core/guests/conf/tables/checks.ts';
+import { STORAGE_TABLE } from '../../core/guests/conf/tables/storage-table.ts';
+import { entryOf } from '../../core/guests/conf/tables/table.ts';
 import { isWithin } from '../../guests/storages/mounts.ts';
-import { err, ok, type Result } from '../../result.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 
 /** An empty value removes its option. */
 type Options = Readonly<Record<string, string>>;

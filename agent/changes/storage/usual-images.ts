@@ -1,5 +1,5 @@
 /** The usual cloud images and container templates. Their publishers replace them often, so each download reads the checksum anew. */
-import type { AvailableImage } from '../../guests/storages/schemas.ts';
+import type { AvailableImage } from '../../core/guests/storages/schemas.ts';
 import { ALGORITHMS, type Checksum, type WantedFile } from './download-file.ts';
 import { shownUrl, webUrl } from './http-get.ts';
 

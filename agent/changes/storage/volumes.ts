@@ -1,8 +1,8 @@
 /** Makes, finds and deletes single volumes for `pvesm alloc`, `path` and `free`. Errors have the words of Proxmox VE where it has some. */
 import { basename, dirname } from 'node:path';
-import type { GuestFile } from '../../guests/conf/guest-file.ts';
-import { quoted } from '../../guests/conf/lines.ts';
-import { findVolume, locateVolume, type FolderStorage, type Volume } from '../../guests/conf/storage-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { quoted } from '../../core/guests/conf/lines.ts';
+import { findVolume, locateVolume, type FolderStorage, type Volume } from '../../core/guests/conf/storage-conf.ts';
 import { deleteVolumes, type DeletionPorts } from '../../guests/deletion/delete.ts';
 import { whyUnreadable } from '../../guests/deletion/may-delete.ts';
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
@@ -11,9 +11,9 @@ import { needWrites } from '../../guests/guest-ports.ts';
 import { filesOn, volumesOn } from '../../guests/storages/content.ts';
 import { ANSWERS_WITHIN_MS, onStorage } from '../../guests/storages/limited-script.ts';
 import type { Node } from '../../node/node.ts';
-import type { Watcher } from '../../procedure.ts';
-import { err, ok, type Result } from '../../result.ts';
-import { quoteAll } from '../../shell-word.ts';
+import type { Watcher } from '../../core/procedure.ts';
+import { err, ok, type Result } from '../../core/result.ts';
+import { quoteAll } from '../../core/shell-word.ts';
 import { oneStepTask } from './one-step-task.ts';
 import { activeStorage } from './calls.ts';
 

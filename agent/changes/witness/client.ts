@@ -2,18 +2,18 @@
  * Controls this node's client of the witness. For Corosync that is Debian's corosync-qdevice. The bundled engine asks the
  * witness itself, and only needs its key.
  */
-import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
-import { cmapOf, deviceOf, restingHost, type QuorumDevice } from '../../conf/index.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
-import { needsQDeviceVote } from '../../health/baseline/preflight.ts';
+import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
+import { cmapOf, deviceOf, restingHost, type QuorumDevice } from '../../core/conf/index.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import { needsQDeviceVote } from '../../core/health/baseline/preflight.ts';
 import { knockInWords } from '../../os/knock.ts';
 import type { Services } from '../../os/services.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import type { Packages, TreeAccess } from '../../node/node.ts';
 import { installQdevice } from '../../node/packages/install.ts';
 import { forgetCertificates, importCertificates } from '../../node/witness/certificates.ts';
 import { readCredentials } from '../../node/witness/credentials.ts';
-import { addedBy } from '../../rollout/kinds/conf-change.ts';
+import { addedBy } from '../../core/rollout/kinds/conf-change.ts';
 
 export interface WitnessClient {
   /**

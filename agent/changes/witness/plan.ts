@@ -1,8 +1,8 @@
 /** Decides whether a cluster can have a witness, and describes the change before it is made. Pure. */
-import { counted } from '../../counted.ts';
-import { deviceOf, fitExpectedVotes, hasHalves, withDevice, withoutDevice } from '../../conf/index.ts';
-import { type EngineStatus, nameOfMember } from '../../engine/engine.ts';
-import { err, ok, type Result } from '../../result.ts';
+import { counted } from '../../core/counted.ts';
+import { deviceOf, fitExpectedVotes, hasHalves, withDevice, withoutDevice } from '../../core/conf/index.ts';
+import { type EngineStatus, nameOfMember } from '../../core/engine/engine.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 
 export interface WitnessRequest {
   /** Name or address at which every node reaches the witness. */

@@ -3,25 +3,25 @@
  * witness, and all nodes roll back unless the witness votes for each of them.
  */
 import { randomBytes } from 'node:crypto';
-import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
-import { modelOf } from '../../conf/read-model.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { changeableConf, confStages, planText } from '../edit-conf/apply.ts';
-import type { ApplyPlan } from '../edit-conf/plan.ts';
-import { whyNoReload } from '../edit-conf/waiting-edits.ts';
+import type { ApplyPlan } from '../../core/changes/edit-conf/plan.ts';
+import { whyNoReload } from '../../core/changes/edit-conf/waiting-edits.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { witnessRecipe } from '../../os/witness-host.ts';
 import type { Node } from '../../node/node.ts';
 import { installQdevice, whyNoQdevice } from '../../node/packages/install.ts';
-import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
-import type { Stage } from '../../rollout/record.ts';
+import { Procedure, type PlannedStep, type Watcher } from '../../core/procedure.ts';
+import type { Stage } from '../../core/rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { requestCertificate, takeCertificate } from '../../node/witness/certificates.ts';
 import { removeCredentials, writeCredentials } from '../../node/witness/credentials.ts';
 import { witnessSentences, withoutWitness, withWitness, type WitnessRequest } from './plan.ts';
-import { answerLines } from '../dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
-import { changesOfEdit, type WithDependents } from '../dependents/change.ts';
+import { changesOfEdit, type WithDependents } from '../../core/changes/dependents/change.ts';
 
 /** The effects of a witness, described before anything is changed. */
 export interface WitnessPlan extends WithDependents {

@@ -1,6 +1,6 @@
 /** Reads a corosync.conf that a person names. */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { confTextOf, MAX_CONF_BYTES } from '../../conf/index.ts';
+import { confTextOf, MAX_CONF_BYTES } from '../../core/conf/index.ts';
 
 export const STDIN = '-';
 

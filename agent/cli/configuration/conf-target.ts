@@ -2,9 +2,9 @@
 import { realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { Option } from 'commander';
-import { dialectOfEngine } from '../../conf/engines.ts';
-import { isFromProxmox, recogniseDialect, type Dialect } from '../../conf/index.ts';
-import { PROFILE_IDS, type ProfileId } from '../../conf/profiles.ts';
+import { dialectOfEngine } from '../../core/conf/engines.ts';
+import { isFromProxmox, recogniseDialect, type Dialect } from '../../core/conf/index.ts';
+import { PROFILE_IDS, type ProfileId } from '../../core/conf/profiles.ts';
 import type { Node } from '../../node/node.ts';
 
 export interface DialectOption {

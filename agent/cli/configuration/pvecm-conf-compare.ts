@@ -1,11 +1,11 @@
 /** `pvecm conf diff A B`: prints the change report for two files, without a cluster. */
 import { Option } from 'commander';
-import { buildChangeReport } from '../../conf/change-report/change-report.ts';
-import { formatAsHtml } from '../../conf/change-report/html.ts';
-import { formatAsMarkdown } from '../../conf/change-report/markdown.ts';
-import { formatAsText } from '../../conf/change-report/text.ts';
+import { buildChangeReport } from '../../core/conf/change-report/change-report.ts';
+import { formatAsHtml } from '../../core/conf/change-report/html.ts';
+import { formatAsMarkdown } from '../../core/conf/change-report/markdown.ts';
+import { formatAsText } from '../../core/conf/change-report/text.ts';
 import type { Node } from '../../node/node.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { answer, EXIT_USAGE, type JsonOption } from '../pvecm-context.ts';
 import { complain } from '../terminal.ts';
 import { displayName, readConfFile, STDIN } from './conf-file.ts';

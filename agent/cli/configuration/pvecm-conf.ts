@@ -1,7 +1,7 @@
 /** `pvecm conf`: checks a corosync.conf, applies it on every node with automatic rollback, and shows what was applied. */
 import { statSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import { plannedChanges } from '../../conf/index.ts';
+import { plannedChanges } from '../../core/conf/index.ts';
 import {
   endedApplies,
   openApply,
@@ -13,10 +13,10 @@ import {
 import { checkGate } from '../../changes/check-gate.ts';
 import { confirmApply, NotKept, rollBackApply, type Ending } from '../../changes/edit-conf/end-apply.ts';
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
-import { versionOf } from '../../conf/read-model.ts';
-import { describeLosses, type Loss } from '../../health/baseline/compare.ts';
-import { quote } from '../../shell-word.ts';
-import { messageOf } from '../../result.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import { describeLosses, type Loss } from '../../core/health/baseline/compare.ts';
+import { quote } from '../../core/shell-word.ts';
+import { messageOf } from '../../core/result.ts';
 import { allFacts, unreadRecords } from '../../rollout/store.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Option, type Command } from 'commander';
 import { writeNewFile } from '../../os/durable-file.ts';
-import { answerLines } from '../../changes/dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { cancelKey, planKey, replaceKey } from '../../changes/replace-key/replace-key.ts';
 import { enterKeys } from '../../node/ssh/introduce.ts';
 import { authorOf } from '../../node/node.ts';

@@ -3,8 +3,8 @@
  * cluster runs.
  */
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
-import { isCidr, isInNetwork } from '../../conf/datacenter.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import { isCidr, isInNetwork } from '../../core/conf/datacenter.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { checkGate } from '../../changes/check-gate.ts';
 import { proposedIn, type AddressPlan } from '../../changes/addresses-and-names/addresses.ts';
 import {
@@ -14,7 +14,7 @@ import {
   type LiveRequest,
   type LivePlan,
 } from '../../changes/addresses-and-names/carry-out.ts';
-import { answerLines } from '../../changes/dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { authorOf } from '../../node/node.ts';
 import { agreed, complain, print } from '../terminal.ts';
 import {

@@ -3,7 +3,7 @@
  * ends it. On nodes it runs within pmxcfs. Exit codes are those of Corosync (COROSYNC_DONE_*): 8 for a refused corosync.conf, 15
  * for an address that this machine does not have.
  */
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { startRing } from '../../rollout/last-good/start-ring.ts';
 import { AddressNotLocal } from '../../engine/bundled/udp/udp-socket.ts';
 import { ConfRefused } from '../../engine/bundled/engine-files.ts';

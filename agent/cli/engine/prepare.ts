@@ -3,7 +3,7 @@
  * corosync.service (build/units) call it. It fails only when this node has left its cluster; otherwise Corosync's own start
  * reports what is wrong.
  */
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { joinWithoutVersion } from '../../rollout/last-good/outdated-conf.ts';
 import { prepareEngine } from '../../rollout/last-good/prepare-engine.ts';
 import { systemctl } from '../../os/services.ts';

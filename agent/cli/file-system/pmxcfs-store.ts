@@ -7,7 +7,7 @@ import { restoreFrom } from '../../pmxcfs/store/restore.ts';
 import { checkDatabase, holderOf, type CheckReport } from '../../pmxcfs/store/store-check.ts';
 import { hasClusterConf } from '../../node/node-engine.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { UNWATCHED } from '../../procedure.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
 import { ownTaskLog } from '../../node/task-log/record-task.ts';
 import { RESTORE_FROM_CLUSTER, RESTORE_IN_CLUSTER, type RestoreOptions } from './pmxcfs-program.ts';
 import { continueWithoutFiles, restoreMissing } from './restore-missing.ts';

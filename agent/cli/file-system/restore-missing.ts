@@ -2,18 +2,18 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { restoreEmptiedTree } from '../../changes/edit-files/restore-emptied.ts';
-import { counted } from '../../counted.ts';
-import { ACCEPT_EMPTY, AFTER_ACCEPTING } from '../../health/cluster/emptied-tree.ts';
-import type { EmptiedTree } from '../../health/observation/observation.ts';
+import { counted } from '../../core/counted.ts';
+import { ACCEPT_EMPTY, AFTER_ACCEPTING } from '../../core/health/cluster/emptied-tree.ts';
+import type { EmptiedTree } from '../../core/health/observation/observation.ts';
 import { readCopiedKeys } from '../../node/ssh/own-ssh.ts';
 import { ownTaskLog } from '../../node/task-log/record-task.ts';
 import { TreeClient } from '../../node/tree/tree-client.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { localConf } from '../../os/local-conf.ts';
 import { checkDatabase } from '../../pmxcfs/store/store-check.ts';
-import { UNWATCHED } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
-import { Tree } from '../../tree/tree.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
+import { Tree } from '../../core/tree/tree.ts';
 import { complain, print } from '../terminal.ts';
 
 type Work = (tree: TreeClient, emptied: EmptiedTree, conf: string) => Promise<string>;

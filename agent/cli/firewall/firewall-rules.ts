@@ -5,7 +5,7 @@
 import { text } from 'node:stream/consumers';
 import { compileHere, type Around } from '../../changes/firewall/compile.ts';
 import { judgeOnNode, type JudgeRequest } from '../../changes/firewall/judge-on-node.ts';
-import type { FirewallTexts } from '../../firewall/rules/plan.ts';
+import type { FirewallTexts } from '../../core/firewall/rules/plan.ts';
 
 type Request = { readonly texts: FirewallTexts; readonly around: Around } | { readonly judge: JudgeRequest };
 

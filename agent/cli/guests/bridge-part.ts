@@ -2,7 +2,7 @@
 import { text } from 'node:stream/consumers';
 import { bridgePart, type BridgePart } from '../../changes/bridge/node-part.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { err, messageOf, ok } from '../../result.ts';
+import { err, messageOf, ok } from '../../core/result.ts';
 import { openContext } from '../pvecm-context.ts';
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {

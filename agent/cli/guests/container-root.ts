@@ -1,7 +1,7 @@
 /** `ringmaster-agent container-root`: writes into the root of a stopped container. guests/container/prepare-root.ts calls it. */
 import { json } from 'node:stream/consumers';
-import { containerSettings } from '../../guests/conf/container-settings.ts';
-import { readGuest } from '../../guests/conf/guest-conf.ts';
+import { containerSettings } from '../../core/guests/conf/container-settings.ts';
+import { readGuest } from '../../core/guests/conf/guest-conf.ts';
 import { rootJob, type PreparedRoot } from '../../guests/container/prepare-root.ts';
 import {
   addLoginKeys,
@@ -11,7 +11,7 @@ import {
   setsUpNetwork,
   setUpRoot,
 } from '../../guests/container/set-up-root.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { complain, print } from '../terminal.ts';
 
 export async function run(args: string[]): Promise<number> {

@@ -2,13 +2,13 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { Option, type Command } from 'commander';
-import type { GuestKind } from '../../guests/conf/guest-file.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
 import { changeGuestOptions, unlockGuest } from '../../guests/options/change-options.ts';
 import { destroyGuest } from '../../guests/deletion/destroy-guest.ts';
 import { resizeDisk } from '../../guests/disks/resize-disk.ts';
-import { typedEntries } from '../../guests/conf/guest-options.ts';
-import { wordsOf } from '../../guests/conf/tables/checks.ts';
-import { SWITCH } from '../../guests/conf/tables/table.ts';
+import { typedEntries } from '../../core/guests/conf/guest-options.ts';
+import { wordsOf } from '../../core/guests/conf/tables/checks.ts';
+import { SWITCH } from '../../core/guests/conf/tables/table.ts';
 import { fullName } from '../manual/add-help.ts';
 import { readSavedText } from '../../os/saved-text.ts';
 import { askPassword } from '../terminal.ts';

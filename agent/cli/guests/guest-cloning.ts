@@ -2,8 +2,8 @@
 import { Argument, Option, type Command } from 'commander';
 import { cloneGuest, type CloneRequest } from '../../guests/clone/clone-guest.ts';
 import { makeTemplate } from '../../guests/clone/make-template.ts';
-import type { GuestKind } from '../../guests/conf/guest-file.ts';
-import { IMAGE_FORMATS } from '../../guests/conf/tables/vm-table.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { IMAGE_FORMATS } from '../../core/guests/conf/tables/vm-table.ts';
 import { flag, guestNumber, notes, type GuestContext } from './guest-context.ts';
 import { vmidArgument } from './guest-reading.ts';
 

@@ -1,14 +1,14 @@
 /** Shared by qm, pct, vzdump, qmrestore and pvesm: the node they act on, their exit codes, and how they read their options. */
 
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
-import type { GuestFile, GuestKind } from '../../guests/conf/guest-file.ts';
+import type { GuestFile, GuestKind } from '../../core/guests/conf/guest-file.ts';
 import { TURN_STEP } from '../../guests/gate/gate.ts';
 import { openGuests } from '../../guests/open-guests.ts';
 import { NoSuchGuest, ownGuest } from '../../guests/guest-files.ts';
 import type { GuestPorts } from '../../guests/guest-ports.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import type { Watcher } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import type { Watcher } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import { openTrial } from '../../rollout/trial-disk.ts';
 import { NodeEngine } from '../../node/node-engine.ts';
 import type { Node } from '../../node/node.ts';

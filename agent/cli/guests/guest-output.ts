@@ -1,11 +1,11 @@
 /** Formats the output of qm and pct in Proxmox VE's columns. */
-import type { GuestFile } from '../../guests/conf/guest-file.ts';
-import { shownValue } from '../../guests/conf/pending.ts';
-import { readProperties } from '../../guests/conf/properties.ts';
-import { GIB, readSize } from '../../guests/conf/sizes.ts';
-import { vmSettings } from '../../guests/conf/vm-settings.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { shownValue } from '../../core/guests/conf/pending.ts';
+import { readProperties } from '../../core/guests/conf/properties.ts';
+import { GIB, readSize } from '../../core/guests/conf/sizes.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import type { LocalGuest } from '../../guests/guest-runner.ts';
-import { visibleLine } from '../../visible-text.ts';
+import { visibleLine } from '../../core/visible-text.ts';
 
 /** The words of Proxmox VE. */
 const STATES: Readonly<Record<LocalGuest['state'], string>> = { running: 'running', paused: 'paused', off: 'stopped' };

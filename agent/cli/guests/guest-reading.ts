@@ -1,12 +1,12 @@
 /** The commands of qm and pct that print settings and states, and change nothing. */
 import { type Option, Argument, type Command } from 'commander';
-import { readGuest } from '../../guests/conf/guest-conf.ts';
-import type { GuestFile, GuestKind } from '../../guests/conf/guest-file.ts';
-import { pendingOptions, pendingText, type PendingOption } from '../../guests/conf/pending.ts';
-import { findSnapshot } from '../../guests/conf/snapshots.ts';
+import { readGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile, GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { pendingOptions, pendingText, type PendingOption } from '../../core/guests/conf/pending.ts';
+import { findSnapshot } from '../../core/guests/conf/snapshots.ts';
 import { guestFiles } from '../../guests/guest-files.ts';
 import type { LocalGuest } from '../../guests/guest-runner.ts';
-import { ok } from '../../result.ts';
+import { ok } from '../../core/result.ts';
 import { answerIn, flag, formatOption, guestNumber, type FormatOption, type GuestContext } from './guest-context.ts';
 import { configText, configValues, containerTable, listed, stateWord, vmTable } from './guest-output.ts';
 import { print } from '../terminal.ts';

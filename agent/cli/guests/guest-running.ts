@@ -1,11 +1,11 @@
 /** The commands of qm and pct that start, stop and migrate guests. */
 import { Option, type Command } from 'commander';
-import type { GuestKind } from '../../guests/conf/guest-file.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
 import { powerGuest, type PowerRequest } from '../../guests/power/power-guest.ts';
 import { nameOf } from '../../guests/guest-files.ts';
 import { migrateHaAware } from '../../guests/ha/ha-aware.ts';
 import { wholeNumberFrom } from '../pvecm-context.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import { flag, notes, noteUnused, type GuestContext } from './guest-context.ts';
 import { localGuests, skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
 

@@ -23,7 +23,7 @@ import { readGuestsNote } from '../../os/guests-note.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { returnSpareMemory } from '../../os/spare-memory.ts';
 import { systemctl, underSystemd } from '../../os/services.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { openTrial } from '../../rollout/trial-disk.ts';
 import { joinDisk } from '../../node/join-note.ts';
 import { readLeftCluster } from '../../node/left-cluster/left-cluster.ts';

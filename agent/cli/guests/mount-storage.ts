@@ -4,7 +4,7 @@
  */
 import { text } from 'node:stream/consumers';
 import { prepareStorage } from '../../changes/storage/check-shared.ts';
-import { readStorages } from '../../guests/conf/storage-conf.ts';
+import { readStorages } from '../../core/guests/conf/storage-conf.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { openContext } from '../pvecm-context.ts';
 

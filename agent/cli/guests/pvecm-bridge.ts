@@ -3,7 +3,7 @@ import { InvalidArgumentError, type Command } from 'commander';
 import type { BridgePlan, NodeBridgePlan } from '../../changes/bridge/bridge-requests.ts';
 import { chosenIn, createBridge, planBridge, TRIAL_S } from '../../changes/bridge/create-bridge.ts';
 import { nameOf } from '../../changes/bridge/reach-node.ts';
-import { answerLines } from '../../changes/dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { authorOf } from '../../node/node.ts';
 import { nodeLayout } from '../../os/layout.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';

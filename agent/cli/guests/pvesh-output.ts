@@ -1,5 +1,5 @@
 /** Formats the answers of pvesh as Proxmox VE does (pve-common, CLIFormatter.pm and Format.pm). Pure. */
-import { visibleLine } from '../../visible-text.ts';
+import { visibleLine } from '../../core/visible-text.ts';
 
 export const OUTPUT_FORMATS = ['text', 'json', 'json-pretty', 'yaml'] as const;
 

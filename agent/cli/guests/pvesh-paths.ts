@@ -4,14 +4,14 @@
  */
 import { statfsSync } from 'node:fs';
 import { cpus, freemem, totalmem, uptime } from 'node:os';
-import { nextNumber } from '../../conf/guest-numbers.ts';
-import type { GuestFile } from '../../guests/conf/guest-file.ts';
-import { contentOf } from '../../guests/conf/storage-conf.ts';
-import { disksOf } from '../../guests/details/describe-guest.ts';
+import { nextNumber } from '../../core/conf/guest-numbers.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { contentOf } from '../../core/guests/conf/storage-conf.ts';
+import { disksOf } from '../../core/guests/details/describe-guest.ts';
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { allGuests, type Guest } from '../../guests/guests.ts';
 import { GuestReporter } from '../../guests/reports/report-guests.ts';
-import type { GuestReport } from '../../guests/reports/report-schemas.ts';
+import type { GuestReport } from '../../core/guests/reports/report-schemas.ts';
 import { storageReports } from '../../guests/storages/status.ts';
 import { takenNumbers } from '../../guests/create/taken-numbers.ts';
 import type { Node } from '../../node/node.ts';

@@ -1,6 +1,6 @@
 /** Formats the output of pvesm in the columns and fields of Proxmox VE (pve-storage, CLI/pvesm.pm). */
-import type { StorageReport, StoredVolume } from '../../guests/storages/schemas.ts';
-import { visibleLine } from '../../visible-text.ts';
+import type { StorageReport, StoredVolume } from '../../core/guests/storages/schemas.ts';
+import { visibleLine } from '../../core/visible-text.ts';
 
 export const isEnabled = ({ state }: StorageReport): boolean => state !== 'disabled' && state !== 'elsewhere';
 

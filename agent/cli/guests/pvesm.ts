@@ -13,15 +13,15 @@ import {
   volumeNamed,
   type Allocation,
 } from '../../changes/storage/volumes.ts';
-import { abilitiesOf, USABLE_KINDS } from '../../conf/storage-kinds.ts';
+import { abilitiesOf, USABLE_KINDS } from '../../core/conf/storage-kinds.ts';
 import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
-import { ALL_CONTENT, contentOf, storageNotes } from '../../guests/conf/storage-conf.ts';
-import { onOff, wordsOf } from '../../guests/conf/tables/checks.ts';
-import { STORAGE_TABLE } from '../../guests/conf/tables/storage-table.ts';
+import { ALL_CONTENT, contentOf, storageNotes } from '../../core/guests/conf/storage-conf.ts';
+import { onOff, wordsOf } from '../../core/guests/conf/tables/checks.ts';
+import { STORAGE_TABLE } from '../../core/guests/conf/tables/storage-table.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
 import { storageReports } from '../../guests/storages/status.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import { applyEffects } from '../command-effects.ts';
 import { addUnsupported } from './guest-changing.ts';
 import {

@@ -1,11 +1,11 @@
 /** The commands of qm for snapshots. */
 import type { Command } from 'commander';
-import type { GuestFile } from '../../guests/conf/guest-file.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { deleteSnapshot } from '../../guests/snapshots/delete-snapshot.ts';
 import { rollBackGuest } from '../../guests/snapshots/roll-back-guest.ts';
 import { takeSnapshot, type SnapshotRequest } from '../../guests/snapshots/take-snapshot.ts';
-import { snapshotsIn } from '../../guests/conf/snapshots.ts';
-import { visibleLine } from '../../visible-text.ts';
+import { snapshotsIn } from '../../core/guests/conf/snapshots.ts';
+import { visibleLine } from '../../core/visible-text.ts';
 import { answerIn, flag, formatOption, notes, type FormatOption, type GuestContext } from './guest-context.ts';
 import { vmidArgument } from './guest-reading.ts';
 

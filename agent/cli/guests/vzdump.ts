@@ -1,9 +1,9 @@
 /** `vzdump`: backups of guests, with the options of Proxmox VE's vzdump(1). */
 import { Option, type Command } from 'commander';
 import { runBackupJob } from '../../guests/backup/backup-job.ts';
-import { isOn } from '../../guests/conf/properties.ts';
-import { onOff, wordsOf } from '../../guests/conf/tables/checks.ts';
-import { VZDUMP_TABLE } from '../../guests/conf/tables/job-table.ts';
+import { isOn } from '../../core/guests/conf/properties.ts';
+import { onOff, wordsOf } from '../../core/guests/conf/tables/checks.ts';
+import { VZDUMP_TABLE } from '../../core/guests/conf/tables/job-table.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { guestNumber, guestProgram, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { addManualHelp } from '../manual/add-help.ts';

@@ -12,7 +12,7 @@ import { CannotRunHere } from '../../guests/ha/take-over.ts';
 import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { lookAtPacemaker } from '../../pacemaker/pacemaker.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { openTrial } from '../../rollout/trial-disk.ts';
 import { NodeEngine } from '../../node/node-engine.ts';
 import { thisNode } from '../../node/this-node.ts';

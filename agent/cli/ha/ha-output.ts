@@ -1,5 +1,5 @@
 /** Prints the state of high availability. Pure. */
-import type { HaNode, HaResource, HaRule, HaState } from '../../pacemaker/ha-state.ts';
+import type { HaNode, HaResource, HaRule, HaState } from '../../core/pacemaker/ha-state.ts';
 import { formatChecks, time } from '../pvecm-output.ts';
 
 export function haText(state: HaState): string {

@@ -14,7 +14,7 @@ import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm
 import { formatChecks, formatSteps } from '../pvecm-output.ts';
 import { askPassword } from '../terminal.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
-import { cannotBeDisarmed, isArmed } from '../../conf/watchdogs/self-fencing.ts';
+import { cannotBeDisarmed, isArmed } from '../../core/conf/watchdogs/self-fencing.ts';
 
 interface AddOptions extends JsonOption {
   readonly plan?: boolean;

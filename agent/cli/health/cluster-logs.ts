@@ -1,6 +1,6 @@
 /** Reads the logs of all nodes from one of them. It needs neither quorum nor a running daemon. */
-import { model, parse, type ConfNode } from '../../conf/index.ts';
-import { readNodeLogs, SCRIPT_MS, type LogSource, type NodeLogs } from '../../incidents/nodes/read-nodes.ts';
+import { model, parse, type ConfNode } from '../../core/conf/index.ts';
+import { readNodeLogs, SCRIPT_MS, type LogSource, type NodeLogs } from '../../core/incidents/nodes/read-nodes.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers, Unreachable } from '../../node/peers/peers.ts';
 import { networkAddresses } from '../../os/network-addresses.ts';

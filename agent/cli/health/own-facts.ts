@@ -1,13 +1,13 @@
 /** The facts of the cluster as a command has them: from the report of one node, where the app has those of all. */
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
-import { describeLosses } from '../../health/baseline/compare.ts';
-import { loginsRefused } from '../../health/checkup/ssh-rules.ts';
-import { assessReports } from '../../health/cluster/assess.ts';
-import { emptiedTreeRule } from '../../health/cluster/emptied-tree.ts';
-import type { Facts } from '../../health/cluster/facts.ts';
-import { clusterFindings } from '../../health/cluster/rules.ts';
-import type { Finding } from '../../health/finding.ts';
-import { verdictOf, type Verdict } from '../../health/verdict.ts';
+import { describeLosses } from '../../core/health/baseline/compare.ts';
+import { loginsRefused } from '../../core/health/checkup/ssh-rules.ts';
+import { assessReports } from '../../core/health/cluster/assess.ts';
+import { emptiedTreeRule } from '../../core/health/cluster/emptied-tree.ts';
+import type { Facts } from '../../core/health/cluster/facts.ts';
+import { clusterFindings } from '../../core/health/cluster/rules.ts';
+import type { Finding } from '../../core/health/finding.ts';
+import { verdictOf, type Verdict } from '../../core/health/verdict.ts';
 import { lastCheckup, type LastCheckup } from '../../inspect/checkup/last-checkup.ts';
 import type { Node } from '../../node/node.ts';
 import { nodesWithLostLogins } from '../../node/ssh/lost-logins.ts';

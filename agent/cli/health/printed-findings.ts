@@ -1,6 +1,6 @@
 /** Gives findings the fields and values that programs read from `pvecm probe --json` and `pvecm may-stop --json`. */
-import type { NetworkFinding } from '../../health/network/rules.ts';
-import type { StopAnswer } from '../../may-stop/may-stop.ts';
+import type { NetworkFinding } from '../../core/health/network/rules.ts';
+import type { StopAnswer } from '../../core/may-stop/may-stop.ts';
 
 export const printedProblem = ({ cells, hosts, id, link, message, remedy, severity }: NetworkFinding) => ({
   rule: id,

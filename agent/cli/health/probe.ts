@@ -6,9 +6,9 @@ import { text } from 'node:stream/consumers';
 import type { NodeLayout } from '../../os/layout.ts';
 import { NodeEngine } from '../../node/node-engine.ts';
 import { testKeyOf } from '../../probe/packet.ts';
-import { readPlan } from '../../probe/plan.ts';
+import { readPlan } from '../../core/probe/plan.ts';
 import { takePart } from '../../probe/take-part.ts';
-import { listedNodes, localNode } from '../../engine/settings.ts';
+import { listedNodes, localNode } from '../../core/engine/settings.ts';
 import { localAddresses } from '../../node/network.ts';
 import { nodeFiles } from '../../node/node-files.ts';
 

@@ -1,10 +1,10 @@
 /** `pvecm doctor`: examines all nodes, and prints what is wrong, the worst first. */
 import type { Command } from 'commander';
-import { listed } from '../../conf/named-node.ts';
-import { uncheckedWords, verdictWords, type Checkup } from '../../health/checkup/checkup.ts';
-import type { Finding } from '../../health/finding.ts';
-import { messageOf } from '../../result.ts';
-import { inLines } from '../../visible-text.ts';
+import { listed } from '../../core/conf/named-node.ts';
+import { uncheckedWords, verdictWords, type Checkup } from '../../core/health/checkup/checkup.ts';
+import type { Finding } from '../../core/health/finding.ts';
+import { messageOf } from '../../core/result.ts';
+import { inLines } from '../../core/visible-text.ts';
 import { checkCluster } from './check-cluster.ts';
 import { answer, EXIT_USAGE, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { complain } from '../terminal.ts';

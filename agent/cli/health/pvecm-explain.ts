@@ -3,11 +3,17 @@ import { closeSync, fstatSync, openSync, readdirSync, readSync, realpathSync, st
 import { basename, join, resolve, sep } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { Command } from 'commander';
-import { explainFiles, type SavedFile } from '../../incidents/explain-files.ts';
-import { gapTitle, sidesOf, type EvidenceLine, type Explanation, type Incident } from '../../incidents/incident.ts';
-import { MAX_FILES } from '../../incidents/lines/unpack.ts';
-import { explainNodes } from '../../incidents/nodes/read-nodes.ts';
-import { visibleLine } from '../../visible-text.ts';
+import { explainFiles, type SavedFile } from '../../core/incidents/explain-files.ts';
+import {
+  gapTitle,
+  sidesOf,
+  type EvidenceLine,
+  type Explanation,
+  type Incident,
+} from '../../core/incidents/incident.ts';
+import { MAX_FILES } from '../../core/incidents/lines/unpack.ts';
+import { explainNodes } from '../../core/incidents/nodes/read-nodes.ts';
+import { visibleLine } from '../../core/visible-text.ts';
 import type { JsonOption, PvecmContext } from '../pvecm-context.ts';
 import { time } from '../pvecm-output.ts';
 import { readTime } from './since-time.ts';

@@ -1,7 +1,7 @@
 /** `pvecm log`: lists the changes of the cluster and its hosts, with their authors and results. */
 import type { Command } from 'commander';
-import { TASK_FORMAT, type Task } from '../../node/task-log/task.ts';
-import { inLines, visibleLine } from '../../visible-text.ts';
+import { TASK_FORMAT, type Task } from '../../core/task-log/task.ts';
+import { inLines, visibleLine } from '../../core/visible-text.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { time } from '../pvecm-output.ts';
 import { readTime } from './since-time.ts';

@@ -1,11 +1,11 @@
 /** `pvecm may-stop`: tells whether this node may be switched off now, and what would stop with it. */
 import type { Command } from 'commander';
-import { CEPH_SCRIPT_MS } from '../../ceph/script.ts';
-import { nodeNamed } from '../../conf/named-node.ts';
-import { answerText, mayStop } from '../../may-stop/may-stop.ts';
-import { forecastScript, readForecast } from '../../pacemaker/stop-forecast.ts';
-import { messageOf } from '../../result.ts';
-import { visibleText } from '../../visible-text.ts';
+import { CEPH_SCRIPT_MS } from '../../core/ceph/script.ts';
+import { nodeNamed } from '../../core/conf/named-node.ts';
+import { answerText, mayStop } from '../../core/may-stop/may-stop.ts';
+import { forecastScript, readForecast } from '../../core/pacemaker/stop-forecast.ts';
+import { messageOf } from '../../core/result.ts';
+import { visibleText } from '../../core/visible-text.ts';
 import {
   answer,
   downError,
@@ -16,20 +16,20 @@ import {
   type NodeState,
 } from '../pvecm-context.ts';
 import { complain } from '../terminal.ts';
-import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
+import type { EngineStatus, MemberStatus } from '../../core/engine/engine.ts';
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
-import { ownStorages } from '../../guests/storages/own-storages.ts';
+import { ownStorages } from '../../core/guests/storages/own-storages.ts';
 import { settingsOf } from '../../guests/reports/report-guests.ts';
 import { nodeLayout } from '../../os/layout.ts';
 import { connectSocket } from '../../os/socket-client.ts';
-import type { MembershipControl } from '../../pmxcfs/control.ts';
+import type { MembershipControl } from '../../core/pmxcfs/control.ts';
 import { failureOf, runProgram } from '../../os/run-program.ts';
 import { publishedBy } from '../../guests/reports/published-guests.ts';
-import { stopFacts, type ListedGuest } from '../../may-stop/collect.ts';
-import type { StopFacts } from '../../may-stop/facts.ts';
-import { askWork, type NodeWork } from '../../may-stop/gates/list.ts';
+import { stopFacts, type ListedGuest } from '../../core/may-stop/collect.ts';
+import type { StopFacts } from '../../core/may-stop/facts.ts';
+import { askWork, type NodeWork } from '../../core/may-stop/gates/list.ts';
 import { Peers, Unreachable } from '../../node/peers/peers.ts';
-import { measuredByPmxcfs } from '../../may-stop/measured.ts';
+import { measuredByPmxcfs } from '../../core/may-stop/measured.ts';
 import { changeUnderWay } from '../../rollout/store.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';

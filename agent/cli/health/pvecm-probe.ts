@@ -1,12 +1,12 @@
 /** `pvecm probe`: tests the network between all nodes of the cluster, and says what is wrong where. */
 import { type Command, InvalidArgumentError } from 'commander';
-import { progressOf } from '../../probe/result.ts';
-import type { ProbePlan } from '../../probe/plan.ts';
-import type { HostReport } from '../../probe/report.ts';
-import { linksOf } from '../../health/network/rules.ts';
+import { progressOf } from '../../core/probe/result.ts';
+import type { ProbePlan } from '../../core/probe/plan.ts';
+import type { HostReport } from '../../core/probe/report.ts';
+import { linksOf } from '../../core/health/network/rules.ts';
 import { testAddresses } from '../../probe/test-addresses.ts';
 import { testCluster, type TestedNetwork, type TestWatcher } from '../../probe/test-cluster.ts';
-import { visibleLine } from '../../visible-text.ts';
+import { visibleLine } from '../../core/visible-text.ts';
 import { printedProblem } from './printed-findings.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 

@@ -1,15 +1,15 @@
 /** `pvecm upgrade`: gives the other nodes the agent of this one, one after the other. */
 import type { Command } from 'commander';
-import { answerLines } from '../../changes/dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { consentOfDependents } from '../../changes/dependents/ask.ts';
-import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
+import type { EngineStatus, MemberStatus } from '../../core/engine/engine.ts';
 import { agentVersion } from '../../os/program.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
-import { fullSentence, Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
+import { fullSentence, Procedure, type PlannedStep, type Watcher } from '../../core/procedure.ts';
 import { engineStatus, waitAtMost, whyNotWritable, type Look } from '../../node/wait-for.ts';
-import { afterFailures, decidingOn } from '../../quorum/failures.ts';
-import { quote, quoteAll } from '../../shell-word.ts';
+import { afterFailures, decidingOn } from '../../core/quorum/failures.ts';
+import { quote, quoteAll } from '../../core/shell-word.ts';
 import { agentParts, packedAgent } from './packed-agent.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { complain } from '../terminal.ts';

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import type { EventSeverity } from '../../os/event-log.ts';
 import type { ServiceState } from '../../rpc/api.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 
 /** The command to run, or why there is none. */
 export type ServiceCommand =

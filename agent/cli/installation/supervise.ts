@@ -8,7 +8,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createBirpc } from 'birpc';
-import { deviceOf } from '../../conf/index.ts';
+import { deviceOf } from '../../core/conf/index.ts';
 import { beforeShutdown } from '../../guests/ha/before-shutdown.ts';
 import { putBackOverdue } from '../../rollout/trial-disk.ts';
 import { agentVersion, ownCommand } from '../../os/program.ts';

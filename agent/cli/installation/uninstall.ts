@@ -10,7 +10,7 @@ import { witnessKeyFile } from '../../engine/witness/wire.ts';
 import { forgetCertificates } from '../../node/witness/certificates.ts';
 import { removeFirewall } from '../../changes/firewall/open-firewall.ts';
 import { unmountAllOfOurs } from '../../pmxcfs/fuse/mountpoint.ts';
-import { TASKS } from '../../node/task-log/task-files.ts';
+import { TASKS } from '../../os/task-files.ts';
 import { removeResourceAgent } from '../../guests/ha/resource-agent.ts';
 import { removeMigrationRule } from '../../guests/vm/apparmor.ts';
 import { removeStartHook } from '../../guests/vm/start-hook.ts';

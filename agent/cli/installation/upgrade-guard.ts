@@ -10,8 +10,8 @@ import { isLiving, processMark } from '../../os/process-state.ts';
 import { agentVersion, programFolder } from '../../os/program.ts';
 import { systemctl, systemdRun, underSystemd } from '../../os/services.ts';
 import { connectSocket } from '../../os/socket-client.ts';
-import type { FileSystemControl } from '../../pmxcfs/control.ts';
-import { messageOf } from '../../result.ts';
+import type { FileSystemControl } from '../../core/pmxcfs/control.ts';
+import { messageOf } from '../../core/result.ts';
 import { withSupervisorLog } from '../../os/daemon-output.ts';
 
 const UNIT = 'ringmaster-upgrade-guard.service';

@@ -4,7 +4,7 @@
  * `<vmid>` with the guests of this node, `<storage>` with the storages.
  */
 import { type Command, Help } from 'commander';
-import { USABLE_KINDS } from '../../conf/storage-kinds.ts';
+import { USABLE_KINDS } from '../../core/conf/storage-kinds.ts';
 import { MARK } from '../installation/installed-mark.ts';
 
 export type Shell = 'bash' | 'zsh';

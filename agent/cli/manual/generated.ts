@@ -3,23 +3,23 @@
  * `npm run manual` writes it there. NAME is a command, or one of the facts below.
  */
 import { Help, type Command } from 'commander';
-import { LIMITS as CONF_LIMITS } from '../../conf/index.ts';
-import { MAX_RULES } from '../../firewall/conf/index.ts';
-import { TABLES } from '../../guests/conf/guest-options.ts';
-import { JOB_TABLE } from '../../guests/conf/tables/job-table.ts';
-import { STORAGE_TABLE } from '../../guests/conf/tables/storage-table.ts';
-import type { Handling, Table } from '../../guests/conf/tables/table.ts';
+import { LIMITS as CONF_LIMITS } from '../../core/conf/index.ts';
+import { MAX_RULES } from '../../core/firewall/conf/index.ts';
+import { TABLES } from '../../core/guests/conf/guest-options.ts';
+import { JOB_TABLE } from '../../core/guests/conf/tables/job-table.ts';
+import { STORAGE_TABLE } from '../../core/guests/conf/tables/storage-table.ts';
+import type { Handling, Table } from '../../core/guests/conf/tables/table.ts';
 import { SET_ASIDE_FORMAT } from '../../changes/set-aside/record.ts';
 import { CHECKUP_FORMAT } from '../../inspect/checkup/last-checkup.ts';
 import { MAX_AGE_MS, MAX_BYTES } from '../../pmxcfs/history/archive.ts';
 import { DATABASE_FORMAT } from '../../pmxcfs/store/store.ts';
-import { GENERATION } from '../../replica/messages.ts';
-import { RUN_FORMAT } from '../../rolling/stored.ts';
-import { ROLLOUT_FORMAT } from '../../rollout/record.ts';
+import { GENERATION } from '../../core/replica/messages.ts';
+import { RUN_FORMAT } from '../../core/rolling/stored.ts';
+import { ROLLOUT_FORMAT } from '../../core/rollout/record.ts';
 import { AGENT_PROTOCOL } from '../../rpc/api.ts';
-import { TASK_FORMAT } from '../../node/task-log/task.ts';
-import { PACKET_FORMAT } from '../../totem/packet.ts';
-import { LIMITS as TREE_LIMITS } from '../../tree/types.ts';
+import { TASK_FORMAT } from '../../core/task-log/task.ts';
+import { PACKET_FORMAT } from '../../core/totem/packet.ts';
+import { LIMITS as TREE_LIMITS } from '../../core/tree/types.ts';
 import { RESTORE_FROM_CLUSTER, RESTORE_IN_CLUSTER } from '../file-system/pmxcfs-program.ts';
 import { SHARED_STORAGE_WARNING } from '../members/pvecm-removal.ts';
 import { fullName } from './add-help.ts';

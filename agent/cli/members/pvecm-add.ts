@@ -1,20 +1,20 @@
 /** `pvecm add`: runs `pvecm addnode` on a member through the system's ssh, and joins with the ticket that it prints. */
-import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
+import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
 import { isMemberAsWanted } from '../../changes/join/already-member.ts';
-import { modelOf } from '../../conf/read-model.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
 import { addressOfHostname, refuseForeign } from '../../changes/create/create.ts';
 import { refuseRolledBack } from '../../changes/join/arrival.ts';
 import { joinCluster, joinSteps } from '../../changes/join/join.ts';
-import { leadJoin } from '../../changes/join/lead-join.ts';
-import { offer, type AddNodeRequest, type LinkAddress } from '../../changes/join/new-node.ts';
+import { leadJoin } from '../../core/changes/join/lead-join.ts';
+import { offer, type AddNodeRequest, type LinkAddress } from '../../core/changes/join/new-node.ts';
 import type { Node } from '../../node/node.ts';
 import { installProcedure } from '../../node/packages/install.ts';
 import { preflightJoin, type AddPreflight } from '../../changes/join/preflight.ts';
 import { checkBeforeJoin } from '../../probe/test-cluster.ts';
-import { Procedure, type Check, type PlannedStep, type Watcher } from '../../procedure.ts';
+import { Procedure, type Check, type PlannedStep, type Watcher } from '../../core/procedure.ts';
 import type { JoinTicket } from '../../rpc/api.ts';
 import { pinHostKey } from './host-key.ts';
-import { quote } from '../../shell-word.ts';
+import { quote } from '../../core/shell-word.ts';
 import { rootAt, sshTarget, type SshAccess } from './ssh-root.ts';
 
 /**

@@ -4,7 +4,7 @@
  */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import type { NewLink } from '../../changes/create/create.ts';
-import { isInSubnet } from '../../conf/address.ts';
+import { isInSubnet } from '../../core/conf/address.ts';
 import type { Node } from '../../node/node.ts';
 
 const LINKS = [0, 1, 2, 3, 4, 5, 6, 7] as const;

@@ -1,10 +1,10 @@
 /** The commands of pvecm that create a cluster and bring nodes into it. */
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
-import { BUNDLED, engineNamed, type EngineKind } from '../../conf/engines.ts';
+import { BUNDLED, engineNamed, type EngineKind } from '../../core/conf/engines.ts';
 import { addNodeToCluster, undoAddNode } from '../../changes/join/add-node.ts';
 import { isMemberAsWanted } from '../../changes/join/already-member.ts';
 import { createCluster, planCreate, refuseForeign, type CreateRequest } from '../../changes/create/create.ts';
-import type { OwnAddress } from '../../conf/stable-addresses.ts';
+import type { OwnAddress } from '../../core/conf/stable-addresses.ts';
 import { preflightAdd } from '../../changes/join/preflight.ts';
 import { witnessHint } from './pvecm-qdevice.ts';
 import { addThisNode, planAddThisNode } from './pvecm-add.ts';

@@ -1,12 +1,12 @@
 /** `pvecm qdevice`: the witness of a cluster, a host outside of it that decides which half goes on. */
 import type { Command } from 'commander';
-import { BUNDLED } from '../../conf/engines.ts';
-import { deviceOf, restingHost } from '../../conf/index.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import { BUNDLED } from '../../core/conf/engines.ts';
+import { deviceOf, restingHost } from '../../core/conf/index.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { FIND_AGENT, unpackAgent, witnessRecipe } from '../../os/witness-host.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
-import { Procedure, type Say, type Watcher } from '../../procedure.ts';
+import { Procedure, type Say, type Watcher } from '../../core/procedure.ts';
 import {
   addWitness,
   greetWitness,
@@ -18,7 +18,7 @@ import {
 import { agentParts, packedAgent } from '../installation/packed-agent.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { formatPlan } from '../pvecm-output.ts';
-import { answerLines } from '../../changes/dependents/answer-words.ts';
+import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { addressOf, rootAt, type SshAccess } from './ssh-root.ts';
 
 interface SetUpOptions extends JsonOption {

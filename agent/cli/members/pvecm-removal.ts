@@ -1,7 +1,7 @@
 /** The commands of pvecm by which nodes leave a cluster. */
 import { Argument, type Command, Option } from 'commander';
 import { checkGate } from '../../changes/check-gate.ts';
-import { answerLines, answersAndWarnings, warningsIn } from '../../changes/dependents/answer-words.ts';
+import { answerLines, answersAndWarnings, warningsIn } from '../../core/changes/dependents/answer-words.ts';
 import {
   dissolveCluster,
   planDissolution,
@@ -10,14 +10,14 @@ import {
   removeNodes,
   standAlone,
 } from '../../changes/remove/remove-node.ts';
-import type { DependentAnswer } from '../../changes/dependents/change.ts';
+import type { DependentAnswer } from '../../core/changes/dependents/change.ts';
 import { leaveAlone } from '../../changes/remove/leave-alone.ts';
 import { restoreFormerTree } from '../../changes/remove/former-tree.ts';
 import { removedNodes } from '../../rollout/news/removed-nodes.ts';
 import { archivedNodes, restoreFiles } from '../../changes/remove/traces.ts';
 import type { RemovalPlan } from '../../changes/remove/plan.ts';
 import { authorOf } from '../../node/node.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { LEAVE_ALONE, notListed } from '../../inspect/ways-out.ts';
 import { eventLog } from '../../os/event-log.ts';
 import { nodeLayout } from '../../os/layout.ts';
@@ -30,7 +30,7 @@ import {
   type PvecmContext,
 } from '../pvecm-context.ts';
 import { formatDate } from '../pvecm-output.ts';
-import { quote, quoteAll } from '../../shell-word.ts';
+import { quote, quoteAll } from '../../core/shell-word.ts';
 import { agreed, complain } from '../terminal.ts';
 
 interface LeaveOptions extends JsonOption {

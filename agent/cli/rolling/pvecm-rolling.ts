@@ -6,12 +6,12 @@ import { authorOf, type Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { readRun } from '../../node/rolling-run.ts';
 import { whyNotWritable } from '../../node/wait-for.ts';
-import { updateId } from '../../rolling/next-step.ts';
-import { USUAL_PATIENCE_S, type RollingRequest } from '../../rolling/plan.ts';
-import { isUnderWay, type Run } from '../../rolling/run.ts';
-import { planText, runText, stateWords } from '../../rolling/words.ts';
+import { updateId } from '../../core/rolling/next-step.ts';
+import { USUAL_PATIENCE_S, type RollingRequest } from '../../core/rolling/plan.ts';
+import { isUnderWay, type Run } from '../../core/rolling/run.ts';
+import { planText, runText, stateWords } from '../../core/rolling/words.ts';
 import { TURN_MS } from '../../rollout/wait-turn.ts';
-import { lastLinesScript, readUpgrade, stateScript } from '../../updates/upgrade.ts';
+import { lastLinesScript, readUpgrade, stateScript } from '../../core/updates/upgrade.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { agreed, complain, print } from '../terminal.ts';
 

@@ -5,8 +5,8 @@ import { readLease, RENEW_MS, writeLease } from '../../changes/rolling/leadershi
 import type { Node } from '../../node/node.ts';
 import { readRun } from '../../node/rolling-run.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { messageOf } from '../../result.ts';
-import { Leader } from '../../rolling/lead.ts';
+import { messageOf } from '../../core/result.ts';
+import { Leader } from '../../core/rolling/lead.ts';
 import { openContext } from '../pvecm-context.ts';
 
 const POLL_MS = 1_500;

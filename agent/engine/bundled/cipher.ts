@@ -10,9 +10,9 @@ import {
 } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layout.ts';
-import { err, messageOf, ok, type Result } from '../../result.ts';
-import type { NodeId } from '../../totem/ids.ts';
-import { TAG_BYTES, type ClusterKey, type SessionKey } from '../../totem/security/cluster-key.ts';
+import { err, messageOf, ok, type Result } from '../../core/result.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import { TAG_BYTES, type ClusterKey, type SessionKey } from '../../core/totem/security/cluster-key.ts';
 import { gcmKey, type GcmKey } from './gcm.ts';
 
 /**

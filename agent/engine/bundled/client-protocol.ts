@@ -2,7 +2,7 @@
  * The protocol between the bundled engine and other processes of this node. A frame is length (4 bytes, big-endian), type
  * (1 byte) and JSON. While a node is upgraded, the two sides are of different releases.
  */
-import type { EngineStatus, ReloadReport } from '../engine.ts';
+import type { EngineStatus, ReloadReport } from '../../core/engine/engine.ts';
 import type { PacketCounts } from './traffic.ts';
 
 /** The only type. Engines of the first release have others too, for messages of groups, which only their tests used. */

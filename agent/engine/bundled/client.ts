@@ -1,7 +1,13 @@
 /** The bundled engine for other processes of the node, over its Unix socket. Reconnects after each loss. */
 import { connect, type Socket } from 'node:net';
 import type { NodeLayout } from '../../os/layout.ts';
-import { EngineDown, type Engine, type EngineStatus, type ReloadReport, type Unsubscribe } from '../engine.ts';
+import {
+  EngineDown,
+  type Engine,
+  type EngineStatus,
+  type ReloadReport,
+  type Unsubscribe,
+} from '../../core/engine/engine.ts';
 import { Listeners } from '../listeners.ts';
 import {
   ALIVE_INTERVAL,

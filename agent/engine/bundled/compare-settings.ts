@@ -1,9 +1,9 @@
 /** Splits the changes of a reload into those that apply at once and those that need a restart, by the table in conf/keys.ts. */
-import { counted } from '../../counted.ts';
-import { BUNDLED_KEYS, type BundledKey } from '../../conf/keys.ts';
-import type { NodeId } from '../../totem/ids.ts';
-import type { RingTimeouts } from '../../totem/ring-types.ts';
-import type { EngineNode, EngineSettings, LinkSettings } from '../settings.ts';
+import { counted } from '../../core/counted.ts';
+import { BUNDLED_KEYS, type BundledKey } from '../../core/conf/keys.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import type { RingTimeouts } from '../../core/totem/ring-types.ts';
+import type { EngineNode, EngineSettings, LinkSettings } from '../../core/engine/settings.ts';
 
 export interface Comparison {
   /** Sentences: in effect now. */

@@ -1,8 +1,8 @@
 /** Announces this node's version of corosync.conf, and fetches a newer one from other nodes. */
 import type { LocalConf } from '../../os/local-conf.ts';
-import { messageOf } from '../../result.ts';
-import type { NodeId } from '../../totem/ids.ts';
-import { engineSettings, type EngineSettings } from '../settings.ts';
+import { messageOf } from '../../core/result.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import { engineSettings, type EngineSettings } from '../../core/engine/settings.ts';
 
 /** Answers to a change of corosync.conf. */
 export interface EngineOptions {

@@ -1,6 +1,6 @@
 /** Tells which members reach each other only through a third one: in the status, and in the log when that begins and ends. */
-import type { NodeId } from '../../totem/ids.ts';
-import type { Detour } from '../../totem/links/detours.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import type { Detour } from '../../core/totem/links/detours.ts';
 
 interface DetourPorts {
   nameOf(node: NodeId): string;

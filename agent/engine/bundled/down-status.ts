@@ -1,11 +1,11 @@
 /** The status of the bundled engine while it does not run: the nodes of corosync.conf, all absent. */
 import { readFileSync } from 'node:fs';
-import { BUNDLED } from '../../conf/engines.ts';
+import { BUNDLED } from '../../core/conf/engines.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { quorumSettingsOf, quorumStatus, startQuorum } from '../../quorum/quorum.ts';
-import { nodeId } from '../../totem/ids.ts';
-import type { EngineStatus } from '../engine.ts';
-import { engineSettings, localNode, type EngineSettings } from '../settings.ts';
+import { quorumSettingsOf, quorumStatus, startQuorum } from '../../core/quorum/quorum.ts';
+import { nodeId } from '../../core/totem/ids.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import { engineSettings, localNode, type EngineSettings } from '../../core/engine/settings.ts';
 import { statusFrom } from './status.ts';
 
 const NO_VOTES = quorumSettingsOf(new Map());

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import type { QuorumMemory } from '../../quorum/quorum.ts';
-import { messageOf, ok, type Result } from '../../result.ts';
-import { type NodeId, sequenceWithoutDisk } from '../../totem/ids.ts';
-import type { ClusterKey } from '../../totem/security/cluster-key.ts';
-import { engineSettings, type EngineSettings } from '../settings.ts';
+import type { QuorumMemory } from '../../core/quorum/quorum.ts';
+import { messageOf, ok, type Result } from '../../core/result.ts';
+import { type NodeId, sequenceWithoutDisk } from '../../core/totem/ids.ts';
+import type { ClusterKey } from '../../core/totem/security/cluster-key.ts';
+import { engineSettings, type EngineSettings } from '../../core/engine/settings.ts';
 import { clusterKeys, readKeys } from './cipher.ts';
 
 /** corosync.conf is missing or refused. */

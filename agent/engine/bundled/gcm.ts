@@ -4,8 +4,8 @@
  */
 import { createCipheriv, type CipherGCMTypes } from 'node:crypto';
 import { loadKoffi } from '../../os/native-calls.ts';
-import { briefBytes } from '../../totem/brief-bytes.ts';
-import { TAG_BYTES } from '../../totem/security/cluster-key.ts';
+import { briefBytes } from '../../core/totem/brief-bytes.ts';
+import { TAG_BYTES } from '../../core/totem/security/cluster-key.ts';
 
 /** A key that is ready for use. `head`: so many bytes of the datagram are only authenticated. */
 export interface GcmKey {

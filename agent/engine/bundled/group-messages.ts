@@ -1,7 +1,7 @@
 /**
  * The messages of groups as they go through the ring: kind (1 byte), length of the group's name (1 byte), name, bytes.
  */
-import { briefBytes } from '../../totem/brief-bytes.ts';
+import { briefBytes } from '../../core/totem/brief-bytes.ts';
 
 export const JOIN = 1;
 export const LEAVE = 2;

@@ -1,6 +1,6 @@
 /** Passes the events of each process group on to the part of this process that uses it. */
-import type { NodeId } from '../../totem/ids.ts';
-import type { Delivery, View } from '../engine.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import type { Delivery, View } from '../../core/engine/engine.ts';
 import type { GroupEvent } from './groups.ts';
 
 export interface GroupUser {

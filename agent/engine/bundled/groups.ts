@@ -3,9 +3,9 @@
  * leaves and messages are in one order. After each change of the ring the members first tell each other their groups;
  * until all have done so, no other message is sent. A state machine without clock.
  */
-import { Fifo } from '../../totem/fifo.ts';
-import type { Delivery, DeliveryKind, View } from '../engine.ts';
-import type { NodeId, RingId } from '../../totem/ids.ts';
+import { Fifo } from '../../core/totem/fifo.ts';
+import type { Delivery, DeliveryKind, View } from '../../core/engine/engine.ts';
+import type { NodeId, RingId } from '../../core/totem/ids.ts';
 import { DATA, groupBytes, groupMessage, GroupNames, isGroupData, JOIN, LEAVE } from './group-messages.ts';
 
 export type GroupEvent =

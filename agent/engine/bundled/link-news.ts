@@ -1,7 +1,7 @@
 /** Logs what `pvecm explain` needs to tell the faults of a link apart: lost packets, a smaller MTU, and a cut in one direction. */
-import type { NodeId } from '../../totem/ids.ts';
-import type { PathStatus } from '../../totem/links/link-types.ts';
-import { decodeProbe } from '../../totem/links/probe.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import type { PathStatus } from '../../core/totem/links/link-types.ts';
+import { decodeProbe } from '../../core/totem/links/probe.ts';
 
 interface LinkNewsPorts {
   nameOf(node: NodeId): string;

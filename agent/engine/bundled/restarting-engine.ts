@@ -3,11 +3,11 @@
  * again whenever that fails. Groups outlive a restart.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LinkReading } from '../../health/link-history/reading.ts';
+import type { LinkReading } from '../../core/health/link-history/reading.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { messageOf } from '../../result.ts';
-import type { NodeId, RingId } from '../../totem/ids.ts';
+import { messageOf } from '../../core/result.ts';
+import type { NodeId, RingId } from '../../core/totem/ids.ts';
 import {
   EngineDown,
   MAX_PAYLOAD_SIZE,
@@ -19,9 +19,9 @@ import {
   type Unsubscribe,
   type Delivery,
   type View,
-} from '../engine.ts';
+} from '../../core/engine/engine.ts';
 import { Listeners } from '../listeners.ts';
-import { readBackBundled } from '../read-back.ts';
+import { readBackBundled } from '../../core/engine/read-back.ts';
 import { downStatus } from './down-status.ts';
 import { DATA, groupMessage } from './group-messages.ts';
 import type { EngineCore, BundledEngine } from './bundled-engine.ts';

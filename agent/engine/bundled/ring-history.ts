@@ -1,8 +1,8 @@
 /** Says why the ring changed, and when and why each absent node left it. */
-import type { NodeId } from '../../totem/ids.ts';
-import type { PathStatus } from '../../totem/links/link-types.ts';
-import type { Absence, LostNode, RingCause } from '../../totem/ring-change.ts';
-import type { Departure } from '../engine.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import type { PathStatus } from '../../core/totem/links/link-types.ts';
+import type { Absence, LostNode, RingCause } from '../../core/totem/ring-change.ts';
+import type { Departure } from '../../core/engine/engine.ts';
 
 interface RingHistoryPorts {
   nameOf(node: NodeId): string;

@@ -4,8 +4,8 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import * as z from 'zod/mini';
 import { regularly } from '../../os/regularly.ts';
-import { messageOf } from '../../result.ts';
-import type { EngineStatus, ReloadReport } from '../engine.ts';
+import { messageOf } from '../../core/result.ts';
+import type { EngineStatus, ReloadReport } from '../../core/engine/engine.ts';
 import { ALIVE_INTERVAL, type EngineEvent, FrameReader, frameOf } from './client-protocol.ts';
 import type { PacketCounts } from './traffic.ts';
 

@@ -1,10 +1,17 @@
 /** Composes the engine's status from its configuration and the state of ring, links and votes. */
-import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
-import type { QuorumStatus } from '../../quorum/quorum.ts';
-import type { NodeId, RingId } from '../../totem/ids.ts';
-import type { PathStatus } from '../../totem/links/link-types.ts';
-import type { Departure, DetourStatus, EngineState, EngineStatus, LinkStatus, MemberStatus } from '../engine.ts';
-import type { EngineSettings } from '../settings.ts';
+import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
+import type { QuorumStatus } from '../../core/quorum/quorum.ts';
+import type { NodeId, RingId } from '../../core/totem/ids.ts';
+import type { PathStatus } from '../../core/totem/links/link-types.ts';
+import type {
+  Departure,
+  DetourStatus,
+  EngineState,
+  EngineStatus,
+  LinkStatus,
+  MemberStatus,
+} from '../../core/engine/engine.ts';
+import type { EngineSettings } from '../../core/engine/settings.ts';
 
 interface RingStatus {
   readonly state: EngineState;

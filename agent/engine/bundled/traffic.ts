@@ -1,5 +1,5 @@
 /** Counts the packets that an engine receives, by kind. `npm run bench -- nodes` shows which kind grows with the cluster. */
-import { isRingPacket, PACKET_KINDS } from '../../totem/packet.ts';
+import { isRingPacket, PACKET_KINDS } from '../../core/totem/packet.ts';
 
 /** By the first byte of a payload: totem/links/probe.ts, totem/links/carried.ts and totem-engine.ts. */
 const OTHER_KINDS = new Map([

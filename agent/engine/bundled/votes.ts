@@ -1,7 +1,7 @@
 /** Runs the quorum's state machine with the ring's messages, the clock, the disk and the log. */
-import { counted } from '../../counted.ts';
-import { witnessMatter, type WitnessMatter } from '../../quorum/halves.ts';
-import { decodeQuorumMessage, encodeQuorumMessage, REPORT, type QuorumMessage } from '../../quorum/messages.ts';
+import { counted } from '../../core/counted.ts';
+import { witnessMatter, type WitnessMatter } from '../../core/quorum/halves.ts';
+import { decodeQuorumMessage, encodeQuorumMessage, REPORT, type QuorumMessage } from '../../core/quorum/messages.ts';
 import {
   quorumDeadline,
   quorumMemory,
@@ -13,8 +13,8 @@ import {
   type QuorumSettings,
   type QuorumState,
   type QuorumStatus,
-} from '../../quorum/quorum.ts';
-import type { NodeId, RingId } from '../../totem/ids.ts';
+} from '../../core/quorum/quorum.ts';
+import type { NodeId, RingId } from '../../core/totem/ids.ts';
 import type { VotesState } from './engine-files.ts';
 
 /** The first byte of messages about votes; messages of groups begin with smaller ones. */

@@ -1,9 +1,9 @@
 /** The bundled engine's side of the witness: what a node asks it, and what the members of the ring are told of its answer. */
 import { readFileOrNull } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { sameRing, type NodeId, type RingId } from '../../totem/ids.ts';
-import type { WitnessContact, WitnessStatus } from '../engine.ts';
-import type { EngineSettings } from '../settings.ts';
+import { sameRing, type NodeId, type RingId } from '../../core/totem/ids.ts';
+import type { WitnessContact, WitnessStatus } from '../../core/engine/engine.ts';
+import type { EngineSettings } from '../../core/engine/settings.ts';
 import { WitnessLink, type WitnessTarget } from '../witness/link.ts';
 import { witnessKeyFile, type RingAnswer } from '../witness/wire.ts';
 import type { Votes } from './votes.ts';

@@ -5,12 +5,12 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LinkReading } from '../../health/link-history/reading.ts';
+import type { LinkReading } from '../../core/health/link-history/reading.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { patientTimer, withinOr } from '../../os/wait.ts';
-import { messageOf } from '../../result.ts';
-import { slowdownFor } from '../../totem/crowd.ts';
-import { nodeId, sameRing, type NodeId, type RingId } from '../../totem/ids.ts';
+import { messageOf } from '../../core/result.ts';
+import { slowdownFor } from '../../core/totem/crowd.ts';
+import { nodeId, sameRing, type NodeId, type RingId } from '../../core/totem/ids.ts';
 import {
   type Departure,
   type GroupEngine,
@@ -24,12 +24,12 @@ import {
   type ReloadReport,
   type Unsubscribe,
   type WitnessStatus,
-} from '../engine.ts';
-import type { QuorumFlag } from '../../quorum/quorum.ts';
-import { type StartupSettings, startupSettings } from '../startup-settings.ts';
+} from '../../core/engine/engine.ts';
+import type { QuorumFlag } from '../../core/quorum/quorum.ts';
+import { type StartupSettings, startupSettings } from '../../core/engine/startup-settings.ts';
 import { Listeners } from '../listeners.ts';
-import { readBackCorosync } from '../read-back.ts';
-import { listedNodes, localNode } from '../settings.ts';
+import { readBackCorosync } from '../../core/engine/read-back.ts';
+import { listedNodes, localNode } from '../../core/engine/settings.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
 import { greetCorosync } from './greeting.ts';
 import { CpgGroup } from './group.ts';

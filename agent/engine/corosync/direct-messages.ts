@@ -6,19 +6,19 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import * as z from 'zod/mini';
-import { ACK_PORT, bundledLinks, model, parse } from '../../conf/index.ts';
+import { ACK_PORT, bundledLinks, model, parse } from '../../core/conf/index.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { openAlarm } from '../../os/poll-loop.ts';
-import { AckPaths } from '../../replica/ack-paths.ts';
-import type { NodeId } from '../../totem/ids.ts';
-import { clusterTag } from '../../totem/packet.ts';
-import { splitDatagrams } from '../../totem/security/envelope.ts';
-import { Security } from '../../totem/security/security.ts';
+import { AckPaths } from '../../core/replica/ack-paths.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import { clusterTag } from '../../core/totem/packet.ts';
+import { splitDatagrams } from '../../core/totem/security/envelope.ts';
+import { Security } from '../../core/totem/security/security.ts';
 import { clusterKeysOf } from '../bundled/engine-files.ts';
 import { DATA, groupBytes, groupMessage, GroupNames, isGroupData } from '../bundled/group-messages.ts';
 import { Datagrams, endpointsOf } from '../bundled/udp/link-sockets.ts';
-import type { View } from '../engine.ts';
-import { ipVersionOf, listedNodes } from '../settings.ts';
+import type { View } from '../../core/engine/engine.ts';
+import { ipVersionOf, listedNodes } from '../../core/engine/settings.ts';
 
 /** The first byte of a payload. A message of a group begins with DATA. */
 const PING = Uint8Array.of(200);

@@ -1,7 +1,14 @@
 /** A CPG group with its own connection. Its events are held back until the quorum of their ring is known. */
 import { watchDescriptor, type DescriptorWatch } from '../../os/poll-loop.ts';
-import { nodeId, sameRing, type NodeId, type RingId } from '../../totem/ids.ts';
-import { EngineDown, MAX_PAYLOAD_SIZE, type Delivery, type Group, type Unsubscribe, type View } from '../engine.ts';
+import { nodeId, sameRing, type NodeId, type RingId } from '../../core/totem/ids.ts';
+import {
+  EngineDown,
+  MAX_PAYLOAD_SIZE,
+  type Delivery,
+  type Group,
+  type Unsubscribe,
+  type View,
+} from '../../core/engine/engine.ts';
 import { Listeners } from '../listeners.ts';
 import { CS, type Opened } from './corosync-calls.ts';
 import type { DirectEvents, DirectMessages } from './direct-messages.ts';

@@ -2,10 +2,10 @@
  * The links from knet's statistics (cmap_keys(8), stats.knet.nodeX.linkY). With udp and udpu Corosync has one link and no
  * statistics, so none is shown.
  */
-import type { LinkStatus } from '../engine.ts';
-import type { EngineNode } from '../settings.ts';
-import type { NodeId } from '../../totem/ids.ts';
-import type { LinkReading } from '../../health/link-history/reading.ts';
+import type { LinkStatus } from '../../core/engine/engine.ts';
+import type { EngineNode } from '../../core/engine/settings.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import type { LinkReading } from '../../core/health/link-history/reading.ts';
 
 const FIELDS = ['enabled', 'connected', 'latency_ave', 'latency_samples', 'mtu', 'down_count'] as const;
 type Field = (typeof FIELDS)[number];

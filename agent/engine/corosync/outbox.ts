@@ -2,8 +2,8 @@
  * Messages that wait until Corosync accepts them, in order. CS_ERR_TRY_AGAIN is the only flow control:
  * cpg_flow_control_state_get always answers "disabled" since Corosync 2.
  */
-import type { NodeId } from '../../totem/ids.ts';
-import { EngineDown } from '../engine.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import { EngineDown } from '../../core/engine/engine.ts';
 import { CS, csError } from './corosync-calls.ts';
 
 /** Milliseconds between attempts to send, because Corosync does not notify when it accepts more. */

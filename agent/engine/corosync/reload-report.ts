@@ -1,6 +1,6 @@
 /** Finds out which changes a reload of Corosync has applied: it reports "Done" also for those that it ignores. */
-import { plannedChanges, type Effect } from '../../conf/index.ts';
-import type { ReloadReport } from '../engine.ts';
+import { plannedChanges, type Effect } from '../../core/conf/index.ts';
+import type { ReloadReport } from '../../core/engine/engine.ts';
 
 /**
  * `started`: the file that Corosync started with, as far as known. `loaded`: the file before this reload. Changes that an

@@ -1,9 +1,9 @@
 /** Reads from corosync.conf what Corosync's libraries do not tell of its votes. */
-import { model, parse, remembered } from '../../conf/index.ts';
-import { tieNode } from '../../quorum/electorate.ts';
-import { quorumSettingsOf } from '../../quorum/quorum.ts';
-import type { NodeId } from '../../totem/ids.ts';
-import { listedNodes } from '../settings.ts';
+import { model, parse, remembered } from '../../core/conf/index.ts';
+import { tieNode } from '../../core/quorum/electorate.ts';
+import { quorumSettingsOf } from '../../core/quorum/quorum.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
 
 /** auto_tie_breaker: the node whose half of all nodes goes on. `text`: the node's corosync.conf. Null when it breaks no ties. */
 export const tieNodeOf = remembered((text): NodeId | null => {

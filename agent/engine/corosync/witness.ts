@@ -1,7 +1,7 @@
 /** The quorum device as votequorum knows it. Corosync itself never talks to it: corosync-qdevice on each node does. */
-import { deviceOf, restingHost } from '../../conf/index.ts';
-import type { NodeId } from '../../totem/ids.ts';
-import type { WitnessContact, WitnessStatus } from '../engine.ts';
+import { deviceOf, restingHost } from '../../core/conf/index.ts';
+import type { NodeId } from '../../core/totem/ids.ts';
+import type { WitnessContact, WitnessStatus } from '../../core/engine/engine.ts';
 import type { Connections } from './connections.ts';
 import { VOTE_FLAG } from './library-quorum.ts';
 

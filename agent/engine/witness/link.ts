@@ -2,7 +2,7 @@
 import { connect, type TLSSocket } from 'node:tls';
 import { jsonLines } from '../../os/json-lines.ts';
 import { regularly } from '../../os/regularly.ts';
-import type { WitnessQuestion } from '../../quorum/witness.ts';
+import type { WitnessQuestion } from '../../core/quorum/witness.ts';
 import { readAnswer, TLS, type RingAnswer } from './wire.ts';
 
 /** Milliseconds. The question is repeated, so that a lost witness is noticed. */

@@ -8,8 +8,8 @@ import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { jsonLines } from '../../os/json-lines.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { askWitness, startWitness, type WitnessState } from '../../quorum/witness.ts';
-import { messageOf } from '../../result.ts';
+import { askWitness, startWitness, type WitnessState } from '../../core/quorum/witness.ts';
+import { messageOf } from '../../core/result.ts';
 import { readMemory, readQuestion, TLS, type RingAnswer } from './wire.ts';
 
 /** This is the port of corosync-qnetd(8): a section "device" without a port means this one for both engines. */

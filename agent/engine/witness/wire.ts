@@ -6,8 +6,8 @@ import { dirname, join } from 'node:path';
 import type { SecureContextOptions } from 'node:tls';
 import * as z from 'zod/mini';
 import type { NodeLayout } from '../../os/layout.ts';
-import type { WitnessAnswer, WitnessMemory, WitnessQuestion } from '../../quorum/witness.ts';
-import { nodeId, type RingId } from '../../totem/ids.ts';
+import type { WitnessAnswer, WitnessMemory, WitnessQuestion } from '../../core/quorum/witness.ts';
+import { nodeId, type RingId } from '../../core/totem/ids.ts';
 
 export const TLS = {
   ciphers: 'ECDHE-PSK-CHACHA20-POLY1305',

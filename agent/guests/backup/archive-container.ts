@@ -1,11 +1,11 @@
 /** Archives a container: its configuration file and its file system. */
-import { confForArchive } from '../conf/archived-conf.ts';
-import { containerSettings } from '../conf/container-settings.ts';
+import { confForArchive } from '../../core/guests/conf/archived-conf.ts';
+import { containerSettings } from '../../core/guests/conf/container-settings.ts';
 import { withContainerFiles } from '../container/container-files.ts';
 import { packRoot } from '../container/root-archive.ts';
 import { storagesOf } from '../guest-files.ts';
 import { pathsOf } from '../storages/storage.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { thawingAfter } from './frozen-guests.ts';
 import { type ArchiveWork, whileStopped } from './archive-work.ts';
 

@@ -1,10 +1,10 @@
 /** Archives a virtual machine: its configuration file, and the contents of all its disks at one moment. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { confForArchive, type ArchivedPlace } from '../conf/archived-conf.ts';
-import { namedVolumes } from '../conf/named-volumes.ts';
-import type { ImageFormat } from '../conf/vm-disks.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { confForArchive, type ArchivedPlace } from '../../core/guests/conf/archived-conf.ts';
+import { namedVolumes } from '../../core/guests/conf/named-volumes.ts';
+import type { ImageFormat } from '../../core/guests/conf/vm-disks.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { imageInfo } from '../disks/make-disk.ts';
 import { mapOf, piecesOf } from '../disks/read-image.ts';
 import { storagesOf } from '../guest-files.ts';

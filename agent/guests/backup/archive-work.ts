@@ -1,7 +1,7 @@
 /** Backups of virtual machines and of containers share their input, and the mode `stop`. */
 import type { HeldGuest } from '../gate/held-guest.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import { readAgain } from '../gate/edit-guest.ts';
 import { whileUnmanaged } from '../ha/leave-alone.ts';
 import { startGuest } from '../power/start-guest.ts';

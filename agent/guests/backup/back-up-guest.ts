@@ -1,10 +1,10 @@
 /** Backs a guest of this node up into one file (vzdump), in the form that Proxmox VE writes and reads. */
 import { basename, join } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
-import { archiveEnding, backupStem, readBackupName } from '../conf/backup-names.ts';
-import { readRetention, type Retention } from '../conf/retention.ts';
-import { aboutSize } from '../conf/sizes.ts';
-import { folderOf, storageNotes } from '../conf/storage-conf.ts';
+import { archiveEnding, backupStem, readBackupName } from '../../core/guests/conf/backup-names.ts';
+import { readRetention, type Retention } from '../../core/guests/conf/retention.ts';
+import { aboutSize } from '../../core/guests/conf/sizes.ts';
+import { folderOf, storageNotes } from '../../core/guests/conf/storage-conf.ts';
 import { deleteTemporary, pruneBackups } from '../deletion/delete.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { flushDisk, openStorage } from '../disks/make-disk.ts';
@@ -22,7 +22,7 @@ import {
   writeStream,
   writeText,
 } from '../storages/storage-files.ts';
-import { Cancelled, Procedure, type Say, type Watcher } from '../../procedure.ts';
+import { Cancelled, Procedure, type Say, type Watcher } from '../../core/procedure.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import { compressor, type Compression } from './compression.ts';
 import { noteOfNumber } from './whose-backup.ts';

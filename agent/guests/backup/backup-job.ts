@@ -1,19 +1,19 @@
 /** Backs several guests up, one after the other, with the options of vzdump(1) and its hook script. */
 import { dirname, resolve } from 'node:path';
-import { guestsOfPool } from '../conf/backup-jobs.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { listed } from '../conf/lines.ts';
-import { folderOf, usableStorage } from '../conf/storage-conf.ts';
-import { wordsOf } from '../conf/tables/checks.ts';
-import { VZDUMP_TABLE } from '../conf/tables/job-table.ts';
-import { Reading } from '../conf/tables/table.ts';
+import { guestsOfPool } from '../../core/guests/conf/backup-jobs.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { listed } from '../../core/guests/conf/lines.ts';
+import { folderOf, usableStorage } from '../../core/guests/conf/storage-conf.ts';
+import { wordsOf } from '../../core/guests/conf/tables/checks.ts';
+import { VZDUMP_TABLE } from '../../core/guests/conf/tables/job-table.ts';
+import { Reading } from '../../core/guests/conf/tables/table.ts';
 import { TURN_STEP } from '../gate/gate.ts';
 import { guestFiles, storagesOf, nameOf } from '../guest-files.ts';
 import { tryLock, type Unlock } from '../gate/process-lock.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
-import { throwIfCancelled, UNWATCHED, type Watcher } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import { throwIfCancelled, UNWATCHED, type Watcher } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import type { Node } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import type { Compression } from './compression.ts';

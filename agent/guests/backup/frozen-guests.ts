@@ -7,7 +7,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { isLiving, processMark } from '../../os/process-state.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { domainName } from '../vm/domain-xml.ts';

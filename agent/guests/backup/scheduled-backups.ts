@@ -2,15 +2,15 @@
 import * as z from 'zod/mini';
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import { commandOf, dueJobs, readJobs, unreadJobs, type JobMemory } from '../conf/backup-jobs.ts';
-import { readSections } from '../conf/sections.ts';
-import { storageNotes } from '../conf/storage-conf.ts';
+import { commandOf, dueJobs, readJobs, unreadJobs, type JobMemory } from '../../core/guests/conf/backup-jobs.ts';
+import { readSections } from '../../core/guests/conf/sections.ts';
+import { storageNotes } from '../../core/guests/conf/storage-conf.ts';
 import { storagesOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { ownCommand } from '../../os/program.ts';
-import { UNWATCHED } from '../../procedure.ts';
-import { isOfConf, isOpen } from '../../rollout/record.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
+import { isOfConf, isOpen } from '../../core/rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 

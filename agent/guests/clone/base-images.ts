@@ -1,8 +1,8 @@
 /** The disks of templates, on which linked clones rest: read-only files whose names begin with "base", as in Proxmox VE. */
 import type { TreeAccess } from '../../node/node.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { isUnusedSlot, namedVolumes, snapshotVolumes, type NamedVolume } from '../conf/named-volumes.ts';
-import { findVolume, locateVolume, type Storage } from '../conf/storage-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { isUnusedSlot, namedVolumes, snapshotVolumes, type NamedVolume } from '../../core/guests/conf/named-volumes.ts';
+import { findVolume, locateVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { isOwnDisk, numbersOf, wayOut } from '../deletion/may-delete.ts';
 import { storagesOf, volumeUsers } from '../guest-files.ts';
 import { activate } from '../storages/storage.ts';

@@ -1,11 +1,11 @@
 /** Makes the disks of a clone: whole copies, or qcow2 images that rest on the base images of a template. */
 import { basename, dirname } from 'node:path';
-import { isCloudInitDrive } from '../conf/cloud-init.ts';
-import { firstPart, volumesAmong, type NamedVolume } from '../conf/named-volumes.ts';
-import { readProperties, writeProperties } from '../conf/properties.ts';
-import { locateVolume } from '../conf/storage-conf.ts';
-import type { ImageFormat } from '../conf/vm-disks.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
+import { firstPart, volumesAmong, type NamedVolume } from '../../core/guests/conf/named-volumes.ts';
+import { readProperties, writeProperties } from '../../core/guests/conf/properties.ts';
+import { locateVolume } from '../../core/guests/conf/storage-conf.ts';
+import type { ImageFormat } from '../../core/guests/conf/vm-disks.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { deleteUnfinished } from '../deletion/delete.ts';
 import { runCopy } from '../disks/copy-program.ts';
 import { flushDisk, imageInfo, openStorage, type MadeDisk } from '../disks/make-disk.ts';
@@ -16,7 +16,7 @@ import { pathsOf } from '../storages/storage.ts';
 import { factsOf, setMode } from '../storages/storage-files.ts';
 import { copyRunning } from '../vm/copy-running.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import { makeCloudInitDrive, reserveFor, type DiskPlace } from '../disks/new-disks.ts';
 import { isBaseImage } from './base-images.ts';
 

@@ -1,6 +1,6 @@
 /** Converts a guest of this node to a template. The disks of a virtual machine become base images for linked clones. */
-import { changeGuest, withRenamedVolumes } from '../conf/guest-conf.ts';
-import { isOn } from '../conf/properties.ts';
+import { changeGuest, withRenamedVolumes } from '../../core/guests/conf/guest-conf.ts';
+import { isOn } from '../../core/guests/conf/properties.ts';
 import { deletionView } from '../deletion/delete.ts';
 import { whyNotAlone } from '../deletion/may-delete.ts';
 import { whileLocked } from '../gate/edit-guest.ts';
@@ -13,7 +13,7 @@ import { haGuest } from '../ha/ha-guests.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { exists } from '../storages/storage-files.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { futureBases, turnIntoBase } from './base-images.ts';
 

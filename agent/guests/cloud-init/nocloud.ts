@@ -1,7 +1,7 @@
 /** Generates the files of cloud-init's data source NoCloud, with the contents that Proxmox VE gives them. Pure. */
 import { createHash } from 'node:crypto';
-import type { IpConfig, SeedPart } from '../conf/cloud-init.ts';
-import type { VmSettings } from '../conf/vm-settings.ts';
+import type { IpConfig, SeedPart } from '../../core/guests/conf/cloud-init.ts';
+import type { VmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { idOf, macOfCard, type Identity } from '../vm/domain-xml.ts';
 
 export type Seed = Readonly<Record<SeedPart, string>>;

@@ -1,7 +1,7 @@
 /** Generates the cloud-init drive of a virtual machine anew, and gives it to the machine if that runs (qm cloudinit update). */
-import { isCloudInitOption } from '../conf/cloud-init.ts';
-import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { isCloudInitOption } from '../../core/guests/conf/cloud-init.ts';
+import { changeGuest, readGuest } from '../../core/guests/conf/guest-conf.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import { storagesOf, type NamedGuest, nameOf } from '../guest-files.ts';
 import { firstClusterName } from '../first-cluster-name.ts';
@@ -9,7 +9,7 @@ import { runs } from '../guest-runner.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { reinsertDisc } from '../vm/change-disc.ts';
 import { noteStartedFile, startedFile } from '../vm/started-file.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { prepareNode } from '../needs/prepare-node.ts';
 import { drivePath, writeDrive, type SeedPlace } from './write-drive.ts';

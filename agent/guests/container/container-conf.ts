@@ -1,5 +1,5 @@
 /** The configuration that lxc gets for a container (lxc.container.conf(5)). Pure. */
-import type { ContainerNetwork, ContainerSettings, MountPoint } from '../conf/container-settings.ts';
+import type { ContainerNetwork, ContainerSettings, MountPoint } from '../../core/guests/conf/container-settings.ts';
 import type { Cgroups } from './cgroups.ts';
 
 export interface ContainerPlace {

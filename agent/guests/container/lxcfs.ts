@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { runProgram } from '../../os/run-program.ts';
 import { systemctl } from '../../os/services.ts';
 import { until } from '../../os/wait.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { isMounted } from '../storages/mounts.ts';
 import { withProcessLock } from '../gate/process-lock.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { DISK_JOB_MS, failureOf, outputOf, startProgram, type Started } from '../../os/run-program.ts';
-import type { IdMap } from '../conf/id-map.ts';
+import type { IdMap } from '../../core/guests/conf/id-map.ts';
 import { factsOf } from '../storages/storage-files.ts';
 import { allowIds } from './subordinate-ids.ts';
 

@@ -1,5 +1,5 @@
 /** Writes a container's name, network and keys into its root, as Proxmox VE does: a template has none of its own. */
-import type { ContainerSettings } from '../conf/container-settings.ts';
+import type { ContainerSettings } from '../../core/guests/conf/container-settings.ts';
 import { renewHostKeys, renewMachineId } from './root/identity.ts';
 import { setUpName, setUpResolver } from './root/names.ts';
 import { setUpNetwork, systemInCharge } from './root/network.ts';

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
-import type { IdMap, IdRange } from '../conf/id-map.ts';
+import type { IdMap, IdRange } from '../../core/guests/conf/id-map.ts';
 
 /** The text of subuid(5) or subgid(5) with the ranges that root lacks there. Pure. */
 export function withRanges(text: string, ranges: readonly IdRange[]): string {

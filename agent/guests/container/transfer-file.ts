@@ -2,7 +2,7 @@
 import { stepThroughGate } from '../gate/gate.ts';
 import { type NamedGuest, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import { pullFile, pushFile, type FileCopy } from './copy-file.ts';
 
 export interface TransferRequest extends FileCopy {

@@ -1,12 +1,12 @@
 /** Creates a virtual machine or a container on this node, with its disks. */
 import { randomBytes } from 'node:crypto';
-import { nextNumber } from '../../conf/guest-numbers.ts';
+import { nextNumber } from '../../core/conf/guest-numbers.ts';
 import { noteOfNumber } from '../backup/whose-backup.ts';
 import { withHashedPassword } from '../cloud-init/password.ts';
-import { newGuest, readGuest } from '../conf/guest-conf.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
-import { ownersOf } from '../conf/id-map.ts';
-import { newUuid, typedOptions } from '../conf/typed-options.ts';
+import { newGuest, readGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { ownersOf } from '../../core/guests/conf/id-map.ts';
+import { newUuid, typedOptions } from '../../core/guests/conf/typed-options.ts';
 import { putNewGuest } from '../gate/edit-guest.ts';
 import { newThroughGate, NumberTaken } from '../gate/gate.ts';
 import type { HeldNumber } from '../gate/held-guest.ts';
@@ -14,7 +14,7 @@ import { storagesOf, nameOf } from '../guest-files.ts';
 import { startGuest } from '../power/start-guest.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { clusterSupport, fitNewMachine } from '../vm/node-support.ts';
-import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
+import { Procedure, type PlannedStep, type Watcher } from '../../core/procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { checkOptions, nodeFacts, checkVolumes } from '../options/check-options.ts';
 import { checkAddresses } from '../options/used-addresses.ts';

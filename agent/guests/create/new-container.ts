@@ -1,7 +1,7 @@
 /** Fills the file systems of a new container from a template, or from a backup. */
-import { containerSettings } from '../conf/container-settings.ts';
-import { readGuest } from '../conf/guest-conf.ts';
-import { findVolume, type Storage } from '../conf/storage-conf.ts';
+import { containerSettings } from '../../core/guests/conf/container-settings.ts';
+import { readGuest } from '../../core/guests/conf/guest-conf.ts';
+import { findVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { withContainerFiles } from '../container/container-files.ts';
 import { unpackRoot } from '../container/root-archive.ts';
 import { decompressed } from '../backup/compression.ts';

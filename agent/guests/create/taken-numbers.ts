@@ -2,20 +2,20 @@
  * Finds the numbers that a new guest should not get: each one that has a file in the tree, or a volume or a backup on any node. The
  * other nodes need only a shell, so older agents take part too.
  */
-import { DATACENTER_FILE, datacenterValue } from '../../conf/datacenter.ts';
-import type { GuestNumbers } from '../../conf/guest-numbers.ts';
-import { guestOfFile } from '../../firewall/conf/paths.ts';
+import { DATACENTER_FILE, datacenterValue } from '../../core/conf/datacenter.ts';
+import type { GuestNumbers } from '../../core/conf/guest-numbers.ts';
+import { guestOfFile } from '../../core/firewall/conf/paths.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { namesIn, readOrNull } from '../../node/tree/tree-files.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { ARCHIVE } from '../../rollout/news/removed-nodes.ts';
 import { numbersEverUsed } from '../backup/whose-backup.ts';
-import { readJobs } from '../conf/backup-jobs.ts';
-import type { GuestConf } from '../conf/guest-conf.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
-import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
-import { folderOf, usableStorage, type Storage } from '../conf/storage-conf.ts';
+import { readJobs } from '../../core/guests/conf/backup-jobs.ts';
+import type { GuestConf } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { namedVolumes, snapshotVolumes } from '../../core/guests/conf/named-volumes.ts';
+import { folderOf, usableStorage, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { storagesOf, volumeUsers } from '../guest-files.ts';
 import { allGuests } from '../guests.ts';
 import { formatOfFile } from '../storages/content.ts';

@@ -1,14 +1,14 @@
 /** Decides whether a volume may be deleted. delete.ts asks for each one. Pure. */
 import { basename, dirname } from 'node:path';
-import type { GuestConf } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { listed } from '../conf/lines.ts';
-import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
-import { isOff } from '../conf/properties.ts';
-import { locateVolume, type Storage } from '../conf/storage-conf.ts';
+import type { GuestConf } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { listed } from '../../core/guests/conf/lines.ts';
+import { namedVolumes, snapshotVolumes } from '../../core/guests/conf/named-volumes.ts';
+import { isOff } from '../../core/guests/conf/properties.ts';
+import { locateVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import type { VolumeUser } from '../guest-files.ts';
 import { isWithin } from '../storages/mounts.ts';
-import { quote } from '../../shell-word.ts';
+import { quote } from '../../core/shell-word.ts';
 
 /**
  * The reason for deleting a volume. `destroyed` and `removed`: a person has named its guest, or the volume itself. `restored` and `migrated`:

@@ -3,17 +3,17 @@ import { connect } from 'node:net';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { readGuest } from '../conf/guest-conf.ts';
-import type { GuestFile, GuestKind } from '../conf/guest-file.ts';
-import { isOn, readProperties } from '../conf/properties.ts';
+import { readGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile, GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { isOn, readProperties } from '../../core/guests/conf/properties.ts';
 import { findGuest } from '../guest-files.ts';
 import type { GuestRunner, LocalGuest } from '../guest-runner.ts';
-import type { GuestDetails } from '../reports/report-schemas.ts';
+import type { GuestDetails } from '../../core/guests/reports/report-schemas.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { VIRSH_OPTIONS } from '../vm/virsh.ts';
-import { readArpTable, readDomifaddr, readIpAddress, type SeenAddress } from './addresses.ts';
-import { describeGuest, filesAbout, listedAddress } from './describe-guest.ts';
+import { readArpTable, readDomifaddr, readIpAddress, type SeenAddress } from '../../core/guests/details/addresses.ts';
+import { describeGuest, filesAbout, listedAddress } from '../../core/guests/details/describe-guest.ts';
 
 /** A guest that hangs must not hold up its page. Milliseconds. */
 const ANSWERS_WITHIN_MS = 3_000;

@@ -1,6 +1,6 @@
 /** Makes and enlarges the file systems of containers: a folder, or an image with ext4. */
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
-import { rootIn, type IdMap } from '../conf/id-map.ts';
+import { rootIn, type IdMap } from '../../core/guests/conf/id-map.ts';
 import { setOwner, setSize } from '../storages/storage-files.ts';
 
 export interface NewFileSystem {

@@ -2,18 +2,18 @@
  * Makes an existing volume fit to be `efidisk0`. Scripts for Proxmox VE name an empty qcow2 image there. libvirt opens the variables
  * of UEFI as a raw image before version 9.2, and an empty one lacks the keys of Secure Boot.
  */
-import { diskValue } from '../conf/new-disk.ts';
-import { isOn, readProperties } from '../conf/properties.ts';
-import { writeSize } from '../conf/sizes.ts';
-import { findVolume, type Storage } from '../conf/storage-conf.ts';
-import { formatOf } from '../conf/vm-disks.ts';
+import { diskValue } from '../../core/guests/conf/new-disk.ts';
+import { isOn, readProperties } from '../../core/guests/conf/properties.ts';
+import { writeSize } from '../../core/guests/conf/sizes.ts';
+import { findVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
+import { formatOf } from '../../core/guests/conf/vm-disks.ts';
 import { flushDisk, imageInfo, importImage, makeFirmwareDisk, type MadeDisk } from './make-disk.ts';
 import { findGuest } from '../guest-files.ts';
 import { createNew, firstBytes } from '../storages/storage-files.ts';
 import { noteUnfinished } from './unfinished-disks.ts';
 import { SMALL_VARIABLES, variablesFile } from '../vm/firmware.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 
 interface DiskPlace {
   readonly vmid: number;

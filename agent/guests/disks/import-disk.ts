@@ -1,15 +1,15 @@
 /** Copies an image into a storage, as an unused disk of a virtual machine of this node (qm disk import). */
 import { basename } from 'node:path';
-import { readGuest } from '../conf/guest-conf.ts';
-import { namedVolumes } from '../conf/named-volumes.ts';
-import type { ImageFormat } from '../conf/vm-disks.ts';
-import { withChange, withUnused } from '../conf/unused-disks.ts';
+import { readGuest } from '../../core/guests/conf/guest-conf.ts';
+import { namedVolumes } from '../../core/guests/conf/named-volumes.ts';
+import type { ImageFormat } from '../../core/guests/conf/vm-disks.ts';
+import { withChange, withUnused } from '../../core/guests/conf/unused-disks.ts';
 import { editGuest } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import { storagesOf, type NamedGuest, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { pathsOf } from '../storages/storage.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { checkOptions, nodeFacts } from '../options/check-options.ts';
 import { prepareNode } from '../needs/prepare-node.ts';

@@ -1,10 +1,16 @@
 /** Makes and enlarges the disks of guests in folder storages, with the names that Proxmox VE gives them. */
 import { dirname, join } from 'node:path';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
-import { folderOf, usableStorage, wrongContent, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
-import type { DiskFormat } from '../conf/new-disk.ts';
+import {
+  folderOf,
+  usableStorage,
+  wrongContent,
+  type FolderStorage,
+  type Storage,
+} from '../../core/guests/conf/storage-conf.ts';
+import type { DiskFormat } from '../../core/guests/conf/new-disk.ts';
 import { activate } from '../storages/storage.ts';
-import { formatOf, type ImageFormat } from '../conf/vm-disks.ts';
+import { formatOf, type ImageFormat } from '../../core/guests/conf/vm-disks.ts';
 import { isOwnDisk } from '../deletion/may-delete.ts';
 import { copyInto, createNew, ensureFolder, exists, namesInFolder, firstBytes } from '../storages/storage-files.ts';
 import { runCopy } from './copy-program.ts';

@@ -1,15 +1,15 @@
 /** Makes the disks that options ask for, and deletes them again when the rest fails. */
 import { dirname, join } from 'node:path';
 import { DRIVE_BYTES } from '../cloud-init/write-drive.ts';
-import { isCloudInitDrive, wantedDriveStorage } from '../conf/cloud-init.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
-import type { IdMap } from '../conf/id-map.ts';
-import { firstPart } from '../conf/named-volumes.ts';
-import { DISK_FORMATS, diskValue, newDisk, type DiskFormat, type NewDisk } from '../conf/new-disk.ts';
-import { isOn, readProperties, writeProperties } from '../conf/properties.ts';
-import { writeSize } from '../conf/sizes.ts';
-import { findVolume, folderOf, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
-import { formatOf, type ImageFormat } from '../conf/vm-disks.ts';
+import { isCloudInitDrive, wantedDriveStorage } from '../../core/guests/conf/cloud-init.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
+import type { IdMap } from '../../core/guests/conf/id-map.ts';
+import { firstPart } from '../../core/guests/conf/named-volumes.ts';
+import { DISK_FORMATS, diskValue, newDisk, type DiskFormat, type NewDisk } from '../../core/guests/conf/new-disk.ts';
+import { isOn, readProperties, writeProperties } from '../../core/guests/conf/properties.ts';
+import { writeSize } from '../../core/guests/conf/sizes.ts';
+import { findVolume, folderOf, type FolderStorage, type Storage } from '../../core/guests/conf/storage-conf.ts';
+import { formatOf, type ImageFormat } from '../../core/guests/conf/vm-disks.ts';
 import { deleteUnfinished, type DeletionPorts } from '../deletion/delete.ts';
 import { makeFileSystem } from './file-system.ts';
 import {
@@ -25,7 +25,7 @@ import {
 import { ensureFolder, exists, factsOf, writeText } from '../storages/storage-files.ts';
 import { forgetUnfinished, noteUnfinished } from './unfinished-disks.ts';
 import { SMALL_VARIABLES, variablesFile } from '../vm/firmware.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { fitFirmwareDisk } from './firmware-disk.ts';
 

@@ -1,6 +1,6 @@
 /** Reads a disk as its guest sees it, and skips the parts that have no data. */
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
-import type { ImageFormat } from '../conf/vm-disks.ts';
+import type { ImageFormat } from '../../core/guests/conf/vm-disks.ts';
 import { printedBy } from '../storages/storage-files.ts';
 
 interface Extent {

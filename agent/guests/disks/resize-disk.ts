@@ -1,9 +1,9 @@
 /** Enlarges a disk of a guest of this node. */
-import { changeGuest } from '../conf/guest-conf.ts';
-import { firstPart } from '../conf/named-volumes.ts';
-import { formatOf } from '../conf/vm-disks.ts';
-import { readProperties, writeProperties } from '../conf/properties.ts';
-import { readSize, writeSize } from '../conf/sizes.ts';
+import { changeGuest } from '../../core/guests/conf/guest-conf.ts';
+import { firstPart } from '../../core/guests/conf/named-volumes.ts';
+import { formatOf } from '../../core/guests/conf/vm-disks.ts';
+import { readProperties, writeProperties } from '../../core/guests/conf/properties.ts';
+import { readSize, writeSize } from '../../core/guests/conf/sizes.ts';
 import { releaseContainerFiles } from '../container/container-files.ts';
 import { editGuest } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
@@ -16,7 +16,7 @@ import { pathsOf } from '../storages/storage.ts';
 import { factsOf } from '../storages/storage-files.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { attachedDisks, virsh } from '../vm/virsh.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 import { enlargeFileSystem } from './file-system.ts';
 import { enlargeImage, imageInfo } from './make-disk.ts';
 import { isDiskSlot } from './new-disks.ts';

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../os/monotonic.ts';
 import { DISK_JOB_MS, startProgram } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
-import { formatOf } from '../conf/vm-disks.ts';
+import { messageOf } from '../../core/result.ts';
+import { formatOf } from '../../core/guests/conf/vm-disks.ts';
 
 export type WriteAt = (at: number, data: Buffer) => Promise<void>;
 

@@ -1,10 +1,10 @@
 /** Finds the network cards of a guest that have `firewall=1`. Pure. */
-import type { GuestCard } from '../../firewall/guests/plan.ts';
-import { ok, type Result } from '../../result.ts';
-import { containerSettings } from '../conf/container-settings.ts';
-import type { GuestConf } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import type { GuestCard } from '../../core/firewall/guests/plan.ts';
+import { ok, type Result } from '../../core/result.ts';
+import { containerSettings } from '../../core/guests/conf/container-settings.ts';
+import type { GuestConf } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { vethName } from '../container/container-conf.ts';
 import { macOfCard, tapName } from '../vm/domain-xml.ts';
 

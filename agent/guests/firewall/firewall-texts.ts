@@ -1,7 +1,7 @@
 /** Reads the firewall files that count now: those of a change on trial, or else those in the tree. */
-import { CLUSTER_FILE, guestFile, guestOfFile, hostFile } from '../../firewall/conf/index.ts';
-import type { GuestTexts } from '../../firewall/guests/plan.ts';
-import { isOpen } from '../../rollout/record.ts';
+import { CLUSTER_FILE, guestFile, guestOfFile, hostFile } from '../../core/firewall/conf/index.ts';
+import type { GuestTexts } from '../../core/firewall/guests/plan.ts';
+import { isOpen } from '../../core/rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { namesIn, readOrNull } from '../../node/tree/tree-files.ts';

@@ -1,7 +1,7 @@
 /** Keeps the firewalls of this node's guests as their files say, and reports them to the other nodes. Part of the service for guests. */
 import { monotonicMs } from '../../os/monotonic.ts';
-import { RECORD_FILE } from '../../rollout/record.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import { RECORD_FILE } from '../../core/rollout/record.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { guestFiles } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { isOfGuests } from '../guests.ts';

@@ -1,12 +1,12 @@
 /** Gives the guests of this node their firewalls. A guest whose new rules cannot be loaded keeps those that it has. */
 import type { AsksNode } from '../../os/layout.ts';
-import { CLUSTER_FILE, guestFile } from '../../firewall/conf/index.ts';
-import { isGuestFirewallOn, planGuest, type GuestTexts } from '../../firewall/guests/plan.ts';
-import { guestRules } from '../../firewall/guests/card-chains.ts';
-import { err, messageOf, ok, type Result } from '../../result.ts';
+import { CLUSTER_FILE, guestFile } from '../../core/firewall/conf/index.ts';
+import { isGuestFirewallOn, planGuest, type GuestTexts } from '../../core/firewall/guests/plan.ts';
+import { guestRules } from '../../core/firewall/guests/card-chains.ts';
+import { err, messageOf, ok, type Result } from '../../core/result.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { readGuest } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import { readGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import type { PublishedRefusal } from '../reports/published-guests.ts';
 import { protectedCards } from './cards.ts';
 import { digestOf } from './digest.ts';

@@ -2,11 +2,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { GUEST_TABLES, guestTables, PROBED_CHAIN, type GuestRules } from '../../firewall/guests/tables.ts';
-import type { Inferred } from '../../inferred.ts';
+import { GUEST_TABLES, guestTables, PROBED_CHAIN, type GuestRules } from '../../core/firewall/guests/tables.ts';
+import type { Inferred } from '../../core/inferred.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { ProgramError, runProgram, stderrOf } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 
 const loadedGuest = z.object({
   /** Changes with everything from which the rules are made. */

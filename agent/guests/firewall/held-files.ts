@@ -4,12 +4,12 @@
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { guestFile, guestOfFile } from '../../firewall/conf/index.ts';
+import { guestFile, guestOfFile } from '../../core/firewall/conf/index.ts';
 import { replaceFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { makeFoldersAbove, namesIn, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
-import type { Tree } from '../../tree/tree.ts';
+import type { Tree } from '../../core/tree/tree.ts';
 import { allPublished, type PublishedRefusal } from '../reports/published-guests.ts';
 import { digestOf } from './digest.ts';
 

@@ -1,8 +1,8 @@
 /** Keeps the last correct cluster.fw and VMID.fw in the tree, for the node that starts a guest after a failover. */
-import { CLUSTER_FILE, diagnoseFirewall, guestFile, kindOfFile } from '../../firewall/conf/index.ts';
+import { CLUSTER_FILE, diagnoseFirewall, guestFile, kindOfFile } from '../../core/firewall/conf/index.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { makeFoldersAbove, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
 import type { FirewallFiles } from './firewall-texts.ts';
 
 const LAST_GOOD = `${FOLDER}/good-firewalls`;

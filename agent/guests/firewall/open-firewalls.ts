@@ -1,5 +1,5 @@
 /** Opens the firewalls of this node's guests. */
-import { networkOf } from '../../conf/index.ts';
+import { networkOf } from '../../core/conf/index.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { networkAddresses } from '../../os/network-addresses.ts';
 import type { Node } from '../../node/node.ts';

@@ -3,12 +3,12 @@
  * checks the rules again on the text that it replaces.
  */
 import { processMark } from '../../os/process-state.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { editFile, makeFoldersAbove, toBase64, unless } from '../../node/tree/tree-files.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
-import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
+import { changeGuest, readGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { findGuest, guestPath } from '../guest-files.ts';
 import { whileInPlace } from '../ha/leave-alone.ts';
 import { publishGuests, type PublishedGuests, type PublishedLock } from '../reports/published-guests.ts';

@@ -4,10 +4,10 @@
  *
  * The turn is a lock between the processes of this node, which is enough because only the node that has a guest's file changes the guest.
  */
-import { Procedure, throwIfCancelled, UNWATCHED, type Say, type Step, type Watcher } from '../../procedure.ts';
+import { Procedure, throwIfCancelled, UNWATCHED, type Say, type Step, type Watcher } from '../../core/procedure.ts';
 import { editFile } from '../../node/tree/tree-files.ts';
-import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import { changeGuest, readGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { findGuest, guestPath, NoSuchGuest, ownGuest, nameOf, type NamedGuest } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { whyReadOnly, type GuestPorts } from '../guest-ports.ts';

@@ -1,5 +1,5 @@
 /** The proof that an operation has passed the gate. A lint rule lets only gate.ts make it. */
-import type { GuestFile } from '../conf/guest-file.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 
 export type Operation =
   | ('create' | 'restore' | 'destroy' | 'clone' | 'template' | 'migrate' | 'arrive' | 'backup')

@@ -1,8 +1,8 @@
 /** Ends the operations on guests whose processes were killed or have failed: each one is finished, or undone. */
 import { isLiving } from '../../os/process-state.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { undoBases } from '../clone/base-images.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { storagesOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { whileUnmanaged } from '../ha/leave-alone.ts';

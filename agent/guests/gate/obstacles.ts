@@ -3,14 +3,14 @@
  * to the app, which disables the button beforehand. Pure.
  */
 import { isBaseImage } from '../clone/base-images.ts';
-import { containerSettings } from '../conf/container-settings.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { listed } from '../conf/lines.ts';
-import { firstPart, isUnusedSlot, namedVolumes } from '../conf/named-volumes.ts';
-import { isOn, readProperties } from '../conf/properties.ts';
-import { snapshotDisks } from '../conf/snapshots.ts';
-import { locateVolume, type Storage } from '../conf/storage-conf.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { containerSettings } from '../../core/guests/conf/container-settings.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { listed } from '../../core/guests/conf/lines.ts';
+import { firstPart, isUnusedSlot, namedVolumes } from '../../core/guests/conf/named-volumes.ts';
+import { isOn, readProperties } from '../../core/guests/conf/properties.ts';
+import { snapshotDisks } from '../../core/guests/conf/snapshots.ts';
+import { locateVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { nameOf, toolOf } from '../guest-files.ts';
 import { planVolumes } from '../migration/migration-volumes.ts';

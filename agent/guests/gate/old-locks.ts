@@ -3,10 +3,10 @@
  * it locks a guest. A lock that a person has set has no such entry, and stays.
  */
 import { isLiving } from '../../os/process-state.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';
-import { changeGuest } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import { changeGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { findGuest, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { publishGuests, publishedBy, type PublishedGuests, type PublishedLock } from '../reports/published-guests.ts';

@@ -1,6 +1,6 @@
 /** The rules of the gate: which operation may change a guest in which state, and which one waits for another. Pure. */
-import type { GuestConf } from '../conf/guest-conf.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
+import type { GuestConf } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
 import { isProtected } from '../deletion/may-delete.ts';
 import { nameOf } from '../guest-files.ts';
 import type { Intent, Operation } from './held-guest.ts';

@@ -1,7 +1,7 @@
 /** Migrates everything that Pacemaker manages here to other nodes, before this machine shuts down. */
 import { isInstalled } from '../../pacemaker/pacemaker.ts';
 import { runTool } from '../../pacemaker/run-command.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { holderOf, tryLock } from '../gate/process-lock.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { handOverForShutdown } from './moves.ts';

@@ -2,12 +2,12 @@
  * Starts, stops and migrates a guest for a person. When Pacemaker manages the guest, this changes Pacemaker's configuration
  * instead, so that the two never work against each other.
  */
-import type { HaResource } from '../../pacemaker/ha-state.ts';
+import type { HaResource } from '../../core/pacemaker/ha-state.ts';
 import { holdsIn, isOfMove } from '../../pacemaker/holds.ts';
 import { clearMove, lookAtPacemaker, moveResource, refreshResource, setMeta } from '../../pacemaker/pacemaker.ts';
-import { escaped } from '../../pacemaker/xml.ts';
-import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import { escaped } from '../../core/pacemaker/xml.ts';
+import { Procedure, throwIfCancelled, type Watcher } from '../../core/procedure.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { throughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { whyRefused } from '../gate/rules.ts';

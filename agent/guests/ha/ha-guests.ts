@@ -1,5 +1,5 @@
 /** Finds the guests that Pacemaker manages, in the copy of its configuration on the disk of every node. */
-import { guestOf, type Primitive } from '../../pacemaker/configuration.ts';
+import { guestOf, type Primitive } from '../../core/pacemaker/configuration.ts';
 import { storedConfiguration } from '../../pacemaker/pacemaker.ts';
 
 export interface HaGuest {

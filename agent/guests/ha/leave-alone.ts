@@ -1,9 +1,9 @@
 /** Keeps Pacemaker from moving, starting or stopping a guest while an operation works on it (pacemaker/holds.ts). */
 import { processMark } from '../../os/process-state.ts';
 import { holdsIn, putHold, removeHold, unmanages, type Hold } from '../../pacemaker/holds.ts';
-import type { SeenState } from '../../pacemaker/monitor.ts';
+import type { SeenState } from '../../core/pacemaker/monitor.ts';
 import { lookAtPacemaker, refreshResource } from '../../pacemaker/pacemaker.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { type NamedGuest, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { haGuest } from './ha-guests.ts';

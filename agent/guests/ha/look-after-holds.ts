@@ -10,7 +10,7 @@ import {
   storedConfiguration,
   type SeenPacemaker,
 } from '../../pacemaker/pacemaker.ts';
-import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
+import { CONFIGURATION_FILE } from '../../core/pacemaker/read-cib.ts';
 import { onlyId, onlyOnXml } from '../../pacemaker/written.ts';
 import { findGuest } from '../guest-files.ts';
 import { readJournal } from '../migration/migration-journal.ts';

@@ -4,12 +4,12 @@
  * of `qm migrate`. When a migration fails all the same, resource-actions.ts holds the guest, and this takes the order back.
  */
 import * as z from 'zod/mini';
-import { listed } from '../../conf/named-node.ts';
+import { listed } from '../../core/conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
 import { OlderAgent, Peers } from '../../node/peers/peers.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { tryProgram } from '../../os/run-program.ts';
-import type { HaResource } from '../../pacemaker/ha-state.ts';
+import type { HaResource } from '../../core/pacemaker/ha-state.ts';
 import { holdsIn, isOfMove, type Hold } from '../../pacemaker/holds.ts';
 import {
   lookAtPacemaker,
@@ -19,9 +19,9 @@ import {
   type SeenPacemaker,
 } from '../../pacemaker/pacemaker.ts';
 import { placesAfter, presentCib, type Imagined, type Places } from '../../pacemaker/simulate.ts';
-import type { Say } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
-import { readGuest } from '../conf/guest-conf.ts';
+import type { Say } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
+import { readGuest } from '../../core/guests/conf/guest-conf.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { beginHold, endHold } from './leave-alone.ts';
 

@@ -2,11 +2,11 @@
  * Starts, stops and migrates a guest on this node when Pacemaker asks for it (ocf:ringmaster:guest). Each action may be repeated.
  * Rejects with a sentence.
  */
-import { messageOf } from '../../result.ts';
-import { UNWATCHED } from '../../procedure.ts';
-import type { SeenState } from '../../pacemaker/monitor.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { readStartup } from '../conf/startup.ts';
+import { messageOf } from '../../core/result.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
+import type { SeenState } from '../../core/pacemaker/monitor.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { readStartup } from '../../core/guests/conf/startup.ts';
 import { holdGuest, operationOn, throughGate } from '../gate/gate.ts';
 import { findGuest, nameOf } from '../guest-files.ts';
 import { checkMigration, migrateGuest, migrationTask } from '../migration/migrate-guest.ts';

@@ -3,9 +3,9 @@
  * fences a failed node before it starts the node's resources elsewhere. This module checks that once more, because two running
  * copies of a guest destroy its disk.
  */
-import type { SeenState } from '../../pacemaker/monitor.ts';
-import { err, messageOf, ok, type Result } from '../../result.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import type { SeenState } from '../../core/pacemaker/monitor.ts';
+import { err, messageOf, ok, type Result } from '../../core/result.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { moveGuestFile, setLock } from '../gate/edit-guest.ts';
 import { holdForTakeOver } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';

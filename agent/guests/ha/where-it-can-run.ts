@@ -2,10 +2,10 @@
  * Finds the nodes on which a guest can run with its present disks. A guest with a disk on one node only never starts elsewhere:
  * another node may have an old copy of that disk, and the guest would lose its newer data. Pure.
  */
-import { ok, type Result } from '../../result.ts';
-import { isCloudInitDrive } from '../conf/cloud-init.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import type { Storage } from '../conf/storage-conf.ts';
+import { ok, type Result } from '../../core/result.ts';
+import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import type { Storage } from '../../core/guests/conf/storage-conf.ts';
 import { planVolumes } from '../migration/migration-volumes.ts';
 
 /** Rejects with the reason why the guest cannot run on that node. */

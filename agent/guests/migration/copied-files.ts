@@ -8,9 +8,9 @@ import { pipeline } from 'node:stream/promises';
 import type { Peers } from '../../node/peers/peers.ts';
 import { boundProgram, mustSucceed } from '../../os/bound-program.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
-import { throwIfCancelled } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { throwIfCancelled } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
+import { quoteAll } from '../../core/shell-word.ts';
 import { factsOf } from '../storages/storage-files.ts';
 
 export const arrivalFolder = (path: string, id: string): string => join(dirname(path), `.move-${id}`);

@@ -1,11 +1,11 @@
 /** Ends a migration on this node by the rules of migration-steps.ts, after the copy or after any interruption. */
 import { dirname } from 'node:path';
 import { bootId } from '../../os/boot-id.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
-import { UNWATCHED } from '../../procedure.ts';
-import { readGuest, withRenamedVolumes } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
+import { readGuest, withRenamedVolumes } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { deleteArrival, deleteVolumes } from '../deletion/delete.ts';
 import { holdGuest } from '../gate/gate.ts';
 import { findGuest, guestPath, nameOf, storagesOf } from '../guest-files.ts';
@@ -21,8 +21,8 @@ import {
 import { startGuest } from '../power/start-guest.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { existing, removeIfEmpty, factsOf, setOwner } from '../storages/storage-files.ts';
-import { findVolume } from '../conf/storage-conf.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { findVolume } from '../../core/guests/conf/storage-conf.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { putIntoVlan } from '../network.ts';
 import { tapName } from '../vm/domain-xml.ts';
 import { noteStartedFile, startedFile } from '../vm/started-file.ts';

@@ -2,15 +2,15 @@
  * Migrates a guest of this node to another one. This process leads the copy; the rules of migration-steps.ts decide how the migration ends.
  */
 import { randomUUID } from 'node:crypto';
-import { modelOf } from '../../conf/read-model.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
 import { bootId } from '../../os/boot-id.ts';
-import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import { readStandby } from '../../node/standby.ts';
 import { readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { refuseUsedBases } from '../clone/base-images.ts';
-import { isCloudInitDrive } from '../conf/cloud-init.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
+import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { flattenImage, imageInfo } from '../disks/make-disk.ts';
 import { wantsFirewall } from '../firewall/guest-firewalls.ts';

@@ -5,8 +5,8 @@
 import * as z from 'zod/mini';
 import type { TreeAccess } from '../../node/node.ts';
 import { makeFolder, namesIn, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
 
 /** Raised when an older agent would misread a record. */
 const FORMAT = 1;

@@ -2,14 +2,14 @@
  * Plans what happens to each volume of a guest that migrates: volumes on shared storage stay, the others are copied. Errors have
  * Proxmox VE's words. Pure.
  */
-import { err, ok, type Result } from '../../result.ts';
-import { isCloudInitDrive } from '../conf/cloud-init.ts';
-import { changeGuest, withRenamedVolumes, type GuestConf } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
-import { readProperties } from '../conf/properties.ts';
-import { findVolume, type Storage } from '../conf/storage-conf.ts';
-import type { ImageFormat } from '../conf/vm-disks.ts';
+import { err, ok, type Result } from '../../core/result.ts';
+import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
+import { changeGuest, withRenamedVolumes, type GuestConf } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { namedVolumes, snapshotVolumes } from '../../core/guests/conf/named-volumes.ts';
+import { readProperties } from '../../core/guests/conf/properties.ts';
+import { findVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
+import type { ImageFormat } from '../../core/guests/conf/vm-disks.ts';
 
 export interface MigratingVolume {
   readonly slot: string;

@@ -1,8 +1,8 @@
 /** Reaches the target of a migration, and chooses the network for the guest's data. */
-import { DATACENTER_FILE, isCidr, readMigration } from '../../conf/datacenter.ts';
+import { DATACENTER_FILE, isCidr, readMigration } from '../../core/conf/datacenter.ts';
 import { OlderAgent, Unreachable, type Connection, type ReachOptions } from '../../node/peers/peers.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import type { Receiver } from './arrival.ts';
 

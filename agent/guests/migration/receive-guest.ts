@@ -2,14 +2,14 @@
  * Carries out the target's part of a migration: it makes room for the guest's disks, and confirms when everything has arrived.
  */
 import { dirname, join } from 'node:path';
-import { lacksOf } from '../../health/readers/vm-support.ts';
+import { lacksOf } from '../../core/health/readers/vm-support.ts';
 import { bootId } from '../../os/boot-id.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
-import { isCloudInitDrive } from '../conf/cloud-init.ts';
-import { containerSettings } from '../conf/container-settings.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { messageOf } from '../../core/result.ts';
+import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
+import { containerSettings } from '../../core/guests/conf/container-settings.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { deleteVolumes } from '../deletion/delete.ts';
 import { flushDisk } from '../disks/make-disk.ts';
 import { protect, type FirewallHost } from '../firewall/guest-firewalls.ts';

@@ -1,8 +1,8 @@
 /**
  * Ends migrations whose leading process has died, at the source and at the target. A part of the node's service for guests.
  */
-import { UNWATCHED } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import { findGuest, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { endMigration } from './end-migration.ts';

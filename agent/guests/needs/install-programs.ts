@@ -1,6 +1,6 @@
 /** Installs what a guest needs on this node, with the packages of the distribution. */
-import type { Say } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import type { Say } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
 import type { Node } from '../../node/node.ts';
 import { hasLxcfs } from '../container/lxcfs.ts';

@@ -1,14 +1,14 @@
 /** Lists what a guest needs of the node that is to run it: packages, storages and bridges. */
 import { existsSync } from 'node:fs';
-import { lacksOf, neededOn, preventsStart } from '../../health/readers/vm-support.ts';
-import { messageOf } from '../../result.ts';
-import { containerSettings } from '../conf/container-settings.ts';
-import { isCloudInitDrive } from '../conf/cloud-init.ts';
-import type { GuestConf } from '../conf/guest-conf.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
-import { namedVolumes } from '../conf/named-volumes.ts';
-import { locateVolume, type Storage } from '../conf/storage-conf.ts';
-import { needsOfFile, vmSettings } from '../conf/vm-settings.ts';
+import { lacksOf, neededOn, preventsStart } from '../../core/health/readers/vm-support.ts';
+import { messageOf } from '../../core/result.ts';
+import { containerSettings } from '../../core/guests/conf/container-settings.ts';
+import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
+import type { GuestConf } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { namedVolumes } from '../../core/guests/conf/named-volumes.ts';
+import { locateVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
+import { needsOfFile, vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { whyNoBridge } from '../network.ts';
 import { appArmorState, canMountNfs, canRun, canWriteIso, GUEST_PACKAGES } from './programs.ts';
 import { activate } from '../storages/storage.ts';

@@ -1,7 +1,7 @@
 /** Makes a node able to run a guest. */
 import { ensureGuestService } from '../service/ensure-service.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { installGuestPrograms } from './install-programs.ts';
 import type { GuestNeeds } from './needs.ts';

@@ -1,7 +1,7 @@
 /** The programs that run guests, such as libvirt and lxc, and the Debian packages that contain them. */
 import { existsSync } from 'node:fs';
 import { readFileOrNull } from '../../os/durable-file.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
 
 export const GUEST_PACKAGES: Readonly<Record<GuestKind, readonly string[]>> = {
   // libvirtd starts only with the user that libvirt-daemon-system makes.

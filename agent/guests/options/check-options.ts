@@ -1,18 +1,18 @@
 /** Checks options before they are written: what `create` and `set` accept, `start` can run. */
 import { readFileOrNull } from '../../os/durable-file.ts';
-import { containerSettings, whyNoFeatures } from '../conf/container-settings.ts';
-import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
-import { optionOf, whyNotSet } from '../conf/guest-options.ts';
-import { firstPart } from '../conf/named-volumes.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { containerSettings, whyNoFeatures } from '../../core/guests/conf/container-settings.ts';
+import { changeGuest, readGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { optionOf, whyNotSet } from '../../core/guests/conf/guest-options.ts';
+import { firstPart } from '../../core/guests/conf/named-volumes.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { withoutEffect } from '../guest-runner.ts';
 import { whyNoBridge } from '../network.ts';
 import { asRawFirmwareDisk } from '../disks/firmware-disk.ts';
 import { wantedDisk, isDiskSlot, type DiskPlace } from '../disks/new-disks.ts';
-import { isCloudInitDrive } from '../conf/cloud-init.ts';
-import { readProperties } from '../conf/properties.ts';
-import { findVolume, usableStorage } from '../conf/storage-conf.ts';
+import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
+import { readProperties } from '../../core/guests/conf/properties.ts';
+import { findVolume, usableStorage } from '../../core/guests/conf/storage-conf.ts';
 import { activate } from '../storages/storage.ts';
 import { exists } from '../storages/storage-files.ts';
 

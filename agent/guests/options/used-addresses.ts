@@ -1,10 +1,10 @@
 /** Finds the fixed addresses that new options give a guest although another guest has them. */
-import { plainAddress } from '../../conf/address.ts';
+import { plainAddress } from '../../core/conf/address.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import type { GuestConf } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { isOn, readProperties } from '../conf/properties.ts';
-import { isUsable } from '../details/addresses.ts';
+import type { GuestConf } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { isOn, readProperties } from '../../core/guests/conf/properties.ts';
+import { isUsable } from '../../core/guests/details/addresses.ts';
 import { guestFiles, nameOf } from '../guest-files.ts';
 import { allPublished } from '../reports/published-guests.ts';
 

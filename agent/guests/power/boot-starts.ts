@@ -3,7 +3,7 @@
  */
 import * as z from 'zod/mini';
 import { join } from 'node:path';
-import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
+import type { EngineStatus, MemberStatus } from '../../core/engine/engine.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { monotonicMs } from '../../os/monotonic.ts';

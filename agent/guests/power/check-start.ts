@@ -1,8 +1,8 @@
 /** Tells, before a guest of this node is stopped, whether it would start again with the file that it has now. */
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { refuseUsedBases, volumesOf } from '../clone/base-images.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { locateVolume } from '../conf/storage-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { locateVolume } from '../../core/guests/conf/storage-conf.ts';
 import { storagesOf, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { exists } from '../storages/storage-files.ts';

@@ -10,7 +10,7 @@ import { haGuest } from '../ha/ha-guests.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { virsh } from '../vm/virsh.ts';
-import type { Watcher } from '../../procedure.ts';
+import type { Watcher } from '../../core/procedure.ts';
 
 const TITLES = {
   start: 'Start',

@@ -1,9 +1,9 @@
 /** Starts a guest of this node, and makes sure that no other node runs it. */
 import { toBase64 } from '../../node/tree/tree-files.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { refuseUsedBases, volumesOf } from '../clone/base-images.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { isOn } from '../conf/properties.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { isOn } from '../../core/guests/conf/properties.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { nameOf } from '../guest-files.ts';
 import type { RunOptions } from '../guest-runner.ts';

@@ -2,7 +2,7 @@
  * Decides the order in which the guests of a cluster start after a power cut, and in which those of a node stop. Guests with a
  * lower `order` start first, on whatever node they are; those without an order come last. Pure.
  */
-import type { Startup } from '../conf/startup.ts';
+import type { Startup } from '../../core/guests/conf/startup.ts';
 
 export interface BootGuest {
   readonly vmid: number;

@@ -1,5 +1,5 @@
 /** Shuts a guest of this node down, or ends it at once. */
-import { throwIfCancelled } from '../../procedure.ts';
+import { throwIfCancelled } from '../../core/procedure.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { type NamedGuest, nameOf } from '../guest-files.ts';
 import { publishGuests, withGuest } from '../reports/published-guests.ts';

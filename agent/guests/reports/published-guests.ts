@@ -3,13 +3,13 @@
  * starts, so that no other node starts it as well, even when somebody has moved its file by hand.
  */
 import * as z from 'zod/mini';
-import { firewallRefusal } from '../../rollout/kinds/firewall-change.ts';
+import { firewallRefusal } from '../../core/rollout/kinds/firewall-change.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
-import { err, ok, type Result } from '../../result.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
-import { readGuest } from '../conf/guest-conf.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { err, ok, type Result } from '../../core/result.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
+import { readGuest } from '../../core/guests/conf/guest-conf.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 
 /** Raised when an older agent would misread the file. */
 const FORMAT = 1;

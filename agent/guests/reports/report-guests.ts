@@ -1,22 +1,22 @@
 /** Reports the guests to the desktop: their settings from the tree, and whether they run. */
 import { availableParallelism } from 'node:os';
 import { processAgeMs } from '../../os/process-state.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { volumesOf } from '../clone/base-images.ts';
-import { containerSettings } from '../conf/container-settings.ts';
-import type { GuestFile, GuestKind } from '../conf/guest-file.ts';
-import { isOn } from '../conf/properties.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { containerSettings } from '../../core/guests/conf/container-settings.ts';
+import type { GuestFile, GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { isOn } from '../../core/guests/conf/properties.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { isProtected } from '../deletion/may-delete.ts';
-import { shownSnapshots } from '../details/describe-guest.ts';
+import { shownSnapshots } from '../../core/guests/details/describe-guest.ts';
 import { ListedAddresses } from '../details/read-details.ts';
 import { obstaclesOf } from '../gate/obstacles.ts';
 import { haGuests } from '../ha/ha-guests.ts';
 import { guestFiles, storagesOf } from '../guest-files.ts';
 import type { GuestRunner, GuestUsage, LocalGuest } from '../guest-runner.ts';
-import { ownStorages } from '../storages/own-storages.ts';
+import { ownStorages } from '../../core/guests/storages/own-storages.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import type { GuestReport } from './report-schemas.ts';
+import type { GuestReport } from '../../core/guests/reports/report-schemas.ts';
 import { allPublished, type PublishedGuest } from './published-guests.ts';
 
 type Settings = Pick<

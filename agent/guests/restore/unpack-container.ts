@@ -1,14 +1,14 @@
 /** Unpacks the backup of a container into new file systems. */
 import { randomBytes } from 'node:crypto';
 import { decompressed } from '../backup/compression.ts';
-import { readArchivedConf } from '../conf/archived-conf.ts';
-import { containerSettings, type MountPoint } from '../conf/container-settings.ts';
-import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import { readProperties, writeProperties } from '../conf/properties.ts';
-import { GIB, readSize } from '../conf/sizes.ts';
-import { usableStorage } from '../conf/storage-conf.ts';
-import { newMac, typedOptions } from '../conf/typed-options.ts';
-import { withoutData } from '../conf/unused-disks.ts';
+import { readArchivedConf } from '../../core/guests/conf/archived-conf.ts';
+import { containerSettings, type MountPoint } from '../../core/guests/conf/container-settings.ts';
+import { changeGuest, readGuest } from '../../core/guests/conf/guest-conf.ts';
+import { readProperties, writeProperties } from '../../core/guests/conf/properties.ts';
+import { GIB, readSize } from '../../core/guests/conf/sizes.ts';
+import { usableStorage } from '../../core/guests/conf/storage-conf.ts';
+import { newMac, typedOptions } from '../../core/guests/conf/typed-options.ts';
+import { withoutData } from '../../core/guests/conf/unused-disks.ts';
 import { readFromArchive } from '../container/root-archive.ts';
 import { checkOptions, nodeFacts, checkVolumes } from '../options/check-options.ts';
 import { fillRoot } from '../create/new-container.ts';

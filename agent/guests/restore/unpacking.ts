@@ -1,7 +1,7 @@
 /** The input and the result of unpacking a backup, for virtual machines and containers. Types only. */
-import type { Restored } from '../conf/unused-disks.ts';
+import type { Restored } from '../../core/guests/conf/unused-disks.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import type { Say } from '../../procedure.ts';
+import type { Say } from '../../core/procedure.ts';
 import type { Node } from '../../node/node.ts';
 import type { DiskPlace } from '../disks/new-disks.ts';
 

@@ -1,6 +1,6 @@
 /** Ends guests that run on this node although the tree has their file elsewhere. */
-import { messageOf } from '../../result.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
+import { messageOf } from '../../core/result.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { nameOf } from '../guest-files.ts';
 import { withGuest, publishGuests } from '../reports/published-guests.ts';

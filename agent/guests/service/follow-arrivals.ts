@@ -3,7 +3,7 @@
  * pmxcfs. Does nothing where the programs for such a guest are not installed.
  */
 import type { NodeLayout } from '../../os/layout.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { guestsOf, isOfGuests } from '../guests.ts';
 import { canRun } from '../needs/programs.ts';

@@ -1,8 +1,8 @@
 /** Carries out the regular work of a node's service for guests. */
-import type { EngineStatus } from '../../engine/engine.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
-import type { FileSystemStatus } from '../../pmxcfs/control.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
+import type { FileSystemStatus } from '../../core/pmxcfs/control.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
 import { guestOwners, isOfGuests } from '../guests.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { endInterrupted } from '../gate/interrupted.ts';

@@ -4,8 +4,8 @@
  */
 import type { TreeAccess } from '../../node/node.ts';
 import { makeFoldersAbove, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 

@@ -1,8 +1,8 @@
 /** Records a failed task when a file that this node reads gets a fault. Few people read the log of a node, and `pvecm log` shows tasks. */
-import { guestFile, hostFile } from '../../firewall/conf/paths.ts';
+import { guestFile, hostFile } from '../../core/firewall/conf/paths.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
-import { UNWATCHED } from '../../procedure.ts';
-import { CLUSTER_FILES, faultsOfFile, fileBehind } from '../conf/unreadable-files.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
+import { CLUSTER_FILES, faultsOfFile, fileBehind } from '../../core/guests/conf/unreadable-files.ts';
 import { guestsOf } from '../guests.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 

@@ -1,7 +1,7 @@
 /** Shuts down all guests of this node with the machine, in the reverse order of their start. Works without quorum. */
-import { messageOf } from '../../result.ts';
-import type { GuestKind } from '../conf/guest-file.ts';
-import { readStartup, type Startup } from '../conf/startup.ts';
+import { messageOf } from '../../core/result.ts';
+import type { GuestKind } from '../../core/guests/conf/guest-file.ts';
+import { readStartup, type Startup } from '../../core/guests/conf/startup.ts';
 import { guestFiles, nameOf } from '../guest-files.ts';
 import { beforeShutdown } from '../ha/before-shutdown.ts';
 import { changeBootStarts } from '../power/boot-starts.ts';

@@ -2,14 +2,14 @@
  * Starts the guests with `onboot` once after each boot of this node, in an order that holds for all nodes
  * (start/start-order.ts).
  */
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { knownRun } from '../../node/rolling-run.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
-import { UNWATCHED } from '../../procedure.ts';
-import { keptOffOn } from '../../rolling/run.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { isOn } from '../conf/properties.ts';
-import { readStartup } from '../conf/startup.ts';
+import { UNWATCHED } from '../../core/procedure.ts';
+import { keptOffOn } from '../../core/rolling/run.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { isOn } from '../../core/guests/conf/properties.ts';
+import { readStartup } from '../../core/guests/conf/startup.ts';
 import { holdGuest } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { guestFiles, nameOf } from '../guest-files.ts';

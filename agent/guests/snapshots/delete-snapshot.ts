@@ -1,6 +1,6 @@
 /** Deletes a snapshot of a virtual machine of this node. The machine keeps its present data. */
-import { changeSnapshot, findSnapshot, withoutSnapshot } from '../conf/snapshots.ts';
-import { locateVolume } from '../conf/storage-conf.ts';
+import { changeSnapshot, findSnapshot, withoutSnapshot } from '../../core/guests/conf/snapshots.ts';
+import { locateVolume } from '../../core/guests/conf/storage-conf.ts';
 import { deleteVolumes } from '../deletion/delete.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { whileLocked } from '../gate/edit-guest.ts';
@@ -10,8 +10,8 @@ import { runs } from '../guest-runner.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { forgetUnfinished, noteUnfinished } from '../disks/unfinished-disks.ts';
-import type { Watcher } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import type { Watcher } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import type { Node } from '../../node/node.ts';
 import { openImages } from './disk-snapshots.ts';
 import { deleteFromDisks, snapshotPaths } from './finish-snapshots.ts';

@@ -1,7 +1,13 @@
 /** The last steps of a rollback and of the deletion of a snapshot. The node's service repeats them after an interruption. */
-import type { GuestFile } from '../conf/guest-file.ts';
-import { findSnapshot, snapshotDisks, snapshotsIn, withoutSnapshot, type Snapshot } from '../conf/snapshots.ts';
-import { findVolume, locateVolume } from '../conf/storage-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import {
+  findSnapshot,
+  snapshotDisks,
+  snapshotsIn,
+  withoutSnapshot,
+  type Snapshot,
+} from '../../core/guests/conf/snapshots.ts';
+import { findVolume, locateVolume } from '../../core/guests/conf/storage-conf.ts';
 import { storagesOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { ABANDONED } from '../gate/old-locks.ts';

@@ -1,9 +1,9 @@
 /** Rolls a virtual machine of this node back to a snapshot. A running one is ended first, as in Proxmox VE. */
 import { randomBytes } from 'node:crypto';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { isOn } from '../conf/properties.ts';
-import { findSnapshot, rolledBack, type Snapshot } from '../conf/snapshots.ts';
-import { newUuid } from '../conf/typed-options.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { isOn } from '../../core/guests/conf/properties.ts';
+import { findSnapshot, rolledBack, type Snapshot } from '../../core/guests/conf/snapshots.ts';
+import { newUuid } from '../../core/guests/conf/typed-options.ts';
 import { deletionView } from '../deletion/delete.ts';
 import { whyNotAlone, whyUnreadable } from '../deletion/may-delete.ts';
 import { readAgain, whileLocked } from '../gate/edit-guest.ts';
@@ -16,8 +16,8 @@ import { startGuest } from '../power/start-guest.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { stopGuest } from '../power/stop-guest.ts';
 import { pathsOf } from '../storages/storage.ts';
-import type { Watcher } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import type { Watcher } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import type { Node } from '../../node/node.ts';
 import { hasSnapshot } from './disk-snapshots.ts';
 import { finishRollback, snapshotPaths } from './finish-snapshots.ts';

@@ -1,9 +1,9 @@
 /** Takes a snapshot of a virtual machine of this node: of its options, of its qcow2 disks, and on request of its memory. */
 import { dirname, join } from 'node:path';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { snapshotDisks, whyNotName, withPrepared, withTaken } from '../conf/snapshots.ts';
-import { folderOf, locateVolume, type Storage } from '../conf/storage-conf.ts';
-import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { snapshotDisks, whyNotName, withPrepared, withTaken } from '../../core/guests/conf/snapshots.ts';
+import { folderOf, locateVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
+import { vmSettings, type VmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { openStorage, type MadeDisk } from '../disks/make-disk.ts';
 import { whileLocked } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
@@ -16,7 +16,7 @@ import type { GuestPorts } from '../guest-ports.ts';
 import { ensureFolder, exists } from '../storages/storage-files.ts';
 import { atOneMoment } from '../vm/copy-running.ts';
 import { needsOfDomain } from '../vm/virsh.ts';
-import type { Say, Watcher } from '../../procedure.ts';
+import type { Say, Watcher } from '../../core/procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { hasSnapshot, openImages, takeDiskSnapshots, type OpenImages } from './disk-snapshots.ts';
 import { snapshotPaths } from './finish-snapshots.ts';

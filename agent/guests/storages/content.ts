@@ -1,9 +1,15 @@
 /** Lists what is on a storage, with the names and formats of Proxmox VE (pve-storage, Plugin.pm, list_volumes). */
-import type { GuestFile } from '../conf/guest-file.ts';
-import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
-import { contentOf, folderOf, locateVolume, type Content, type FolderStorage } from '../conf/storage-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { namedVolumes, snapshotVolumes } from '../../core/guests/conf/named-volumes.ts';
+import {
+  contentOf,
+  folderOf,
+  locateVolume,
+  type Content,
+  type FolderStorage,
+} from '../../core/guests/conf/storage-conf.ts';
 import { onStorage } from './limited-script.ts';
-import type { StoredVolume } from './schemas.ts';
+import type { StoredVolume } from '../../core/guests/storages/schemas.ts';
 
 export interface StoredFile {
   readonly content: Content;

@@ -4,10 +4,16 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { TreeAccess } from '../../node/node.ts';
-import { quote } from '../../shell-word.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { namedVolumes } from '../conf/named-volumes.ts';
-import { contentOf, folderOf, locateVolume, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
+import { quote } from '../../core/shell-word.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { namedVolumes } from '../../core/guests/conf/named-volumes.ts';
+import {
+  contentOf,
+  folderOf,
+  locateVolume,
+  type FolderStorage,
+  type Storage,
+} from '../../core/guests/conf/storage-conf.ts';
 import { storagesOf } from '../guest-files.ts';
 import { limited } from './limited-script.ts';
 import { runOnNode, type ProofPorts } from './prove-shared.ts';

@@ -6,15 +6,15 @@ import { randomUUID } from 'node:crypto';
 import { basename, dirname } from 'node:path';
 import type { Peers } from '../../node/peers/peers.ts';
 import { tryProgram, type Ran } from '../../os/run-program.ts';
-import { err, messageOf, ok, type Result } from '../../result.ts';
-import { quoteAll } from '../../shell-word.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import { namedVolumes } from '../conf/named-volumes.ts';
-import { locateVolume, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
-import { isCloudInitDrive } from '../conf/cloud-init.ts';
+import { err, messageOf, ok, type Result } from '../../core/result.ts';
+import { quoteAll } from '../../core/shell-word.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import { namedVolumes } from '../../core/guests/conf/named-volumes.ts';
+import { locateVolume, type FolderStorage, type Storage } from '../../core/guests/conf/storage-conf.ts';
+import { isCloudInitDrive } from '../../core/guests/conf/cloud-init.ts';
 import type { Sight } from '../deletion/may-delete.ts';
 import { limited } from './limited-script.ts';
-import type { SharedProof } from './schemas.ts';
+import type { SharedProof } from '../../core/guests/storages/schemas.ts';
 
 export interface ProofPorts {
   readonly node: string;

@@ -1,10 +1,10 @@
 /** Tells the state of each storage on this node, and how full it is. */
 import { within } from '../../os/wait.ts';
-import { messageOf } from '../../result.ts';
-import { contentOf, usableStorage, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
+import { messageOf } from '../../core/result.ts';
+import { contentOf, usableStorage, type FolderStorage, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { activate } from './storage.ts';
 import { ANSWERS_WITHIN_MS, silent, spaceOf, type Space } from './limited-script.ts';
-import type { StorageReport } from './schemas.ts';
+import type { StorageReport } from '../../core/guests/storages/schemas.ts';
 
 /** Mounts the storage and reads its space. Rejects after a few seconds, while a slow mount goes on. */
 export const spaceWhenActive = (storage: FolderStorage): Promise<Space> =>

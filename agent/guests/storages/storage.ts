@@ -1,7 +1,7 @@
 /** Makes the storage of the cluster usable on this node. */
 import { runProgram } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
-import { findVolume, type Storage } from '../conf/storage-conf.ts';
+import { messageOf } from '../../core/result.ts';
+import { findVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { isMounted, isWithin, mounts } from './mounts.ts';
 import { canMountNfs } from '../needs/programs.ts';
 import { spaceOf } from './limited-script.ts';

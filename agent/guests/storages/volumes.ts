@@ -1,7 +1,7 @@
 /** Lists the storages of this node and the images in them, from which new guests can be made. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import {
   folderOf,
   storageNotes,
@@ -9,8 +9,8 @@ import {
   type Content,
   type FolderStorage,
   type Storage,
-} from '../conf/storage-conf.ts';
-import type { FoundStorage, FoundVolume, GuestMaterial } from '../reports/report-schemas.ts';
+} from '../../core/guests/conf/storage-conf.ts';
+import type { FoundStorage, FoundVolume, GuestMaterial } from '../../core/guests/reports/report-schemas.ts';
 import { filesOn } from './content.ts';
 import { spaceWhenActive } from './status.ts';
 

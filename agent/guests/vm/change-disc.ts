@@ -1,9 +1,9 @@
 /** Changes the discs of a running machine. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import type { Storage } from '../conf/storage-conf.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { changeGuest, readGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { Storage } from '../../core/guests/conf/storage-conf.ts';
+import { vmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { pathsOf } from '../storages/storage.ts';
 import { targetName } from './disk-xml.ts';
 import { domainName } from './domain-xml.ts';

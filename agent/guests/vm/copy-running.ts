@@ -1,7 +1,7 @@
 /** Copies the disks of a running virtual machine as they are at one moment (virsh backup-begin in push mode). */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Cancelled, type Say } from '../../procedure.ts';
+import { Cancelled, type Say } from '../../core/procedure.ts';
 import { thawingAfter } from '../backup/frozen-guests.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { withNfsCause } from '../storages/nfs.ts';

@@ -1,6 +1,6 @@
 /** The disks in the definition of a virtual machine. Pure. */
-import type { VmDisk } from '../conf/vm-disks.ts';
-import type { VmSettings } from '../conf/vm-settings.ts';
+import type { VmDisk } from '../../core/guests/conf/vm-disks.ts';
+import type { VmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { escaped } from './xml-text.ts';
 
 /** The name by which libvirt knows the disk. SCSI, SATA and IDE disks share the names sda, sdb and so on. */

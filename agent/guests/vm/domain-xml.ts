@@ -1,6 +1,6 @@
 /** The definition that libvirt gets for a virtual machine (libvirt's "Domain XML format"). Pure. */
 import { createHash } from 'node:crypto';
-import type { VmNetwork, VmSettings } from '../conf/vm-settings.ts';
+import type { VmNetwork, VmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { diskXml, scsiControllers } from './disk-xml.ts';
 import { firmwareFile } from './firmware.ts';
 import { processorXml } from './processor-xml.ts';

@@ -1,5 +1,5 @@
 /** The files of UEFI in Debian's package ovmf. Pure. */
-import type { VmSettings } from '../conf/vm-settings.ts';
+import type { VmSettings } from '../../core/guests/conf/vm-settings.ts';
 
 const FOLDER = '/usr/share/OVMF';
 

@@ -13,17 +13,17 @@ import {
   type Lack,
   type VmNeeds,
   type VmSupport,
-} from '../../health/readers/vm-support.ts';
-import { listed } from '../../conf/named-node.ts';
+} from '../../core/health/readers/vm-support.ts';
+import { listed } from '../../core/conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { tryProgram } from '../../os/run-program.ts';
 import { until } from '../../os/wait.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
-import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import { readProperties, writeProperties } from '../conf/properties.ts';
-import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
+import { changeGuest, readGuest } from '../../core/guests/conf/guest-conf.ts';
+import { readProperties, writeProperties } from '../../core/guests/conf/properties.ts';
+import { vmSettings, type VmSettings } from '../../core/guests/conf/vm-settings.ts';
 
 export interface ClusterSupport {
   readonly node: string;

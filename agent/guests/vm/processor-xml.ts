@@ -1,6 +1,6 @@
 /** The processor in the definition of a virtual machine. Pure. */
-import { LEVELS, USUAL_LEVELS } from '../../health/readers/vm-support.ts';
-import type { VmSettings } from '../conf/vm-settings.ts';
+import { LEVELS, USUAL_LEVELS } from '../../core/health/readers/vm-support.ts';
+import type { VmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { escaped } from './xml-text.ts';
 
 const MODES = new Map([

@@ -10,17 +10,17 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { lacksOf, preventsStart } from '../../health/readers/vm-support.ts';
+import { lacksOf, preventsStart } from '../../core/health/readers/vm-support.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import type { AsksNode } from '../../os/layout.ts';
 import { runProgramSync, stderrOf } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { drivePath, readSnippets, writeDrive, type SeedPlace } from '../cloud-init/write-drive.ts';
-import { changeGuest } from '../conf/guest-conf.ts';
-import type { GuestFile } from '../conf/guest-file.ts';
-import type { Storage } from '../conf/storage-conf.ts';
-import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';
+import { changeGuest } from '../../core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
+import type { Storage } from '../../core/guests/conf/storage-conf.ts';
+import { vmSettings, type VmSettings } from '../../core/guests/conf/vm-settings.ts';
 import { withoutEffect, type GuestRunner, type GuestUsage, type LocalGuest } from '../guest-runner.ts';
 import { canRun, whyNoPrograms } from '../needs/programs.ts';
 import { bridgesFor, putIntoVlan, whyNoBridge } from '../network.ts';

@@ -3,14 +3,14 @@
  * there, on every node and also without quorum.
  */
 import * as z from 'zod/mini';
-import type { EngineStatus } from '../../engine/engine.ts';
-import { finding, SEVERITIES, type Finding } from '../../health/finding.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import { finding, SEVERITIES, type Finding } from '../../core/health/finding.ts';
 import type { Node } from '../../node/node.ts';
-import { lastTask, taskFolder } from '../../node/task-log/task-files.ts';
+import { lastTask, taskFolder } from '../../os/task-files.ts';
 import { makeFolder, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { nodeLayout } from '../../os/layout.ts';
 import { withinOr } from '../../os/wait.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
 
 const FILE = `${FOLDER}/checkup.json`;
 /** Neither command waits longer for a pmxcfs that hangs. */

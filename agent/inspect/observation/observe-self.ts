@@ -1,10 +1,10 @@
 /** The observation that our agent makes of its own node. It has the state of its services at hand, and needs no shell. */
 import { createHash } from 'node:crypto';
-import { hideInlineKey } from '../../conf/inline-key.ts';
-import { observeAgent, type AgentReport } from '../../health/observation/from-agent.ts';
-import { knownOrAbsent, unreadable, type Fact, type Observation } from '../../health/observation/observation.ts';
+import { hideInlineKey } from '../../core/conf/inline-key.ts';
+import { observeAgent, type AgentReport } from '../../core/health/observation/from-agent.ts';
+import { knownOrAbsent, unreadable, type Fact, type Observation } from '../../core/health/observation/observation.ts';
 import type { NodeFiles } from '../../node/node.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 
 /** The app refuses a report with a much longer text. */
 const MAX_TEXT_LENGTH = 64_000;

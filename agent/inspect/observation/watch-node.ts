@@ -1,14 +1,14 @@
 /** Collects the cabling and Pacemaker's state on the agent's node in the background, so that a report never waits for these commands. */
 import { randomBytes } from 'node:crypto';
 import { statSync } from 'node:fs';
-import type { EngineStatus } from '../../health/observation/engine-status.ts';
-import type { Observation, PacemakerStatus } from '../../health/observation/observation.ts';
-import { askScript, readSections, type Answers } from '../../health/readers/sections.ts';
+import type { EngineStatus } from '../../core/health/observation/engine-status.ts';
+import type { Observation, PacemakerStatus } from '../../core/health/observation/observation.ts';
+import { askScript, readSections, type Answers } from '../../core/health/readers/sections.ts';
 import { tryProgram } from '../../os/run-program.ts';
-import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
-import { pickQuestions } from './questions.ts';
-import { readObservation } from './read-observation.ts';
-import { PACEMAKER_LOG } from './signs.ts';
+import { CONFIGURATION_FILE } from '../../core/pacemaker/read-cib.ts';
+import { pickQuestions } from '../../core/inspect/observation/questions.ts';
+import { readObservation } from '../../core/inspect/observation/read-observation.ts';
+import { PACEMAKER_LOG } from '../../core/inspect/observation/signs.ts';
 
 const QUESTION_S = 8;
 const TIMEOUT_MS = 30_000;

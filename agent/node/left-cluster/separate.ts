@@ -10,7 +10,7 @@ import { witnessKeyFile } from '../../engine/witness/wire.ts';
 import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layout.ts';
 import { DATABASE } from '../../pmxcfs/store/backups.ts';
 import { asideName, removeOldestAside } from '../../pmxcfs/store/replaced-databases.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
 import { TREE_CONF } from '../conf-write.ts';
 import { forgetTookPart } from '../../pmxcfs/store/restore.ts';
 import { forgetConfRecord } from '../conf-record.ts';

@@ -1,7 +1,7 @@
 /** Installs packages with apt-get. A person sees a few of its lines, and its failures are told in one sentence. */
 import { monotonicMs } from '../../os/monotonic.ts';
-import { Cancelled, throwIfCancelled, type Say } from '../../procedure.ts';
-import { APT_TROUBLES, KEEP_CONFIGURATION } from '../../updates/node-shell.ts';
+import { Cancelled, throwIfCancelled, type Say } from '../../core/procedure.ts';
+import { APT_TROUBLES, KEEP_CONFIGURATION } from '../../core/updates/node-shell.ts';
 import type { Packages } from '../node.ts';
 
 export interface Wanted {

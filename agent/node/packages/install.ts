@@ -2,12 +2,12 @@
  * Installs the distribution's package of Corosync with apt-get, unless it is there. On a system without apt-get it says
  * which command to type.
  */
-import { modelOf } from '../../conf/read-model.ts';
-import { messageOf } from '../../result.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
+import { messageOf } from '../../core/result.ts';
 import { isExampleConf } from '../conf-write.ts';
 import { APT_OPTIONS, aptGetOrThrow, asTyped, download, installByApt, installLine } from './apt-get.ts';
 import type { Node, NodeFiles, Packages } from '../node.ts';
-import { Procedure, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
+import { Procedure, type PlannedStep, type Say, type Watcher } from '../../core/procedure.ts';
 
 export interface InstallPorts {
   readonly packages: Packages;

@@ -6,7 +6,7 @@ import { createHmac, randomUUID, timingSafeEqual } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import * as z from 'zod/mini';
-import { listedNodes } from '../../engine/settings.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
 import { endpointsOf } from '../../engine/bundled/udp/link-sockets.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
 

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { createBirpc } from 'birpc';
-import { isInNetwork } from '../../conf/datacenter.ts';
+import { isInNetwork } from '../../core/conf/datacenter.ts';
 import { mustSucceed, startBound } from '../../os/bound-program.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { jsonLines } from '../../os/json-lines.ts';
@@ -15,12 +15,12 @@ import { DISK_JOB_MS, outputOf, type Ran, type Started } from '../../os/run-prog
 import { hintAtBan } from '../../os/ssh-ban.ts';
 import { forAnyShell } from '../../os/sudo.ts';
 import { until, withinOr } from '../../os/wait.ts';
-import { Cancelled } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { Cancelled } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
+import { quoteAll } from '../../core/shell-word.ts';
 import type { Node } from '../node.ts';
-import { model, parse, remembered } from '../../conf/index.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import { model, parse, remembered } from '../../core/conf/index.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import { greetingScript, readGreeting, type Ability } from './greeting.ts';
 
 export interface ReachOptions {

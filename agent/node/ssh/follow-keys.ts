@@ -1,7 +1,7 @@
 /** Keeps the copies of the cluster's SSH keys on this node up to date. Runs inside pmxcfs, also in local mode. */
 import type { NodeLayout } from '../../os/layout.ts';
 import { regularly } from '../../os/regularly.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import type { TreeAccess } from '../node.ts';
 import { noteLostLogins } from './lost-logins.ts';
 import { copyKeys, hasLostLogins, isCopied } from './own-ssh.ts';

@@ -1,9 +1,9 @@
 /** Makes this node known to the SSH of the others: the last step of creating and of joining a cluster. */
-import { modelOf } from '../../conf/read-model.ts';
-import { messageOf } from '../../result.ts';
+import { modelOf } from '../../core/conf/read-model.ts';
+import { messageOf } from '../../core/result.ts';
 import type { Node } from '../node.ts';
-import type { PlannedStep, Say } from '../../procedure.ts';
-import { isLoopback } from '../../conf/valid-names.ts';
+import type { PlannedStep, Say } from '../../core/procedure.ts';
+import { isLoopback } from '../../core/conf/valid-names.ts';
 import { publishNodeKeys } from './node-keys.ts';
 
 export const trustSteps = ({ ssh }: Pick<Node, 'ssh'>): PlannedStep[] =>

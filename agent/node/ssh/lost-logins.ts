@@ -2,7 +2,7 @@
  * A node whose authorized_keys has lost the cluster's keys says so with an empty file in the tree. The other nodes cannot log in there to
  * ask, and `pvecm status` logs in nowhere.
  */
-import { FOLDER } from '../../tree/file-calls.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
 import type { TreeAccess } from '../node.ts';
 import { makeFoldersAbove, namesIn, removeAll } from '../tree/tree-files.ts';
 

@@ -4,8 +4,8 @@
  * of their own to both files.
  */
 import { createHash } from 'node:crypto';
-import type { EngineNode } from '../../engine/settings.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
+import type { EngineNode } from '../../core/engine/settings.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 import type { SshKeys, TreeAccess } from '../node.ts';
 import { makeFolder } from '../tree/tree-files.ts';
 

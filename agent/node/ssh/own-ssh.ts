@@ -10,8 +10,8 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { isMissing, readFileOrNull, replaceFile, writeNewFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
+import { messageOf } from '../../core/result.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 import type { SshKeys, TreeAccess } from '../node.ts';
 import { HOSTS, LOGINS } from './node-keys.ts';
 

@@ -3,10 +3,10 @@ import { randomUUID } from 'node:crypto';
 import type { AsksNode, NodeLayout } from '../../os/layout.ts';
 import { loginOf, type Login } from '../../os/login.ts';
 import { processMark } from '../../os/process-state.ts';
-import { Cancelled, type Step, type Watcher } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
-import { latest, matching, shortSteps, TASK_FORMAT, type Task, type TaskQuery } from './task.ts';
-import { appendTo, countNewer, readTasks, taskFolder } from './task-files.ts';
+import { Cancelled, type Step, type Watcher } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
+import { latest, matching, shortSteps, TASK_FORMAT, type Task, type TaskQuery } from '../../core/task-log/task.ts';
+import { appendTo, countNewer, readTasks, taskFolder } from '../../os/task-files.ts';
 
 export interface TaskBegun {
   readonly kind: string;

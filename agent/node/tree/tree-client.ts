@@ -5,9 +5,9 @@ import type {
   FileSystemStatus,
   ListedPart,
   TreeEntry,
-} from '../../pmxcfs/control.ts';
+} from '../../core/pmxcfs/control.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { errnoOf } from '../../tree/file-calls.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 import type { TreeAccess } from '../node.ts';
 import { connectSocket, type SocketClient } from '../../os/socket-client.ts';
 

@@ -1,5 +1,5 @@
 /** Reads and makes files and folders of the tree. */
-import { errnoOf } from '../../tree/file-calls.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 import type { TreeAccess } from '../node.ts';
 
 export const toBase64 = (text: string): string => Buffer.from(text, 'utf8').toString('base64');

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { runProgram, stderrOf } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import type { WitnessCertificate } from './credentials.ts';
 
 const TOOL = 'corosync-qdevice-net-certutil';

@@ -1,6 +1,6 @@
 /** The credentials by which the witness knows the nodes. They lie in the part of the tree that only root reads. */
 import * as z from 'zod/mini';
-import { errnoOf } from '../../tree/file-calls.ts';
+import { errnoOf } from '../../core/tree/file-calls.ts';
 import type { TreeAccess } from '../node.ts';
 import { makeFolder, readOrNull, toBase64 } from '../tree/tree-files.ts';
 

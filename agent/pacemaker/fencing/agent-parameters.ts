@@ -1,5 +1,5 @@
 /** Reads from the metadata of a fence agent (Fence Agent API) which parameters a person may give it. Pure. */
-import { allIn, childOf, readXml, valueOf } from '../xml.ts';
+import { allIn, childOf, readXml, valueOf } from '../../core/pacemaker/xml.ts';
 
 export interface FenceParameter {
   readonly name: string;

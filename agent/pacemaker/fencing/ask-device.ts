@@ -2,8 +2,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import type { Packages } from '../../node/node.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
-import type { Say } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
+import type { Say } from '../../core/procedure.ts';
+import { messageOf } from '../../core/result.ts';
 import { runTool } from '../run-command.ts';
 import { readParameters, withoutSecrets, type FenceParameter } from './agent-parameters.ts';
 import { splitPlug, whyNotOptions } from './device-options.ts';

@@ -1,12 +1,12 @@
 /** Holds a join of our own cluster against its watchdogs: a member tells what the cluster relies on, and the new node checks itself. */
-import type { WatchdogTerms } from '../../changes/join/ticket.ts';
-import type { EngineKind } from '../../conf/engines.ts';
-import { watchdogWaitOf } from '../configuration.ts';
+import type { WatchdogTerms } from '../../core/changes/join/ticket.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import { watchdogWaitOf } from '../../core/pacemaker/configuration.ts';
 import { presentConfiguration } from '../pacemaker.ts';
 import { runTool } from '../run-command.ts';
-import { whyNoNewcomer } from './newcomer.ts';
+import { whyNoNewcomer } from '../../core/pacemaker/fencing/newcomer.ts';
 import { ownSbd } from './own-sbd.ts';
-import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
+import { isArmed } from '../../core/conf/watchdogs/self-fencing.ts';
 
 /** Runs on the member that writes the ticket. */
 export async function watchdogTerms(engine: EngineKind): Promise<WatchdogTerms> {

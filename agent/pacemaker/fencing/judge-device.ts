@@ -2,7 +2,7 @@
  * Decides from the answers of a fence device whether it can fence its node. A device that controls another machine would fence
  * that machine, and Pacemaker would take the failed node for dead. Pure.
  */
-import { err, ok, type Result } from '../../result.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 import { splitPlug } from './device-options.ts';
 
 /** A machine that a device can switch, as it lists them. */

@@ -1,6 +1,6 @@
 /** Finds the fence devices of a node in Pacemaker's configuration. Pure: the caller brings the function that asks a device. */
-import type { Result } from '../../result.ts';
-import { fenceDevices, isDevice, type Configuration, type Primitive } from '../configuration.ts';
+import type { Result } from '../../core/result.ts';
+import { fenceDevices, isDevice, type Configuration, type Primitive } from '../../core/pacemaker/configuration.ts';
 import { deviceId, type WrittenDevice } from '../written.ts';
 import { givenOptions, layered, splitPlug } from './device-options.ts';
 

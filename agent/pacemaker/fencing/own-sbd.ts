@@ -1,10 +1,10 @@
 /** Looks at sbd on this node. */
 import { existsSync } from 'node:fs';
-import type { ArmedWatchdog } from '../../health/cluster/facts.ts';
-import { err, ok, type Result } from '../../result.ts';
+import type { ArmedWatchdog } from '../../core/health/cluster/facts.ts';
+import { err, ok, type Result } from '../../core/result.ts';
 import { runToolWell } from '../run-command.ts';
-import { readSbd, SBD_FILES, SBD_SHELL, type Sbd } from './sbd.ts';
-import { watchdogOfSbd } from '../../conf/watchdogs/self-fencing.ts';
+import { readSbd, SBD_FILES, SBD_SHELL, type Sbd } from '../../core/pacemaker/fencing/sbd.ts';
+import { watchdogOfSbd } from '../../core/conf/watchdogs/self-fencing.ts';
 
 export const ownSbd = async (): Promise<Sbd | null> =>
   SBD_FILES.some((file) => existsSync(file)) ? readSbd(await runToolWell('sh', ['-c', SBD_SHELL])) : null;

@@ -16,11 +16,11 @@
  * fuse_permission in fs/fuse/dir.c of Linux). That request waits for the tree, and an error in its reply is the error of open(2).
  */
 import { randomInt } from 'node:crypto';
-import { BriefMap } from '../../totem/brief-map.ts';
-import { isReserved } from '../../tree/presentation.ts';
-import { splitPath } from '../../tree/names.ts';
-import { guestOf, type Tree } from '../../tree/tree.ts';
-import { CHOSEN_INODES, LIMITS } from '../../tree/types.ts';
+import { BriefMap } from '../../core/totem/brief-map.ts';
+import { isReserved } from '../../core/tree/presentation.ts';
+import { splitPath } from '../../core/tree/names.ts';
+import { guestOf, type Tree } from '../../core/tree/tree.ts';
+import { CHOSEN_INODES, LIMITS } from '../../core/tree/types.ts';
 import { CONF } from '../checked-tree.ts';
 import { nameIn, OPCODE, u64, type Request } from './protocol.ts';
 

@@ -2,8 +2,8 @@
  * Requests on open files: open, read, write, truncate, commit. handles.ts tells which handles buffer and which write
  * through.
  */
-import { BriefMap } from '../../totem/brief-map.ts';
-import { LIMITS, ROOT_INODE, type Operation } from '../../tree/types.ts';
+import { BriefMap } from '../../core/totem/brief-map.ts';
+import { LIMITS, ROOT_INODE, type Operation } from '../../core/tree/types.ts';
 import { CONF } from '../checked-tree.ts';
 import { hasOpen, hasOpenInode, isCrashing, isSameProcess } from './callers.ts';
 import { mayBeDraft, type Draft, type Drafts } from './drafts.ts';

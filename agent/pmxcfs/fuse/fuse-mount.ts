@@ -6,14 +6,14 @@
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BriefMap } from '../../totem/brief-map.ts';
-import { splitPath } from '../../tree/names.ts';
-import { Tree } from '../../tree/tree.ts';
-import type { AnyOperation, Change, Errno } from '../../tree/types.ts';
-import type { VirtualFile } from '../../tree/presentation.ts';
+import { BriefMap } from '../../core/totem/brief-map.ts';
+import { splitPath } from '../../core/tree/names.ts';
+import { Tree } from '../../core/tree/tree.ts';
+import type { AnyOperation, Change, Errno } from '../../core/tree/types.ts';
+import type { VirtualFile } from '../../core/tree/presentation.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { regularly } from '../../os/regularly.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { INTERRUPTED_CALLER_MS } from '../timeouts.ts';
 import type { Withdraw } from '../tree-service.ts';
 import { mayRename } from './callers.ts';

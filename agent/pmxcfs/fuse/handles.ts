@@ -2,8 +2,8 @@
  * Open files. A handle opened with O_TRUNC, or for a new file, buffers what is written and commits it whole at close or
  * fsync, so that nobody ever reads half of it. Every other handle writes through.
  */
-import { BriefMap } from '../../totem/brief-map.ts';
-import { LIMITS, type TreeNode } from '../../tree/types.ts';
+import { BriefMap } from '../../core/totem/brief-map.ts';
+import { LIMITS, type TreeNode } from '../../core/tree/types.ts';
 import type { ErrnoName } from './protocol.ts';
 
 const EMPTY = new Uint8Array(new ArrayBuffer(0));

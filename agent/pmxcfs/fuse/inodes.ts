@@ -2,10 +2,17 @@
  * The tree as the kernel sees it: inodes with attributes. Adds the links and the virtual files of the root, which are
  * not stored (here: synthetic).
  */
-import { LINKS, linkTarget, modeOf, VIRTUAL_FILES, virtualMode, type VirtualFile } from '../../tree/presentation.ts';
-import { encodeName, joinPath, splitPath } from '../../tree/names.ts';
-import type { Tree } from '../../tree/tree.ts';
-import { ROOT_INODE, type Errno, type TreeNode } from '../../tree/types.ts';
+import {
+  LINKS,
+  linkTarget,
+  modeOf,
+  VIRTUAL_FILES,
+  virtualMode,
+  type VirtualFile,
+} from '../../core/tree/presentation.ts';
+import { encodeName, joinPath, splitPath } from '../../core/tree/names.ts';
+import type { Tree } from '../../core/tree/tree.ts';
+import { ROOT_INODE, type Errno, type TreeNode } from '../../core/tree/types.ts';
 import type { Draft } from './drafts.ts';
 import type { Orphan } from './handles.ts';
 import type { Attributes, DirectoryItem, DirectoryItems } from './protocol.ts';

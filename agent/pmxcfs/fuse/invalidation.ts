@@ -5,8 +5,8 @@
  * thread that waits for it in turn would keep a killed pmxcfs and all who use the mount from ending (found under fault:
  * for 90 s nobody could unmount or restart).
  */
-import type { Change, TreeNode } from '../../tree/types.ts';
-import type { Tree } from '../../tree/tree.ts';
+import type { Change, TreeNode } from '../../core/tree/types.ts';
+import type { Tree } from '../../core/tree/tree.ts';
 import type { DeviceWriter } from './device.ts';
 import { namesValidS, type KernelFeatures } from './init.ts';
 import { Message, put64 } from './protocol.ts';

@@ -13,7 +13,7 @@ import { DescriptorInbox, passDescriptor } from '../../os/passed-descriptor.ts';
 import { isLiving, processMark } from '../../os/process-state.ts';
 import { connectSocket } from '../../os/socket-client.ts';
 import { until } from '../../os/wait.ts';
-import type { FileSystemControl } from '../control.ts';
+import type { FileSystemControl } from '../../core/pmxcfs/control.ts';
 import { awaitsAnswer, hasOpenFiles } from './callers.ts';
 import { wasUnmounted } from './device.ts';
 import { FORMAT, removeHandedOver, writeHandedOver } from './handover.ts';

@@ -3,9 +3,9 @@
  * can see what was there before: open files and names in the kernel's cache depend on it. Both trees have the same entries, so that the
  * copy takes 13 MiB for 200 000 of them, and a microsecond for a change (measured).
  */
-import { modeOf } from '../../tree/presentation.ts';
-import type { Tree } from '../../tree/tree.ts';
-import { canBeReused, sameVersion, type Change, type TreeNode } from '../../tree/types.ts';
+import { modeOf } from '../../core/tree/presentation.ts';
+import type { Tree } from '../../core/tree/tree.ts';
+import { canBeReused, sameVersion, type Change, type TreeNode } from '../../core/tree/types.ts';
 import type { Handles } from './handles.ts';
 import type { Inodes } from './inodes.ts';
 import type { RemoteRenames } from './remote-renames.ts';

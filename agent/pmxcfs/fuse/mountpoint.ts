@@ -26,7 +26,7 @@ import { getSystemErrorMessage } from 'node:util';
 import { loadKoffi, loadLibc } from '../../os/native-calls.ts';
 import { fileStamp } from '../../os/durable-file.ts';
 import { MOUNT_SOURCE } from '../../os/foreign-software.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 
 export interface MountedDevice {
   /** Descriptor of /dev/fuse, non-blocking. */

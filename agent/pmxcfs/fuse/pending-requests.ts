@@ -1,6 +1,6 @@
 /** Requests of programs that wait until an operation is done. A request gets one reply: the result, or an error when it takes too long. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { BriefMap } from '../../totem/brief-map.ts';
+import { BriefMap } from '../../core/totem/brief-map.ts';
 import { CALLER_MS, INTERRUPTED_CALLER_MS } from '../timeouts.ts';
 import type { ErrnoName } from './protocol.ts';
 

@@ -2,7 +2,7 @@
  * The FUSE protocol (include/uapi/linux/fuse.h, 7.31 and later): decodes requests and encodes replies. Little endian,
  * like every architecture that we ship for. ../README.md explains why libfuse is not used.
  */
-import { decodeName, encodeName } from '../../tree/names.ts';
+import { decodeName, encodeName } from '../../core/tree/names.ts';
 
 export const OPCODE = {
   lookup: 1,

@@ -6,7 +6,7 @@
  * for fewer bytes than the present version has gets an earlier version whose size it may have learned: the one that was
  * present when it opened the file, or when it asked for the size.
  */
-import { BriefMap } from '../../totem/brief-map.ts';
+import { BriefMap } from '../../core/totem/brief-map.ts';
 import { isSameProcess } from './callers.ts';
 import type { Handle } from './handles.ts';
 import { ATTRIBUTES_VALID_S, type Attributes } from './protocol.ts';

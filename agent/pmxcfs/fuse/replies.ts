@@ -1,5 +1,5 @@
 /** Answers a request at once, or submits the operation that it waits for. */
-import type { AnyOperation } from '../../tree/types.ts';
+import type { AnyOperation } from '../../core/tree/types.ts';
 import type { LateReply } from './late-reply.ts';
 import * as fuse from './protocol.ts';
 import type { ErrnoName, Request } from './protocol.ts';

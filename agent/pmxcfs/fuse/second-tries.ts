@@ -4,7 +4,7 @@
  * After ESTALE the kernel looks the path up a second time, but not a third time: another ESTALE goes to the program. So a
  * thread that has got one may read the file that it looks up next, even if that is replaced before the thread opens it.
  */
-import type { TreeNode } from '../../tree/types.ts';
+import type { TreeNode } from '../../core/tree/types.ts';
 import type { Attributes } from './protocol.ts';
 
 /** Each may keep the contents of one file in memory. A thread needs them for one system call. */

@@ -1,6 +1,6 @@
 /** Answers each request of the kernel from the tree, or submits an operation for it. */
-import { joinPath, encodeName } from '../../tree/names.ts';
-import { LIMITS, type Operation } from '../../tree/types.ts';
+import { joinPath, encodeName } from '../../core/tree/names.ts';
+import { LIMITS, type Operation } from '../../core/tree/types.ts';
 import { isInGroup } from './callers.ts';
 import type { Drafts } from './drafts.ts';
 import { FileServing } from './file-serving.ts';

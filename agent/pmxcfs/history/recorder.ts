@@ -5,10 +5,10 @@
  */
 import { createHash } from 'node:crypto';
 import { withinOr } from '../../os/wait.ts';
-import { messageOf } from '../../result.ts';
-import { historyRule } from '../../tree/history-rule.ts';
-import type { Tree } from '../../tree/tree.ts';
-import { ROOT_INODE, type Change, type TreeNode } from '../../tree/types.ts';
+import { messageOf } from '../../core/result.ts';
+import { historyRule } from '../../core/tree/history-rule.ts';
+import type { Tree } from '../../core/tree/tree.ts';
+import { ROOT_INODE, type Change, type TreeNode } from '../../core/tree/types.ts';
 import type { FormerVersion, StoredVersion } from './version.ts';
 
 /** Changes are gathered for this time, in milliseconds. */

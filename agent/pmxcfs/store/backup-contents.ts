@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
-import { decodeName } from '../../tree/names.ts';
-import { EMPTIED_FILE, isAgentFile } from '../../tree/own-files.ts';
-import { ROOT_INODE, type Version } from '../../tree/types.ts';
+import { decodeName } from '../../core/tree/names.ts';
+import { EMPTIED_FILE, isAgentFile } from '../../core/tree/own-files.ts';
+import { ROOT_INODE, type Version } from '../../core/tree/types.ts';
 
 export interface BackupSummary {
   /** Equal for backups with the same files. */

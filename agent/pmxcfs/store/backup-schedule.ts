@@ -1,7 +1,7 @@
 /** Decides when the database is backed up: at each start and stop, after a synchronization, and regularly while files change. */
 import { regularly } from '../../os/regularly.ts';
 import { withinOr } from '../../os/wait.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import type { StoreThread } from './store-thread.ts';
 
 const CHECK_EVERY_MS = 10_000;

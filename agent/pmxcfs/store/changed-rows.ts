@@ -2,8 +2,8 @@
  * Finds the rows of the database that a run of operations changes, each once and in its last state. The main thread sends them to the
  * store's thread as lists of plain values, because it takes longer to copy the operations themselves (measured: 17 us, not 8 us).
  */
-import type { StoreRecord } from '../../replica/types.ts';
-import type { TreeNode } from '../../tree/types.ts';
+import type { StoreRecord } from '../../core/replica/types.ts';
+import type { TreeNode } from '../../core/tree/types.ts';
 
 export type OperationRecord = Extract<StoreRecord, { kind: 'operation' }>;
 export type Value = number | string | Uint8Array;

@@ -1,7 +1,7 @@
 /** Reads a database that is not in use, and never writes to it. */
 import { DatabaseSync } from 'node:sqlite';
-import type { ClosedEpoch, ReplicaImage } from '../../replica/types.ts';
-import type { TreeNode } from '../../tree/types.ts';
+import type { ClosedEpoch, ReplicaImage } from '../../core/replica/types.ts';
+import type { TreeNode } from '../../core/tree/types.ts';
 import { DATABASE_FORMAT, nodeOf, type EntryRow, type StateRow } from './store.ts';
 
 export type StoredTree = Pick<ReplicaImage, 'nodes' | 'nextInode' | 'version' | 'branch' | 'lineage' | 'localFrom'>;

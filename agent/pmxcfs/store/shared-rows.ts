@@ -4,7 +4,7 @@
  *
  * The thread needs its event loop for all other work. So it waits here only for a moment, and never while there is a message for it.
  */
-import { encodeName } from '../../tree/names.ts';
+import { encodeName } from '../../core/tree/names.ts';
 import type { ChangedRows, Value } from './changed-rows.ts';
 
 /** The states of the store's thread. */

@@ -3,8 +3,8 @@ import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync }
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { ownerOf } from '../../os/check-owner.ts';
-import { treeOf, type Tree } from '../../tree/tree.ts';
-import { messageOf } from '../../result.ts';
+import { treeOf, type Tree } from '../../core/tree/tree.ts';
+import { messageOf } from '../../core/result.ts';
 import { DATABASE } from './backups.ts';
 import { DAMAGE_ADVICE, Store } from './store.ts';
 

@@ -4,13 +4,13 @@
  */
 import { parentPort, Worker } from 'node:worker_threads';
 import { withinOr } from '../../os/wait.ts';
-import { BriefMap } from '../../totem/brief-map.ts';
-import type { ReplicaImage, StoreRecord } from '../../replica/types.ts';
+import { BriefMap } from '../../core/totem/brief-map.ts';
+import type { ReplicaImage, StoreRecord } from '../../core/replica/types.ts';
 import { unmountAtStandstill, type SharedCount } from '../standstill.ts';
 import { BackupFolder, type UsefulBackup } from './make-backup.ts';
 import { removeOldestAside } from './replaced-databases.ts';
 import { openDoorbell, ringDoorbell } from '../../os/doorbell.ts';
-import { err, messageOf, ok, type Result } from '../../result.ts';
+import { err, messageOf, ok, type Result } from '../../core/result.ts';
 import { changedRows, type ChangedRows, type OperationRecord } from './changed-rows.ts';
 import { findDiskProblem, inodeOfDatabase, testSpace, type DiskProblem } from './disk-problem.ts';
 import { SharedRows, type GivenRows } from './shared-rows.ts';

@@ -29,22 +29,22 @@ import { dirname, join } from 'node:path';
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { APPLICATION_ID } from '../../os/database-mark.ts';
 import { ownerOf } from '../../os/check-owner.ts';
-import { nodeId } from '../../totem/ids.ts';
-import { decodeName, encodeName } from '../../tree/names.ts';
-import type { StoredProvenance } from '../../replica/provenance.ts';
+import { nodeId } from '../../core/totem/ids.ts';
+import { decodeName, encodeName } from '../../core/tree/names.ts';
+import type { StoredProvenance } from '../../core/replica/provenance.ts';
 import {
   FRESH_IMAGE,
   type ClosedEpoch,
   type ReplicaImage,
   type SessionRow,
   type StoreRecord,
-} from '../../replica/types.ts';
-import type { TreeNode } from '../../tree/types.ts';
+} from '../../core/replica/types.ts';
+import type { TreeNode } from '../../core/tree/types.ts';
 import { copyLive, DATABASE } from './backups.ts';
 import { asideName } from './replaced-databases.ts';
 import { changedRows, ENTRY_COLUMNS, entryColumns, type ChangedRows, type OperationRecord } from './changed-rows.ts';
 import { moveFile, syncDirectory, syncFile, syncLater } from '../../os/durable-file.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 
 /** Exists beside the database while `pmxcfs restore` replaces it. */
 export const UNFINISHED_RESTORE = `${DATABASE}.restored.unfinished`;

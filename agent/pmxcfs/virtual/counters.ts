@@ -2,7 +2,7 @@
  * Counts changes since this process was started: `.version` and `.vmlist` show the counts, so that readers need not
  * compare files.
  */
-import { guestOf, type Tree } from '../../tree/tree.ts';
+import { guestOf, type Tree } from '../../core/tree/tree.ts';
 
 /** The files whose changes pmxcfs counts: those that Proxmox VE's tools cache. */
 const COUNTED = [

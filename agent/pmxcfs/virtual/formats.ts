@@ -3,9 +3,9 @@
  * Pure.
  */
 import * as z from 'zod/mini';
-import type { EngineStatus } from '../../engine/engine.ts';
-import type { Inferred } from '../../inferred.ts';
-import type { Guest } from '../../tree/tree.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import type { Inferred } from '../../core/inferred.ts';
+import type { Guest } from '../../core/tree/tree.ts';
 import type { Counters } from './counters.ts';
 
 /** `.members`. `version` counts its changes; in local mode it is 0. `status` is null there. */

@@ -1,6 +1,6 @@
 /** The contents of the virtual files, made on demand. */
-import type { Tree, Guest } from '../../tree/tree.ts';
-import type { VirtualFile } from '../../tree/presentation.ts';
+import type { Tree, Guest } from '../../core/tree/tree.ts';
+import type { VirtualFile } from '../../core/tree/presentation.ts';
 import { Counters } from './counters.ts';
 import { versionFile, vmlistFile, vmlistLine, type VersionFacts } from './formats.ts';
 

@@ -12,11 +12,11 @@
  *
  * Pure: the simulators (test/sim/last-good, test/sim/rollout) run these rules with nodes that fail.
  */
-import { dialectOfEngine } from '../../conf/engines.ts';
-import { model, parse, plannedChanges } from '../../conf/index.ts';
-import { couldBothHaveQuorum } from '../../conf/two-quorums.ts';
+import { dialectOfEngine } from '../../core/conf/engines.ts';
+import { model, parse, plannedChanges } from '../../core/conf/index.ts';
+import { couldBothHaveQuorum } from '../../core/conf/two-quorums.ts';
 import type { ConfRecord, ProvenConf, RefusedConf } from '../../node/conf-record.ts';
-import { deadlineIn, timeLeft, type Instant } from '../../os/stored-deadline.ts';
+import { deadlineIn, timeLeft, type Instant } from '../../core/stored-deadline.ts';
 
 /** Why an engine cannot run with a file. */
 export type Fault = Pick<RefusedConf, 'kind' | 'reason' | 'line'>;

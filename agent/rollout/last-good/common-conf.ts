@@ -2,10 +2,10 @@
  * Whether a majority runs a corosync.conf in one ring. Each node writes what it runs into the tree, and only a ring with quorum takes
  * that. So when the last node of a ring has written it, the ring works with this file, and all nodes learn so from the same write.
  */
-import { model, parse } from '../../conf/index.ts';
-import { versionOf } from '../../conf/read-model.ts';
-import { isMajority } from '../../quorum/majority.ts';
-import type { NodeFacts } from '../record.ts';
+import { model, parse } from '../../core/conf/index.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import { isMajority } from '../../core/quorum/majority.ts';
+import type { NodeFacts } from '../../core/rollout/record.ts';
 
 export interface TreeView {
   readonly treeWritable: boolean;

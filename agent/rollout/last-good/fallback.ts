@@ -4,8 +4,8 @@
  * over TCP (rollout/news/), at its address in the older file. It returns only when as many nodes say the same as the older file needs
  * for quorum. Pure.
  */
-import { model, parse } from '../../conf/index.ts';
-import { couldHaveQuorum } from '../../conf/two-quorums.ts';
+import { model, parse } from '../../core/conf/index.ts';
+import { couldHaveQuorum } from '../../core/conf/two-quorums.ts';
 import type { News } from '../news/news.ts';
 import { isConfirmed, mayReturnTo, olderThan, type Fault } from './choose-conf.ts';
 import type { ConfRecord } from '../../node/conf-record.ts';

@@ -2,17 +2,17 @@
  * Watches a running node: records the corosync.conf with which it is in a quorate ring, returns to that file when a newer
  * one forms no ring, and restores a file that somebody removed. The rule is in choose-conf.ts.
  */
-import type { EngineKind } from '../../conf/engines.ts';
-import { versionOf } from '../../conf/read-model.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import type { News } from '../news/news.ts';
 import { giveUp, givesUp, isConfirmed, prove, type Fault } from './choose-conf.ts';
 import type { StoredRecord } from '../../node/conf-record.ts';
 import { fallbackConf, whyReturn, type Fallback } from './fallback.ts';
 import type { Idle } from '../../os/idle.ts';
-import type { Instant } from '../../os/stored-deadline.ts';
+import type { Instant } from '../../core/stored-deadline.ts';
 
 const POLL_MS = 1_000;
 /** A file counts as proven after this time with quorum: at a reload the old ring may still have quorum for a moment. */

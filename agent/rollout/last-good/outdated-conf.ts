@@ -3,7 +3,7 @@
  * another node has a newer config_version, so such a node could never get the new file. That exit can also leave a ghost CPG member
  * on the others. Without a config_version it may join (measured on 3.1.7); pmxcfs then installs the present file from the tree.
  */
-import { removeKey } from '../../conf/index.ts';
+import { removeKey } from '../../core/conf/index.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import { localConf } from '../../os/local-conf.ts';
 import type { NodeLayout } from '../../os/layout.ts';

@@ -5,8 +5,8 @@
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { logFolderOf, parse } from '../../conf/index.ts';
-import { versionOf } from '../../conf/read-model.ts';
+import { logFolderOf, parse } from '../../core/conf/index.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
 import { preferredEngine } from '../../os/engine-preference.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import { readFileOrNull } from '../../os/durable-file.ts';
@@ -26,7 +26,7 @@ import { readConfRecord, writeConfRecord } from '../../node/conf-record.ts';
 import { findRepairedConf } from '../../node/repaired-conf.ts';
 import { joinWithoutVersion } from './outdated-conf.ts';
 import { startFault } from './start-check.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 
 type Log = (severity: EventSeverity, message: string) => void;
 

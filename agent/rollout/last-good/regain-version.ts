@@ -3,10 +3,10 @@
  * Usually pmxcfs then installs the tree's file. When no node can use that one, this node would stay without a version, and could not
  * prove its file.
  */
-import { versionOf } from '../../conf/read-model.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
-import type { NodeFacts } from '../record.ts';
+import type { NodeFacts } from '../../core/rollout/record.ts';
 import type { ConfRecord } from '../../node/conf-record.ts';
 import { withoutVersion } from './outdated-conf.ts';
 

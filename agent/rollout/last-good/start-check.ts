@@ -5,13 +5,13 @@
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { EngineKind } from '../../conf/engines.ts';
-import { findEngineErrors } from '../../conf/index.ts';
-import { engineSettings } from '../../engine/settings.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import { findEngineErrors } from '../../core/conf/index.ts';
+import { engineSettings } from '../../core/engine/settings.ts';
 import { clusterKeysOf } from '../../engine/bundled/engine-files.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram, stderrOf } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { nodePackages } from '../../node/packages/node-packages.ts';
 import { ownEnvironment } from '../../node/own-environment.ts';
 import type { Fault } from './choose-conf.ts';

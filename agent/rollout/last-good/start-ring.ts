@@ -1,6 +1,6 @@
 /** Starts the bundled engine with a corosync.conf that works on this node. */
-import { BUNDLED } from '../../conf/engines.ts';
-import { configVersionOf } from '../../conf/index.ts';
+import { BUNDLED } from '../../core/conf/engines.ts';
+import { configVersionOf } from '../../core/conf/index.ts';
 import { BundledEngine } from '../../engine/bundled/bundled-engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import type { NodeLayout } from '../../os/layout.ts';

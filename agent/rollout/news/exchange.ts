@@ -5,7 +5,7 @@
 import { createHash, hkdfSync } from 'node:crypto';
 import { createServer, type Server } from 'node:tls';
 import { askByKey, CIPHERS, PORT } from '../../node/peers/ask-by-key.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import { newsSchema, type Asker, type News } from './news.ts';
 
 /** A key as both sides name it, and the secret that is derived from it. */

@@ -3,9 +3,9 @@
  * addresses or another key. Such a node is in no ring, so it asks the others (exchange.ts). Pure.
  */
 import * as z from 'zod/mini';
-import { ENGINES, type EngineKind } from '../../conf/engines.ts';
-import { listedNodes } from '../../engine/settings.ts';
-import { isOpen, leavingOf, type Rollout } from '../record.ts';
+import { ENGINES, type EngineKind } from '../../core/conf/engines.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
+import { isOpen, leavingOf, type Rollout } from '../../core/rollout/record.ts';
 import type { RemovedNode } from './removed-nodes.ts';
 
 /** A node with quorum answers. */

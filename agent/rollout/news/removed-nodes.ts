@@ -3,10 +3,10 @@
  * never gives its id to another node.
  */
 import * as z from 'zod/mini';
-import { listedNodes } from '../../engine/settings.ts';
+import { listedNodes } from '../../core/engine/settings.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { FOLDER } from '../../tree/file-calls.ts';
-import { FACTS, type Rollout } from '../record.ts';
+import { FOLDER } from '../../core/tree/file-calls.ts';
+import { FACTS, type Rollout } from '../../core/rollout/record.ts';
 import { makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
 
 const record = z.object({

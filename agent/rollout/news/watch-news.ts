@@ -1,11 +1,11 @@
 /** Answers the nodes that ask for news, and asks the others when this node is alone. */
-import type { EngineKind } from '../../conf/engines.ts';
-import { allowanceOf } from '../../engine/allowance.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
-import { listedNodes, localNode } from '../../engine/settings.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import { allowanceOf } from '../../core/engine/allowance.ts';
+import type { EngineStatus } from '../../core/engine/engine.ts';
+import { listedNodes, localNode } from '../../core/engine/settings.ts';
 import type { Idle } from '../../os/idle.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import { slowdownFor } from '../../totem/crowd.ts';
+import { slowdownFor } from '../../core/totem/crowd.ts';
 import { mayReturn, readRemoved, removalAmong } from './removed-nodes.ts';
 import { endedRollouts, formerNames, lastRollout } from '../store.ts';
 import { askAll, NewsServer, proofOf, proofWithoutKey, type Proof } from './exchange.ts';

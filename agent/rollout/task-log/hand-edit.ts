@@ -3,13 +3,13 @@
  * a rollout (changes/edit-conf/hand-written.ts), which is in the log of tasks by itself. A refused one is written down here.
  */
 import { randomUUID } from 'node:crypto';
-import type { EngineKind } from '../../conf/engines.ts';
-import { versionOf } from '../../conf/read-model.ts';
+import type { EngineKind } from '../../core/conf/engines.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
 import type { ConfAttempt } from '../../pmxcfs/checked-tree.ts';
 import type { TreeAccess } from '../../node/node.ts';
-import type { Clock } from '../../procedure.ts';
+import type { Clock } from '../../core/procedure.ts';
 import { fileChange } from '../file-change.ts';
-import { TASK_FORMAT, type Task } from '../../node/task-log/task.ts';
+import { TASK_FORMAT, type Task } from '../../core/task-log/task.ts';
 
 export interface Writer {
   readonly author: string;

@@ -3,16 +3,16 @@
  * takes them from and writes them to its disk. Those that are rollouts each node reads from their records.
  */
 import type { regularly } from '../../os/regularly.ts';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../../core/result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { knownRun } from '../../node/rolling-run.ts';
-import { FOLDER, errnoOf } from '../../tree/file-calls.ts';
-import { RUN_FILE, taskOfRun } from '../../rolling/run-task.ts';
-import { HISTORY, RECORD_FILE, TASKS } from '../record.ts';
+import { FOLDER, errnoOf } from '../../core/tree/file-calls.ts';
+import { RUN_FILE, taskOfRun } from '../../core/rolling/run-task.ts';
+import { HISTORY, RECORD_FILE, TASKS } from '../../core/rollout/record.ts';
 import { endedRollouts, lastRollout } from '../store.ts';
 import { makeFolder, namesIn, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { taskOfRollout } from './rollout-task.ts';
-import { isOver, latest, readTask, type Task } from '../../node/task-log/task.ts';
+import { isOver, latest, readTask, type Task } from '../../core/task-log/task.ts';
 import { idIn, nameAtEnd, nameByTime, oldestFirst } from '../record-names.ts';
 
 /** Tasks that stay in the tree: a node that was away takes them from there. */

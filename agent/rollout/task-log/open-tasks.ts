@@ -1,5 +1,5 @@
 /** The log of tasks inside pmxcfs, on a real node. */
-import type { Engine } from '../../engine/engine.ts';
+import type { Engine } from '../../core/engine/engine.ts';
 import { preferredEngine } from '../../os/engine-preference.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { isLiving, processMark } from '../../os/process-state.ts';
@@ -7,7 +7,7 @@ import type { ConfAttempt } from '../../pmxcfs/checked-tree.ts';
 import { nodeClock } from '../../node/clock.ts';
 import { noteRefusedEdit } from './hand-edit.ts';
 import { keepTasks, type TaskKeeper, type TaskKeeperPorts } from './keep-tasks.ts';
-import { appendTo, readTasks, sizeOfTasks, taskFolder } from '../../node/task-log/task-files.ts';
+import { appendTo, readTasks, sizeOfTasks, taskFolder } from '../../os/task-files.ts';
 
 export interface OpenTasks extends TaskKeeper {
   /** A program on this node has written corosync.conf, or tried to. */

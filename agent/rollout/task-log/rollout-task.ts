@@ -1,6 +1,6 @@
 /** The record of a rollout as a task. Every node derives the same task from it, so that nobody has to send it. Pure. */
-import { isOpen, wordsOf, type Rollout } from '../record.ts';
-import { TASK_FORMAT, type Task, type TaskOutcome } from '../../node/task-log/task.ts';
+import { isOpen, wordsOf, type Rollout } from '../../core/rollout/record.ts';
+import { TASK_FORMAT, type Task, type TaskOutcome } from '../../core/task-log/task.ts';
 
 const OUTCOME = { confirmed: 'done', reverted: 'undone', refused: 'failed' } as const;
 

@@ -6,11 +6,11 @@
 import { randomBytes } from 'node:crypto';
 import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from '../../../agent/os/foreign-software.ts';
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
-import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
+import { messageOf, err, ok, type Result } from '../../../agent/core/result.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
 import { runReading } from '../command-scope.ts';
 import { author } from '../author.ts';
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';

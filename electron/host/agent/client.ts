@@ -1,12 +1,12 @@
 /** The agent of one node, called over the standard input and output of `ringmaster-agent rpc`. */
 import { createBirpc } from 'birpc';
-import { nodeStorages, sharedProof, storedVolume } from '../../../agent/guests/storages/schemas.ts';
+import { nodeStorages, sharedProof, storedVolume } from '../../../agent/core/guests/storages/schemas.ts';
 import { jsonLines } from '../../../agent/os/json-lines.ts';
 import { within } from '../../../agent/os/wait.ts';
-import { carriedMessage } from '../../../agent/result.ts';
-import { runSchema } from '../../../agent/rolling/stored.ts';
+import { carriedMessage } from '../../../agent/core/result.ts';
+import { runSchema } from '../../../agent/core/rolling/stored.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type AgentHello } from '../../../agent/rpc/api.ts';
-import { visibleText } from '../../../agent/visible-text.ts';
+import { visibleText } from '../../../agent/core/visible-text.ts';
 import { runReading } from '../command-scope.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import { callsOf } from './agent-calls.ts';

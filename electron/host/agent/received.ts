@@ -2,7 +2,7 @@
  * Validates data from other machines, which may be compromised or of another version. Limits keep one value from
  * freezing the page, and control characters are made visible. Pure.
  */
-import { ENGINES } from '../../../agent/conf/engines.ts';
+import { ENGINES } from '../../../agent/core/conf/engines.ts';
 import {
   foundStorage,
   foundVolume,
@@ -10,17 +10,17 @@ import {
   guestMaterial,
   guestReport,
   type GuestDetails,
-} from '../../../agent/guests/reports/report-schemas.ts';
-import { SEVERITIES } from '../../../agent/health/finding.ts';
-import { MAX_POINTS, type NodeSeries } from '../../../agent/health/link-history/series.ts';
-import { blankObservation } from '../../../agent/health/observation/from-agent.ts';
-import { unreadable } from '../../../agent/health/observation/observation.ts';
-import type { Device } from '../../../agent/health/topology/cabling.ts';
-import { visibleText } from '../../../agent/visible-text.ts';
+} from '../../../agent/core/guests/reports/report-schemas.ts';
+import { SEVERITIES } from '../../../agent/core/health/finding.ts';
+import { MAX_POINTS, type NodeSeries } from '../../../agent/core/health/link-history/series.ts';
+import { blankObservation } from '../../../agent/core/health/observation/from-agent.ts';
+import { unreadable } from '../../../agent/core/health/observation/observation.ts';
+import type { Device } from '../../../agent/core/health/topology/cabling.ts';
+import { visibleText } from '../../../agent/core/visible-text.ts';
 import * as z from 'zod';
-import type { GuestNumbers } from '../../../agent/conf/guest-numbers.ts';
-import { readReport, type HostReport } from '../../../agent/probe/report.ts';
-import { parseTask } from '../../../agent/node/task-log/task.ts';
+import type { GuestNumbers } from '../../../agent/core/conf/guest-numbers.ts';
+import { readReport, type HostReport } from '../../../agent/core/probe/report.ts';
+import { parseTask } from '../../../agent/core/task-log/task.ts';
 import type { EventEntry, GuestMaterial, GuestReport, NodeReport, Step, Task } from '../../../agent/rpc/api.ts';
 
 /** Received data exceeds a limit that no real cluster reaches. The message is for the user. */

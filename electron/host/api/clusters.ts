@@ -1,15 +1,15 @@
 /** Types for clusters on the page: members, links, the firewall, and what a removed node leaves behind. */
-import type { FencingSetup } from '../../../agent/conf/watchdogs/fencing-setup.ts';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import type { HealthComparison } from '../../../agent/health/baseline/compare.ts';
-import type { ArmedWatchdog, ReportedFacts } from '../../../agent/health/cluster/facts.ts';
-import type { Finding } from '../../../agent/health/finding.ts';
-import type { Topology } from '../../../agent/health/topology/topology.ts';
-import type { Verdict } from '../../../agent/health/verdict.ts';
+import type { FencingSetup } from '../../../agent/core/conf/watchdogs/fencing-setup.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import type { HealthComparison } from '../../../agent/core/health/baseline/compare.ts';
+import type { ArmedWatchdog, ReportedFacts } from '../../../agent/core/health/cluster/facts.ts';
+import type { Finding } from '../../../agent/core/health/finding.ts';
+import type { Topology } from '../../../agent/core/health/topology/topology.ts';
+import type { Verdict } from '../../../agent/core/health/verdict.ts';
 import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
-import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/engine/engine.ts';
-import type { StrayRole } from '../../../agent/health/cluster/identify.ts';
-import type { Placement } from '../../../agent/health/cluster/workloads.ts';
+import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/core/engine/engine.ts';
+import type { StrayRole } from '../../../agent/core/health/cluster/identify.ts';
+import type { Placement } from '../../../agent/core/health/cluster/workloads.ts';
 import type { Capabilities } from './capabilities.ts';
 import type { CheckupState } from './health.ts';
 import type { AdoptedCluster } from './hosts.ts';

@@ -1,14 +1,14 @@
 /** Types for the health of a cluster: incidents and logs, the check-up, whether a node may stop, and the graphs of links. */
-import type { Checkup } from '../../../agent/health/checkup/checkup.ts';
-import type { Finding } from '../../../agent/health/finding.ts';
-import type { LinkSeries, LoadSeries } from '../../../agent/health/link-history/series.ts';
-import type { Explanation } from '../../../agent/incidents/incident.ts';
-import type { LinesAround, WantedLine } from '../../../agent/incidents/lines/lines-around.ts';
-import type { FoundLines, LineQuery } from '../../../agent/incidents/nodes/raw-lines.ts';
-import type { ReportContents } from '../../../agent/support-report/collect.ts';
+import type { Checkup } from '../../../agent/core/health/checkup/checkup.ts';
+import type { Finding } from '../../../agent/core/health/finding.ts';
+import type { LinkSeries, LoadSeries } from '../../../agent/core/health/link-history/series.ts';
+import type { Explanation } from '../../../agent/core/incidents/incident.ts';
+import type { LinesAround, WantedLine } from '../../../agent/core/incidents/lines/lines-around.ts';
+import type { FoundLines, LineQuery } from '../../../agent/core/incidents/nodes/raw-lines.ts';
+import type { ReportContents } from '../../../agent/core/support-report/collect.ts';
 
 export type { Explanation };
-export type { EvidenceLine, Incident, RingState } from '../../../agent/incidents/incident.ts';
+export type { EvidenceLine, Incident, RingState } from '../../../agent/core/incidents/incident.ts';
 
 export interface CollectedReport {
   readonly id: string;
@@ -50,7 +50,7 @@ export interface CheckupState {
 
 // Types for the answer to "may this node stop now?". The page knows the rest from the cluster and its guests.
 
-export type { GuestLimits, StopDetails } from '../../../agent/may-stop/facts.ts';
+export type { GuestLimits, StopDetails } from '../../../agent/core/may-stop/facts.ts';
 
 // Types for the graphs of links.
 

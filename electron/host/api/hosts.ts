@@ -1,8 +1,8 @@
 /** Types for hosts on the page: connection, agent, and clusters that run without our agent. */
-import type { StrayRole } from '../../../agent/health/cluster/identify.ts';
+import type { StrayRole } from '../../../agent/core/health/cluster/identify.ts';
 import type { BridgePlan, BridgeRequest, NodeReport } from '../../../agent/rpc/api.ts';
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
-import type { AdoptedManager } from '../../../agent/health/observation/versions.ts';
+import type { AdoptedManager } from '../../../agent/core/health/observation/versions.ts';
 import type { ClusterTool } from './membership.ts';
 
 export interface KnownKey {

@@ -1,7 +1,7 @@
 /** Types for the repair of a broken cluster. */
-import type { RepairPlan, RepairRequest } from '../../../agent/repair/plan-types.ts';
+import type { RepairPlan, RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 
-export type * from '../../../agent/repair/plan-types.ts';
+export type * from '../../../agent/core/repair/plan-types.ts';
 
 export interface ReviewedRepair extends RepairPlan {
   /** Identifies these steps and confirmations. */

@@ -1,6 +1,6 @@
 /** Types for a rolling update or reboot on the page. */
-import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
-import type { Resumption, Run } from '../../../agent/rolling/run.ts';
+import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/plan.ts';
+import type { Resumption, Run } from '../../../agent/core/rolling/run.ts';
 
 export interface RollingView {
   /** The run lists only the guests of the current node, and its trips only at its end. That keeps it small, because the page receives it every second. */

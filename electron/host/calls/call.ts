@@ -1,6 +1,6 @@
 /** Defines a call of the page. Even a compromised page can do no more than its calls allow (guarded-api.ts). */
 import type { z } from 'zod';
-import type { ChangeStage } from '../../../agent/health/change-gate.ts';
+import type { ChangeStage } from '../../../agent/core/health/change-gate.ts';
 import type { BackendApi, HostEvent, ProcedureId, Snapshot } from '../api.ts';
 import type { OpenCaptures } from '../captures/open-captures.ts';
 import type { Consoles } from '../consoles.ts';
@@ -73,7 +73,7 @@ export const byFeature =
   };
 
 /**
- * A method that runs only on a cluster that can carry a change (agent/health/change-gate.ts). `leaving` picks the nodes that it removes
+ * A method that runs only on a cluster that can carry a change (agent/core/health/change-gate.ts). `leaving` picks the nodes that it removes
  * from its first argument.
  */
 export const gated =

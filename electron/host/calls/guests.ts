@@ -1,6 +1,6 @@
 /** The calls about guests, their screens and their images. */
 import * as z from 'zod';
-import { RESERVE } from '../../../agent/guests/storages/receive-script.ts';
+import { RESERVE } from '../../../agent/core/guests/storages/receive-script.ts';
 import { agentTooOldForStorage } from '../agent/client.ts';
 import { changeHostGuests, listHostGuests } from '../drivers/agent/single-host.ts';
 import { requireFeature, unavailableMessage } from '../drivers/capabilities.ts';

@@ -1,6 +1,6 @@
 /** The calls that test the network, and that create a bridge. */
 import * as z from 'zod';
-import { MAX_POINTS } from '../../../agent/health/link-history/series.ts';
+import { MAX_POINTS } from '../../../agent/core/health/link-history/series.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
 import { checkNetworkBeforeCreate } from '../network/before-changes.ts';
 import { byFeature, gated, starts, type Calls } from './call.ts';

@@ -1,7 +1,7 @@
 /** The calls that repair a broken cluster. One planner serves every kind of cluster, so they need no driver. */
 import * as z from 'zod';
-import type { Finding } from '../../../agent/health/finding.ts';
-import { listUnassessedCauses } from '../../../agent/repair/assessed-causes.ts';
+import type { Finding } from '../../../agent/core/health/finding.ts';
+import { listUnassessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { ReviewedRepair } from '../api.ts';
 import { reviewRepair, startRepair } from '../drivers/repair/run-repair.ts';
 import { starts, type Calls } from './call.ts';

@@ -1,6 +1,6 @@
 /** Declares the calls with which the page plans, starts, resumes and aborts a rolling update or reboot. */
 import * as z from 'zod';
-import { requestSchema, resumptionSchema } from '../../../agent/rolling/stored.ts';
+import { requestSchema, resumptionSchema } from '../../../agent/core/rolling/stored.ts';
 import type { Calls } from './call.ts';
 import { id } from './schemas.ts';
 

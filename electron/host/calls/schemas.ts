@@ -1,6 +1,6 @@
 /** The schemas of arguments that several features share. */
 import * as z from 'zod';
-import { ENGINES } from '../../../agent/conf/engines.ts';
+import { ENGINES } from '../../../agent/core/conf/engines.ts';
 
 export const id = z.string().min(1).max(200);
 

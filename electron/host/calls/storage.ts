@@ -1,6 +1,6 @@
 /** The calls about storages and the downloads of images. The agent checks the values, as it does for pvesm. */
 import * as z from 'zod';
-import { USABLE_KINDS } from '../../../agent/conf/storage-kinds.ts';
+import { USABLE_KINDS } from '../../../agent/core/conf/storage-kinds.ts';
 import { byFeature, starts, type Calls } from './call.ts';
 import { id, presentName, TOO_LONG, word } from './schemas.ts';
 

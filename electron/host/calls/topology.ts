@@ -1,6 +1,6 @@
 /** The calls of the diagram. */
 import * as z from 'zod';
-import { listLinkPairs } from '../../../agent/health/topology/link-pairs.ts';
+import { listLinkPairs } from '../../../agent/core/health/topology/link-pairs.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import type { Calls } from './call.ts';
 import { id, link, nodeId } from './schemas.ts';

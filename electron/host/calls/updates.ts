@@ -1,10 +1,10 @@
 /** The calls about the packages of a host. They run the same scripts over SSH on every host, so they need no agent and no driver. */
 import * as z from 'zod';
 import { withinOr } from '../../../agent/os/wait.ts';
-import type { Result } from '../../../agent/result.ts';
-import { readRefresh, REFRESH_SCRIPT } from '../../../agent/updates/refresh.ts';
-import { LOOK_SCRIPT, readSoftware } from '../../../agent/updates/software.ts';
-import { readUpgrade, stateScript } from '../../../agent/updates/upgrade.ts';
+import type { Result } from '../../../agent/core/result.ts';
+import { readRefresh, REFRESH_SCRIPT } from '../../../agent/core/updates/refresh.ts';
+import { LOOK_SCRIPT, readSoftware } from '../../../agent/core/updates/software.ts';
+import { readUpgrade, stateScript } from '../../../agent/core/updates/upgrade.ts';
 import { sanitized } from '../agent/received.ts';
 import type { CallContext, Calls } from './call.ts';
 import { id } from './schemas.ts';

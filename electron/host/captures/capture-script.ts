@@ -2,12 +2,12 @@
  * Writes the collector as one shell script that an administrator can read and run. It has the questions of the observation, the health
  * check, the editor's host checks and the repair, unchanged. Only the names and addresses in them are read on the node. Pure.
  */
-import { machineScript, STORAGE_SCRIPT } from '../../../agent/conf/index.ts';
-import { HIDE_KEY_SED } from '../../../agent/conf/inline-key.ts';
-import type { Question } from '../../../agent/health/readers/sections.ts';
-import { questionsFor, QUESTION_S } from '../../../agent/inspect/checkup/questions.ts';
-import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/inspect/observation/questions.ts';
-import { CAPTURE_HEADER } from '../../../agent/support-report/capture-format.ts';
+import { machineScript, STORAGE_SCRIPT } from '../../../agent/core/conf/index.ts';
+import { HIDE_KEY_SED } from '../../../agent/core/conf/inline-key.ts';
+import type { Question } from '../../../agent/core/health/readers/sections.ts';
+import { questionsFor, QUESTION_S } from '../../../agent/core/inspect/checkup/questions.ts';
+import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/core/inspect/observation/questions.ts';
+import { CAPTURE_HEADER } from '../../../agent/core/support-report/capture-format.ts';
 import packageFile from '../../../package.json' with { type: 'json' };
 import { listNetworkQuestions } from '../drivers/repair/network-questions.ts';
 import { listLookupQuestions, listStateQuestions } from '../drivers/repair/questions.ts';

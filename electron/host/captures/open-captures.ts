@@ -1,8 +1,8 @@
 /** The captures that are open. They are kept in memory only. Each has its own fleet, which the code for live clusters reads. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { listed } from '../../../agent/conf/named-node.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { listed } from '../../../agent/core/conf/named-node.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { BackendApi, Capabilities, CaptureFile, CaptureView, ClusterView, ProcedureId } from '../api.ts';
 import { capabilitiesOf } from '../drivers/capabilities.ts';
 import { driverOf } from '../drivers/pick-driver.ts';

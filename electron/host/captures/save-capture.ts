@@ -1,9 +1,9 @@
 /** Saves a live cluster as a capture, by running the capture script on each of its hosts. */
 import { randomBytes } from 'node:crypto';
 import { within } from '../../../agent/os/wait.ts';
-import { messageOf } from '../../../agent/result.ts';
-import { CAPTURE_HEADER } from '../../../agent/support-report/capture-format.ts';
-import { reportName } from '../../../agent/support-report/collect.ts';
+import { messageOf } from '../../../agent/core/result.ts';
+import { CAPTURE_HEADER } from '../../../agent/core/support-report/capture-format.ts';
+import { reportName } from '../../../agent/core/support-report/collect.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';

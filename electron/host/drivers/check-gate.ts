@@ -1,11 +1,11 @@
-/** Collects fresh facts for agent/health/change-gate.ts from all nodes of a cluster, whatever its type. */
+/** Collects fresh facts for agent/core/health/change-gate.ts from all nodes of a cluster, whatever its type. */
 import {
   isFileSystemHang,
   whyChangeRefused,
   type ChangeStage,
   type FileSystemFault,
   type GateFacts,
-} from '../../../agent/health/change-gate.ts';
+} from '../../../agent/core/health/change-gate.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { ClusterMember, ClusterState } from '../api.ts';
 import { runReading } from '../command-scope.ts';

@@ -1,6 +1,6 @@
 /** Tells whether an apply is under way, and shows in its operation how its trial has ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describeLosses } from '../../../agent/health/baseline/compare.ts';
+import { describeLosses } from '../../../agent/core/health/baseline/compare.ts';
 import type { ApplyCheck, EndedApply } from '../api.ts';
 import type { ApplyChecks } from '../fleet/apply-checks.ts';
 import type { Operations } from '../operations.ts';

@@ -1,5 +1,5 @@
 /** Changes several guests as one operation, each on its own node. The driver says how one guest is changed. */
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { ClusterGuests, GuestsRequest, GuestView, OperationView } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../fleet/remote-host.ts';

@@ -2,9 +2,9 @@
  * Tests /etc/pve on every node of a Proxmox VE cluster, in a limited time. A node that the app is not connected to is tested through
  * one that it is connected to, with the SSH keys that the nodes have for each other.
  */
-import type { FileSystemFault } from '../../../agent/health/change-gate.ts';
+import type { FileSystemFault } from '../../../agent/core/health/change-gate.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
-import { quote, quoteAll } from '../../../agent/shell-word.ts';
+import { quote, quoteAll } from '../../../agent/core/shell-word.ts';
 import type { ClusterMember } from '../api.ts';
 import { NODE_SHELL } from '../node-scripts/scripts.ts';
 import type { SshConnection } from '../ssh/connection.ts';

@@ -1,8 +1,8 @@
 /** Adds the answers of the gates to a driver's facts about a node that is to stop. It changes nothing. */
-import { CEPH_SCRIPT_MS } from '../../../agent/ceph/script.ts';
-import type { AskedNode } from '../../../agent/may-stop/gates/gate.ts';
-import { askWork, gateFindings } from '../../../agent/may-stop/gates/list.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { CEPH_SCRIPT_MS } from '../../../agent/core/ceph/script.ts';
+import type { AskedNode } from '../../../agent/core/may-stop/gates/gate.ts';
+import { askWork, gateFindings } from '../../../agent/core/may-stop/gates/list.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterMember, StopDetails } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';

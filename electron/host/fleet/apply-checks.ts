@@ -1,7 +1,7 @@
 /** Polls the comparison of a cluster with its baseline, during a trial and after a rollback. All times are milliseconds. */
-import { describeLosses, type ApplyHealth } from '../../../agent/health/baseline/compare.ts';
-import { finding, worstFirst, type Finding } from '../../../agent/health/finding.ts';
-import { err, messageOf, ok, type Result } from '../../../agent/result.ts';
+import { describeLosses, type ApplyHealth } from '../../../agent/core/health/baseline/compare.ts';
+import { finding, worstFirst, type Finding } from '../../../agent/core/health/finding.ts';
+import { err, messageOf, ok, type Result } from '../../../agent/core/result.ts';
 import type { ApplyCheck, ClusterState, ConfTrial } from '../api.ts';
 
 const POLL_MS = 2_000;

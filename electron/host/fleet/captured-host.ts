@@ -1,8 +1,8 @@
 /** A host of a capture. It has one observation, which never ages, and a connection that runs nothing. */
-import { hasCorosync, inspectionOf, type Inspection } from '../../../agent/health/observation/inspection.ts';
-import type { Answers } from '../../../agent/health/readers/sections.ts';
-import { readObservation, readSecrets } from '../../../agent/inspect/observation/read-observation.ts';
-import { visibleText } from '../../../agent/visible-text.ts';
+import { hasCorosync, inspectionOf, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import type { Answers } from '../../../agent/core/health/readers/sections.ts';
+import { readObservation, readSecrets } from '../../../agent/core/inspect/observation/read-observation.ts';
+import { visibleText } from '../../../agent/core/visible-text.ts';
 import { parseReport } from '../agent/received.ts';
 import type { ShownReport } from '../api.ts';
 import { adoptedNode } from '../inspect/adopted-cluster.ts';

@@ -1,13 +1,13 @@
 /** The check-up as the app makes it: through the connection that it has to each member, with or without our agent. */
 import { randomBytes } from 'node:crypto';
-import { checkUp, examinationFindings } from '../../../agent/health/checkup/checkup.ts';
-import type { CheckupFacts, Examination } from '../../../agent/health/checkup/facts.ts';
-import { askScript, readSections, textOf, type Question } from '../../../agent/health/readers/sections.ts';
-import { askNode, CLOCK_ROUNDS, ClockBounds, type OpenScript } from '../../../agent/inspect/checkup/ask-node.ts';
-import { questionsFor, QUESTION_S, type NodeAnswers } from '../../../agent/inspect/checkup/questions.ts';
-import { readExamination } from '../../../agent/inspect/checkup/read-answers.ts';
+import { checkUp, examinationFindings } from '../../../agent/core/health/checkup/checkup.ts';
+import type { CheckupFacts, Examination } from '../../../agent/core/health/checkup/facts.ts';
+import { askScript, readSections, textOf, type Question } from '../../../agent/core/health/readers/sections.ts';
+import { askNode, CLOCK_ROUNDS, ClockBounds, type OpenScript } from '../../../agent/os/ask-node.ts';
+import { questionsFor, QUESTION_S, type NodeAnswers } from '../../../agent/core/inspect/checkup/questions.ts';
+import { readExamination } from '../../../agent/core/inspect/checkup/read-answers.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
-import { err, messageOf, ok, type Result } from '../../../agent/result.ts';
+import { err, messageOf, ok, type Result } from '../../../agent/core/result.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterCheckup, ClusterMember, ClusterView } from '../api.ts';
 import type { SshConnection } from '../ssh/connection.ts';

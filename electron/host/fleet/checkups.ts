@@ -1,9 +1,9 @@
 /** Keeps the last check-up of each cluster, and makes a new one after each change of the cluster. All times are milliseconds. */
-import { withFindings } from '../../../agent/health/checkup/checkup.ts';
-import type { Unchecked } from '../../../agent/health/checkup/facts.ts';
-import { haFindings } from '../../../agent/health/checkup/ha-rules.ts';
-import { worstFirst, type Finding } from '../../../agent/health/finding.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { withFindings } from '../../../agent/core/health/checkup/checkup.ts';
+import type { Unchecked } from '../../../agent/core/health/checkup/facts.ts';
+import { haFindings } from '../../../agent/core/health/checkup/ha-rules.ts';
+import { worstFirst, type Finding } from '../../../agent/core/health/finding.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { CheckupState, ClusterCheckup, ClusterState, HaView, OperationView } from '../api.ts';
 import { changesNodes } from '../operations.ts';
 

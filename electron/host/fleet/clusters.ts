@@ -2,15 +2,15 @@
  * Groups reports by cluster. Two clusters may have the same name (a lab beside the real one), so reports must share
  * both the name and a node. A cluster keeps its id.
  */
-import type { ClusterOperation } from '../../../agent/health/cluster/assess.ts';
+import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import {
   listReporters,
   listsAtOldAddress,
   listsWithSameKey,
   withoutFormerNodes,
   type Reporter,
-} from '../../../agent/health/cluster/identify.ts';
-import { contradictEachOther } from '../../../agent/health/cluster/partitions.ts';
+} from '../../../agent/core/health/cluster/identify.ts';
+import { contradictEachOther } from '../../../agent/core/health/cluster/partitions.ts';
 import type { ClusterState } from '../api.ts';
 import { clusterView, type KnownHost } from './cluster-view.ts';
 import { observedHostOf, type HostReport } from './host-report.ts';

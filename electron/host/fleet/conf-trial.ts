@@ -2,9 +2,9 @@
  * Follows a trial of corosync.conf from one view of its cluster to the next. No single report tells its course: nodes report
  * no apply while their engine restarts, and without quorum they cannot write their rollback into /etc/pve. Pure.
  */
-import { evidenceTimeouts } from '../../../agent/health/baseline/timeouts.ts';
-import { valueOf } from '../../../agent/health/observation/observation.ts';
-import { hasStoppedTimer } from '../../../agent/health/observation/stopped-timer.ts';
+import { evidenceTimeouts } from '../../../agent/core/health/baseline/timeouts.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
+import { hasStoppedTimer } from '../../../agent/core/health/observation/stopped-timer.ts';
 import type { ClusterMember, ClusterState, ConfTrial } from '../api.ts';
 import type { ReportedHost } from './host-report.ts';
 

@@ -1,5 +1,5 @@
 /** Keeps the settings of hosts and clusters. A change takes effect only once it is on the disk. */
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { SavedMark } from '../cluster-marks.ts';
 import { unusableSecrets, loadSettings, saveSettings, type Saved } from '../settings.ts';
 import { withoutDefaultName } from './host-names.ts';

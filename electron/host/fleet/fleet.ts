@@ -1,10 +1,10 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
 import { randomBytes } from 'node:crypto';
-import type { ClusterOperation } from '../../../agent/health/cluster/assess.ts';
-import type { Inspection } from '../../../agent/health/observation/inspection.ts';
-import type { Observation } from '../../../agent/health/observation/observation.ts';
+import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
+import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
 import type { Lab, LabStatus } from '../../lab/lab.ts';
 import type {

@@ -1,7 +1,7 @@
 /** Says why a member does not take part, and when its watchdog resets it. Pure. */
-import type { Departure, EngineStatus } from '../../../agent/engine/engine.ts';
-import { STRAY_STATES } from '../../../agent/health/cluster/identify.ts';
-import { statusOf } from '../../../agent/health/observation/observation.ts';
+import type { Departure, EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { STRAY_STATES } from '../../../agent/core/health/cluster/identify.ts';
+import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { HealthProblem } from '../../../agent/rpc/api.ts';
 import type { ClusterMember, ConnectionState, MemberDown } from '../api.ts';
 import type { ReportedHost } from './host-report.ts';

@@ -1,5 +1,5 @@
 /** The options and events of a RemoteHost. */
-import type { Inspection } from '../../../agent/health/observation/inspection.ts';
+import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { HostAddress } from '../api.ts';

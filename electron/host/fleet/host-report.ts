@@ -1,8 +1,8 @@
 /** The input of the cluster views: what each host has told, whether through our agent or through a shell. Pure. */
-import type { ObservedHost } from '../../../agent/health/cluster/identify.ts';
-import { observeAgent } from '../../../agent/health/observation/from-agent.ts';
-import { inspectionOf } from '../../../agent/health/observation/inspection.ts';
-import type { Observation } from '../../../agent/health/observation/observation.ts';
+import type { ObservedHost } from '../../../agent/core/health/cluster/identify.ts';
+import { observeAgent } from '../../../agent/core/health/observation/from-agent.ts';
+import { inspectionOf } from '../../../agent/core/health/observation/inspection.ts';
+import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ShownReport } from '../api.ts';
 import { summarize } from '../inspect/summary.ts';

@@ -7,10 +7,10 @@ import {
   STORAGE_SCRIPT,
   withPrefixes,
   type Machine,
-} from '../../../agent/conf/index.ts';
-import { textOf } from '../../../agent/health/readers/sections.ts';
+} from '../../../agent/core/conf/index.ts';
+import { textOf } from '../../../agent/core/health/readers/sections.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
-import { FACTS, readFacts } from '../../../agent/rollout/record.ts';
+import { FACTS, readFacts } from '../../../agent/core/rollout/record.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterMember } from '../api.ts';
 import type { Fleet } from './fleet.ts';

@@ -1,5 +1,5 @@
 /** The links between members, from the reports of all reachable members. Pure. */
-import type { EngineStatus, LinkStatus } from '../../../agent/engine/engine.ts';
+import type { EngineStatus, LinkStatus } from '../../../agent/core/engine/engine.ts';
 import type { MemberLink, PeerLink } from '../api.ts';
 
 /** With more peers than this the page gets a summary of the link: 64 nodes have eight thousand links, and the page gets them each second. */

@@ -2,7 +2,7 @@
  * Handles a connection whose host has stopped responding. It stays open, because the host may answer again. But a host that has
  * rebooted, or a laptop on another network, never answers on it, so new logins are tried meanwhile.
  */
-import type { Result } from '../../../agent/result.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import type { ConnectFailure, SshConnection } from '../ssh/connection.ts';
 import { interruptibleWait, retryDelayMs } from './reconnect.ts';
 

@@ -1,5 +1,5 @@
 /** How often hosts are asked. An idle app costs by how often it wakes, so a hidden window asks less. All times are milliseconds. */
-import { valueOf, type Observation } from '../../../agent/health/observation/observation.ts';
+import { valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { AgentClient } from '../agent/client.ts';
 

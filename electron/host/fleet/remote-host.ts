@@ -1,8 +1,8 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { hasCorosync, type Inspection } from '../../../agent/health/observation/inspection.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { hasCorosync, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { messageOf, ok } from '../../../agent/result.ts';
+import { messageOf, ok } from '../../../agent/core/result.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type {
   AdoptedNode,

@@ -1,5 +1,5 @@
 /** Writes the ssh command by which a copied script reaches a host. Pure. */
-import { quoteAll } from '../../../agent/shell-word.ts';
+import { quoteAll } from '../../../agent/core/shell-word.ts';
 import type { RemoteHost } from './remote-host.ts';
 
 export function listSshArguments({ address, identityFile, jump = '', port, user }: RemoteHost['entry']): string[] {

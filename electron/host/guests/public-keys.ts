@@ -2,7 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { decodeText } from '../../../agent/text-encoding.ts';
+import { decodeText } from '../../../agent/core/text-encoding.ts';
 import type { PublicKey } from '../api.ts';
 
 const KEY = /^(?:ssh|ecdsa|sk)-[\w@.-]+ AAAA[A-Za-z0-9+/]+={0,2}(?: [^\p{Cc}]*)?$/u;

@@ -1,6 +1,6 @@
 /** Uploads images from the page into a storage of a node, part by part, because they may be larger than the memory. */
 import { randomBytes } from 'node:crypto';
-import { EXISTS, receiveScript } from '../../../agent/guests/storages/receive-script.ts';
+import { EXISTS, receiveScript } from '../../../agent/core/guests/storages/receive-script.ts';
 import { AGENT_FAILED_SILENTLY } from '../agent/client.ts';
 import type { ImageUpload } from '../api.ts';
 import type { OpenedCommand } from '../ssh/command.ts';

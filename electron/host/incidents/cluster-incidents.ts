@@ -1,9 +1,9 @@
 /** Reads the logs of a cluster's hosts over SSH, with or without an agent there, and keeps them packed for the next call. */
-import type { Explanation } from '../../../agent/incidents/incident.ts';
-import { LineFinder, type LinesAround, type WantedLine } from '../../../agent/incidents/lines/lines-around.ts';
-import { findLines, type FoundLines, type LineQuery } from '../../../agent/incidents/nodes/raw-lines.ts';
-import { explainNodes, logText, readNodeLogs, SCRIPT_MS } from '../../../agent/incidents/nodes/read-nodes.ts';
-import type { LogSource, NodeLogs } from '../../../agent/incidents/nodes/read-nodes.ts';
+import type { Explanation } from '../../../agent/core/incidents/incident.ts';
+import { LineFinder, type LinesAround, type WantedLine } from '../../../agent/core/incidents/lines/lines-around.ts';
+import { findLines, type FoundLines, type LineQuery } from '../../../agent/core/incidents/nodes/raw-lines.ts';
+import { explainNodes, logText, readNodeLogs, SCRIPT_MS } from '../../../agent/core/incidents/nodes/read-nodes.ts';
+import type { LogSource, NodeLogs } from '../../../agent/core/incidents/nodes/read-nodes.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';

@@ -1,6 +1,6 @@
 /** Collects a report to send, over the connections that the app has to the members of a cluster. */
 import { randomBytes } from 'node:crypto';
-import { collectReport } from '../../../agent/support-report/collect.ts';
+import { collectReport } from '../../../agent/core/support-report/collect.ts';
 import type { CollectedReport } from '../api.ts';
 import { checkCluster } from '../fleet/check-cluster.ts';
 import type { Fleet } from '../fleet/fleet.ts';

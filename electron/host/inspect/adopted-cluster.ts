@@ -1,10 +1,10 @@
 /** A cluster without our agent as the page shows it. Pure. */
 import { createHash } from 'node:crypto';
-import type { Inspection } from '../../../agent/health/observation/inspection.ts';
-import { valueOf } from '../../../agent/health/observation/observation.ts';
+import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import type { AdoptedCluster, AdoptedManager, AdoptedNode, ClusterMember } from '../api.ts';
 import { chooseTool } from './cluster-tool.ts';
-import { dialectOf } from '../../../agent/health/observation/versions.ts';
+import { dialectOf } from '../../../agent/core/health/observation/versions.ts';
 
 /** Packages that are worth a line, under the name that people use. */
 const PROGRAMS: readonly (readonly [string, string])[] = [

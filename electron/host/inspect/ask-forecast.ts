@@ -1,7 +1,7 @@
 /** Asks Pacemaker what it would do without a node. Changes nothing. */
-import { NO_FORECAST, type FailureForecast, type NodeLoss } from '../../../agent/may-stop/failure-forecast.ts';
-import { failureScript, readFailureForecast } from '../../../agent/pacemaker/simulate-failure.ts';
-import { forecastScript, readForecast } from '../../../agent/pacemaker/stop-forecast.ts';
+import { NO_FORECAST, type FailureForecast, type NodeLoss } from '../../../agent/core/may-stop/failure-forecast.ts';
+import { failureScript, readFailureForecast } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { forecastScript, readForecast } from '../../../agent/core/pacemaker/stop-forecast.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterMember, StopDetails } from '../api.ts';
 import { askMembers, type Member } from './ask-members.ts';

@@ -1,6 +1,6 @@
 /** Asks a cluster over SSH: one member after the other, until one answers. */
 import { within } from '../../../agent/os/wait.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import { runReading } from '../command-scope.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import { HOST_SILENT } from './shell-session.ts';

@@ -3,10 +3,10 @@
  * replaced addresses. They are no signature: anybody can compute a new checksum. Pure.
  */
 import { hash } from 'node:crypto';
-import { HIDDEN_KEY } from '../../../agent/conf/inline-key.ts';
-import { listed } from '../../../agent/conf/named-node.ts';
-import { textOf, type Answers } from '../../../agent/health/readers/sections.ts';
-import { visibleLine } from '../../../agent/visible-text.ts';
+import { HIDDEN_KEY } from '../../../agent/core/conf/inline-key.ts';
+import { listed } from '../../../agent/core/conf/named-node.ts';
+import { textOf, type Answers } from '../../../agent/core/health/readers/sections.ts';
+import { visibleLine } from '../../../agent/core/visible-text.ts';
 
 /** Stands for the sections whose names are unknown, because they are missing as a whole. */
 const MISSING = 'missing sections';

@@ -1,12 +1,16 @@
 /**
  * The capture file: the answers of nodes to the collector, as plain text. Each node has a header line and then its sections
- * (agent/health/readers/sections.ts), so the files of several nodes can be concatenated. Its text is untrusted.
+ * (agent/core/health/readers/sections.ts), so the files of several nodes can be concatenated. Its text is untrusted.
  */
 import { gunzipSync } from 'node:zlib';
-import { readSections, textOf, type Answers, type Question } from '../../../agent/health/readers/sections.ts';
-import { CAPTURE_HEADER, CAPTURE_TOO_LARGE, MAX_CAPTURE_BYTES } from '../../../agent/support-report/capture-format.ts';
-import { decodeText } from '../../../agent/text-encoding.ts';
-import { visibleLine } from '../../../agent/visible-text.ts';
+import { readSections, textOf, type Answers, type Question } from '../../../agent/core/health/readers/sections.ts';
+import {
+  CAPTURE_HEADER,
+  CAPTURE_TOO_LARGE,
+  MAX_CAPTURE_BYTES,
+} from '../../../agent/core/support-report/capture-format.ts';
+import { decodeText } from '../../../agent/core/text-encoding.ts';
+import { visibleLine } from '../../../agent/core/visible-text.ts';
 import type { CaptureFile } from '../api.ts';
 import {
   computeChecksum,

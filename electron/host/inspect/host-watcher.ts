@@ -1,19 +1,19 @@
 /** Keeps the observation of a host without our agent up to date, over one connection. agent/inspect/observation decides what to ask. */
-import { inspectionOf, type Inspection } from '../../../agent/health/observation/inspection.ts';
-import type { Observation } from '../../../agent/health/observation/observation.ts';
-import type { Answers, Question } from '../../../agent/health/readers/sections.ts';
-import { pickQuestions, type Change } from '../../../agent/inspect/observation/questions.ts';
+import { inspectionOf, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import type { Observation } from '../../../agent/core/health/observation/observation.ts';
+import type { Answers, Question } from '../../../agent/core/health/readers/sections.ts';
+import { pickQuestions, type Change } from '../../../agent/core/inspect/observation/questions.ts';
 import {
   readObservation,
   readSecrets,
   type TimedAnswers,
-} from '../../../agent/inspect/observation/read-observation.ts';
+} from '../../../agent/core/inspect/observation/read-observation.ts';
 import {
   findChanges,
   isBlocked,
   listDueQuestions,
   listSignQuestions,
-} from '../../../agent/inspect/observation/signs.ts';
+} from '../../../agent/core/inspect/observation/signs.ts';
 import { sanitized } from '../agent/received.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
 import { HOST_SILENT, ShellSession } from './shell-session.ts';

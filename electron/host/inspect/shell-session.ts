@@ -6,8 +6,8 @@ import {
   readSections,
   type Answers,
   type Question,
-} from '../../../agent/health/readers/sections.ts';
-import { quote } from '../../../agent/shell-word.ts';
+} from '../../../agent/core/health/readers/sections.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { runReading } from '../command-scope.ts';
 import { SESSION_SHELL } from '../node-scripts/scripts.ts';
 import type { Executed, OpenedCommand, SshConnection } from '../ssh/connection.ts';

@@ -1,11 +1,11 @@
 /** Summarizes a host without our agent for the page. The snapshot has the same fields for every host. Pure. */
-import { versionOf } from '../../../agent/conf/read-model.ts';
-import { PROXMOX_WATCHDOG } from '../../../agent/conf/watchdogs/proxmox-limits.ts';
-import { watchdogOfSbd } from '../../../agent/conf/watchdogs/self-fencing.ts';
-import { healthProblemOf } from '../../../agent/health/node/reported.ts';
-import { faultsOf, type Inspection } from '../../../agent/health/observation/inspection.ts';
-import { valueOf } from '../../../agent/health/observation/observation.ts';
-import { isFinished } from '../../../agent/health/observation/trial-state.ts';
+import { versionOf } from '../../../agent/core/conf/read-model.ts';
+import { PROXMOX_WATCHDOG } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
+import { watchdogOfSbd } from '../../../agent/core/conf/watchdogs/self-fencing.ts';
+import { healthProblemOf } from '../../../agent/core/health/node/reported.ts';
+import { faultsOf, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
+import { isFinished } from '../../../agent/core/health/observation/trial-state.ts';
 import type { OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';
 import type { ShownReport } from '../api.ts';
 

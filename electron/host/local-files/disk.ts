@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { access, constants, open, readlink, realpath, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { MAX_CONF_BYTES } from '../../../agent/conf/bytes.ts';
+import { MAX_CONF_BYTES } from '../../../agent/core/conf/bytes.ts';
 import { isMissing, syncLater } from '../../../agent/os/durable-file.ts';
 import type { ReadOutcome, WriteOutcome } from '../api.ts';
 import { codeOf, reasonOf } from '../saving.ts';

@@ -2,7 +2,7 @@
 import { basename, dirname, join } from 'node:path';
 import { createBirpc, type BirpcReturn } from 'birpc';
 import * as z from 'zod';
-import { MAX_CONF_BYTES } from '../../../agent/conf/bytes.ts';
+import { MAX_CONF_BYTES } from '../../../agent/core/conf/bytes.ts';
 import { errorAsData } from '../../../agent/os/json-lines.ts';
 import type { DocumentStatus, LocalFile, LocalFilesApi, LocalFilesEvents, LocalFilesPrefix } from '../api.ts';
 import { asMessage, type RendererChannel } from '../renderer-channel.ts';

@@ -1,8 +1,8 @@
 /** The short network tests before a cluster is created and before a host joins one. */
 import { randomBytes } from 'node:crypto';
-import { networkChecks, notTested, testedBeforeChange } from '../../../agent/probe/checks.ts';
-import { enginePorts } from '../../../agent/probe/plan.ts';
-import type { NetworkFinding } from '../../../agent/health/network/rules.ts';
+import { networkChecks, notTested, testedBeforeChange } from '../../../agent/core/probe/checks.ts';
+import { enginePorts } from '../../../agent/core/probe/plan.ts';
+import type { NetworkFinding } from '../../../agent/core/health/network/rules.ts';
 import type { LinkAddress } from '../../../agent/rpc/api.ts';
 import type { Check, HostView } from '../api.ts';
 import { isOfDemo } from '../fleet/demo-runs.ts';

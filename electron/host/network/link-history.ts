@@ -4,11 +4,16 @@
  */
 import { uptime } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
-import type { LinkReading } from '../../../agent/health/link-history/reading.ts';
-import { LinkRecorder } from '../../../agent/health/link-history/recorder.ts';
-import { HISTORY_MS, type Row } from '../../../agent/health/link-history/row.ts';
-import { combined, seriesOf, type NodeSeries, type SeriesQuery } from '../../../agent/health/link-history/series.ts';
-import { valueOf } from '../../../agent/health/observation/observation.ts';
+import type { LinkReading } from '../../../agent/core/health/link-history/reading.ts';
+import { LinkRecorder } from '../../../agent/core/health/link-history/recorder.ts';
+import { HISTORY_MS, type Row } from '../../../agent/core/health/link-history/row.ts';
+import {
+  combined,
+  seriesOf,
+  type NodeSeries,
+  type SeriesQuery,
+} from '../../../agent/core/health/link-history/series.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { ClusterMember, LinkHistory, LinkHistoryQuery } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';

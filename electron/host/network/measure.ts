@@ -1,12 +1,12 @@
 /** Runs a network test: every agent gets the plan at the same time, and their reports become one result. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ProbeResult } from '../../../agent/health/network/facts.ts';
-import { resultOf } from '../../../agent/probe/result.ts';
-import { leastInterval, type ProbePlan } from '../../../agent/probe/plan.ts';
-import type { HostReport } from '../../../agent/probe/report.ts';
-import { networkFindings, type NetworkFinding } from '../../../agent/health/network/rules.ts';
-import { messageOf } from '../../../agent/result.ts';
+import type { ProbeResult } from '../../../agent/core/health/network/facts.ts';
+import { resultOf } from '../../../agent/core/probe/result.ts';
+import { leastInterval, type ProbePlan } from '../../../agent/core/probe/plan.ts';
+import type { HostReport } from '../../../agent/core/probe/report.ts';
+import { networkFindings, type NetworkFinding } from '../../../agent/core/health/network/rules.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { Participant } from './participants.ts';
 

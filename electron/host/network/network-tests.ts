@@ -1,8 +1,8 @@
 /** The network tests that the user has started: one for each cluster, and one for the free hosts. */
-import { findingText } from '../../../agent/health/finding.ts';
-import { resultOf, progressOf } from '../../../agent/probe/result.ts';
-import { enginePorts } from '../../../agent/probe/plan.ts';
-import { linksOf, networkFindings, type NetworkFinding } from '../../../agent/health/network/rules.ts';
+import { findingText } from '../../../agent/core/health/finding.ts';
+import { resultOf, progressOf } from '../../../agent/core/probe/result.ts';
+import { enginePorts } from '../../../agent/core/probe/plan.ts';
+import { linksOf, networkFindings, type NetworkFinding } from '../../../agent/core/health/network/rules.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { NetworkTest, NetworkTestRequest } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';

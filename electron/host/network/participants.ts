@@ -1,7 +1,7 @@
 /** The participants of a network test, and their addresses. Pure. */
-import { networkOf, plainAddress } from '../../../agent/conf/index.ts';
-import { listStableAddresses } from '../../../agent/conf/stable-addresses.ts';
-import { TEST_PORT, type ProbeAddress, type ProbeHost } from '../../../agent/probe/plan.ts';
+import { networkOf, plainAddress } from '../../../agent/core/conf/index.ts';
+import { listStableAddresses } from '../../../agent/core/conf/stable-addresses.ts';
+import { TEST_PORT, type ProbeAddress, type ProbeHost } from '../../../agent/core/probe/plan.ts';
 import type { OwnAddress } from '../../../agent/rpc/api.ts';
 import type { ClusterMember, HostView } from '../api.ts';
 

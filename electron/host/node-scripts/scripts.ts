@@ -1,13 +1,13 @@
 /** The shell scripts that run as root on nodes without the agent. A bundle has their texts in place of these calls (build/node-scripts.ts). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RUNNING_GUESTS_SHELL } from '../../../agent/health/readers/proxmox-guests.ts';
-import { WATCHDOG_SHELL } from '../../../agent/health/readers/proxmox-ha.ts';
-import { COPY_DATABASE } from '../../../agent/repair/pve-database.ts';
+import { RUNNING_GUESTS_SHELL } from '../../../agent/core/health/readers/proxmox-guests.ts';
+import { WATCHDOG_SHELL } from '../../../agent/core/health/readers/proxmox-ha.ts';
+import { COPY_DATABASE } from '../../../agent/core/repair/pve-database.ts';
 
 const readScript = (name: string): string => readFileSync(join(import.meta.dirname, name), 'utf8');
 
-export { TRIAL_DIRECTORY } from '../../../agent/health/observation/trial-state.ts';
+export { TRIAL_DIRECTORY } from '../../../agent/core/health/observation/trial-state.ts';
 
 export const NODE_SHELL = readScript('node.sh');
 export const CAPTURE_SHELL = readScript('capture.sh');

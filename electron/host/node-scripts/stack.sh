@@ -16,7 +16,7 @@ sbd_setting() {
   cat /etc/default/sbd /etc/sysconfig/sbd 2>/dev/null | sed -n "s/^[[:space:]]*$1[[:space:]]*=//p" | tail -n 1 | tr -d "\"'\r"
 }
 
-# The rollback timer runs without the app, so these three repeat agent/conf/watchdogs/pacemaker-values.ts. A test compares them.
+# The rollback timer runs without the app, so these three repeat agent/core/conf/watchdogs/pacemaker-values.ts. A test compares them.
 # Prints the whole seconds of a timeout as systemd prints it: "TimeoutStartUSec=2min 30s". "infinity" gives 0.
 to_seconds() {
   echo "${1#*=}" | awk '{

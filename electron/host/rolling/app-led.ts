@@ -1,13 +1,13 @@
 /** Leads the rolling updates and reboots of clusters without our agent. A run waits while the app is closed. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf, type Result } from '../../../agent/result.ts';
-import type { SeenCluster } from '../../../agent/rolling/facts.ts';
-import { Leader, makePlan, type LeaderPorts } from '../../../agent/rolling/lead.ts';
-import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
-import { taskOfRun } from '../../../agent/rolling/run-task.ts';
-import { aborted, isUnderWay, newRun, resumed, unattended } from '../../../agent/rolling/run.ts';
-import type { Resumption, Run } from '../../../agent/rolling/run.ts';
+import { messageOf, type Result } from '../../../agent/core/result.ts';
+import type { SeenCluster } from '../../../agent/core/rolling/facts.ts';
+import { Leader, makePlan, type LeaderPorts } from '../../../agent/core/rolling/lead.ts';
+import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/plan.ts';
+import { taskOfRun } from '../../../agent/core/rolling/run-task.ts';
+import { aborted, isUnderWay, newRun, resumed, unattended } from '../../../agent/core/rolling/run.ts';
+import type { Resumption, Run } from '../../../agent/core/rolling/run.ts';
 import type { ClusterView, RollingView, Task } from '../api.ts';
 import { author } from '../author.ts';
 import type { Fleet } from '../fleet/fleet.ts';

@@ -1,10 +1,10 @@
 /** Follows the rolling updates and reboots of clusters with our agent, whose nodes lead them. */
-import { listed } from '../../../agent/conf/named-node.ts';
-import { isOrAre } from '../../../agent/counted.ts';
-import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
-import { RUN_FILE } from '../../../agent/rolling/run-task.ts';
-import { isUnderWay, type Resumption, type Run } from '../../../agent/rolling/run.ts';
-import { readStoredRun } from '../../../agent/rolling/stored.ts';
+import { listed } from '../../../agent/core/conf/named-node.ts';
+import { isOrAre } from '../../../agent/core/counted.ts';
+import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/plan.ts';
+import { RUN_FILE } from '../../../agent/core/rolling/run-task.ts';
+import { isUnderWay, type Resumption, type Run } from '../../../agent/core/rolling/run.ts';
+import { readStoredRun } from '../../../agent/core/rolling/stored.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { ClusterView, RollingView } from '../api.ts';
 import { author } from '../author.ts';

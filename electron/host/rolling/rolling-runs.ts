@@ -1,9 +1,9 @@
 /** Adds its rolling update or reboot to each cluster, whoever leads it. */
-import { isWorse } from '../../../agent/health/verdict.ts';
-import type { Ledger } from '../../../agent/rolling/ledger.ts';
-import { repair } from '../../../agent/rolling/repairs.ts';
-import { expectedAway } from '../../../agent/rolling/run.ts';
-import type { Shells } from '../../../agent/rolling/scripts.ts';
+import { isWorse } from '../../../agent/core/health/verdict.ts';
+import type { Ledger } from '../../../agent/core/rolling/ledger.ts';
+import { repair } from '../../../agent/core/rolling/repairs.ts';
+import { expectedAway } from '../../../agent/core/rolling/run.ts';
+import type { Shells } from '../../../agent/core/rolling/scripts.ts';
 import type { ClusterView } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { notConnected } from '../fleet/remote-host.ts';

@@ -6,8 +6,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:f
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { replaceFile } from '../../../agent/os/durable-file.ts';
-import type { Run } from '../../../agent/rolling/run.ts';
-import { RUN_FORMAT, runSchema } from '../../../agent/rolling/stored.ts';
+import type { Run } from '../../../agent/core/rolling/run.ts';
+import { RUN_FORMAT, runSchema } from '../../../agent/core/rolling/stored.ts';
 import { oneAtATime, saving } from '../saving.ts';
 
 export interface LedRun {

@@ -1,7 +1,7 @@
 /** The keys and certificates of the SSH agent (draft-miller-ssh-agent), hardware keys among them, as methods of a login. */
 import ssh2 from 'ssh2';
 import type { AgentAuthMethod, ParsedKey, SignCallback, SigningRequestOptions } from 'ssh2';
-import { visibleLine } from '../../../agent/visible-text.ts';
+import { visibleLine } from '../../../agent/core/visible-text.ts';
 import { type Certificate, isValid, parseCertificate } from './certificates.ts';
 import { fingerprintOf } from './known-hosts.ts';
 import { asField, fieldsOf, heldByAgent, isCertificate, isHardwareKey, times, withSha512 } from './wire.ts';

@@ -3,7 +3,7 @@
  * a prompt for the password if it has one. The user answers all others, such as one-time codes, while the server waits.
  */
 import type { AnyAuthMethod, Prompt } from 'ssh2';
-import { visibleText } from '../../../agent/visible-text.ts';
+import { visibleText } from '../../../agent/core/visible-text.ts';
 import type { SecretQuestion } from '../api.ts';
 import { isAgentSigning } from './agent-keys.ts';
 import { accountOf, type Credentials, gatherCredentials, type ReadSecret } from './credentials.ts';

@@ -9,7 +9,7 @@ import {
   skipGreeting,
   skipGreetings,
 } from '../../../agent/os/sudo.ts';
-import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
+import { messageOf, err, ok, type Result } from '../../../agent/core/result.ts';
 import type { SecretQuestion, TerminalSize } from '../api.ts';
 import { ChannelPool } from './channel-pool.ts';
 import { type Executed, finish, lossOf, type OpenedCommand, start } from './command.ts';

@@ -2,7 +2,7 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import ssh2 from 'ssh2';
 import type { ParsedKey } from 'ssh2';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import { asField } from './wire.ts';
 
 const OF_OPENSSL = /^-----BEGIN (?:RSA |EC |ENCRYPTED )?PRIVATE KEY-----/m;

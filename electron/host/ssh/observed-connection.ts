@@ -1,5 +1,5 @@
 /** Wraps a connection, so that a listener learns of everything that is sent through it: commands, terminals and calls of the agent. */
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { SshConnection } from './connection.ts';
 
 export interface CommandEnd {

@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import { withinOr } from '../../../agent/os/wait.ts';
-import { err, ok, type Result } from '../../../agent/result.ts';
+import { err, ok, type Result } from '../../../agent/core/result.ts';
 import { chooseAlgorithms } from './algorithms.ts';
 import { decodeCertificate } from './certificates.ts';
 import {

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { withinOr } from '../../../agent/os/wait.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { LastingQuestion, SecretQuestion } from '../api.ts';
 import { SECRETS_VERSION, writeSettings } from '../settings.ts';
 import { sameQuestion } from './credentials.ts';

@@ -4,7 +4,7 @@
  * to one host does not delay the others.
  */
 import type { Client } from 'ssh2';
-import { ok, type Result } from '../../../agent/result.ts';
+import { ok, type Result } from '../../../agent/core/result.ts';
 import { routeLabel } from './credentials.ts';
 import { CONNECTION_CLOSED, type ConnectFailure } from './login-failures.ts';
 import type { Silence } from './silence.ts';

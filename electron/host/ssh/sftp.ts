@@ -4,7 +4,7 @@
  */
 import type { FileEntryWithStats, SFTPWrapper, Stats } from 'ssh2';
 import protocol from 'ssh2/lib/protocol/SFTP.js';
-import { visibleText } from '../../../agent/visible-text.ts';
+import { visibleText } from '../../../agent/core/visible-text.ts';
 import type { SshConnection } from './connection.ts';
 
 /** Why the server refuses a request (draft-ietf-secsh-filexfer-02, section 7). */

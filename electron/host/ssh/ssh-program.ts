@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ProgramError, runProgram, stderrOf } from '../../../agent/os/run-program.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import { type ConfigFile, stateOf } from './config-file.ts';
 import { systemKnownHosts } from './known-hosts.ts';
 import { ownAccount, resolvedTarget, type ResolvedTarget, type Settings, type SshTarget } from './target.ts';

@@ -1,7 +1,7 @@
 /** Applies ~/.ssh/config as ssh(1) does, for the list of hosts in it, and on machines without the ssh program. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { lookupTable } from '../../../agent/lookup-table.ts';
+import { lookupTable } from '../../../agent/core/lookup-table.ts';
 import type { HostAddress } from '../api.ts';
 import { type Condition, type ConfigFile, readConfig, stateOf } from './config-file.ts';
 import { matchesList } from './patterns.ts';

@@ -1,5 +1,5 @@
 /** Decides whether a server is trusted: by its certificate or its key, by the lists of revoked keys, and by StrictHostKeyChecking. */
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import { saveLine } from '../saving.ts';
 import { ANY_CERTIFICATE } from './algorithms.ts';
 import { decodeCertificate } from './certificates.ts';

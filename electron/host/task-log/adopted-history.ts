@@ -5,9 +5,9 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { EndedApply } from '../api.ts';
-import { trialBaseline } from '../../../agent/health/observation/trial-state.ts';
+import { trialBaseline } from '../../../agent/core/health/observation/trial-state.ts';
 import { saveLine } from '../saving.ts';
 
 const trial = z.object({

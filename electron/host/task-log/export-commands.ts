@@ -1,5 +1,5 @@
 /** Writes the command log as text for a change record. Pure. */
-import { visibleLine } from '../../../agent/visible-text.ts';
+import { visibleLine } from '../../../agent/core/visible-text.ts';
 import packageFile from '../../../package.json' with { type: 'json' };
 import type { LoggedCommand } from '../api.ts';
 import { LIBRARIES, listLibraries } from '../node-scripts/scripts.ts';

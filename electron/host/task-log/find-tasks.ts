@@ -1,6 +1,6 @@
 /** Searches the task logs of every cluster and host that can be reached, and that of this app. */
-import { messageOf } from '../../../agent/result.ts';
-import { latest, matching, type Task } from '../../../agent/node/task-log/task.ts';
+import { messageOf } from '../../../agent/core/result.ts';
+import { latest, matching, type Task } from '../../../agent/core/task-log/task.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { ClusterView, FoundTasks, TaskQuery } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';

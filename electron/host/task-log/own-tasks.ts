@@ -3,8 +3,8 @@
  * agent. This app keeps them in its settings, in the format of the agents.
  */
 import { join } from 'node:path';
-import { TASK_FORMAT, latest, shortSteps, type Task } from '../../../agent/node/task-log/task.ts';
-import { appendTo, readTasks } from '../../../agent/node/task-log/task-files.ts';
+import { TASK_FORMAT, latest, shortSteps, type Task } from '../../../agent/core/task-log/task.ts';
+import { appendTo, readTasks } from '../../../agent/os/task-files.ts';
 import { isLiving, processMark } from '../../../agent/os/process-state.ts';
 import type { ClusterView, EndedApply, OperationKind, OperationView } from '../api.ts';
 

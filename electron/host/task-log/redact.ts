@@ -1,8 +1,8 @@
 /** Removes keys and passwords from the entries of the command log. In doubt it removes too much. Pure. */
-import { hideInlineKey } from '../../../agent/conf/inline-key.ts';
-import { REMOVED } from '../../../agent/incidents/lines/secrets.ts';
-import { SecretFilter } from '../../../agent/support-report/secrets.ts';
-import { visibleText } from '../../../agent/visible-text.ts';
+import { hideInlineKey } from '../../../agent/core/conf/inline-key.ts';
+import { REMOVED } from '../../../agent/core/incidents/lines/secrets.ts';
+import { SecretFilter } from '../../../agent/core/support-report/secrets.ts';
+import { visibleText } from '../../../agent/core/visible-text.ts';
 
 const MAX_COMMAND = 20_000;
 const MAX_OUTPUT = 4000;

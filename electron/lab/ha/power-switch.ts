@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, renameSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { Lab } from '../lab.ts';
 import { openLab } from '../open.ts';
 import { ownIdentity } from '../processes.ts';

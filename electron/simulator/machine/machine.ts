@@ -2,11 +2,11 @@
 import { Console } from 'node:console';
 import { randomUUID } from 'node:crypto';
 import { posix } from 'node:path';
-import { LEVELS } from '../../../agent/health/readers/vm-support.ts';
+import { LEVELS } from '../../../agent/core/health/readers/vm-support.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 import { REBOOT_PROGRAM } from '../../../agent/os/reboot-program.ts';
-import type { NodeId } from '../../../agent/totem/ids.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import { keyOf, MTU, PREFIX, type Accept, type Cabling, type Receive, type Station } from '../cabling.ts';
 import type { Clock } from '../clock.ts';
 import { PacketFilter, type Endpoint } from '../packet-filter.ts';

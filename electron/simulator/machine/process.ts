@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { Clock, Timer } from '../clock.ts';
 
 const never = new Promise<never>(() => undefined);

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import type { FuseMount as RealMount, MountPort } from '../../../agent/pmxcfs/fuse/fuse-mount.ts';
 import type { watchTurns as realWatch } from '../../../agent/pmxcfs/missed-turns.ts';
 import type { WarmUp as RealWarmUp } from '../../../agent/pmxcfs/warm-up.ts';
-import type { TreeNode } from '../../../agent/tree/types.ts';
+import type { TreeNode } from '../../../agent/core/tree/types.ts';
 
 export { ownerOf } from '../../../agent/os/check-owner.ts';
 

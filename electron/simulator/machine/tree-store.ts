@@ -11,8 +11,8 @@ import { DATABASE } from '../../../agent/pmxcfs/store/backups.ts';
 import { asideName, removeOldestAside } from '../../../agent/pmxcfs/store/replaced-databases.ts';
 import type { readDatabase as realRead } from '../../../agent/pmxcfs/store/read-database.ts';
 import type { StoreThread as RealStore } from '../../../agent/pmxcfs/store/store-thread.ts';
-import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/replica/types.ts';
-import { ok } from '../../../agent/result.ts';
+import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/core/replica/types.ts';
+import { ok } from '../../../agent/core/result.ts';
 import { SimulatedDisk } from '../simulated-disk.ts';
 
 export { UNFINISHED_RESTORE } from '../../../agent/pmxcfs/store/store.ts';

@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { IFs } from 'memfs';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import { imageIn, type Image } from '../machine/disk.ts';
 import type { ProcessContext } from '../machine/place.ts';
 

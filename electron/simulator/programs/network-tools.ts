@@ -1,6 +1,6 @@
 /** The programs of a simulated machine for its network, its mounts and its firewall. Each has only what the agent's scripts use. */
 import { randomBytes } from 'node:crypto';
-import { broadcastOf } from '../../../agent/conf/address.ts';
+import { broadcastOf } from '../../../agent/core/conf/address.ts';
 import { MTU, PREFIX } from '../cabling.ts';
 import { SYSTEM_MOUNT } from '../machine/disk.ts';
 import type { Computer } from '../machine/place.ts';

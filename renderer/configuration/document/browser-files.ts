@@ -1,7 +1,7 @@
 /** Local files in a browser that has the File System Access API, such as Chrome and Edge. The browser itself saves atomically. */
 import { shallowRef } from 'vue';
-import { MAX_CONF_BYTES } from '../../../agent/conf/index.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { MAX_CONF_BYTES } from '../../../agent/core/conf/index.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { LocalFile, ReadOutcome, WriteOutcome } from '../../../electron/host/api.ts';
 import { bytesToString, stringToBytes } from './file-format.ts';
 

@@ -1,6 +1,6 @@
 /** The text that a local file is reviewed against: its own baseline, another open file, or the corosync.conf of a cluster. */
 import { computed, ref, shallowRef, watch } from 'vue';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import { knownFactsOf } from '../../apply/known-facts.ts';
 import { backend } from '../../connection/backend.ts';
 import { useFleet } from '../../stores/fleet.ts';

@@ -6,9 +6,9 @@ import {
   raiseConfigVersion,
   setConfigVersion,
   withoutVersion,
-} from '../../../agent/conf/index.ts';
-import type { ProfileId } from '../../../agent/conf/profiles.ts';
-import { entryAt, sectionsAt } from '../../../agent/conf/syntax.ts';
+} from '../../../agent/core/conf/index.ts';
+import type { ProfileId } from '../../../agent/core/conf/profiles.ts';
+import { entryAt, sectionsAt } from '../../../agent/core/conf/syntax.ts';
 import type { LocalFile, ReadOutcome } from '../../../electron/host/api.ts';
 import { decodeFile, isSameFormat, savedFormatOf, UNIX_FORMAT, type FileText } from './file-format.ts';
 

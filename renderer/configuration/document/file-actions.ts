@@ -1,6 +1,6 @@
 /** Open, Save and Close for the local documents. All input and output goes through `FileEdges`, so this runs without a page. */
-import { detectProgram, findEngineErrors } from '../../../agent/conf/index.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { detectProgram, findEngineErrors } from '../../../agent/core/conf/index.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { LocalFile, LocalFilesApi, ReadOutcome } from '../../../electron/host/api.ts';
 import {
   createDocument,

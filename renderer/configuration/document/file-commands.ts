@@ -1,6 +1,6 @@
 /** Connects the local documents to the keyboard, the native menu, the window and the file on disk. */
 import { onScopeDispose, watch } from 'vue';
-import { listed } from '../../../agent/conf/named-node.ts';
+import { listed } from '../../../agent/core/conf/named-node.ts';
 import type { FileCommand } from '../../../electron/host/api.ts';
 import { isDesktop, localFiles, onLocalFileEvents, servesLocalFiles } from '../../connection/local-files.ts';
 import { goTo } from '../../routing/route.ts';

@@ -1,6 +1,6 @@
 /** Converts between the bytes of a file and the editor's text, which has LF line endings and no byte order mark. Pure. */
-import { confTextOf, MAX_CONF_BYTES } from '../../../agent/conf/index.ts';
-import { err, ok, type Result } from '../../../agent/result.ts';
+import { confTextOf, MAX_CONF_BYTES } from '../../../agent/core/conf/index.ts';
+import { err, ok, type Result } from '../../../agent/core/result.ts';
 
 export interface FileFormat {
   /** `latin1`: the file is not valid UTF-8. Each byte is one character, so every encoding is written back unchanged. */

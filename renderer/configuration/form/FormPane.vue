@@ -9,10 +9,10 @@ import {
   type Diagnostic,
   type ConfFacts,
   type Protection,
-} from '../../../agent/conf/index.ts';
-import { fitQuorum } from '../../../agent/conf/fit-quorum.ts';
-import { suggestNode } from '../../../agent/conf/node-edits.ts';
-import { withSetting } from '../../../agent/conf/setting-edits.ts';
+} from '../../../agent/core/conf/index.ts';
+import { fitQuorum } from '../../../agent/core/conf/fit-quorum.ts';
+import { suggestNode } from '../../../agent/core/conf/node-edits.ts';
+import { withSetting } from '../../../agent/core/conf/setting-edits.ts';
 import Banner from '../../ui/Banner.vue';
 import Button from '../../ui/Button.vue';
 import IconButton from '../../ui/IconButton.vue';

@@ -1,11 +1,11 @@
 <script setup lang="ts">
 import { Trash2 } from '@lucide/vue';
 import { computed } from 'vue';
-import { model, parse, type ConfFacts, type Diagnostic } from '../../../agent/conf/index.ts';
-import { withoutLink } from '../../../agent/conf/link-edits.ts';
-import { withoutNode } from '../../../agent/conf/node-edits.ts';
-import { nodeSetting, withTyped } from '../../../agent/conf/setting-edits.ts';
-import { sectionsAt } from '../../../agent/conf/syntax.ts';
+import { model, parse, type ConfFacts, type Diagnostic } from '../../../agent/core/conf/index.ts';
+import { withoutLink } from '../../../agent/core/conf/link-edits.ts';
+import { withoutNode } from '../../../agent/core/conf/node-edits.ts';
+import { nodeSetting, withTyped } from '../../../agent/core/conf/setting-edits.ts';
+import { sectionsAt } from '../../../agent/core/conf/syntax.ts';
 import IconButton from '../../ui/IconButton.vue';
 import TextInput from '../../ui/TextInput.vue';
 import ProblemList from '../../editor/ProblemList.vue';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, ref, watch } from 'vue';
-import { isFlag } from '../../../agent/conf/index.ts';
+import { isFlag } from '../../../agent/core/conf/index.ts';
 import SelectInput from '../../ui/SelectInput.vue';
 import Switch from '../../ui/Switch.vue';
 import TextInput from '../../ui/TextInput.vue';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { RotateCcw } from '@lucide/vue';
 import { computed, useId } from 'vue';
-import type { Diagnostic } from '../../../agent/conf/index.ts';
+import type { Diagnostic } from '../../../agent/core/conf/index.ts';
 import IconButton from '../../ui/IconButton.vue';
 import ProblemList from '../../editor/ProblemList.vue';
 import FormRow from './FormRow.vue';

@@ -14,7 +14,7 @@ import {
   type CorosyncConf,
   type DerivedValue,
   type Dialect,
-} from '../../../agent/conf/index.ts';
+} from '../../../agent/core/conf/index.ts';
 import type { Setting } from './settings.ts';
 
 const NAMES: Readonly<Record<string, string>> = {

@@ -7,8 +7,8 @@ import {
   type Diagnostic,
   type Dialect,
   type KeyFact,
-} from '../../../agent/conf/index.ts';
-import { idOf, placesOf, type SettingName } from '../../../agent/conf/setting-edits.ts';
+} from '../../../agent/core/conf/index.ts';
+import { idOf, placesOf, type SettingName } from '../../../agent/core/conf/setting-edits.ts';
 
 export interface Setting extends SettingName {
   /** The link of an interface section; null elsewhere. */

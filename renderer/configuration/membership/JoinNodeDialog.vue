@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { computed, reactive, ref } from 'vue';
-import { linksOf, model, parse, plainAddress, type ConfNode } from '../../../agent/conf/index.ts';
-import { validateHostAddress } from '../../../agent/conf/node-fields.ts';
-import { familyOf } from '../../../agent/conf/address.ts';
-import { nodeSetting, withTyped } from '../../../agent/conf/setting-edits.ts';
+import { linksOf, model, parse, plainAddress, type ConfNode } from '../../../agent/core/conf/index.ts';
+import { validateHostAddress } from '../../../agent/core/conf/node-fields.ts';
+import { familyOf } from '../../../agent/core/conf/address.ts';
+import { nodeSetting, withTyped } from '../../../agent/core/conf/setting-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { nodeNameOf } from '../../join/ghosts.ts';
 import { useDialogs } from '../../stores/dialogs.ts';

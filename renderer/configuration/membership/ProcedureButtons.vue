@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { findMembershipEdits, type MembershipEdit } from '../../../agent/conf/membership-edits.ts';
+import { findMembershipEdits, type MembershipEdit } from '../../../agent/core/conf/membership-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import Button from '../../ui/Button.vue';
 import { useProcedures, whyNotStarted } from './procedures.ts';

@@ -1,10 +1,10 @@
 /** Starts the procedure that a change of nodes or of the QDevice needs on a running cluster. An edit of corosync.conf cannot make it. */
 import { defineStore } from 'pinia';
 import { computed, shallowRef } from 'vue';
-import { model, parse, type ConfNode } from '../../../agent/conf/index.ts';
-import { findMembershipEdits, type MembershipEdit } from '../../../agent/conf/membership-edits.ts';
-import { suggestAlgorithm } from '../../../agent/conf/qdevice-edits.ts';
-import { PACEMAKER_RENAME, PROXMOX_RENAME } from '../../../agent/conf/refusals/adopted.ts';
+import { model, parse, type ConfNode } from '../../../agent/core/conf/index.ts';
+import { findMembershipEdits, type MembershipEdit } from '../../../agent/core/conf/membership-edits.ts';
+import { suggestAlgorithm } from '../../../agent/core/conf/qdevice-edits.ts';
+import { PACEMAKER_RENAME, PROXMOX_RENAME } from '../../../agent/core/conf/refusals/adopted.ts';
 import type { ClusterView, JoinAddresses } from '../../../electron/host/api.ts';
 import { useDialogs } from '../../stores/dialogs.ts';
 import { useFleet } from '../../stores/fleet.ts';

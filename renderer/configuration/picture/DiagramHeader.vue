@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { FlaskConical, TriangleAlert, Unplug, ZapOff } from '@lucide/vue';
-import type { Diagnostic } from '../../../agent/conf/index.ts';
+import type { Diagnostic } from '../../../agent/core/conf/index.ts';
 import Button from '../../ui/Button.vue';
 import Views from '../../ui/Views.vue';
 import type { Scenario } from './use-diagram.ts';

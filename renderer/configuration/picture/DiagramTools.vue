@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { Plus } from '@lucide/vue';
 import { ref } from 'vue';
-import type { ConfFacts } from '../../../agent/conf/index.ts';
-import { whyNoNodeAdded } from '../../../agent/conf/node-edits.ts';
-import { whyNoQDeviceAdded } from '../../../agent/conf/qdevice-edits.ts';
+import type { ConfFacts } from '../../../agent/core/conf/index.ts';
+import { whyNoNodeAdded } from '../../../agent/core/conf/node-edits.ts';
+import { whyNoQDeviceAdded } from '../../../agent/core/conf/qdevice-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { useToasts } from '../../stores/toasts.ts';
 import Button from '../../ui/Button.vue';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { ref, useId, watch } from 'vue';
-import type { Result } from '../../../agent/result.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import TextInput from '../../ui/TextInput.vue';
 
 /** A field that edits the text at each key. An invalid value stays in the field with its error, and leaves the text alone. */

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Unplug } from '@lucide/vue';
 import { computed, nextTick, reactive, ref, useTemplateRef } from 'vue';
-import type { Reader } from '../../../agent/conf/voting.ts';
+import type { Reader } from '../../../agent/core/conf/voting.ts';
 import { listNames } from '../../ring/card-styles.ts';
 import type { NodeState } from '../../ring/parts.ts';
 import type { DraftRing } from './draft-ring.ts';

@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { LogIn, PencilLine, Trash2 } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import type { ConfFacts } from '../../../agent/conf/index.ts';
-import type { MembershipEdit } from '../../../agent/conf/membership-edits.ts';
-import { withoutNode } from '../../../agent/conf/node-edits.ts';
+import type { ConfFacts } from '../../../agent/core/conf/index.ts';
+import type { MembershipEdit } from '../../../agent/core/conf/membership-edits.ts';
+import { withoutNode } from '../../../agent/core/conf/node-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import Button from '../../ui/Button.vue';
 import { useProcedures, whyNotRenamed, whyNotStarted } from '../membership/procedures.ts';

@@ -1,12 +1,12 @@
 <script setup lang="ts">
 import { Trash2 } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import { transportOf } from '../../../agent/conf/defaults.ts';
-import { parse, type ConfFacts } from '../../../agent/conf/index.ts';
-import { withoutLink } from '../../../agent/conf/link-edits.ts';
-import { withNodeName } from '../../../agent/conf/node-edits.ts';
-import { linkSetting, nodeSetting, withTyped } from '../../../agent/conf/setting-edits.ts';
-import type { Result } from '../../../agent/result.ts';
+import { transportOf } from '../../../agent/core/conf/defaults.ts';
+import { parse, type ConfFacts } from '../../../agent/core/conf/index.ts';
+import { withoutLink } from '../../../agent/core/conf/link-edits.ts';
+import { withNodeName } from '../../../agent/core/conf/node-edits.ts';
+import { linkSetting, nodeSetting, withTyped } from '../../../agent/core/conf/setting-edits.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { offersFor, type Machine } from '../../addresses/address-offers.ts';
 import AddressField from '../../addresses/AddressField.vue';

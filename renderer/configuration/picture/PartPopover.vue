@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { PopoverAnchor, PopoverContent, PopoverPortal, PopoverRoot } from 'reka-ui';
 import { computed, onBeforeUnmount, shallowRef, useTemplateRef, watch } from 'vue';
-import type { Point } from '../../../agent/conf/diagram/ring-layout.ts';
+import type { Point } from '../../../agent/core/conf/diagram/ring-layout.ts';
 import { placePopover } from './popover-place.ts';
 
 /** Shows the settings of a part next to it, where they do not cover the vote total. */

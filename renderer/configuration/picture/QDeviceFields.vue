@@ -1,13 +1,13 @@
 <script setup lang="ts">
 import { Trash2 } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import type { ConfFacts, QuorumDevice } from '../../../agent/conf/index.ts';
+import type { ConfFacts, QuorumDevice } from '../../../agent/core/conf/index.ts';
 import {
   withoutQDevice,
   withQDeviceAlgorithm,
   withQDeviceHost,
   withQDeviceTieBreaker,
-} from '../../../agent/conf/qdevice-edits.ts';
+} from '../../../agent/core/conf/qdevice-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import Button from '../../ui/Button.vue';
 import SelectInput from '../../ui/SelectInput.vue';

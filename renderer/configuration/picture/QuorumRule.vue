@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed, useId } from 'vue';
-import { removeKey, setValue, type Dialect } from '../../../agent/conf/index.ts';
-import { QUORUM_FLAGS, withQuorumFlag, type QuorumFlag } from '../../../agent/conf/setting-edits.ts';
+import { removeKey, setValue, type Dialect } from '../../../agent/core/conf/index.ts';
+import { QUORUM_FLAGS, withQuorumFlag, type QuorumFlag } from '../../../agent/core/conf/setting-edits.ts';
 import SelectInput from '../../ui/SelectInput.vue';
 import Switch from '../../ui/Switch.vue';
 import { effectWords, nameOfSetting, situationOf } from '../form/setting-words.ts';

@@ -1,8 +1,8 @@
 <script setup lang="ts">
 import { CircleDashed, Plus, Table2 } from '@lucide/vue';
 import { computed, nextTick, onDeactivated, ref, useTemplateRef, watch } from 'vue';
-import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent/conf/index.ts';
-import { nodeSetting, withSetting } from '../../../agent/conf/setting-edits.ts';
+import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent/core/conf/index.ts';
+import { nodeSetting, withSetting } from '../../../agent/core/conf/setting-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
 import Button from '../../ui/Button.vue';

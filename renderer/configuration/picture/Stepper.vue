@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Minus, Plus } from '@lucide/vue';
 import { ref, watch } from 'vue';
-import { wholeNumber } from '../../../agent/conf/model.ts';
+import { wholeNumber } from '../../../agent/core/conf/model.ts';
 import TextInput from '../../ui/TextInput.vue';
 
 /** A whole number that is typed, or counted up and down by its buttons and the arrow keys. */

@@ -1,5 +1,5 @@
 /** The state of the nodes of a draft, as the diagram shows it. Pure. */
-import type { Diagnostic } from '../../../agent/conf/index.ts';
+import type { Diagnostic } from '../../../agent/core/conf/index.ts';
 import type { NodeState } from '../../ring/parts.ts';
 import { linksToBlame, type BrokenPair } from '../../words/member-links.ts';
 import { count } from '../../words/time.ts';

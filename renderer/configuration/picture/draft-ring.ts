@@ -1,10 +1,17 @@
 /** The ring that a draft of corosync.conf would make, with what differs from the file that it was made from. Pure. */
-import { editOf, type Change } from '../../../agent/conf/difference.ts';
-import { linksOf, model, parse, type ConfNode, type CorosyncConf, type Diagnostic } from '../../../agent/conf/index.ts';
-import type { ChangeMark } from '../../../agent/conf/line-changes.ts';
-import { linkOfKey } from '../../../agent/conf/model.ts';
-import { placesOf } from '../../../agent/conf/setting-edits.ts';
-import { sectionsAt, type Section } from '../../../agent/conf/syntax.ts';
+import { editOf, type Change } from '../../../agent/core/conf/difference.ts';
+import {
+  linksOf,
+  model,
+  parse,
+  type ConfNode,
+  type CorosyncConf,
+  type Diagnostic,
+} from '../../../agent/core/conf/index.ts';
+import type { ChangeMark } from '../../../agent/core/conf/line-changes.ts';
+import { linkOfKey } from '../../../agent/core/conf/model.ts';
+import { placesOf } from '../../../agent/core/conf/setting-edits.ts';
+import { sectionsAt, type Section } from '../../../agent/core/conf/syntax.ts';
 
 /** Both lines are included. */
 interface Block {

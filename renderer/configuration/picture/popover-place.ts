@@ -1,5 +1,5 @@
 /** Finds a place for the popover of a part. Pure. */
-import type { Box, Point, Size } from '../../../agent/conf/diagram/ring-layout.ts';
+import type { Box, Point, Size } from '../../../agent/core/conf/diagram/ring-layout.ts';
 
 export interface Surroundings {
   readonly window: Size;

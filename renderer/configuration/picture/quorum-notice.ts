@@ -1,5 +1,5 @@
 /** Reports the quorum options that an edit on the diagram has adjusted, because their lines may be out of sight. */
-import { describeQuorumChanges } from '../../../agent/conf/fit-quorum.ts';
+import { describeQuorumChanges } from '../../../agent/core/conf/fit-quorum.ts';
 import { useToasts } from '../../stores/toasts.ts';
 
 export function showQuorumChanges(before: string, after: string): void {

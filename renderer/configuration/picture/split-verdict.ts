@@ -1,6 +1,6 @@
 /** Describes the outcome of a network split into two sides. Pure. */
-import { listHeuristics } from '../../../agent/conf/qdevice-faults.ts';
-import { isMajority } from '../../../agent/quorum/majority.ts';
+import { listHeuristics } from '../../../agent/core/conf/qdevice-faults.ts';
+import { isMajority } from '../../../agent/core/quorum/majority.ts';
 import type { Tone } from '../../words/host-words.ts';
 import { count } from '../../words/time.ts';
 import type { DraftRing } from './draft-ring.ts';

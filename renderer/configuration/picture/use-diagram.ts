@@ -1,6 +1,6 @@
 /** Combines a draft, the state of the running cluster and the What if scenario into the state of the diagram. */
 import { computed, ref, watch } from 'vue';
-import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent/conf/index.ts';
+import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent/core/conf/index.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
 import { steady } from '../../ui/steady.ts';

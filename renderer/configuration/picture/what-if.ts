@@ -1,10 +1,10 @@
 /** The quorum of a draft's cluster after failures or a network split. Pure. */
-import { BUNDLED } from '../../../agent/conf/engines.ts';
+import { BUNDLED } from '../../../agent/core/conf/engines.ts';
 
-import { votingOf, type Reader } from '../../../agent/conf/voting.ts';
-import { afterFailures } from '../../../agent/quorum/failures.ts';
-import { connectedParts } from '../../../agent/quorum/part-after.ts';
-import { decideQDeviceVote, type Partition, type QDeviceVote } from '../../../agent/quorum/qdevice-vote.ts';
+import { votingOf, type Reader } from '../../../agent/core/conf/voting.ts';
+import { afterFailures } from '../../../agent/core/quorum/failures.ts';
+import { connectedParts } from '../../../agent/core/quorum/part-after.ts';
+import { decideQDeviceVote, type Partition, type QDeviceVote } from '../../../agent/core/quorum/qdevice-vote.ts';
 import type { BrokenPair } from '../../words/member-links.ts';
 import type { DraftRing } from './draft-ring.ts';
 

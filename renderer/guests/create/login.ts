@@ -1,5 +1,5 @@
 /** The login to a new guest: what a person types, what is wrong with it, and the options that it becomes. Pure. */
-import { plainAddress } from '../../../agent/conf/address.ts';
+import { plainAddress } from '../../../agent/core/conf/address.ts';
 
 export interface LoginForm {
   user: string;

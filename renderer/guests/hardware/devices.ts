@@ -2,8 +2,8 @@
  * Turns the forms for disks and network cards into changes of options. A change keeps every part of a value that the form does not
  * show or the person has not touched. Pure.
  */
-import { isOff, isOn, readProperties, writeProperties } from '../../../agent/guests/conf/properties.ts';
-import { ipv4, ipv4WithPrefix } from '../../../agent/guests/conf/tables/checks.ts';
+import { isOff, isOn, readProperties, writeProperties } from '../../../agent/core/guests/conf/properties.ts';
+import { ipv4, ipv4WithPrefix } from '../../../agent/core/guests/conf/tables/checks.ts';
 import type { GuestDetails, GuestsRequest, GuestView } from '../../../electron/host/api.ts';
 import { numberProblem } from '../typed.ts';
 

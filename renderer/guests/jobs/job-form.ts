@@ -1,7 +1,7 @@
 /** A backup job as a form, and in words. A change names only the options whose fields the person has touched. Pure. */
-import { nextEvent, readCalendarEvent } from '../../../agent/guests/conf/calendar-event.ts';
-import { isOff, isOn, readProperties, writeProperties } from '../../../agent/guests/conf/properties.ts';
-import { wordsOf } from '../../../agent/guests/conf/tables/checks.ts';
+import { nextEvent, readCalendarEvent } from '../../../agent/core/guests/conf/calendar-event.ts';
+import { isOff, isOn, readProperties, writeProperties } from '../../../agent/core/guests/conf/properties.ts';
+import { wordsOf } from '../../../agent/core/guests/conf/tables/checks.ts';
 import type { BackupJobChange, BackupJobView } from '../../../electron/host/api.ts';
 import { numberProblem } from '../typed.ts';
 

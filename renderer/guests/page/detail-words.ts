@@ -1,5 +1,5 @@
 /** The details of a guest in words. Pure. */
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import type { GuestDetails } from '../../../electron/host/api.ts';
 import { bytes, count, shortDate } from '../../words/time.ts';
 import { scheduleWords } from '../jobs/job-form.ts';

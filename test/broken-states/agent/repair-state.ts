@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until, withinOr } from '../../../agent/os/wait.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { Host } from '../../hosts/lab/host.ts';
 import { findContradiction } from '../../node/repair/status-agrees.ts';
 import { NODES, SPARE } from '../cluster.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
-import { removeKey } from '../../../agent/conf/index.ts';
+import { removeKey } from '../../../agent/core/conf/index.ts';
 import { buildPage } from '../../../build/page.ts';
 import { serveBrowser, type BrowserServer } from '../../../electron/host/web/server.ts';
 import { AppOnCluster } from '../../node/app-on-cluster.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
-import { stoppedTimer } from '../../../agent/health/cluster/stopped-trial.ts';
+import { stoppedTimer } from '../../../agent/core/health/cluster/stopped-trial.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { whyNoCorosyncLab } from '../../node/lab-nodes.ts';
 import { accessibilityProblems } from '../accessibility.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
-import { deviceOf, model, parse, setValue } from '../../../agent/conf/index.ts';
+import { deviceOf, model, parse, setValue } from '../../../agent/core/conf/index.ts';
 import type { OperationKind } from '../../../electron/host/api.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';

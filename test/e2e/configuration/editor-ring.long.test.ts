@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
-import { newConf, withoutVersion } from '../../../agent/conf/index.ts';
+import { newConf, withoutVersion } from '../../../agent/core/conf/index.ts';
 import { waitFor } from '../../../electron/page-driver.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';

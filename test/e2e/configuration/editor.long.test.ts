@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
-import { configVersionOf, setValue } from '../../../agent/conf/index.ts';
+import { configVersionOf, setValue } from '../../../agent/core/conf/index.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { DemoApp } from '../serve-demo.ts';
 import { replaceDraft } from './replace-draft.ts';

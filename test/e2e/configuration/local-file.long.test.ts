@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
-import { setConfigVersion, TEMPLATES } from '../../../agent/conf/index.ts';
+import { setConfigVersion, TEMPLATES } from '../../../agent/core/conf/index.ts';
 import { buildPage } from '../../../build/page.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import { LocalFiles } from '../../../electron/host/local-files/local-files.ts';

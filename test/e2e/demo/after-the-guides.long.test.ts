@@ -1,7 +1,7 @@
 /** The demo's stories still work on a cluster that the guides have changed. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { withoutLink } from '../../../agent/conf/link-edits.ts';
+import { withoutLink } from '../../../agent/core/conf/link-edits.ts';
 import { DemoApp } from '../serve-demo.ts';
 
 const demo = await DemoApp.start();

@@ -1,7 +1,7 @@
 /** The calls of the repair on the demo's simulated hosts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setNodeKey } from '../../../agent/conf/index.ts';
+import { setNodeKey } from '../../../agent/core/conf/index.ts';
 import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
 import { DemoApp } from '../serve-demo.ts';
 

@@ -101,6 +101,6 @@ test('the records of the page and the demo list the files that they import from 
   const readRecord = (name: string): string[] =>
     Object.keys(JSON.parse(readFileSync(join(project, 'dist', name), 'utf8')) as object);
   const ofPage = readRecord('renderer-record.json');
-  for (const file of ['agent/counted.ts', 'agent/cli/manual/links.ts']) assert.ok(ofPage.includes(file), file);
+  for (const file of ['agent/core/counted.ts', 'agent/cli/manual/links.ts']) assert.ok(ofPage.includes(file), file);
   assert.ok(readRecord('demo-record.json').includes('package.json'));
 });

@@ -16,7 +16,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { setConfigVersion, TEMPLATES } from '../../../agent/conf/index.ts';
+import { setConfigVersion, TEMPLATES } from '../../../agent/core/conf/index.ts';
 import { until as waitUntil } from '../../../agent/os/wait.ts';
 import { byTestId as id, hasElement, waitFor } from '../../../electron/page-driver.ts';
 import { buildPackagedApp, whyNoPackagedApp } from '../packaged-app.ts';

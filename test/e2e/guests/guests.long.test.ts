@@ -1,7 +1,7 @@
 /** Tests the page Guests: it finds, selects, creates and migrates guests, and shows the screen of one. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import { obstaclesOf } from '../../../agent/guests/gate/obstacles.ts';
 import type { BackendApi, BridgeRequest, NodeBridgePlan } from '../../../electron/host/api.ts';
 import { proxmoxHaView } from '../../../electron/host/drivers/proxmox/ha-view.ts';

@@ -1,8 +1,8 @@
 /** Tests the page of a node on the demo, and with invented packages, which the demo does not have. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ok } from '../../../agent/result.ts';
-import type { NodeSoftware } from '../../../agent/updates/software.ts';
+import { ok } from '../../../agent/core/result.ts';
+import type { NodeSoftware } from '../../../agent/core/updates/software.ts';
 import type { BackendApi } from '../../../electron/host/api.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';

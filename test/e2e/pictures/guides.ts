@@ -1,7 +1,7 @@
 /** Follows the steps of each guide in agent/manual/guides on the demo, takes its picture on the way, and checks the result. */
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { linksOf, newConf } from '../../../agent/conf/index.ts';
+import { linksOf, newConf } from '../../../agent/core/conf/index.ts';
 import type { DemoApp } from '../serve-demo.ts';
 import { waitUntilIdle } from './demo-page.ts';
 

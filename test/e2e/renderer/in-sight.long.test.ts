@@ -1,7 +1,7 @@
 /** Tests that names, menus, table columns and the help stay visible in small windows. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { finding } from '../../../agent/health/finding.ts';
+import { finding } from '../../../agent/core/health/finding.ts';
 import type {
   BackendApi,
   GuestView,

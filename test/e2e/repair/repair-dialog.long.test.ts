@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Locator } from 'playwright-core';
-import { finding } from '../../../agent/health/finding.ts';
-import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
+import { finding } from '../../../agent/core/health/finding.ts';
+import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type {
   ClusterView,
   OperationView,

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import { isWorse } from '../../../agent/health/verdict.ts';
-import type { Run } from '../../../agent/rolling/run.ts';
-import { runText } from '../../../agent/rolling/words.ts';
+import { isWorse } from '../../../agent/core/health/verdict.ts';
+import type { Run } from '../../../agent/core/rolling/run.ts';
+import { runText } from '../../../agent/core/rolling/words.ts';
 import { REQUEST } from '../../sim/rolling/runs.ts';
 import { inTurn } from '../../turns.ts';
 import { DemoApp } from '../serve-demo.ts';

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { toBase64 } from '../../../agent/node/tree/tree-files.ts';
-import { RUN_FILE } from '../../../agent/rolling/run-task.ts';
+import { RUN_FILE } from '../../../agent/core/rolling/run-task.ts';
 import { REQUEST } from '../../sim/rolling/runs.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';

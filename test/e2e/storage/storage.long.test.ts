@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { agentDirectory } from '../../../build/agent-bundle.ts';
 import { buildPage } from '../../../build/page.ts';
 import { HostApp } from '../../../electron/host/app.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Locator } from 'playwright-core';
-import { setValue } from '../../../agent/conf/index.ts';
+import { setValue } from '../../../agent/core/conf/index.ts';
 import { buildPage } from '../../../build/page.ts';
 import { serveBrowser, type BrowserServer } from '../../../electron/host/web/server.ts';
 import { openPage, project, type OpenPage } from '../../e2e/app.ts';

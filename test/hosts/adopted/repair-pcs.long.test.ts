@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { removeNode, setValue, withDevice } from '../../../agent/conf/index.ts';
+import { removeNode, setValue, withDevice } from '../../../agent/core/conf/index.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
 import { appWith } from '../app-on-host.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView, OperationView } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';

@@ -5,7 +5,7 @@ import type { BridgePlan } from '../../../agent/changes/bridge/bridge-requests.t
 import { filesByHand, type CardSource } from '../../../agent/changes/bridge/files/by-hand.ts';
 import type { NetworkFile } from '../../../agent/changes/bridge/files/network-file.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { installAgentOn } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { buildAppPackage } from '../../../build/app-package.ts';
 import { project, versionOf } from '../../../build/project.ts';
 import { must } from '../../../electron/lab/run.ts';

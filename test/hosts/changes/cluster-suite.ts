@@ -1,9 +1,9 @@
 /** A cluster of three real hosts, on either engine. Each test leaves the cluster whole for the next. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import { configVersionOf } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import { configVersionOf } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { installAgentOn } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';

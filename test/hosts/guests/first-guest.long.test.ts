@@ -15,7 +15,7 @@ import { after, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { GUEST_PACKAGES } from '../../../agent/guests/needs/programs.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import type { BridgeRequest } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { whyNoRealGuests } from '../../node/guests/real-guests.ts';

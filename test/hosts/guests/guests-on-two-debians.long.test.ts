@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { GUEST_PACKAGES } from '../../../agent/guests/needs/programs.ts';
-import type { Checkup } from '../../../agent/health/checkup/checkup.ts';
+import type { Checkup } from '../../../agent/core/health/checkup/checkup.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { BY_TURNS, LEFT_OUT } from '../../../build/test-run/environment.ts';
 import { diskOf, readPulse, vmScript } from '../../../electron/lab/guests/tiny-guests.ts';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
-import type { HaState } from '../../../agent/pacemaker/ha-state.ts';
+import type { HaState } from '../../../agent/core/pacemaker/ha-state.ts';
 import { diskOf, readPulse, vmScript } from '../../../electron/lab/guests/tiny-guests.ts';
 import { appOn, installAgentOn } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';

@@ -1,10 +1,10 @@
 /** Watches the status of a healthy pcs cluster while the app changes it. unit/health/during-operations has the single states. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { setValue } from '../../../agent/conf/index.ts';
-import { hasLostProvider, inspectionOf } from '../../../agent/health/observation/inspection.ts';
-import { hostnameOf } from '../../../agent/health/observation/observation.ts';
-import { isWorse } from '../../../agent/health/verdict.ts';
+import { setValue } from '../../../agent/core/conf/index.ts';
+import { hasLostProvider, inspectionOf } from '../../../agent/core/health/observation/inspection.ts';
+import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
+import { isWorse } from '../../../agent/core/health/verdict.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';

@@ -1,7 +1,7 @@
 /** The facts of the diagram on a real pcs cluster, and its prediction of a failure beside what then happens. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Topology } from '../../../agent/health/topology/topology.ts';
+import type { Topology } from '../../../agent/core/health/topology/topology.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';

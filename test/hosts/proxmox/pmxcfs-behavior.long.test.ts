@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { until } from '../../node/lab-nodes.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import { LOCAL_CONF, PveHosts, SHARED_CONF } from './pve-hosts.ts';

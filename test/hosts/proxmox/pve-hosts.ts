@@ -1,7 +1,7 @@
 /** The hosts of a `PveCluster` by their names, as the app and corosync.conf know them. Scripts run on the console. */
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import type { HostAddress } from '../../../electron/host/api.ts';
 import { must, type Ran } from '../../../electron/lab/run.ts';
 import type { Host } from '../lab/host.ts';

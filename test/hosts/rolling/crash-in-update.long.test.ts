@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
-import type { Run } from '../../../agent/rolling/run.ts';
-import { runText } from '../../../agent/rolling/words.ts';
+import type { Run } from '../../../agent/core/rolling/run.ts';
+import { runText } from '../../../agent/core/rolling/words.ts';
 import { publishScript, type OwnPackage } from '../../unit/updates/own-repository.ts';
 import { installAgentOn } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { planText } from '../../../agent/rolling/words.ts';
+import { planText } from '../../../agent/core/rolling/words.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { untilRunIn } from '../../node/rolling/run-in-app.ts';
 import { REQUEST } from '../../sim/rolling/runs.ts';

@@ -1,11 +1,11 @@
-/** Runs the unit of agent/updates on a real host, with Debian's apt, dpkg and systemd, and a repository of the test's own. */
+/** Runs the unit of agent/core/updates on a real host, with Debian's apt, dpkg and systemd, and a repository of the test's own. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
-import type { Result } from '../../../agent/result.ts';
-import { readRefresh, REFRESH_SCRIPT } from '../../../agent/updates/refresh.ts';
-import { LOOK_SCRIPT, readSoftware } from '../../../agent/updates/software.ts';
-import { readUpgrade, startScript, stateScript, type Upgrade } from '../../../agent/updates/upgrade.ts';
+import type { Result } from '../../../agent/core/result.ts';
+import { readRefresh, REFRESH_SCRIPT } from '../../../agent/core/updates/refresh.ts';
+import { LOOK_SCRIPT, readSoftware } from '../../../agent/core/updates/software.ts';
+import { readUpgrade, startScript, stateScript, type Upgrade } from '../../../agent/core/updates/upgrade.ts';
 import { publishScript, type OwnPackage } from '../../unit/updates/own-repository.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';

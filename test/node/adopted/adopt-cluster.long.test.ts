@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import { setValue } from '../../../agent/conf/index.ts';
+import { setValue } from '../../../agent/core/conf/index.ts';
 import type { HostView } from '../../../electron/host/api.ts';
 import { AppOnCluster, LOCAL_CONF } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';

@@ -1,7 +1,7 @@
 /** An adopted cluster of one node takes a second and loses it again: each change has a moment without quorum. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { reviewChange, consequencesOf } from '../../../agent/conf/index.ts';
+import { reviewChange, consequencesOf } from '../../../agent/core/conf/index.ts';
 import { knownFactsOf } from '../../../renderer/apply/known-facts.ts';
 import { AppOnCluster } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';

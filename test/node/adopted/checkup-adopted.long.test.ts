@@ -1,8 +1,8 @@
 /** The check-up of a cluster that runs Corosync and not our agent. Each test provokes findings on real nodes, and ends their causes. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { addLink } from '../../../agent/conf/index.ts';
-import type { Finding } from '../../../agent/health/finding.ts';
+import { addLink } from '../../../agent/core/conf/index.ts';
+import type { Finding } from '../../../agent/core/health/finding.ts';
 import type { ClusterCheckup } from '../../../electron/host/api.ts';
 import { AppOnCluster, LOCAL_CONF } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { after, before, beforeEach, describe, test } from 'node:test';
-import { addLink, removeLink, setValue } from '../../../agent/conf/index.ts';
+import { addLink, removeLink, setValue } from '../../../agent/core/conf/index.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { AppOnCluster, toDeafPort } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';

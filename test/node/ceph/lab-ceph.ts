@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RootShell } from '../../../agent/ceph/script.ts';
+import type { RootShell } from '../../../agent/core/ceph/script.ts';
 import type { LabStatus } from '../../../electron/lab/lab.ts';
 import { labPaths } from '../../../electron/lab/state.ts';
 import type { LabNodes } from '../lab-nodes.ts';

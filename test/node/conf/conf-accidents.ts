@@ -1,5 +1,5 @@
 /** Good files with typical small mistakes, generated from a seed. */
-import { KEYS } from '../../../agent/conf/keys.ts';
+import { KEYS } from '../../../agent/core/conf/keys.ts';
 
 /** A number from 0 up to, not including, `below`. */
 export type Pick = (below: number) => number;

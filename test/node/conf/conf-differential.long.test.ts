@@ -8,7 +8,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { findEngineErrors, findingsOfLines, syntaxErrorOf } from '../../../agent/conf/diagnose.ts';
+import { findEngineErrors, findingsOfLines, syntaxErrorOf } from '../../../agent/core/conf/diagnose.ts';
 import { accidentalFile } from './conf-accidents.ts';
 
 const COROSYNC = '/usr/sbin/corosync';

@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { setValue } from '../../../agent/conf/index.ts';
+import { setValue } from '../../../agent/core/conf/index.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
 import { generateForm, generateText } from '../../unit/configuration/cluster-forms.ts';
 import { pickEdit } from '../../unit/configuration/diagram-edits.ts';

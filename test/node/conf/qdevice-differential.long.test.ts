@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { diagnose } from '../../../agent/conf/index.ts';
+import { diagnose } from '../../../agent/core/conf/index.ts';
 import { TestNetwork, whyNoNamespaces, type Host } from '../namespaces.ts';
 import { generateQDeviceFile, SINGLE_MUTATIONS } from './qdevice-files.ts';
 

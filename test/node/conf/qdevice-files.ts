@@ -1,5 +1,5 @@
 /** Files with a QDevice, generated from a seed. The first node is n1 at 10.77.0.1, and corosync-qnetd listens on its loopback. */
-import { removeKey, setValue } from '../../../agent/conf/index.ts';
+import { removeKey, setValue } from '../../../agent/core/conf/index.ts';
 import { numbers } from './conf-accidents.ts';
 
 type Mutation = readonly [key: string, value: string | null, ...more: (string | null)[]];

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { pauseAfterLook, until, type LabNodes } from '../lab-nodes.ts';
 
 export const NODES = ['pve1', 'pve2', 'pve3'] as const;

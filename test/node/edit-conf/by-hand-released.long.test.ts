@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { raiseConfigVersion, setValue } from '../../../agent/conf/index.ts';
-import { versionOf } from '../../../agent/conf/read-model.ts';
+import { raiseConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
+import { versionOf } from '../../../agent/core/conf/read-model.ts';
 import { until, whyNoLab } from '../lab-nodes.ts';
 import { whyNoRelease } from '../released-agent.ts';
 import { ReleasedLab } from '../released-lab.ts';

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import { raiseConfigVersion, removeNode, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
-import { versionOf } from '../../../agent/conf/read-model.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import { raiseConfigVersion, removeNode, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
+import { versionOf } from '../../../agent/core/conf/read-model.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'] as const;

@@ -1,5 +1,5 @@
 /**
- * Tests the contract of agent/engine/engine.ts, which both engines must fulfil, with real processes on a real network. Each test
+ * Tests the contract of agent/core/engine/engine.ts, which both engines must fulfil, with real processes on a real network. Each test
  * leaves the cluster whole for the next.
  *
  * The engines differ on purpose in two points:
@@ -9,8 +9,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import { ACK_PORT } from '../../../agent/conf/index.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import { ACK_PORT } from '../../../agent/core/conf/index.ts';
 import { address4 } from '../namespaces.ts';
 import { AES256, confOf } from '../ring-conf.ts';
 import { assertAgreement } from '../ring-history.ts';

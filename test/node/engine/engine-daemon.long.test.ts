@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import type { EngineOptions, EngineHost } from '../engine-process.ts';
 import { confOf } from '../ring-conf.ts';
 import { RingNodes, until } from '../ring-network.ts';

@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { compileHere } from '../../../agent/changes/firewall/compile.ts';
-import { MACROS } from '../../../agent/firewall/conf/index.ts';
-import { clusterRulesText } from '../../../agent/firewall/rules/nft-text.ts';
+import { MACROS } from '../../../agent/core/firewall/conf/index.ts';
+import { clusterRulesText } from '../../../agent/core/firewall/rules/nft-text.ts';
 import { whyNoLab } from '../lab-nodes.ts';
 
 const AROUND = {

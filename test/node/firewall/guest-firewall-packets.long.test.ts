@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { after, before, describe, test } from 'node:test';
-import { guestRules } from '../../../agent/firewall/guests/card-chains.ts';
-import { planGuest } from '../../../agent/firewall/guests/plan.ts';
-import { guestTables } from '../../../agent/firewall/guests/tables.ts';
+import { guestRules } from '../../../agent/core/firewall/guests/card-chains.ts';
+import { planGuest } from '../../../agent/core/firewall/guests/plan.ts';
+import { guestTables } from '../../../agent/core/firewall/guests/tables.ts';
 import { compileHere } from '../../../agent/changes/firewall/compile.ts';
 import { digestOf } from '../../../agent/guests/firewall/digest.ts';
 import { answerOn, sendFrom, type SentPacket } from './packets.ts';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import { GuestNodes, whyNoGuests } from '../guest-nodes.ts';
 import { until, whyNoCorosyncLab } from '../lab-nodes.ts';
 

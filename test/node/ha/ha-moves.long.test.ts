@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { HaState } from '../../../agent/pacemaker/ha-state.ts';
+import type { HaState } from '../../../agent/core/pacemaker/ha-state.ts';
 import { agentDirectory } from '../../../build/agent-bundle.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import { containerScript } from '../../../electron/lab/guests/tiny-guests.ts';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { valueOf } from '../../../agent/health/observation/observation.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { openAgent } from '../../../electron/host/agent/client.ts';
 import { parseReport } from '../../../electron/host/agent/received.ts';

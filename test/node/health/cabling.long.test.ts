@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { before, describe, test } from 'node:test';
-import { CABLING_SHELL, readCabling } from '../../../agent/health/readers/read-cabling.ts';
-import { findCablingFaults, type CabledNode } from '../../../agent/health/topology/cabling-rules.ts';
-import { listNics, type Cabling } from '../../../agent/health/topology/cabling.ts';
+import { CABLING_SHELL, readCabling } from '../../../agent/core/health/readers/read-cabling.ts';
+import { findCablingFaults, type CabledNode } from '../../../agent/core/health/topology/cabling-rules.ts';
+import { listNics, type Cabling } from '../../../agent/core/health/topology/cabling.ts';
 import { runProgram } from '../../../agent/os/run-program.ts';
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { whyNoNamespaces } from '../namespaces.ts';
 
 /** The switch of each NIC. n3 has its cables swapped, n4 has both in one switch, and n5 runs no lldpd. */

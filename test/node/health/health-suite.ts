@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { Checkup } from '../../../agent/health/checkup/checkup.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import type { Checkup } from '../../../agent/core/health/checkup/checkup.ts';
 import type { HealthProblem } from '../../../agent/rpc/api.ts';
-import type { ReportContents } from '../../../agent/support-report/collect.ts';
+import type { ReportContents } from '../../../agent/core/support-report/collect.ts';
 import type { LabStatus } from '../../../electron/lab/lab.ts';
 import { COMMANDS, processesIn } from '../../jepsen/processes.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';

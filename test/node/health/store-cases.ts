@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { HostApp } from '../../../electron/host/app.ts';

@@ -2,8 +2,8 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { IncidentCause } from '../../../agent/incidents/incident.ts';
-import type { HaState } from '../../../agent/pacemaker/ha-state.ts';
+import type { IncidentCause } from '../../../agent/core/incidents/incident.ts';
+import type { HaState } from '../../../agent/core/pacemaker/ha-state.ts';
 import { FencedNodes } from '../fenced-nodes.ts';
 import { until } from '../lab-nodes.ts';
 import type { Provoked } from './judge.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import { explainFiles } from '../../../agent/incidents/explain-files.ts';
-import type { Incident } from '../../../agent/incidents/incident.ts';
+import { explainFiles } from '../../../agent/core/incidents/explain-files.ts';
+import type { Incident } from '../../../agent/core/incidents/incident.ts';
 import { AppOnCluster } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';
 import { asFiles, type Provoked } from './judge.ts';

@@ -1,8 +1,8 @@
 /** Compares the incidents that were found with the faults that were provoked. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { SavedFile } from '../../../agent/incidents/explain-files.ts';
-import type { Incident, IncidentCause } from '../../../agent/incidents/incident.ts';
+import type { SavedFile } from '../../../agent/core/incidents/explain-files.ts';
+import type { Incident, IncidentCause } from '../../../agent/core/incidents/incident.ts';
 
 /** What was done, and when. */
 export interface Provoked {

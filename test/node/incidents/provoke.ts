@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import type { IncidentCause } from '../../../agent/incidents/incident.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import type { IncidentCause } from '../../../agent/core/incidents/incident.ts';
 import { nodeNamespace, processesIn, switchNamespace } from '../../../electron/lab/namespace/network.ts';
 import { must } from '../../../electron/lab/run.ts';
 import { labPaths } from '../../../electron/lab/state.ts';

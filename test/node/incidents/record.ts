@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import type { LabNodes } from '../lab-nodes.ts';
 import { hasMemoryGroups } from '../memory-group.ts';
 import { FaultyNodes, NODES, prepareDisk, provoke, type FaultName } from './provoke.ts';

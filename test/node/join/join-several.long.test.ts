@@ -7,7 +7,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import type { OperationView } from '../../../electron/host/api.ts';
 import type { Lab, LabStatus } from '../../../electron/lab/lab.ts';

@@ -1,7 +1,7 @@
 /** The node list of corosync.conf when several members change it at the same moment. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { modelOf } from '../../../agent/conf/read-model.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
 import type { JoinTicket } from '../../../agent/rpc/api.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoLab, type Outcome } from '../lab-nodes.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { LastCheckup } from '../../../agent/inspect/checkup/last-checkup.ts';
-import type { StopAnswer } from '../../../agent/may-stop/may-stop.ts';
+import type { StopAnswer } from '../../../agent/core/may-stop/may-stop.ts';
 import { LabNodes, until, whyNoLab } from '../lab-nodes.ts';
 
 describe('may a node be switched off', { skip: whyNoLab }, () => {

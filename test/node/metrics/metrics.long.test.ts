@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { readRows } from '../../../agent/health/link-history/row.ts';
+import { readRows } from '../../../agent/core/health/link-history/row.ts';
 import { alertRules, ALERTS } from '../../../agent/metrics/alert-rules.ts';
 import { pacemakerMetrics } from '../../../agent/metrics/pacemaker-metrics.ts';
 import { metricsText } from '../../../agent/metrics/text-format.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addLink, setValue } from '../../../agent/conf/index.ts';
-import { findingText } from '../../../agent/health/finding.ts';
+import { addLink, setValue } from '../../../agent/core/conf/index.ts';
+import { findingText } from '../../../agent/core/health/finding.ts';
 import type { NetworkCell, NetworkTest, NetworkTestRequest } from '../../../electron/host/api.ts';
 import { nodeNamespace } from '../../../electron/lab/namespace/network.ts';
 import { must } from '../../../electron/lab/run.ts';

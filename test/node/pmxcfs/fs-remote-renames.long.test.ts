@@ -12,9 +12,9 @@ import { promisify } from 'node:util';
 import { FuseMount } from '../../../agent/pmxcfs/fuse/fuse-mount.ts';
 import { unmountAllOfOurs, whyNoMount } from '../../../agent/pmxcfs/fuse/mountpoint.ts';
 import { DeviceWriter } from '../../../agent/pmxcfs/fuse/device.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { Tree, treeOf } from '../../../agent/tree/tree.ts';
-import type { AnyOperation, Change, Errno, Operation } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { Tree, treeOf } from '../../../agent/core/tree/tree.ts';
+import type { AnyOperation, Change, Errno, Operation } from '../../../agent/core/tree/types.ts';
 
 /** A real mount on a tree in this test. The kernel is never told to forget what it has cached, as if that message were still on its way. */
 class Mount {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { SetAsideChanges } from '../../../agent/changes/set-aside/review.ts';
-import type { Finding } from '../../../agent/health/finding.ts';
-import type { Incident } from '../../../agent/incidents/incident.ts';
+import type { Finding } from '../../../agent/core/health/finding.ts';
+import type { Incident } from '../../../agent/core/incidents/incident.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'];

@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 import { must } from '../../../electron/lab/run.ts';
 import { address4, TestNetwork, whyNoNamespaces, type Host } from '../namespaces.ts';

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { consequencesOf, model, parse, quorumWithout } from '../../../agent/conf/index.ts';
-import { afterFailures } from '../../../agent/quorum/failures.ts';
-import { twoQuorumsOf } from '../../../agent/conf/two-quorums.ts';
+import { consequencesOf, model, parse, quorumWithout } from '../../../agent/core/conf/index.ts';
+import { afterFailures } from '../../../agent/core/quorum/failures.ts';
+import { twoQuorumsOf } from '../../../agent/core/conf/two-quorums.ts';
 import { CorosyncLab, missing, type Shown } from './quorum-corosync-lab.ts';
 
 const skip =

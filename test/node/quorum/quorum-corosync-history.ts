@@ -1,8 +1,8 @@
 /** Plays one history on real Corosync and on the bundled engine's vote counting at the same time. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { quorumSettingsOf, type QuorumKeys, type QuorumStatus } from '../../../agent/quorum/quorum.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { quorumSettingsOf, type QuorumKeys, type QuorumStatus } from '../../../agent/core/quorum/quorum.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { QuorumCluster } from '../../unit/engine/quorum-cluster.ts';
 import { CorosyncLab, type Shown } from './quorum-corosync-lab.ts';
 

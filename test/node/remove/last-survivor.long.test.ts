@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 
 function survival(engine: EngineKind): void {

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { removeNode } from '../../../agent/conf/index.ts';
+import { removeNode } from '../../../agent/core/conf/index.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import type { HostView } from '../../../electron/host/api.ts';
 import { LabNodes, until, whyNoLab } from '../lab-nodes.ts';

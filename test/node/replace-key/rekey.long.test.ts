@@ -18,11 +18,11 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { KEY_FOLDER } from '../../../agent/rollout/kinds/key-change.ts';
+import { KEY_FOLDER } from '../../../agent/core/rollout/kinds/key-change.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
 import { TreeClient } from '../../../agent/node/tree/tree-client.ts';
-import { newConf, setValue } from '../../../agent/conf/index.ts';
-import type { Engine } from '../../../agent/engine/engine.ts';
+import { newConf, setValue } from '../../../agent/core/conf/index.ts';
+import type { Engine } from '../../../agent/core/engine/engine.ts';
 import { openEngine } from '../../../agent/engine/open-engine.ts';
 import { readEvents } from '../../../agent/os/event-log.ts';
 import { acceptedKeyFile, nodeLayout, type NodeLayout } from '../../../agent/os/layout.ts';

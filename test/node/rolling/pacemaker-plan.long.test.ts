@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { runProgram } from '../../../agent/os/run-program.ts';
-import { readStandbyForecast, standbyForecastScript } from '../../../agent/pacemaker/standby-forecast.ts';
-import { forecastScript, readForecast } from '../../../agent/pacemaker/stop-forecast.ts';
-import { ok } from '../../../agent/result.ts';
-import type { Question } from '../../../agent/rolling/facts.ts';
-import { makePlan } from '../../../agent/rolling/lead.ts';
-import type { RollingRequest } from '../../../agent/rolling/plan.ts';
+import { readStandbyForecast, standbyForecastScript } from '../../../agent/core/pacemaker/standby-forecast.ts';
+import { forecastScript, readForecast } from '../../../agent/core/pacemaker/stop-forecast.ts';
+import { ok } from '../../../agent/core/result.ts';
+import type { Question } from '../../../agent/core/rolling/facts.ts';
+import { makePlan } from '../../../agent/core/rolling/lead.ts';
+import type { RollingRequest } from '../../../agent/core/rolling/plan.ts';
 import { REQUEST } from '../../sim/rolling/runs.ts';
 import { World } from '../../sim/rolling/world.ts';
 

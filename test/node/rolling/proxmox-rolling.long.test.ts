@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { planText } from '../../../agent/rolling/words.ts';
+import { planText } from '../../../agent/core/rolling/words.ts';
 import { REQUEST } from '../../sim/rolling/runs.ts';
 import { listedGuest } from '../../unit/adopted/recorded-proxmox.ts';
 import { AppOnCluster } from '../app-on-cluster.ts';

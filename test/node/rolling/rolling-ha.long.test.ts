@@ -1,7 +1,7 @@
 /** Tests a rolling reboot with HA on. The second node stays off after its reboot, and the test then aborts the run. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { HaState } from '../../../agent/pacemaker/ha-state.ts';
+import type { HaState } from '../../../agent/core/pacemaker/ha-state.ts';
 import { FENCE, whyNoFencedLab } from '../fenced-nodes.ts';
 import { until } from '../lab-nodes.ts';
 import { NODES, PATIENCE, RollingNodes } from './rolling-nodes.ts';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import type { Run } from '../../../agent/rolling/run.ts';
-import { runText, stateWords } from '../../../agent/rolling/words.ts';
+import type { Run } from '../../../agent/core/rolling/run.ts';
+import { runText, stateWords } from '../../../agent/core/rolling/words.ts';
 import { switchFiles } from '../../../electron/lab/ha/equipment.ts';
 import { labPaths } from '../../../electron/lab/state.ts';
 import { FencedNodes } from '../fenced-nodes.ts';

@@ -1,7 +1,7 @@
 /** Reboots three nodes with guests one after the other. The leading process is killed, and the last node does not come back at first. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { Task } from '../../../agent/node/task-log/task.ts';
+import type { Task } from '../../../agent/core/task-log/task.ts';
 import { whyNoGuests } from '../guest-nodes.ts';
 import { until } from '../lab-nodes.ts';
 import { NODES, PATIENCE, RollingNodes } from './rolling-nodes.ts';

@@ -1,6 +1,6 @@
 /** Follows a rolling update or reboot in the snapshots of the app. */
-import type { Run } from '../../../agent/rolling/run.ts';
-import { runText, stateWords } from '../../../agent/rolling/words.ts';
+import type { Run } from '../../../agent/core/rolling/run.ts';
+import { runText, stateWords } from '../../../agent/core/rolling/words.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { until } from '../lab-nodes.ts';
 

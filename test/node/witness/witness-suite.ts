@@ -1,7 +1,7 @@
 /** Two nodes and a witness: what happens when one of the three fails, on either engine. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2'] as const;

@@ -1,5 +1,5 @@
 /** Invariant 1: two nodes deliver their common messages of a ring in the same order. */
-import type { NodeId } from '../../../agent/totem/ids.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import { showMessage, type Message } from '../messages.ts';
 import { showRing, type Checker, type Report, type View } from './checker.ts';
 

@@ -1,5 +1,5 @@
 /** The events that a checker of an invariant receives. It sees what the nodes' applications see. */
-import type { NodeId, RingId } from '../../../agent/totem/ids.ts';
+import type { NodeId, RingId } from '../../../agent/core/totem/ids.ts';
 import type { Message } from '../messages.ts';
 
 export type Invariant =

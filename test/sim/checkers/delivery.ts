@@ -2,7 +2,7 @@
  * Invariant 3: a node delivers its own messages, and none twice, invented or damaged. It delivers the messages of each sender in
  * the order in which they were sent.
  */
-import type { NodeId } from '../../../agent/totem/ids.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import { showMessage, type Message } from '../messages.ts';
 import type { Checker, Report, View } from './checker.ts';
 

@@ -1,5 +1,5 @@
 /** Invariant 6: when the network has healed, all nodes form one ring within a bounded number of token timeouts. */
-import type { NodeId } from '../../../agent/totem/ids.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import { showRing, type Checker, type Report, type View } from './checker.ts';
 
 export class Liveness implements Checker {

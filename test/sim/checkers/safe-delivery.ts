@@ -2,7 +2,7 @@
  * Safe delivery: if one node delivers a safe message in a regular configuration, every member that does not stop delivers it on
  * the same ring.
  */
-import type { NodeId } from '../../../agent/totem/ids.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import { showMessage, type Message } from '../messages.ts';
 import { showRing, type Checker, type Report, type View } from './checker.ts';
 

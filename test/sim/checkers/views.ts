@@ -1,5 +1,5 @@
 /** Invariant 4: a ring id has one set of members, and a node never joins the same ring twice, even after losing its disk. */
-import type { NodeId } from '../../../agent/totem/ids.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import { showRing, type Checker, type Report, type View } from './checker.ts';
 
 export class Views implements Checker {

@@ -1,5 +1,5 @@
 /** Invariant 2: nodes that move together from one view to the next have delivered the same messages in the first. */
-import type { NodeId } from '../../../agent/totem/ids.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import type { Message } from '../messages.ts';
 import { showRing, type Checker, type Report, type View } from './checker.ts';
 

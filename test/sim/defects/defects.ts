@@ -15,7 +15,7 @@ export interface Defect {
   readonly incidents?: number;
 }
 
-const totem = (file: string): string => `agent/totem/${file}.ts`;
+const totem = (file: string): string => `agent/core/totem/${file}.ts`;
 
 export const defects: readonly Defect[] = [
   {
@@ -181,7 +181,7 @@ export const defects: readonly Defect[] = [
   },
   {
     name: 'half of the votes is a majority',
-    file: 'agent/quorum/quorum.ts',
+    file: 'agent/core/quorum/quorum.ts',
     find: 'isMajority(votesOf(rules, rules.lowersExpected ? complete : members), full)',
     replace: 'votesOf(rules, rules.lowersExpected ? complete : members) * 2 >= full',
     caughtBy: 'quorum-unique',

@@ -9,13 +9,13 @@ import type * as StormModule from '../storm.ts';
 const project = dirname(dirname(dirname(dirname(fileURLToPath(import.meta.url)))));
 /** The folders and files that a simulation needs. */
 const NEEDED = [
-  'agent/totem',
-  'agent/quorum',
-  'agent/replica',
-  'agent/tree',
-  'agent/conf/engines.ts',
-  'agent/counted.ts',
-  'agent/result.ts',
+  'agent/core/totem',
+  'agent/core/quorum',
+  'agent/core/replica',
+  'agent/core/tree',
+  'agent/core/conf/engines.ts',
+  'agent/core/counted.ts',
+  'agent/core/result.ts',
   'electron/simulator',
   'test/sim',
 ];

@@ -2,7 +2,7 @@
  * Simulates, in steps of a second, nodes that start at different times with an older or a newer corosync.conf. They choose
  * by the production rules. The ring is a model: which nodes hear each other, and what each engine does when versions differ.
  */
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import {
   faultOfStarts,
   startWith,
@@ -12,9 +12,9 @@ import {
 } from '../../../agent/rollout/last-good/choose-conf.ts';
 import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import { LastGood } from '../../../agent/rollout/last-good/keep-last-good.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { newConf, setConfigVersion } from '../../../agent/core/conf/index.ts';
 import type { Chance } from '../../../electron/simulator/chance.ts';
 import { instantAt } from '../../unit/configuration/instants.ts';
 

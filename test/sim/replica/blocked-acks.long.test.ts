@@ -14,7 +14,7 @@ test('writes go on through the total order within a second, and directly again w
 
 test('a planted defect is caught: a path counts although its pings get no answer', async () => {
   const find = 'if (path.pings >= PINGS_UNTIL_LOST) path.link = null;';
-  const { directory, load } = mutatedCopy({ file: 'agent/replica/ack-paths.ts', find, replace: '' });
+  const { directory, load } = mutatedCopy({ file: 'agent/core/replica/ack-paths.ts', find, replace: '' });
   try {
     const run = ((await load('replica/blocked-acks.ts')) as typeof BlockedModule).writeThroughFirewall();
     assert.ok(!goesOn(run), JSON.stringify(run));

@@ -1,7 +1,7 @@
 /** The promises of the replicas. Each checker sees only what callers and disks see, and reports a broken promise. */
-import type { ReplicaImage } from '../../../agent/replica/types.ts';
-import type { NodeId } from '../../../agent/totem/ids.ts';
-import { sameVersion, type Errno, type TreeNode, type Version } from '../../../agent/tree/types.ts';
+import type { ReplicaImage } from '../../../agent/core/replica/types.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
+import { sameVersion, type Errno, type TreeNode, type Version } from '../../../agent/core/tree/types.ts';
 
 export type ReplicaInvariant =
   | 'acknowledged-kept'

@@ -1,10 +1,10 @@
 /** A third node joins two that are under constant load: how long the join takes, and how long writers wait. */
 import { createHash } from 'node:crypto';
-import { ReplicatedState } from '../../../agent/replica/replicated-state.ts';
-import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/replica/types.ts';
-import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
-import { quorumSettingsOf } from '../../../agent/quorum/quorum.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
+import { ReplicatedState } from '../../../agent/core/replica/replicated-state.ts';
+import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/core/replica/types.ts';
+import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
+import { quorumSettingsOf } from '../../../agent/core/quorum/quorum.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
 import { CALM, defaultTimeouts, type Plan } from '../plan.ts';
 import { Simulation } from '../simulation.ts';
 import type { Asked, ReplicaChecker } from './checkers.ts';

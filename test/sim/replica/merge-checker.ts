@@ -1,7 +1,7 @@
 /** The promises about a merge after a forced quorum. The checker sees only what callers and the administrator see. */
-import type { ReplicaImage } from '../../../agent/replica/types.ts';
-import type { NodeId } from '../../../agent/totem/ids.ts';
-import type { Errno } from '../../../agent/tree/types.ts';
+import type { ReplicaImage } from '../../../agent/core/replica/types.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
+import type { Errno } from '../../../agent/core/tree/types.ts';
 import type { Asked, Look, ReplicaChecker, Report } from './checkers.ts';
 
 export type Side = 'forced' | 'others';

@@ -1,13 +1,13 @@
 /** The production replica on every simulated node, above the production ring, with a disk and callers. */
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { treeVotes } from '../../../agent/quorum/tree-votes.ts';
-import { quorumStatus } from '../../../agent/quorum/quorum.ts';
-import { AckPaths } from '../../../agent/replica/ack-paths.ts';
-import { Replica } from '../../../agent/replica/replica.ts';
-import type { Quorum, ReplicaEffect, ReplicaImage, ReplicaInput } from '../../../agent/replica/types.ts';
-import type { NodeId, RingId } from '../../../agent/totem/ids.ts';
-import { sameVersion, type AnyOperation, type Errno } from '../../../agent/tree/types.ts';
+import { treeVotes } from '../../../agent/core/quorum/tree-votes.ts';
+import { quorumStatus } from '../../../agent/core/quorum/quorum.ts';
+import { AckPaths } from '../../../agent/core/replica/ack-paths.ts';
+import { Replica } from '../../../agent/core/replica/replica.ts';
+import type { Quorum, ReplicaEffect, ReplicaImage, ReplicaInput } from '../../../agent/core/replica/types.ts';
+import type { NodeId, RingId } from '../../../agent/core/totem/ids.ts';
+import { sameVersion, type AnyOperation, type Errno } from '../../../agent/core/tree/types.ts';
 import { showRing } from '../checkers/checker.ts';
 import type { SimulatedNode } from '../simulated-node.ts';
 import type { Application, Simulation } from '../simulation.ts';

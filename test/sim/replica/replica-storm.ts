@@ -1,7 +1,7 @@
 /** Writers on all nodes during kills, power cuts, pauses and partitions; then the network heals and all promises must hold. */
-import { quorumSettingsOf } from '../../../agent/quorum/quorum.ts';
-import { rulesOf } from '../../../agent/quorum/settings.ts';
-import { followsTree } from '../../../agent/quorum/succession.ts';
+import { quorumSettingsOf } from '../../../agent/core/quorum/quorum.ts';
+import { rulesOf } from '../../../agent/core/quorum/settings.ts';
+import { followsTree } from '../../../agent/core/quorum/succession.ts';
 import { CALM, planOf, type Plan } from '../plan.ts';
 import type { SimulatedNode } from '../simulated-node.ts';
 import { Simulation, type Application } from '../simulation.ts';

@@ -3,8 +3,8 @@
  * the middle of the storm the faults pause while the network is divided: every node that the engine then counts as quorate must
  * confirm a write.
  */
-import { quorumSettingsOf, type QuorumKeys } from '../../../agent/quorum/quorum.ts';
-import type { NodeId } from '../../../agent/totem/ids.ts';
+import { quorumSettingsOf, type QuorumKeys } from '../../../agent/core/quorum/quorum.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
 import type { Plan } from '../plan.ts';
 import { replicaPlanOf } from './replica-storm.ts';

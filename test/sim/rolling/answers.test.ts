@@ -1,11 +1,11 @@
 /** Tests that a run answers for all that ran: its comparison, its gates, its waits, and nodes that die. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { ok } from '../../../agent/result.ts';
-import type { SeenCluster } from '../../../agent/rolling/facts.ts';
-import { ledgerOf, lostIn } from '../../../agent/rolling/ledger.ts';
-import { expectedAway, type Run } from '../../../agent/rolling/run.ts';
-import { chooseMark, nodeWords, planText, runText } from '../../../agent/rolling/words.ts';
+import { ok } from '../../../agent/core/result.ts';
+import type { SeenCluster } from '../../../agent/core/rolling/facts.ts';
+import { ledgerOf, lostIn } from '../../../agent/core/rolling/ledger.ts';
+import { expectedAway, type Run } from '../../../agent/core/rolling/run.ts';
+import { chooseMark, nodeWords, planText, runText } from '../../../agent/core/rolling/words.ts';
 import { planOf, SimulatedRun } from './runs.ts';
 import { World, type Shape } from './world.ts';
 

@@ -1,8 +1,8 @@
 /** Leads rolling updates and reboots in seeded clusters, with a fault at every step. `SEEDS=8` takes more clusters, and every fault at each step. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { ok } from '../../../agent/result.ts';
-import type { Replies, SeenCluster, SeenNode } from '../../../agent/rolling/facts.ts';
+import { ok } from '../../../agent/core/result.ts';
+import type { Replies, SeenCluster, SeenNode } from '../../../agent/core/rolling/facts.ts';
 import { FAULTS, trial, type Trial } from './runs.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 3);

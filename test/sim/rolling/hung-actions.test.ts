@@ -1,7 +1,7 @@
 /** Tests a living leader whose action does not end, and a node that dies in the middle of a step. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ok } from '../../../agent/result.ts';
+import { ok } from '../../../agent/core/result.ts';
 import { REQUEST, SimulatedRun } from './runs.ts';
 import { World } from './world.ts';
 

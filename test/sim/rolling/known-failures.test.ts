@@ -1,11 +1,11 @@
 /** Tests the plan and the run against the ways in which rolling updates of other products have failed, and against their own edges. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { finding } from '../../../agent/health/finding.ts';
-import { err } from '../../../agent/result.ts';
-import { makePlan } from '../../../agent/rolling/lead.ts';
-import { resumed } from '../../../agent/rolling/run.ts';
-import { planText, runText } from '../../../agent/rolling/words.ts';
+import { finding } from '../../../agent/core/health/finding.ts';
+import { err } from '../../../agent/core/result.ts';
+import { makePlan } from '../../../agent/core/rolling/lead.ts';
+import { resumed } from '../../../agent/core/rolling/run.ts';
+import { planText, runText } from '../../../agent/core/rolling/words.ts';
 import { observerOf, planOf, SimulatedRun } from './runs.ts';
 import { GIB, NEW_FINDING, World, type Shape } from './world.ts';
 

@@ -1,10 +1,10 @@
 /** Tests that a run does only what its plan has checked. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ok } from '../../../agent/result.ts';
-import { makePlan } from '../../../agent/rolling/lead.ts';
-import { readStoredRun, storedText } from '../../../agent/rolling/stored.ts';
-import { planText, runText } from '../../../agent/rolling/words.ts';
+import { ok } from '../../../agent/core/result.ts';
+import { makePlan } from '../../../agent/core/rolling/lead.ts';
+import { readStoredRun, storedText } from '../../../agent/core/rolling/stored.ts';
+import { planText, runText } from '../../../agent/core/rolling/words.ts';
 import { observerOf, planOf, REQUEST, SimulatedRun } from './runs.ts';
 import { World } from './world.ts';
 

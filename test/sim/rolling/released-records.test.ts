@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import type { Run } from '../../../agent/rolling/run.ts';
-import { readStoredRun, storedText } from '../../../agent/rolling/stored.ts';
+import type { Run } from '../../../agent/core/rolling/run.ts';
+import { readStoredRun, storedText } from '../../../agent/core/rolling/stored.ts';
 import { SimulatedRun } from './runs.ts';
 import { NEW_FINDING, World } from './world.ts';
 

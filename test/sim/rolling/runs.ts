@@ -1,11 +1,11 @@
 /** Plans and leads a run in a simulated cluster, and makes seeded clusters and faults for it. */
 import assert from 'node:assert/strict';
-import { readStoredRun, storedText } from '../../../agent/rolling/stored.ts';
-import type { Result } from '../../../agent/result.ts';
-import { Leader, makePlan, type LeaderPorts, type Observer } from '../../../agent/rolling/lead.ts';
-import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
-import { aborted, keptOffOn, newRun, resumed, type Resumption, type Run } from '../../../agent/rolling/run.ts';
-import type { Action } from '../../../agent/rolling/steps.ts';
+import { readStoredRun, storedText } from '../../../agent/core/rolling/stored.ts';
+import type { Result } from '../../../agent/core/result.ts';
+import { Leader, makePlan, type LeaderPorts, type Observer } from '../../../agent/core/rolling/lead.ts';
+import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/plan.ts';
+import { aborted, keptOffOn, newRun, resumed, type Resumption, type Run } from '../../../agent/core/rolling/run.ts';
+import type { Action } from '../../../agent/core/rolling/steps.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
 import { GIB, NEW_FINDING, World } from './world.ts';
 

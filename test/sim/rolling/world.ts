@@ -2,8 +2,8 @@
  * A cluster in virtual time, for the plan and the run of a rolling update. Its nodes carry out every order without a check of their
  * own, and note each one that does harm. So only the pure core keeps the cluster safe here.
  */
-import { finding, type Finding } from '../../../agent/health/finding.ts';
-import { err, ok } from '../../../agent/result.ts';
+import { finding, type Finding } from '../../../agent/core/health/finding.ts';
+import { err, ok } from '../../../agent/core/result.ts';
 import type {
   InquiryReply,
   Question,
@@ -11,9 +11,9 @@ import type {
   SeenCluster,
   SeenGuest,
   SeenNode,
-} from '../../../agent/rolling/facts.ts';
-import type { HaEffect } from '../../../agent/rolling/ha-forecast.ts';
-import type { Action } from '../../../agent/rolling/steps.ts';
+} from '../../../agent/core/rolling/facts.ts';
+import type { HaEffect } from '../../../agent/core/rolling/ha-forecast.ts';
+import type { Action } from '../../../agent/core/rolling/steps.ts';
 
 export const GIB = 2 ** 30;
 

@@ -1,10 +1,10 @@
 /** How the addresses in the files of two simulated machines decide whether they hear each other. */
-import { listedNodes } from '../../../agent/engine/settings.ts';
-import type { LinkStatus } from '../../../agent/engine/engine.ts';
+import { listedNodes } from '../../../agent/core/engine/settings.ts';
+import type { LinkStatus } from '../../../agent/core/engine/engine.ts';
 import { newerFileIn } from '../../../agent/rollout/news/news.ts';
 import type { MemberNews } from '../../../agent/rollout/news/news.ts';
-import type { Trial } from '../../../agent/rollout/record.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import type { Trial } from '../../../agent/core/rollout/record.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { heardBy } from './leaving.ts';
 
 type Nodes = ReturnType<typeof listedNodes>['nodes'];

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { isOfConf } from '../../../agent/rollout/record.ts';
+import { isOfConf } from '../../../agent/core/rollout/record.ts';
 import { endedRollouts } from '../../../agent/rollout/store.ts';
 import { BY_HAND } from './by-hand.ts';
 import { carryOut, CONF, faultsOf, someOf, underEach } from './rollouts.ts';

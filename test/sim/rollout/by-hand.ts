@@ -1,5 +1,5 @@
 /** Scenarios in which people write corosync.conf into the tree by hand, as the manual of Proxmox VE describes it. */
-import { raiseConfigVersion, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { raiseConfigVersion, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import { toBase64 } from '../../../agent/node/tree/tree-files.ts';
 import type { RolloutCluster } from './cluster.ts';
 import type { Machine } from './machine.ts';

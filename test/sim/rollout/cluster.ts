@@ -3,7 +3,7 @@
  * (machine.ts). This file has the network: rings, quorum, and the order of operations on the tree.
  */
 import { OPERATION_MS } from '../../../agent/pmxcfs/timeouts.ts';
-import type { AnyOperation, Errno } from '../../../agent/tree/types.ts';
+import type { AnyOperation, Errno } from '../../../agent/core/tree/types.ts';
 import { Schedule } from '../../unit/members/members-racing.ts';
 import { linksBetween } from './addresses.ts';
 import { splitIn } from './joining.ts';

@@ -3,7 +3,7 @@
  * never have an older file again.
  */
 import assert from 'node:assert/strict';
-import { versionOf } from '../../../agent/conf/read-model.ts';
+import { versionOf } from '../../../agent/core/conf/read-model.ts';
 import { isConfirmed } from '../../../agent/rollout/last-good/choose-conf.ts';
 import type { RolloutCluster } from './cluster.ts';
 import type { Machine } from './machine.ts';

@@ -1,8 +1,8 @@
 /** Makes the status that the engine of a simulated machine would report. */
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import { versionOf } from '../../../agent/conf/read-model.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import { versionOf } from '../../../agent/core/conf/read-model.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { linkStatuses } from './addresses.ts';
 
 interface Running {

@@ -1,6 +1,6 @@
 /** Simulates how a host joins, with the production code that decides whether it stays. */
-import { addNode, raiseConfigVersion, removeNode } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import { addNode, raiseConfigVersion, removeNode } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import type { TreeAccess } from '../../../agent/node/node.ts';
 import { COME_MS } from '../../../agent/node/join-note.ts';

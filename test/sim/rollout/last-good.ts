@@ -1,6 +1,6 @@
 /** Simulates how a node chooses its corosync.conf at each start. It calls the production code of last-good/. */
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import {
   faultOfStarts,
   hasGivenUp,
@@ -16,8 +16,8 @@ import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import { LastGood } from '../../../agent/rollout/last-good/keep-last-good.ts';
 import type { News } from '../../../agent/rollout/news/news.ts';
 import type { ConfPartPorts } from '../../../agent/changes/edit-conf/conf-ports.ts';
-import { isOfConf, isOpen, readRollout, type Rollout, type Trial } from '../../../agent/rollout/record.ts';
-import type { AnyOperation } from '../../../agent/tree/types.ts';
+import { isOfConf, isOpen, readRollout, type Rollout, type Trial } from '../../../agent/core/rollout/record.ts';
+import type { AnyOperation } from '../../../agent/core/tree/types.ts';
 import { heardBy } from './leaving.ts';
 import type { Options } from './options.ts';
 import { instantAt } from '../../unit/configuration/instants.ts';

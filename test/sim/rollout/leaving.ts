@@ -1,7 +1,7 @@
 /** The parts of a simulated machine by which it leaves its cluster. */
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { Clock } from '../../../agent/procedure.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import type { Clock } from '../../../agent/core/procedure.ts';
 import { newsFor, removalIn, type News } from '../../../agent/rollout/news/news.ts';
 import type { Heard } from '../../../agent/rollout/news/watch-news.ts';
 import type { TreeAccess } from '../../../agent/node/node.ts';

@@ -2,21 +2,21 @@
  * A simulated machine: its disk, its power, its engine and its replica of the tree. Every change that it makes is counted, so that a
  * fault can be set at each of them.
  */
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import { setConfigVersion } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { listedNodes } from '../../../agent/engine/settings.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import { setConfigVersion } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { listedNodes } from '../../../agent/core/engine/settings.ts';
 import type { Follower } from '../../../agent/rollout/follower.ts';
 import { isConfirmed } from '../../../agent/rollout/last-good/choose-conf.ts';
 import type { LastGood } from '../../../agent/rollout/last-good/keep-last-good.ts';
-import type { Rollout, Trial } from '../../../agent/rollout/record.ts';
+import type { Rollout, Trial } from '../../../agent/core/rollout/record.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
 import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import type { LeftCluster } from '../../../agent/node/left-cluster/left-cluster.ts';
 import type { TreeAccess } from '../../../agent/node/node.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { AnyOperation, Errno } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { AnyOperation, Errno } from '../../../agent/core/tree/types.ts';
 import type { Schedule } from '../../unit/members/members-racing.ts';
 import { statusOf } from './engine-status.ts';
 import { finishRollback, type JoinNote } from './joining.ts';

@@ -1,5 +1,5 @@
 /** The nodes, links and faults of a simulated cluster. */
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 
 /** Time for an engine to start and for the ring to form. Milliseconds. */
 export const ENGINE_MS = 2_000;

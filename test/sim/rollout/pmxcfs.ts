@@ -1,9 +1,9 @@
 /** The process pmxcfs of a simulated machine: the real follower of rollouts and its parts, above the simulated disk and engine. */
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { ConfPart } from '../../../agent/changes/edit-conf/conf-part.ts';
 import { Dissolution } from '../../../agent/changes/remove/dissolution.ts';
 import { KeyPart } from '../../../agent/changes/replace-key/key-part.ts';
-import type { Clock } from '../../../agent/procedure.ts';
+import type { Clock } from '../../../agent/core/procedure.ts';
 import { Follower } from '../../../agent/rollout/follower.ts';
 import { askWhenAlone } from './addresses.ts';
 import { watchJoin, noteTold } from './joining.ts';

@@ -1,20 +1,20 @@
 /** Rollouts of every kind in a simulated cluster, and what must hold when all is over. */
 import assert from 'node:assert/strict';
-import { newConf, raiseConfigVersion, removeNode, setValue } from '../../../agent/conf/index.ts';
-import { listedNodes } from '../../../agent/engine/settings.ts';
+import { newConf, raiseConfigVersion, removeNode, setValue } from '../../../agent/core/conf/index.ts';
+import { listedNodes } from '../../../agent/core/engine/settings.ts';
 import { confStages } from '../../../agent/changes/edit-conf/apply.ts';
 import { confirmApply } from '../../../agent/changes/edit-conf/end-apply.ts';
 import { KEY_STAGES } from '../../../agent/changes/replace-key/replace-key.ts';
 import { planAddresses } from '../../../agent/changes/addresses-and-names/addresses.ts';
 import { rolloutOf, type LiveRequest } from '../../../agent/changes/addresses-and-names/carry-out.ts';
 import { planNames } from '../../../agent/changes/addresses-and-names/names.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { Node } from '../../../agent/node/node.ts';
 import { DEPART } from '../../../agent/changes/remove/remove-node.ts';
-import { Procedure, type Watcher } from '../../../agent/procedure.ts';
-import { isOfConf, type Rollout } from '../../../agent/rollout/record.ts';
-import type { ApplyMethod, ConfChange } from '../../../agent/rollout/kinds/conf-change.ts';
-import { keyFile, KEY_FOLDER } from '../../../agent/rollout/kinds/key-change.ts';
+import { Procedure, type Watcher } from '../../../agent/core/procedure.ts';
+import { isOfConf, type Rollout } from '../../../agent/core/rollout/record.ts';
+import type { ApplyMethod, ConfChange } from '../../../agent/core/rollout/kinds/conf-change.ts';
+import { keyFile, KEY_FOLDER } from '../../../agent/core/rollout/kinds/key-change.ts';
 import { newRollout, runRollout, stepOf } from '../../../agent/rollout/run-rollout.ts';
 import { beginRollout } from '../../../agent/rollout/store.ts';
 import { joinStages, newcomersConf } from '../../../agent/rollout/joining.ts';

@@ -1,9 +1,9 @@
 /** The tree as a process of a simulated machine uses it: the production code of the control socket, above the simulated cluster. */
-import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
+import type { FileSystemStatus } from '../../../agent/core/pmxcfs/control.ts';
 import { treeCalls } from '../../../agent/pmxcfs/control-server.ts';
 import type { TreeAccess } from '../../../agent/node/node.ts';
-import type { Tree } from '../../../agent/tree/tree.ts';
-import type { AnyOperation, Errno } from '../../../agent/tree/types.ts';
+import type { Tree } from '../../../agent/core/tree/tree.ts';
+import type { AnyOperation, Errno } from '../../../agent/core/tree/types.ts';
 
 interface TreeOwner {
   readonly id: number;

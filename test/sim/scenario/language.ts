@@ -1,9 +1,9 @@
 /** Parses the files of test/scenarios. Their README.txt describes the language. */
-import { quorumSettingsOf, type QuorumKeys } from '../../../agent/quorum/quorum.ts';
-import { messageOf } from '../../../agent/result.ts';
-import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
-import type { Absence, RingCause } from '../../../agent/totem/ring-change.ts';
-import type { RingPhase } from '../../../agent/totem/ring-types.ts';
+import { quorumSettingsOf, type QuorumKeys } from '../../../agent/core/quorum/quorum.ts';
+import { messageOf } from '../../../agent/core/result.ts';
+import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
+import type { Absence, RingCause } from '../../../agent/core/totem/ring-change.ts';
+import type { RingPhase } from '../../../agent/core/totem/ring-types.ts';
 import { CALM, defaultTimeouts, type Plan } from '../plan.ts';
 
 export type Action =

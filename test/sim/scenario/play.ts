@@ -1,8 +1,8 @@
 /** Plays a scenario on the simulator and reports the first failed expectation. */
-import { quorumStatus } from '../../../agent/quorum/quorum.ts';
-import type { NodeId } from '../../../agent/totem/ids.ts';
-import { clusterTag, encode } from '../../../agent/totem/packet.ts';
-import type { Absence } from '../../../agent/totem/ring-change.ts';
+import { quorumStatus } from '../../../agent/core/quorum/quorum.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
+import { clusterTag, encode } from '../../../agent/core/totem/packet.ts';
+import type { Absence } from '../../../agent/core/totem/ring-change.ts';
 import { Simulation } from '../simulation.ts';
 import type { Action, Outcome, Scenario } from './language.ts';
 

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bundledTimers, model, parse } from '../../../agent/conf/index.ts';
+import { bundledTimers, model, parse } from '../../../agent/core/conf/index.ts';
 import { CALM, planOf } from '../plan.ts';
 import type { SimulatedNode } from '../simulated-node.ts';
 import { Simulation } from '../simulation.ts';

@@ -1,13 +1,13 @@
 /** The simulation works: it finds each deliberate defect of the witness within some seeds. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import { mutatedCopy, removeCopy, type Mutation } from '../defects/mutant.ts';
 import type * as HalvesModule from './halves.ts';
 
 const MAX_SEEDS = 100;
 
-const file = 'agent/quorum/witness.ts';
+const file = 'agent/core/quorum/witness.ts';
 const defects: readonly (Mutation & { readonly name: string })[] = [
   {
     name: 'every half gets the vote',

@@ -1,5 +1,5 @@
 /** Storms over clusters whose halves go on with a witness. */
-import { quorumSettingsOf } from '../../../agent/quorum/quorum.ts';
+import { quorumSettingsOf } from '../../../agent/core/quorum/quorum.ts';
 import type { Plan } from '../plan.ts';
 import { replicaPlanOf, replicaWeather, type ReplicaRun } from '../replica/replica-storm.ts';
 import { WitnessHost } from './witness-host.ts';

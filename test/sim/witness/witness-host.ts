@@ -2,10 +2,10 @@
  * The production witness beside a simulated cluster. Its connections are cut and mended, its answers are late, and it is killed and
  * started again, with and without its disk. It is part of no partition: a half may reach it or not.
  */
-import { decodeQuorumMessage, encodeQuorumMessage } from '../../../agent/quorum/messages.ts';
-import { witnessMatter } from '../../../agent/quorum/halves.ts';
-import { askWitness, startWitness, type WitnessMemory, type WitnessState } from '../../../agent/quorum/witness.ts';
-import type { NodeId, RingId } from '../../../agent/totem/ids.ts';
+import { decodeQuorumMessage, encodeQuorumMessage } from '../../../agent/core/quorum/messages.ts';
+import { witnessMatter } from '../../../agent/core/quorum/halves.ts';
+import { askWitness, startWitness, type WitnessMemory, type WitnessState } from '../../../agent/core/quorum/witness.ts';
+import type { NodeId, RingId } from '../../../agent/core/totem/ids.ts';
 import type { ReplicaNodes } from '../replica/replica-nodes.ts';
 import type { SimulatedNode } from '../simulated-node.ts';
 import type { Application, Simulation } from '../simulation.ts';

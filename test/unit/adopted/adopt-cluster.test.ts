@@ -1,13 +1,13 @@
 /** An adopted cluster as a picture: reports from answers, findings by comparison, plans. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { cmapOf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
-import { hasCorosync, type Inspection } from '../../../agent/health/observation/inspection.ts';
+import { cmapOf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
+import { hasCorosync, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import { adoptedCluster } from '../../../electron/host/inspect/adopted-cluster.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { whyNotChanged, type Survey } from '../../../electron/host/drivers/adopted/survey.ts';
 import { whyNotRemoved } from '../../../electron/host/drivers/proxmox/removal-rules.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
+import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { conf, digest, facts, NAMES, NO_SUCH_FILE, observe, recorded, reportOf, said } from './recorded-cluster.ts';
 

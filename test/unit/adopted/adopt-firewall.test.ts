@@ -1,8 +1,8 @@
 /** Tests the prediction of Proxmox VE's firewall: it reads the same files, and puts its own rules around them. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { rulesInForce } from '../../../agent/firewall/rules/in-force.ts';
-import { reached } from '../../../agent/firewall/rules/reaches.ts';
+import { rulesInForce } from '../../../agent/core/firewall/rules/in-force.ts';
+import { reached } from '../../../agent/core/firewall/rules/reaches.ts';
 import { lockOf } from '../../../electron/host/drivers/proxmox/file-locks.ts';
 import {
   localNetworkOf,

@@ -1,7 +1,7 @@
 /** Tests that the app refuses a join that the tools of Proxmox VE would refuse. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import {
   checkJoiningHost,
   type JoiningHost,

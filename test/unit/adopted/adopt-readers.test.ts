@@ -13,8 +13,8 @@ import {
   readObjects,
   ringStatistics,
   runtimeMembers,
-} from '../../../agent/health/readers/read-cmap.ts';
-import { readCfgTool, readQuorumTool } from '../../../agent/inspect/observation/read-tools.ts';
+} from '../../../agent/core/health/readers/read-cmap.ts';
+import { readCfgTool, readQuorumTool } from '../../../agent/core/inspect/observation/read-tools.ts';
 import {
   corosyncVersion,
   dialectOf,
@@ -22,9 +22,9 @@ import {
   managerOf,
   packageVersions,
   proxmoxVersion,
-} from '../../../agent/health/observation/versions.ts';
-import { readSections, textOf } from '../../../agent/health/readers/sections.ts';
-import { readTrialState } from '../../../agent/health/observation/trial-state.ts';
+} from '../../../agent/core/health/observation/versions.ts';
+import { readSections, textOf } from '../../../agent/core/health/readers/sections.ts';
+import { readTrialState } from '../../../agent/core/health/observation/trial-state.ts';
 
 const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { setConfigVersion } from '../../../agent/conf/index.ts';
-import { nodeNamed } from '../../../agent/conf/named-node.ts';
+import { setConfigVersion } from '../../../agent/core/conf/index.ts';
+import { nodeNamed } from '../../../agent/core/conf/named-node.ts';
 import { HA_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { forgetCommand } from '../../../electron/host/drivers/pacemaker/membership/removal-guards.ts';
 import { whyStillThere } from '../../../electron/host/drivers/proxmox/pvecm-steps.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
-import { configVersionOf, removeNode, setConfigVersion } from '../../../agent/conf/index.ts';
+import { configVersionOf, removeNode, setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { deleteNode, type Member } from '../../../electron/host/drivers/proxmox/pvecm-steps.ts';
 import { conf, facts, NAMES } from './recorded-cluster.ts';
 

@@ -1,8 +1,8 @@
 /** Three nodes of Proxmox VE that answer the questions of a plan from a short description. All guests run on pve1. */
-import { makePlan } from '../../../agent/rolling/lead.ts';
-import { err, ok } from '../../../agent/result.ts';
-import type { InquiryReply, Question, SeenCluster } from '../../../agent/rolling/facts.ts';
-import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
+import { makePlan } from '../../../agent/core/rolling/lead.ts';
+import { err, ok } from '../../../agent/core/result.ts';
+import type { InquiryReply, Question, SeenCluster } from '../../../agent/core/rolling/facts.ts';
+import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/plan.ts';
 import { confOf } from '../../../electron/host/drivers/proxmox/guests.ts';
 import { whyNoMigration, whyNoStart, type AskNode } from '../../../electron/host/drivers/proxmox/rolling-checks.ts';
 import * as facts from '../../../electron/host/drivers/proxmox/rolling-facts.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { runProgram } from '../../../agent/os/run-program.ts';
-import { withMachineObstacles } from '../../../agent/pacemaker/machine-files.ts';
+import { withMachineObstacles } from '../../../agent/core/pacemaker/machine-files.ts';
 
 const primitive = (id: string, type: string, name: string, value: string): string =>
   `<primitive id="${id}" class="ocf" provider="heartbeat" type="${type}"><instance_attributes><nvpair name="${name}" value="${value}"/></instance_attributes></primitive>`;

@@ -1,7 +1,7 @@
 /** The runner of membership changes: its order, rollback, cancel and handling of passwords. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { messageOf } from '../../../agent/result.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { PlanAnswers } from '../../../electron/host/api.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
 import type { HostStep, ProcedureParts } from '../../../electron/host/drivers/adopted/membership/procedure.ts';

@@ -1,7 +1,7 @@
 /** The rollback of a join or a removal on Pacemaker, with played hosts: after a member has died, and with a newer corosync.conf. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setConfigVersion } from '../../../agent/conf/edits.ts';
+import { setConfigVersion } from '../../../agent/core/conf/edits.ts';
 import { chainActions, reloadStep } from '../../../electron/host/drivers/pacemaker/crm/steps.ts';
 import { stopNodeStep } from '../../../electron/host/drivers/pacemaker/membership/own-removal.ts';
 import { releaseStep } from '../../../electron/host/drivers/pacemaker/membership/standby-steps.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import { findMissedChanges, noteVersions } from '../../../electron/host/drivers/adopted/missed-changes.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';

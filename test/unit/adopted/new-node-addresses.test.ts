@@ -1,7 +1,7 @@
 /** Tests the node ids and the link addresses of hosts that join a cluster without our agent. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ConfNode } from '../../../agent/conf/index.ts';
+import type { ConfNode } from '../../../agent/core/conf/index.ts';
 import {
   chooseLinkAddresses,
   findUnresolved,

@@ -6,10 +6,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { valueOf } from '../../../agent/health/observation/observation.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
-import { pickQuestions } from '../../../agent/inspect/observation/questions.ts';
-import { READ_CIB, summarizeCib } from '../../../agent/pacemaker/read-cib.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
+import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import { pickQuestions } from '../../../agent/core/inspect/observation/questions.ts';
+import { READ_CIB, summarizeCib } from '../../../agent/core/pacemaker/read-cib.ts';
 import { facts, observe, pacemaker, proxmox, said } from './recorded-cluster.ts';
 
 const CIB_PATH = 'var/lib/pacemaker/cib/cib.xml';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import assert from 'node:assert/strict';
 import { processMark } from '../../../agent/os/process-state.ts';
-import { appendTo } from '../../../agent/node/task-log/task-files.ts';
+import { appendTo } from '../../../agent/os/task-files.ts';
 import type { EndedApply, Task } from '../../../electron/host/api.ts';
 import { Operations } from '../../../electron/host/operations.ts';
 import { OwnTasks } from '../../../electron/host/task-log/own-tasks.ts';

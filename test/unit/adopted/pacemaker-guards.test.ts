@@ -1,13 +1,13 @@
 /** Tests the rules that all joins and removals of Pacemaker clusters share. The CIBs are written by hand. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { model, parse, setValue, withDevice } from '../../../agent/conf/index.ts';
-import { judgeFenceability, type FenceTarget } from '../../../agent/pacemaker/fencing/can-fence.ts';
-import { readSbd } from '../../../agent/pacemaker/fencing/sbd.ts';
-import { describeNodeReferences } from '../../../agent/pacemaker/node-references.ts';
-import type { Result } from '../../../agent/result.ts';
+import { model, parse, setValue, withDevice } from '../../../agent/core/conf/index.ts';
+import { judgeFenceability, type FenceTarget } from '../../../agent/core/pacemaker/fencing/can-fence.ts';
+import { readSbd } from '../../../agent/core/pacemaker/fencing/sbd.ts';
+import { describeNodeReferences } from '../../../agent/core/pacemaker/node-references.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import { findBootUnits } from '../../../electron/host/drivers/pacemaker/membership/member-facts.ts';
-import { predictJoin, predictRemoval } from '../../../agent/conf/predicted-conf.ts';
+import { predictJoin, predictRemoval } from '../../../agent/core/conf/predicted-conf.ts';
 import {
   checkJoinQuorum,
   checkRemovalQuorum,

@@ -1,7 +1,7 @@
 /** Tests the planners for clusters that pcs manages. The hosts are mocks that record what they are sent. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { model, parse, setValue, withDevice } from '../../../agent/conf/index.ts';
+import { model, parse, setValue, withDevice } from '../../../agent/core/conf/index.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
 import {
   checkConf,

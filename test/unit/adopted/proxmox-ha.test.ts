@@ -1,12 +1,12 @@
 /** HA of Proxmox VE during a change: the reading of the watchdog, the time limits, and the alarm for frozen guests. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { diagnose, setValue } from '../../../agent/conf/index.ts';
-import { applyEdits } from '../../../agent/conf/edits.ts';
-import { cmapOf } from '../../../agent/conf/index.ts';
-import { checkProxmoxTimeouts } from '../../../agent/conf/watchdogs/proxmox-limits.ts';
-import { FROZEN_GUESTS } from '../../../agent/health/cluster/ha-rules.ts';
-import { findManager, isHaDisarmed } from '../../../agent/health/cluster/proxmox-ha.ts';
+import { diagnose, setValue } from '../../../agent/core/conf/index.ts';
+import { applyEdits } from '../../../agent/core/conf/edits.ts';
+import { cmapOf } from '../../../agent/core/conf/index.ts';
+import { checkProxmoxTimeouts } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
+import { FROZEN_GUESTS } from '../../../agent/core/health/cluster/ha-rules.ts';
+import { findManager, isHaDisarmed } from '../../../agent/core/health/cluster/proxmox-ha.ts';
 import { planDisarm } from '../../../electron/host/drivers/proxmox/disarm.ts';
 import { disarmMethodOf, isHaArmed, whyNotArmed } from '../../../electron/host/drivers/proxmox/fencing.ts';
 import { recoveryProgress } from '../../../electron/host/drivers/proxmox/recover-guests.ts';

@@ -1,8 +1,8 @@
 /** The pure parts of joins and removals on Proxmox VE. The contents of /etc/pve are written for these tests. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { newConf, setValue, withDevice } from '../../../agent/conf/index.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { newConf, setValue, withDevice } from '../../../agent/core/conf/index.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
 import { whyQuorumAtRisk } from '../../../electron/host/drivers/proxmox/join-forecast.ts';
 import { planRejoin } from '../../../electron/host/drivers/proxmox/join-former-node.ts';

@@ -1,7 +1,7 @@
 /** The pages Guests and High availability on Proxmox VE agree with the observations, and call pvesh only after a change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Inspection } from '../../../agent/health/observation/inspection.ts';
+import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import type { ObservedFleet } from '../../../electron/host/drivers/adopted/members.ts';
 import { readGuestsPage, readHaPage } from '../../../electron/host/drivers/proxmox/pages.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';

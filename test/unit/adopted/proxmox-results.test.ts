@@ -1,7 +1,7 @@
 /** Tests that the app reports of Proxmox VE only what its state shows. The states were recorded from its real HA manager. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { spread } from '../../../agent/may-stop/spread.ts';
+import { spread } from '../../../agent/core/may-stop/spread.ts';
 import { askMembers, type Member } from '../../../electron/host/inspect/ask-members.ts';
 import { confOf, readResources, reasonIn, type ProxmoxRequest } from '../../../electron/host/drivers/proxmox/guests.ts';
 import {

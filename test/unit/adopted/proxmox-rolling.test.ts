@@ -1,7 +1,7 @@
 /** Tests the facts of a rolling update on Proxmox VE. The states of HA were recorded from its real manager. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SeenNode } from '../../../agent/rolling/facts.ts';
+import type { SeenNode } from '../../../agent/core/rolling/facts.ts';
 import { confOf } from '../../../electron/host/drivers/proxmox/guests.ts';
 import * as checks from '../../../electron/host/drivers/proxmox/rolling-checks.ts';
 import * as facts from '../../../electron/host/drivers/proxmox/rolling-facts.ts';

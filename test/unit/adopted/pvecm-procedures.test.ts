@@ -1,8 +1,8 @@
 /** The pure rules of creation, QDevice and separation on Proxmox VE. hosts/adopted/proxmox runs the procedures. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { cmapOf, newConf, setNodeKey, setValue, withDevice, withoutDevice } from '../../../agent/conf/index.ts';
-import { whyNotRenewed } from '../../../agent/conf/predicted-conf.ts';
+import { cmapOf, newConf, setNodeKey, setValue, withDevice, withoutDevice } from '../../../agent/core/conf/index.ts';
+import { whyNotRenewed } from '../../../agent/core/conf/predicted-conf.ts';
 import type { CreateRequest } from '../../../agent/rpc/api.ts';
 import type { Check } from '../../../electron/host/api.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';

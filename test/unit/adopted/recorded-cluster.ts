@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newConf, setValue } from '../../../agent/conf/index.ts';
-import { inspectionOf, type Inspection } from '../../../agent/health/observation/inspection.ts';
-import { NO_FILE, type Answer } from '../../../agent/health/readers/sections.ts';
-import { readObservation, readSecrets } from '../../../agent/inspect/observation/read-observation.ts';
+import { newConf, setValue } from '../../../agent/core/conf/index.ts';
+import { inspectionOf, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import { NO_FILE, type Answer } from '../../../agent/core/health/readers/sections.ts';
+import { readObservation, readSecrets } from '../../../agent/core/inspect/observation/read-observation.ts';
 import { hostReportOf, type HostReport } from '../../../electron/host/fleet/host-report.ts';
 
 export const recorded = (name: string): string =>

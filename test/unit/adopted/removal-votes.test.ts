@@ -1,7 +1,7 @@
 /** The votes that the plan of a removal shows on a cluster without our agent. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import { describeRemoval } from '../../../electron/host/drivers/adopted/membership/removal-plan.ts';
 import { report } from '../app/node-reports.ts';
 

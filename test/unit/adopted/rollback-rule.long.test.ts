@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { nextStep, patienceMs, steered, type Course } from '../../../agent/rollout/decide.ts';
-import type { ConfChange } from '../../../agent/rollout/kinds/conf-change.ts';
-import { stageOf, type Rollout } from '../../../agent/rollout/record.ts';
+import type { ConfChange } from '../../../agent/core/rollout/kinds/conf-change.ts';
+import { stageOf, type Rollout } from '../../../agent/core/rollout/record.ts';
 import { settingsFile } from '../../../electron/host/drivers/adopted/trial/timer-settings.ts';
 import { TIMER_FILES } from '../../../electron/host/node-scripts/scripts.ts';
 

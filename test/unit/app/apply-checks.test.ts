@@ -1,7 +1,7 @@
 /** When the back end compares a cluster with its baseline, and what the page gets of it. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import type { ApplyHealth, Loss } from '../../../agent/health/baseline/compare.ts';
+import type { ApplyHealth, Loss } from '../../../agent/core/health/baseline/compare.ts';
 import type { ApplyCheck, ClusterView, ConfTrial } from '../../../electron/host/api.ts';
 import { ApplyChecks } from '../../../electron/host/fleet/apply-checks.ts';
 import { withCheckup } from '../../../electron/host/fleet/cluster-view.ts';

@@ -1,8 +1,8 @@
 /** Tests when the back end repeats a check-up, and when it calls the last one old. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { finding, type Finding } from '../../../agent/health/finding.ts';
-import { listUnassessedCauses } from '../../../agent/repair/assessed-causes.ts';
+import { finding, type Finding } from '../../../agent/core/health/finding.ts';
+import { listUnassessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { Checkups } from '../../../electron/host/fleet/checkups.ts';
 import { inventedCheckup } from '../../e2e/invented-checkup.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { isManualPage } from '../../../agent/conf/index.ts';
+import { isManualPage } from '../../../agent/core/conf/index.ts';
 import {
   CONTENT_SECURITY_POLICY,
   PAGE,

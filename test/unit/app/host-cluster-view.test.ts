@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import type { AgentHostReport as HostReport } from '../../../electron/host/fleet/host-report.ts';
 import { emptyClusters, wasRemoved } from '../../../electron/host/fleet/clusters.ts';
 import { newsIn } from '../../../electron/host/fleet/pace.ts';

@@ -19,7 +19,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { createBirpc } from 'birpc';
-import { TEMPLATES } from '../../../agent/conf/index.ts';
+import { TEMPLATES } from '../../../agent/core/conf/index.ts';
 import { filesAmong } from '../../../electron/file-arguments.ts';
 import type { LocalFilesApi } from '../../../electron/host/api.ts';
 import { LocalFiles } from '../../../electron/host/local-files/local-files.ts';

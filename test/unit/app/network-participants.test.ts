@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clusterParticipants, freeParticipants, type Host } from '../../../electron/host/network/participants.ts';
-import { enginePorts } from '../../../agent/probe/plan.ts';
+import { enginePorts } from '../../../agent/core/probe/plan.ts';
 
 /** A connected host with the agent, at these addresses. */
 function host(id: string, ...addresses: string[]): Host {

@@ -1,9 +1,9 @@
 /** Invented reports of the nodes of a cluster "demo", and the view that the app makes of them. */
 import assert from 'node:assert/strict';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { QuorumFlag } from '../../../agent/quorum/quorum.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import type { QuorumFlag } from '../../../agent/core/quorum/quorum.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { AgentHostReport, HostReport } from '../../../electron/host/fleet/host-report.ts';
 

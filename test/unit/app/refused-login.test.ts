@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { err } from '../../../agent/result.ts';
+import { err } from '../../../agent/core/result.ts';
 import { RemoteHost } from '../../../electron/host/fleet/remote-host.ts';
 
 /** Resolves to a function that tells the host of its membership, and resolves to the number of logins so far. */

@@ -7,7 +7,7 @@ import type * as http from 'node:http';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { Cabling } from '../../../electron/simulator/cabling.ts';
 import { Machine, type AgentProgram } from '../../../electron/simulator/machine/machine.ts';
 

@@ -18,7 +18,7 @@ import {
 } from '../../../electron/host/ssh/known-hosts.ts';
 import { openSession } from '../../../electron/host/ssh/log-in.ts';
 import { forAnyShell } from '../../../agent/os/sudo.ts';
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 
 function keyBlob(type: string, body: Buffer = randomBytes(32)): Buffer {
   const length = Buffer.alloc(4);

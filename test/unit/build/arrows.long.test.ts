@@ -48,11 +48,11 @@ const fails = (name: string, rule: string, files: Record<string, string>): void 
 
 test('imports along the arrows pass', () => {
   const { code, report } = arrows({
-    'agent/totem/ring.ts': 'export const ring = 1;\n',
-    'agent/quorum/votes.ts': "import '../totem/ring.ts';\n",
-    'agent/conf/voting.ts': "import '../quorum/votes.ts';\n",
+    'agent/core/totem/ring.ts': 'export const ring = 1;\n',
+    'agent/core/quorum/votes.ts': "import '../totem/ring.ts';\n",
+    'agent/core/conf/voting.ts': "import '../quorum/votes.ts';\n",
     'agent/engine/daemon.ts':
-      "import { ring } from '../totem/ring.ts';\nimport 'node:dgram';\nexport const daemon = ring;\n",
+      "import { ring } from '../core/totem/ring.ts';\nimport 'node:dgram';\nexport const daemon = ring;\n",
     'agent/changes/join/join.ts': "import { daemon } from '../../engine/daemon.ts';\nexport const join = daemon;\n",
     'agent/cli/pvecm.ts': "import { join } from '../changes/join/join.ts';\nexport const pvecm = join;\n",
   });
@@ -60,19 +60,19 @@ test('imports along the arrows pass', () => {
 });
 
 fails('a pure folder may not import a node: module', 'pure-folders-have-no-edges', {
-  'agent/totem/ring.ts': "import 'node:fs';\n",
+  'agent/core/totem/ring.ts': "import 'node:fs';\n",
 });
 fails('a pure folder may not take a type from one above it', 'pure-totem-knows-only-folders-below-it', {
-  'agent/health/reading.ts': 'export type Reading = number;\n',
-  'agent/totem/links.ts': "import type { Reading } from '../health/reading.ts';\nexport type Links = Reading[];\n",
+  'agent/core/health/reading.ts': 'export type Reading = number;\n',
+  'agent/core/totem/links.ts': "import type { Reading } from '../health/reading.ts';\nexport type Links = Reading[];\n",
 });
 fails('pure folders on one floor may not know each other', 'pure-ceph-updates-knows-only-folders-below-it', {
-  'agent/ceph/maps.ts': 'export const maps = 1;\n',
-  'agent/updates/upgrade.ts': "import '../ceph/maps.ts';\n",
+  'agent/core/ceph/maps.ts': 'export const maps = 1;\n',
+  'agent/core/updates/upgrade.ts': "import '../ceph/maps.ts';\n",
 });
 fails('os may not know the rolling update', 'os-knows-no-procedure', {
-  'agent/rolling/scripts.ts': 'export const scripts = 1;\n',
-  'agent/os/reboot.ts': "import '../rolling/scripts.ts';\n",
+  'agent/core/rolling/scripts.ts': 'export const scripts = 1;\n',
+  'agent/os/reboot.ts': "import '../core/rolling/scripts.ts';\n",
 });
 fails('a new folder of the agent needs a floor', 'agent-folder-has-a-floor', {
   'agent/backups/list.ts': 'export const list = 1;\n',
@@ -99,7 +99,7 @@ fails('the host may not import an engine', 'host-speaks-to-agents-by-rpc', {
   'electron/host/app.ts': "import { daemon } from '../../agent/engine/daemon.ts';\nexport const app = daemon;\n",
 });
 fails('a package imported by a pure folder is an edge too', 'pure-folders-have-no-edges', {
-  'agent/tree/tree.ts': "import { z } from 'zod';\nexport const tree = z;\n",
+  'agent/core/tree/tree.ts': "import { z } from 'zod';\nexport const tree = z;\n",
 });
 fails('two files may not import each other, not even types', 'no-circles', {
   'agent/os/layout.ts': "import type { Log } from './log.ts';\nexport type Layout = Log | null;\n",

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import ts from 'typescript';
-import { lastLinesScript, startScript } from '../../../agent/updates/upgrade.ts';
+import { lastLinesScript, startScript } from '../../../agent/core/updates/upgrade.ts';
 import { ensurePackages } from '../../../build/fresh-machine.ts';
 import { project } from '../../../build/project.ts';
 import { checkScripts, SHELLCHECK } from '../../../build/shell-check/check-scripts.ts';
@@ -17,7 +17,7 @@ const skip = (await ensurePackages('the tests', [SHELLCHECK])).length > 0 && 'Sh
 
 /** The findings in these files, as `FILE:LINE CODE`. */
 async function findingsIn(files: Record<string, string>): Promise<string[]> {
-  const quoting = 'agent/shell-word.ts';
+  const quoting = 'agent/core/shell-word.ts';
   const { findings } = await checkScripts(new Map([[quoting, product.get(quoting) ?? ''], ...Object.entries(files)]));
   return findings.map((finding) => finding.replace(/: (SC\d+)[^]*/, ' $1'));
 }

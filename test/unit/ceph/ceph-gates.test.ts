@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { cephIsBack, cephMayStop } from '../../../agent/ceph/gates.ts';
-import type { CephAnswer } from '../../../agent/ceph/script.ts';
+import { cephIsBack, cephMayStop } from '../../../agent/core/ceph/gates.ts';
+import type { CephAnswer } from '../../../agent/core/ceph/script.ts';
 import { CephNode, osdDump, pgList, quorumStatus, uuidOf } from './ceph-node.ts';
 
 const words = async (asked: Promise<CephAnswer>): Promise<string> => {

@@ -1,6 +1,6 @@
 /**
  * A node in a folder, on which the real scripts run. Its `ceph` prints answers in the form of Ceph's source: the functions that
- * agent/ceph/maps.ts names, and DaemonServer.cc for "osd ok-to-stop". node/ceph runs the same scripts against the real Ceph.
+ * agent/core/ceph/maps.ts names, and DaemonServer.cc for "osd ok-to-stop". node/ceph runs the same scripts against the real Ceph.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
-import type { RootShell } from '../../../agent/ceph/script.ts';
+import type { RootShell } from '../../../agent/core/ceph/script.ts';
 
 /** It answers with the file that the first two words name. The first line of that file is its exit code. */
 const CEPH = `#!/bin/sh

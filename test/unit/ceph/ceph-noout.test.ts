@@ -1,7 +1,7 @@
 /** Tests where the flag noout is set, whose flag is taken back, and which flags count as left behind. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { leftFlagsScript, readLeftFlags, setNoout, takeBackNoout } from '../../../agent/ceph/noout.ts';
+import { leftFlagsScript, readLeftFlags, setNoout, takeBackNoout } from '../../../agent/core/ceph/noout.ts';
 import { CephNode, osdDump, osdTree } from './ceph-node.ts';
 
 const changes = (node: CephNode): string[] =>

@@ -14,7 +14,7 @@ import { allSections, Manual, MANUAL_FOLDER, readSources } from '../../../agent/
 import { readPage } from '../../../agent/cli/manual/sections.ts';
 import { allPrograms } from '../../../agent/cli/manual/programs.ts';
 import { sharedFiles } from '../../../agent/cli/manual/shared-files.ts';
-import { isManualPage } from '../../../agent/conf/index.ts';
+import { isManualPage } from '../../../agent/core/conf/index.ts';
 import { manualParts } from '../../../build/manual-parts.ts';
 import { SCREENS } from '../../../renderer/routing/address.ts';
 import { GUIDES } from '../../e2e/pictures/guides.ts';

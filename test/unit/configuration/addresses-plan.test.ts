@@ -1,7 +1,7 @@
 /** The files that lead from the old addresses of a ring to new ones while it runs. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import {
   linksOf,
   model,
@@ -10,8 +10,8 @@ import {
   plannedChanges,
   setValue,
   type CorosyncConf,
-} from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+} from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import {
   planAddresses,
   proposedIn,
@@ -19,10 +19,10 @@ import {
   type AddressPlan,
 } from '../../../agent/changes/addresses-and-names/addresses.ts';
 import type { Known } from '../../../agent/changes/addresses-and-names/change-plan.ts';
-import { keepsAddresses, nodesLeftBehind, silentLinks } from '../../../agent/rollout/links.ts';
-import { engineSettings } from '../../../agent/engine/settings.ts';
+import { keepsAddresses, nodesLeftBehind, silentLinks } from '../../../agent/core/rollout/links.ts';
+import { engineSettings } from '../../../agent/core/engine/settings.ts';
 import { compareSettings } from '../../../agent/engine/bundled/compare-settings.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const IDS = [1, 2, 3];
 

@@ -2,12 +2,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { applyEdits, reviewChange, setValue, type Diagnostic, type ReviewFacts } from '../../../agent/conf/index.ts';
-import { checkProfile, PROFILE_IDS } from '../../../agent/conf/profiles.ts';
-import { watchdogOfSbd } from '../../../agent/conf/watchdogs/self-fencing.ts';
-import type { Finding } from '../../../agent/health/finding.ts';
-import { clusterFencingOf } from '../../../agent/health/observation/fencing.ts';
-import { valueOf } from '../../../agent/health/observation/observation.ts';
+import {
+  applyEdits,
+  reviewChange,
+  setValue,
+  type Diagnostic,
+  type ReviewFacts,
+} from '../../../agent/core/conf/index.ts';
+import { checkProfile, PROFILE_IDS } from '../../../agent/core/conf/profiles.ts';
+import { watchdogOfSbd } from '../../../agent/core/conf/watchdogs/self-fencing.ts';
+import type { Finding } from '../../../agent/core/health/finding.ts';
+import { clusterFencingOf } from '../../../agent/core/health/observation/fencing.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { observe } from '../adopted/recorded-cluster.ts';
 import { checked, listed } from '../health/checked-cluster.ts';
 import { answersOf, fencedClusters, follow, listHarms, withQDevice, type FencedCluster } from './fenced-cluster.ts';

@@ -1,10 +1,10 @@
 /** The plan of an apply, made before anything is changed. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { planApply, type Known } from '../../../agent/changes/edit-conf/plan.ts';
-import { newConf } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { planApply, type Known } from '../../../agent/core/changes/edit-conf/plan.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const conf = (count: number): string =>
   newConf({

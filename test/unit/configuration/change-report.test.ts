@@ -12,14 +12,14 @@ import {
   buildChangeReport,
   type ChangeReport,
   type ProposedChange,
-} from '../../../agent/conf/change-report/change-report.ts';
-import { drawAsText } from '../../../agent/conf/change-report/diagram.ts';
-import { formatAsHtml } from '../../../agent/conf/change-report/html.ts';
-import { formatAsMarkdown } from '../../../agent/conf/change-report/markdown.ts';
-import { formatAsText } from '../../../agent/conf/change-report/text.ts';
-import { unifiedDiff } from '../../../agent/conf/change-report/unified-diff.ts';
-import { applyEdits, configVersionOf, newConf, setConfigVersion } from '../../../agent/conf/index.ts';
-import { checkVersionStep } from '../../../agent/conf/version-step.ts';
+} from '../../../agent/core/conf/change-report/change-report.ts';
+import { drawAsText } from '../../../agent/core/conf/change-report/diagram.ts';
+import { formatAsHtml } from '../../../agent/core/conf/change-report/html.ts';
+import { formatAsMarkdown } from '../../../agent/core/conf/change-report/markdown.ts';
+import { formatAsText } from '../../../agent/core/conf/change-report/text.ts';
+import { unifiedDiff } from '../../../agent/core/conf/change-report/unified-diff.ts';
+import { applyEdits, configVersionOf, newConf, setConfigVersion } from '../../../agent/core/conf/index.ts';
+import { checkVersionStep } from '../../../agent/core/conf/version-step.ts';
 
 const node = (id: number) => ({
   nodeId: id,

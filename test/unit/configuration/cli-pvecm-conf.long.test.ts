@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 
 const entry = join(import.meta.dirname, '../../../agent/cli/main.ts');
 const directory = mkdtempSync(join(tmpdir(), 'ringmaster-conf-'));

@@ -1,6 +1,6 @@
 /** Seeded forms of the dialog for a new corosync.conf. */
 import assert from 'node:assert/strict';
-import { generateConf, type ClusterForm } from '../../../agent/conf/new-file.ts';
+import { generateConf, type ClusterForm } from '../../../agent/core/conf/new-file.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
 
 export const UUID = '044456d89a574817a3b6989959d97409';

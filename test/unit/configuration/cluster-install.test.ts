@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createCluster } from '../../../agent/changes/create/create.ts';
 import { joinCluster } from '../../../agent/changes/join/join.ts';
-import { modelOf } from '../../../agent/conf/read-model.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
 import { whyFailed } from '../../../agent/node/packages/apt-get.ts';
 import { installCorosync, installStep, whyNoQdevice } from '../../../agent/node/packages/install.ts';
 import { isExampleConf } from '../../../agent/node/conf-write.ts';

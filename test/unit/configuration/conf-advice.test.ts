@@ -1,7 +1,7 @@
 /** Tests the design advice on a corosync.conf as it stands. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { DesignFacts } from '../../../agent/conf/advice/advice.ts';
+import type { DesignFacts } from '../../../agent/core/conf/advice/advice.ts';
 import {
   reviewChange,
   addInterface,
@@ -11,9 +11,9 @@ import {
   setValue,
   withDevice,
   type Machine,
-} from '../../../agent/conf/index.ts';
-import { reviewDesign } from '../../../agent/conf/advice/review-design.ts';
-import { editProblems } from '../../../agent/conf/edit-problems.ts';
+} from '../../../agent/core/conf/index.ts';
+import { reviewDesign } from '../../../agent/core/conf/advice/review-design.ts';
+import { editProblems } from '../../../agent/core/conf/edit-problems.ts';
 import { confOf, factsOf, lineAt, withQuorum } from './sample-designs.ts';
 
 const SOUND = confOf([1, 1, 1], 2);

@@ -12,8 +12,8 @@ import {
   withDevice,
   type ConfFacts,
   type Consequence,
-} from '../../../agent/conf/index.ts';
-import { editProblems } from '../../../agent/conf/edit-problems.ts';
+} from '../../../agent/core/conf/index.ts';
+import { editProblems } from '../../../agent/core/conf/edit-problems.ts';
 import { confOf, factsOf, lineAt, withQuorum } from './sample-designs.ts';
 
 const THREE = confOf([1, 1, 1]);

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { findingsOfLines } from '../../../agent/conf/diagnose.ts';
+import { findingsOfLines } from '../../../agent/core/conf/diagnose.ts';
 import {
   applyEdits,
   cmapOf,
@@ -18,7 +18,7 @@ import {
   parse,
   print,
   type Environment,
-} from '../../../agent/conf/index.ts';
+} from '../../../agent/core/conf/index.ts';
 
 interface Case {
   readonly rule: string;

@@ -11,7 +11,7 @@ import {
   setValue,
   withDevice,
   withoutDevice,
-} from '../../../agent/conf/index.ts';
+} from '../../../agent/core/conf/index.ts';
 
 const node = (id: number) => ({
   nodeId: id,

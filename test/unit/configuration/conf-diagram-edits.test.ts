@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { describeQuorumChanges } from '../../../agent/conf/fit-quorum.ts';
-import { model, parse, setValue } from '../../../agent/conf/index.ts';
-import { suggestNode, validateNode, withNode, withNodeName, withoutNode } from '../../../agent/conf/node-edits.ts';
-import { withoutQDevice, withQDevice, withQDeviceAlgorithm } from '../../../agent/conf/qdevice-edits.ts';
-import { findNextAddress, suggestNodeId, suggestNodeName } from '../../../agent/conf/suggestions.ts';
-import type { Result } from '../../../agent/result.ts';
+import { describeQuorumChanges } from '../../../agent/core/conf/fit-quorum.ts';
+import { model, parse, setValue } from '../../../agent/core/conf/index.ts';
+import { suggestNode, validateNode, withNode, withNodeName, withoutNode } from '../../../agent/core/conf/node-edits.ts';
+import { withoutQDevice, withQDevice, withQDeviceAlgorithm } from '../../../agent/core/conf/qdevice-edits.ts';
+import { findNextAddress, suggestNodeId, suggestNodeName } from '../../../agent/core/conf/suggestions.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import { generateText } from './cluster-forms.ts';
 import { confOf, made } from './numbered-nodes.ts';
 

@@ -1,10 +1,10 @@
 /** Walks seeded files through the edits of the diagram. The measures of safety here do not use the consequences that they check. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnose, encryptionOf, linksOf, model, parse, quorumWithout } from '../../../agent/conf/index.ts';
-import { editProblems } from '../../../agent/conf/edit-problems.ts';
-import type { ConfFacts } from '../../../agent/conf/index.ts';
-import { allSections } from '../../../agent/conf/syntax.ts';
+import { diagnose, encryptionOf, linksOf, model, parse, quorumWithout } from '../../../agent/core/conf/index.ts';
+import { editProblems } from '../../../agent/core/conf/edit-problems.ts';
+import type { ConfFacts } from '../../../agent/core/conf/index.ts';
+import { allSections } from '../../../agent/core/conf/syntax.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
 import { generateFile, pickEdit } from './diagram-edits.ts';
 

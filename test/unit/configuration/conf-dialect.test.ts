@@ -1,8 +1,8 @@
 /** The verdicts are those of `corosync -t` of versions 2.4.6 and 3.1.7, or of their sources where -t does not look. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnose, recogniseDialect } from '../../../agent/conf/index.ts';
-import { dialectWarning } from '../../../agent/conf/dialect.ts';
+import { diagnose, recogniseDialect } from '../../../agent/core/conf/index.ts';
+import { dialectWarning } from '../../../agent/core/conf/dialect.ts';
 
 const nodes = (second = false): string =>
   `nodelist {\n${[1, 2].map((id) => `node {\nring0_addr: 10.0.0.${id}\n${second ? `ring1_addr: 10.0.1.${id}\n` : ''}nodeid: ${id}\n}\n`).join('')}}\n`;

@@ -21,8 +21,8 @@ import {
   setNodeKey,
   setValue,
   TEMPLATES,
-} from '../../../agent/conf/index.ts';
-import { checkNodeAddress } from '../../../agent/conf/valid-names.ts';
+} from '../../../agent/core/conf/index.ts';
+import { checkNodeAddress } from '../../../agent/core/conf/valid-names.ts';
 import { accidentalFile } from '../../node/conf/conf-accidents.ts';
 
 const CONF = `# our cluster

@@ -1,8 +1,8 @@
 /** Compares plannedChanges with what a running Corosync 3.1.7 did with each edit at a reload (measured). */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { plannedChanges } from '../../../agent/conf/index.ts';
-import { reloadFindings } from '../../../agent/conf/effects.ts';
+import { plannedChanges } from '../../../agent/core/conf/index.ts';
+import { reloadFindings } from '../../../agent/core/conf/effects.ts';
 
 const BEFORE = `totem {
   version: 2

@@ -15,9 +15,9 @@ import {
   syntaxErrorOf,
   withoutDevice,
   type Diagnostic,
-} from '../../../agent/conf/index.ts';
-import { editProblems } from '../../../agent/conf/edit-problems.ts';
-import { withoutLink } from '../../../agent/conf/link-edits.ts';
+} from '../../../agent/core/conf/index.ts';
+import { editProblems } from '../../../agent/core/conf/edit-problems.ts';
+import { withoutLink } from '../../../agent/core/conf/link-edits.ts';
 import { numbers } from '../../node/conf/conf-accidents.ts';
 import { generateQDeviceFile, SINGLE_MUTATIONS } from '../../node/conf/qdevice-files.ts';
 import { changing, SEEDS_PER_ROUND, STYLES, writeFaultyFile, writeGoodFile, type Sample } from './faulty-files.ts';

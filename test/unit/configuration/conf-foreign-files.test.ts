@@ -1,7 +1,7 @@
 /** Files as other programs write them, and as they arrive from a terminal or a web page. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { DiagnoseOptions } from '../../../agent/conf/diagnose.ts';
+import type { DiagnoseOptions } from '../../../agent/core/conf/diagnose.ts';
 import {
   addInterface,
   applyEdits,
@@ -13,7 +13,7 @@ import {
   protectionOf,
   recogniseDialect,
   rrpToKnet,
-} from '../../../agent/conf/index.ts';
+} from '../../../agent/core/conf/index.ts';
 import { numbers } from '../../node/conf/conf-accidents.ts';
 import { changing, STYLES, writeGoodFile } from './faulty-files.ts';
 import { confOf } from './numbered-nodes.ts';

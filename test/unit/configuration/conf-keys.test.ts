@@ -1,7 +1,7 @@
 /** Compares our table of keys with the sources of Corosync and corosync-qdevice. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { completions, derivedValues, diagnose, hover, parse, plannedChanges } from '../../../agent/conf/index.ts';
+import { completions, derivedValues, diagnose, hover, parse, plannedChanges } from '../../../agent/core/conf/index.ts';
 
 const conf = (totem: string, device = ''): string => `totem {
   version: 2

@@ -18,7 +18,7 @@ import {
   removeNode,
   plannedChanges,
   setConfigVersion,
-} from '../../../agent/conf/index.ts';
+} from '../../../agent/core/conf/index.ts';
 
 const NODE = (id: number) => ({
   nodeId: id,

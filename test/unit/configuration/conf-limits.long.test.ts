@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { diagnose, foldings, newConf, outline, parse, print } from '../../../agent/conf/index.ts';
+import { diagnose, foldings, newConf, outline, parse, print } from '../../../agent/core/conf/index.ts';
 
 const nested = (names: readonly string[]): string =>
   `${names.map((name) => `${name} {\n`).join('')}${'}\n'.repeat(names.length)}`;

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { addInterface, addNode, applyEdits, removeNode, setValue, TEMPLATES } from '../../../agent/conf/index.ts';
-import { editsBetween, lineChanges } from '../../../agent/conf/line-changes.ts';
+import { addInterface, addNode, applyEdits, removeNode, setValue, TEMPLATES } from '../../../agent/core/conf/index.ts';
+import { editsBetween, lineChanges } from '../../../agent/core/conf/line-changes.ts';
 
 const THREE = TEMPLATES[1]?.text ?? '';
 const firstLines = (after: string): string[] =>

@@ -1,8 +1,8 @@
 /** Tests that the consequences count what is down on the running cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KnownRing } from '../../../agent/conf/facts.ts';
-import { consequencesOf, model, parse, setValue, withDevice } from '../../../agent/conf/index.ts';
+import type { KnownRing } from '../../../agent/core/conf/facts.ts';
+import { consequencesOf, model, parse, setValue, withDevice } from '../../../agent/core/conf/index.ts';
 import { knownFactsOf } from '../../../renderer/apply/known-facts.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 import { confOf, factsOf } from './sample-designs.ts';

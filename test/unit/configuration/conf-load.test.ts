@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { ConfLoading } from '../../../agent/changes/edit-conf/conf-load.ts';
 import type { ConfPartPorts } from '../../../agent/changes/edit-conf/conf-ports.ts';
 import type { ConfTrial } from '../../../agent/changes/edit-conf/conf-trial.ts';
-import { EngineDown } from '../../../agent/engine/engine.ts';
-import type { ConfRollout } from '../../../agent/rollout/record.ts';
+import { EngineDown } from '../../../agent/core/engine/engine.ts';
+import type { ConfRollout } from '../../../agent/core/rollout/record.ts';
 
 const ROLLOUT = {
   id: 'r',

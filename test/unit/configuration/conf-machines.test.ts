@@ -1,7 +1,7 @@
 /** Tests the rules that hold a corosync.conf against the machines of its cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { heldAgainstMachines } from '../../../agent/changes/edit-conf/plan.ts';
+import { heldAgainstMachines } from '../../../agent/core/changes/edit-conf/plan.ts';
 import {
   applyEdits,
   completions,
@@ -10,8 +10,8 @@ import {
   readMachine,
   setValue,
   type Machine,
-} from '../../../agent/conf/index.ts';
-import { editProblems } from '../../../agent/conf/edit-problems.ts';
+} from '../../../agent/core/conf/index.ts';
+import { editProblems } from '../../../agent/core/conf/edit-problems.ts';
 
 const IDS = [1, 2, 3];
 const confOn = (address: (id: number) => string): string =>

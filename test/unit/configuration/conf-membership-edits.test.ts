@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { addNode, removeNode, setValue, withDevice, withoutVersion } from '../../../agent/conf/index.ts';
-import { editProblems } from '../../../agent/conf/edit-problems.ts';
-import { setNodeKey, type ConfFacts } from '../../../agent/conf/index.ts';
-import { findMembershipEdits, mergeDraft } from '../../../agent/conf/membership-edits.ts';
+import { addNode, removeNode, setValue, withDevice, withoutVersion } from '../../../agent/core/conf/index.ts';
+import { editProblems } from '../../../agent/core/conf/edit-problems.ts';
+import { setNodeKey, type ConfFacts } from '../../../agent/core/conf/index.ts';
+import { findMembershipEdits, mergeDraft } from '../../../agent/core/conf/membership-edits.ts';
 import { confOf, made, statusOf } from './numbered-nodes.ts';
 
 const TWO = confOf(2);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { diagnose, model, parse } from '../../../agent/conf/index.ts';
-import { fillAddresses, generateConf, type ClusterForm } from '../../../agent/conf/new-file.ts';
+import { diagnose, model, parse } from '../../../agent/core/conf/index.ts';
+import { fillAddresses, generateConf, type ClusterForm } from '../../../agent/core/conf/new-file.ts';
 import { generateForm, generateText, UUID } from './cluster-forms.ts';
 
 /** The first line of a fixture names its origin. */

@@ -9,7 +9,7 @@ import {
   removeKey,
   setValue,
   withDevice,
-} from '../../../agent/conf/index.ts';
+} from '../../../agent/core/conf/index.ts';
 import { confOf } from './numbered-nodes.ts';
 
 const COROSYNC = { dialect: 'corosync3', hasTree: false } as const;

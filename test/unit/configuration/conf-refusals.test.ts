@@ -1,7 +1,7 @@
 /** The editor shows as an error what the plan of an apply refuses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { planApply } from '../../../agent/changes/edit-conf/plan.ts';
+import { planApply } from '../../../agent/core/changes/edit-conf/plan.ts';
 import {
   addNode,
   applyEdits,
@@ -12,12 +12,12 @@ import {
   withDevice,
   type ConfFacts,
   type Diagnostic,
-} from '../../../agent/conf/index.ts';
-import { editProblems } from '../../../agent/conf/edit-problems.ts';
+} from '../../../agent/core/conf/index.ts';
+import { editProblems } from '../../../agent/core/conf/edit-problems.ts';
 import { formatPlan } from '../../../agent/cli/pvecm-output.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { whyLastLinkLost } from '../../../agent/rollout/links.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { whyLastLinkLost } from '../../../agent/core/rollout/links.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { confOf, made, nodeOf, statusOf } from './numbered-nodes.ts';
 
 const THREE = confOf(3);

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PLANS } from '../../../agent/changes/edit-conf/ask-nodes.ts';
-import { planApply } from '../../../agent/changes/edit-conf/plan.ts';
-import { buildChangeReport, toReportedFinding } from '../../../agent/conf/change-report/change-report.ts';
+import { planApply } from '../../../agent/core/changes/edit-conf/plan.ts';
+import { buildChangeReport, toReportedFinding } from '../../../agent/core/conf/change-report/change-report.ts';
 import {
   applyEdits,
   format,
@@ -11,9 +11,9 @@ import {
   setConfigVersion,
   setValue,
   type ReviewFacts,
-} from '../../../agent/conf/index.ts';
-import { PROFILE_IDS } from '../../../agent/conf/profiles.ts';
-import { buildSnippet } from '../../../agent/conf/snippets.ts';
+} from '../../../agent/core/conf/index.ts';
+import { PROFILE_IDS } from '../../../agent/core/conf/profiles.ts';
+import { buildSnippet } from '../../../agent/core/conf/snippets.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
 import { generateFile, pickEdit } from './diagram-edits.ts';
 import { confOf, factsOf, lineAt, withQuorum } from './sample-designs.ts';

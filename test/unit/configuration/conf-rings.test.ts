@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { diagnose, type Diagnostic, type Environment } from '../../../agent/conf/index.ts';
+import { diagnose, type Diagnostic, type Environment } from '../../../agent/core/conf/index.ts';
 import { NODES, ringFiles } from '../../node/conf/conf-ring-files.ts';
 
 interface Outcome {

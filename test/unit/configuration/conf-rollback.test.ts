@@ -6,10 +6,10 @@ import type { ConfPartPorts } from '../../../agent/changes/edit-conf/conf-ports.
 import type { ConfTrial } from '../../../agent/changes/edit-conf/conf-trial.ts';
 import { readBaseline, storeBaseline } from '../../../agent/changes/edit-conf/health/baseline-file.ts';
 import type { TreeAccess } from '../../../agent/node/node.ts';
-import { LIMITS } from '../../../agent/tree/types.ts';
-import { EngineDown, type EngineStatus } from '../../../agent/engine/engine.ts';
+import { LIMITS } from '../../../agent/core/tree/types.ts';
+import { EngineDown, type EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { parseUnits } from '../../../agent/os/cluster-services.ts';
-import type { ApplyMethod } from '../../../agent/rollout/kinds/conf-change.ts';
+import type { ApplyMethod } from '../../../agent/core/rollout/kinds/conf-change.ts';
 import { newRollout } from '../../../agent/rollout/run-rollout.ts';
 
 const conf = (version: number, token: number): string => `totem {\n config_version: ${version}\n token: ${token}\n}\n`;

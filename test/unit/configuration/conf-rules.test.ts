@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { applyEdits, diagnose, newConf, type Environment } from '../../../agent/conf/index.ts';
+import { applyEdits, diagnose, newConf, type Environment } from '../../../agent/core/conf/index.ts';
 
 /** The rules that the corpus triggers. Adding or removing a name changes the interface. */
 const IN_THE_CORPUS = [

@@ -1,10 +1,10 @@
 /** An edit does not change the program that a file is validated for, and a file gets the refusals of its type of cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { buildChangeReport } from '../../../agent/conf/change-report/change-report.ts';
-import { formatAsText } from '../../../agent/conf/change-report/text.ts';
-import { detectProgram, removeKey, removeNode, reviewChange, setValue } from '../../../agent/conf/index.ts';
-import type { ReviewFacts } from '../../../agent/conf/index.ts';
+import { buildChangeReport } from '../../../agent/core/conf/change-report/change-report.ts';
+import { formatAsText } from '../../../agent/core/conf/change-report/text.ts';
+import { detectProgram, removeKey, removeNode, reviewChange, setValue } from '../../../agent/core/conf/index.ts';
+import type { ReviewFacts } from '../../../agent/core/conf/index.ts';
 import { createDocument, step } from '../../../renderer/configuration/document/document-state.ts';
 import { confOf, factsOf, lineAt } from './sample-designs.ts';
 import { withQDevice } from './fenced-cluster.ts';

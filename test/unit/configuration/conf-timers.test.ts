@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { reviewChange, setValue, type ConfFacts } from '../../../agent/conf/index.ts';
-import { listTimerChanges } from '../../../agent/conf/watchdogs/dependent-timers.ts';
-import { buildTimeline, formatSpan } from '../../../agent/conf/watchdogs/failure-timeline.ts';
-import { checkProfile } from '../../../agent/conf/profiles.ts';
-import type { PacemakerFencing, SbdSetup } from '../../../agent/conf/watchdogs/fencing-setup.ts';
-import { computeTimers } from '../../../agent/conf/watchdogs/timer-limits.ts';
+import { reviewChange, setValue, type ConfFacts } from '../../../agent/core/conf/index.ts';
+import { listTimerChanges } from '../../../agent/core/conf/watchdogs/dependent-timers.ts';
+import { buildTimeline, formatSpan } from '../../../agent/core/conf/watchdogs/failure-timeline.ts';
+import { checkProfile } from '../../../agent/core/conf/profiles.ts';
+import type { PacemakerFencing, SbdSetup } from '../../../agent/core/conf/watchdogs/fencing-setup.ts';
+import { computeTimers } from '../../../agent/core/conf/watchdogs/timer-limits.ts';
 import { confOf, factsOf, lineAt } from './sample-designs.ts';
 
 const THREE = confOf([1, 1, 1]);

@@ -1,16 +1,16 @@
 /** Seeded files, and every edit that the diagram offers for them. */
-import { linksOf, model, parse, recogniseDialect, setValue, type ConfFacts } from '../../../agent/conf/index.ts';
-import { nextLink, withLink, withoutLink } from '../../../agent/conf/link-edits.ts';
-import { suggestNode, withNode, withNodeName, withoutNode } from '../../../agent/conf/node-edits.ts';
+import { linksOf, model, parse, recogniseDialect, setValue, type ConfFacts } from '../../../agent/core/conf/index.ts';
+import { nextLink, withLink, withoutLink } from '../../../agent/core/conf/link-edits.ts';
+import { suggestNode, withNode, withNodeName, withoutNode } from '../../../agent/core/conf/node-edits.ts';
 import {
   suggestAlgorithm,
   withoutQDevice,
   withQDevice,
   withQDeviceAlgorithm,
-} from '../../../agent/conf/qdevice-edits.ts';
-import { withQDeviceHost, withQDeviceTieBreaker } from '../../../agent/conf/qdevice-edits.ts';
-import { linkSetting, nodeSetting, withQuorumFlag, withTyped } from '../../../agent/conf/setting-edits.ts';
-import { err, ok, type Result } from '../../../agent/result.ts';
+} from '../../../agent/core/conf/qdevice-edits.ts';
+import { withQDeviceHost, withQDeviceTieBreaker } from '../../../agent/core/conf/qdevice-edits.ts';
+import { linkSetting, nodeSetting, withQuorumFlag, withTyped } from '../../../agent/core/conf/setting-edits.ts';
+import { err, ok, type Result } from '../../../agent/core/result.ts';
 import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 import { generateForm, generateText } from './cluster-forms.ts';
 

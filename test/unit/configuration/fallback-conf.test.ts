@@ -1,7 +1,7 @@
 /** Tests when nodes give up a confirmed corosync.conf, with which they form no ring any more, and return to the older one. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
+import { newConf, setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { prove } from '../../../agent/rollout/last-good/choose-conf.ts';
 import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import { FALLBACK_AFTER_MS, fallbackConf, whyReturn } from '../../../agent/rollout/last-good/fallback.ts';

@@ -1,6 +1,6 @@
 /** Files in the styles of Proxmox VE, pcs, SUSE and our agent, with the mistakes that have a quick fix. Generated from a seed. */
-import type { DiagnoseOptions } from '../../../agent/conf/diagnose.ts';
-import { removeKey, setValue } from '../../../agent/conf/index.ts';
+import type { DiagnoseOptions } from '../../../agent/core/conf/diagnose.ts';
+import { removeKey, setValue } from '../../../agent/core/conf/index.ts';
 import { numbers, type Pick } from '../../node/conf/conf-accidents.ts';
 
 export interface Sample {

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { newConf, setValue } from '../../../agent/conf/index.ts';
+import { newConf, setValue } from '../../../agent/core/conf/index.ts';
 import { listed, type Answers } from '../health/checked-cluster.ts';
 
 type Pairs = Record<string, string>;

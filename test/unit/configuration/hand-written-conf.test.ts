@@ -4,16 +4,16 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { addNode, newConf, raiseConfigVersion, removeNode, setConfigVersion } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import { addNode, newConf, raiseConfigVersion, removeNode, setConfigVersion } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { whyNotInTree, whyNotNewer } from '../../../agent/changes/edit-conf/conf-refusal.ts';
 import { faultIn, faultWords } from '../../../agent/rollout/last-good/choose-conf.ts';
 import { rolloutByHand } from '../../../agent/changes/edit-conf/hand-written.ts';
-import { isByHand, readRollout, type Rollout } from '../../../agent/rollout/record.ts';
+import { isByHand, readRollout, type Rollout } from '../../../agent/core/rollout/record.ts';
 import { noteRefusedEdit } from '../../../agent/rollout/task-log/hand-edit.ts';
-import type { Task } from '../../../agent/node/task-log/task.ts';
+import type { Task } from '../../../agent/core/task-log/task.ts';
 import type { TreeAccess } from '../../../agent/node/node.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { memoryNode } from '../members/memory-node.ts';
 
 const confOf = (...ids: readonly number[]): string =>

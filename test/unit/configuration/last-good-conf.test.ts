@@ -17,10 +17,10 @@ import {
 import { readConfRecord, writeConfRecord, type ConfRecord } from '../../../agent/node/conf-record.ts';
 import { prepareEngine } from '../../../agent/rollout/last-good/prepare-engine.ts';
 import { trialDisk } from '../../../agent/rollout/trial-disk.ts';
-import { model, newConf, parse, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { model, newConf, parse, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 import { localConf } from '../../../agent/os/local-conf.ts';
-import { couldBothHaveQuorum } from '../../../agent/conf/two-quorums.ts';
+import { couldBothHaveQuorum } from '../../../agent/core/conf/two-quorums.ts';
 import { instantAt } from './instants.ts';
 import { preferEngine } from '../../../agent/os/engine-preference.ts';
 

@@ -4,12 +4,12 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { after, test } from 'node:test';
-import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
-import type { EngineStatus, MemberStatus } from '../../../agent/engine/engine.ts';
+import { newConf, setConfigVersion } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus, MemberStatus } from '../../../agent/core/engine/engine.ts';
 import { withoutVersion } from '../../../agent/rollout/last-good/outdated-conf.ts';
 import { RegainVersion } from '../../../agent/rollout/last-good/regain-version.ts';
 import { corosyncRefuses } from '../../../agent/rollout/last-good/start-check.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ringmaster-corosync-'));
 const path = process.env['PATH'];

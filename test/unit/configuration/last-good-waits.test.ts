@@ -1,11 +1,11 @@
 /** A node that is alone with a new corosync.conf returns to the old one, unless the others are about to follow. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import { newConf, setConfigVersion } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { LastGood } from '../../../agent/rollout/last-good/keep-last-good.ts';
 import type { ConfRecord } from '../../../agent/node/conf-record.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { instantAt } from './instants.ts';
 
 const OLD = newConf({

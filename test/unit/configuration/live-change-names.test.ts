@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { withHostName } from '../../../agent/os/host-name.ts';
 import { newsFor } from '../../../agent/rollout/news/news.ts';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 
 describe('a new host name in /etc/hosts', () => {
   test('comes before the old one, which goes on to work, and keeps the domain and the comment', () => {

@@ -1,10 +1,10 @@
 /** Faults that a running Corosync does not notice until it reads its file again. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { heldAgainstMachines } from '../../../agent/changes/edit-conf/plan.ts';
-import { methodOf, type Method } from '../../../agent/conf/effects.ts';
-import { newConf, plannedChanges, setValue, type Machine } from '../../../agent/conf/index.ts';
-import { hasSafeRollback } from '../../../agent/health/baseline/preflight.ts';
+import { heldAgainstMachines } from '../../../agent/core/changes/edit-conf/plan.ts';
+import { methodOf, type Method } from '../../../agent/core/conf/effects.ts';
+import { newConf, plannedChanges, setValue, type Machine } from '../../../agent/core/conf/index.ts';
+import { hasSafeRollback } from '../../../agent/core/health/baseline/preflight.ts';
 
 const IDS = [1, 2, 3];
 const confWith = (addressOf: (id: number) => string): string =>

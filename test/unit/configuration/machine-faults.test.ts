@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
-import type { DiskFacts, MachineFacts } from '../../../agent/health/node/facts.ts';
-import { fault } from '../../../agent/health/node/fault.ts';
-import { nodeFindings } from '../../../agent/health/node/machine.ts';
-import { healthProblemOf } from '../../../agent/health/node/reported.ts';
+import type { DiskFacts, MachineFacts } from '../../../agent/core/health/node/facts.ts';
+import { fault } from '../../../agent/core/health/node/fault.ts';
+import { nodeFindings } from '../../../agent/core/health/node/machine.ts';
+import { healthProblemOf } from '../../../agent/core/health/node/reported.ts';
 import { machineFacts, nodeNameOf } from '../../../agent/inspect/machine.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-machine-'));

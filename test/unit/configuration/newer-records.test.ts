@@ -4,9 +4,9 @@ import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Rollout } from '../../../agent/rollout/record.ts';
+import type { Rollout } from '../../../agent/core/rollout/record.ts';
 import { beginRollout, endedRollouts, unreadRecords } from '../../../agent/rollout/store.ts';
-import { countNewer, readTasks } from '../../../agent/node/task-log/task-files.ts';
+import { countNewer, readTasks } from '../../../agent/os/task-files.ts';
 import { memoryNode } from '../members/memory-node.ts';
 
 const RECORD = 'ringmaster/rollout.json';

@@ -1,9 +1,9 @@
 /** The corosync.conf and the status of a cluster of the nodes n1, n2 and so on. */
 import assert from 'node:assert/strict';
-import { model, newConf, parse } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { Result } from '../../../agent/result.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { model, newConf, parse } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import type { Result } from '../../../agent/core/result.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 export const nodeOf = (id: number) => ({
   nodeId: id,

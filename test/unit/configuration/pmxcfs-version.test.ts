@@ -1,10 +1,10 @@
 /** Tests the comments that pmxcfs takes for the config_version. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { highestVersion } from '../../../agent/changes/edit-conf/plan.ts';
-import { applyEdits, cmapOf, diagnose, newConf, setConfigVersion } from '../../../agent/conf/index.ts';
-import { neutralizeVersionComments, pmxcfsVersionOf } from '../../../agent/conf/pmxcfs-version.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import { highestVersion } from '../../../agent/core/changes/edit-conf/plan.ts';
+import { applyEdits, cmapOf, diagnose, newConf, setConfigVersion } from '../../../agent/core/conf/index.ts';
+import { neutralizeVersionComments, pmxcfsVersionOf } from '../../../agent/core/conf/pmxcfs-version.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 
 const nodes = [1, 2, 3].map((nodeId) => {
   return { nodeId, name: `n${nodeId}`, votes: 1, addresses: [{ link: 0, address: `10.0.0.${nodeId}` }] };

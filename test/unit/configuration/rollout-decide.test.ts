@@ -3,10 +3,16 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { nextStep, steer, type SeenRollout } from '../../../agent/rollout/decide.ts';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import { joinStages } from '../../../agent/rollout/joining.ts';
-import { joiningOf, readRollout, type NodeAnswer, type Rollout, type Trial } from '../../../agent/rollout/record.ts';
-import type { ConfChange } from '../../../agent/rollout/kinds/conf-change.ts';
+import {
+  joiningOf,
+  readRollout,
+  type NodeAnswer,
+  type Rollout,
+  type Trial,
+} from '../../../agent/core/rollout/record.ts';
+import type { ConfChange } from '../../../agent/core/rollout/kinds/conf-change.ts';
 
 const CHANGE: ConfChange = {
   kind: 'conf',

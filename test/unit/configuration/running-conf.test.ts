@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { cmapOf, diagnose, model, newConf, parse, removeKey, setValue } from '../../../agent/conf/index.ts';
-import { findDrift, isRunningConf, recoverRunningConf } from '../../../agent/conf/running-conf.ts';
+import { cmapOf, diagnose, model, newConf, parse, removeKey, setValue } from '../../../agent/core/conf/index.ts';
+import { findDrift, isRunningConf, recoverRunningConf } from '../../../agent/core/conf/running-conf.ts';
 
 interface Start {
   readonly rule: string;

@@ -1,5 +1,5 @@
 /** Files and cluster states for the tests of consequences and design advice. */
-import { newConf, setValue, type ConfFacts } from '../../../agent/conf/index.ts';
+import { newConf, setValue, type ConfFacts } from '../../../agent/core/conf/index.ts';
 
 /** Node N is called nN, and has 10.0.L.N on link L. */
 export const confOf = (votes: readonly number[], links = 1): string =>

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
+import { newConf, setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { writeConfRecord } from '../../../agent/node/conf-record.ts';
 import { preferEngine } from '../../../agent/os/engine-preference.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';

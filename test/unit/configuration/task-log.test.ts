@@ -6,13 +6,13 @@ import { after, describe, it } from 'node:test';
 import assert from 'node:assert/strict';
 import { regularly } from '../../../agent/os/regularly.ts';
 import { loginOf } from '../../../agent/os/login.ts';
-import { Cancelled, Procedure, UNWATCHED } from '../../../agent/procedure.ts';
-import type { Rollout } from '../../../agent/rollout/record.ts';
+import { Cancelled, Procedure, UNWATCHED } from '../../../agent/core/procedure.ts';
+import type { Rollout } from '../../../agent/core/rollout/record.ts';
 import { fileEnded } from '../../../agent/rollout/store.ts';
 import { keepTasks, type TaskKeeper } from '../../../agent/rollout/task-log/keep-tasks.ts';
 import { taskLog, type TaskLog } from '../../../agent/node/task-log/record-task.ts';
-import { appendTo, readTasks, sizeOfTasks } from '../../../agent/node/task-log/task-files.ts';
-import { latest, matching, type Task } from '../../../agent/node/task-log/task.ts';
+import { appendTo, readTasks, sizeOfTasks } from '../../../agent/os/task-files.ts';
+import { latest, matching, type Task } from '../../../agent/core/task-log/task.ts';
 import { memoryNode, type MemoryNode } from '../members/memory-node.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ringmaster-tasks-'));

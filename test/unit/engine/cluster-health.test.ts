@@ -1,10 +1,10 @@
 /** How many failures a cluster survives, how healthy it is, and why a node is down. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { QuorumStatus } from '../../../agent/engine/engine.ts';
-import { afterFailures, survivableFailures } from '../../../agent/quorum/failures.ts';
-import type { NodeFacts, ReportedFacts } from '../../../agent/health/cluster/facts.ts';
-import { verdictOf } from '../../../agent/health/verdict.ts';
+import type { QuorumStatus } from '../../../agent/core/engine/engine.ts';
+import { afterFailures, survivableFailures } from '../../../agent/core/quorum/failures.ts';
+import type { NodeFacts, ReportedFacts } from '../../../agent/core/health/cluster/facts.ts';
+import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import { whyDown } from '../../../electron/host/fleet/health.ts';
 
 /** All votes are there. `votes` are those of the nodes, of a witness the last one. */

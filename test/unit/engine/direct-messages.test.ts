@@ -7,11 +7,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { ACK_PORT } from '../../../agent/conf/index.ts';
+import { ACK_PORT } from '../../../agent/core/conf/index.ts';
 import { DirectMessages } from '../../../agent/engine/corosync/direct-messages.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const WAIT_MS = 20_000;
 const IDS = [1, 2];

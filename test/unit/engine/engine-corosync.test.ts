@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import { Assembly, Outbox, piecesOf } from '../../../agent/engine/corosync/outbox.ts';
 import { CS } from '../../../agent/engine/corosync/corosync-calls.ts';
 import { linkKeys, linkStatuses } from '../../../agent/engine/corosync/links.ts';
 import { reloadReport } from '../../../agent/engine/corosync/reload-report.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const ONE = nodeId(1);
 const TWO = nodeId(2);

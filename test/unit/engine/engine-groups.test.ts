@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { DATA, groupMessage } from '../../../agent/engine/bundled/group-messages.ts';
 import { Groups, type GroupEvent } from '../../../agent/engine/bundled/groups.ts';
-import { nodeId, type NodeId, type RingId } from '../../../agent/totem/ids.ts';
+import { nodeId, type NodeId, type RingId } from '../../../agent/core/totem/ids.ts';
 
 const A = nodeId(1);
 const B = nodeId(2);

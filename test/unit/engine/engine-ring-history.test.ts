@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RingHistory } from '../../../agent/engine/bundled/ring-history.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import type { PathStatus } from '../../../agent/totem/links/link-types.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import type { PathStatus } from '../../../agent/core/totem/links/link-types.ts';
 
 const one = nodeId(1);
 const two = nodeId(2);

@@ -1,10 +1,10 @@
 /** How the bundled engine reads corosync.conf, and which changes a reload applies. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { multicastGroup } from '../../../agent/conf/index.ts';
-import { engineSettings, type EngineSettings } from '../../../agent/engine/settings.ts';
+import { multicastGroup } from '../../../agent/core/conf/index.ts';
+import { engineSettings, type EngineSettings } from '../../../agent/core/engine/settings.ts';
 import { compareSettings } from '../../../agent/engine/bundled/compare-settings.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 interface Shape {
   readonly nodes?: number;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Votes } from '../../../agent/engine/bundled/votes.ts';
-import { quorumSettingsOf, type QuorumKeys } from '../../../agent/quorum/quorum.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { quorumSettingsOf, type QuorumKeys } from '../../../agent/core/quorum/quorum.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { evenVotes } from './quorum-cluster.ts';
 
 /** The votes of node 2 after a view of all nodes, with its later log messages. */

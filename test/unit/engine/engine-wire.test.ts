@@ -4,11 +4,11 @@ import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { engineSettings } from '../../../agent/engine/settings.ts';
+import { engineSettings } from '../../../agent/core/engine/settings.ts';
 import { endpointsOf } from '../../../agent/engine/bundled/udp/link-sockets.ts';
 import { Wire, wireConfig } from '../../../agent/engine/bundled/wire.ts';
 import { encodePacket, testKeyOf } from '../../../agent/probe/packet.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const PORT = 20_000 + (process.pid % 20_000);
 const CONF = `totem {

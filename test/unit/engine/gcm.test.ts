@@ -5,7 +5,7 @@ import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { cryptoKey } from '../../../agent/engine/bundled/cipher.ts';
 import { gcmKey } from '../../../agent/engine/bundled/gcm.ts';
-import { TAG_BYTES } from '../../../agent/totem/security/cluster-key.ts';
+import { TAG_BYTES } from '../../../agent/core/totem/security/cluster-key.ts';
 
 const bytes = (length: number): fc.Arbitrary<Uint8Array> => fc.uint8Array({ minLength: length, maxLength: length });
 

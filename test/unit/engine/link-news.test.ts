@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LinkNews } from '../../../agent/engine/bundled/link-news.ts';
-import { RINGMASTER } from '../../../agent/incidents/signs/ringmaster.ts';
-import { firstSign } from '../../../agent/incidents/signs/sign.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import type { PathStatus } from '../../../agent/totem/links/link-types.ts';
-import { PathMtu } from '../../../agent/totem/links/path-mtu.ts';
-import { encodeProbe } from '../../../agent/totem/links/probe.ts';
+import { RINGMASTER } from '../../../agent/core/incidents/signs/ringmaster.ts';
+import { firstSign } from '../../../agent/core/incidents/signs/sign.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import type { PathStatus } from '../../../agent/core/totem/links/link-types.ts';
+import { PathMtu } from '../../../agent/core/totem/links/path-mtu.ts';
+import { encodeProbe } from '../../../agent/core/totem/links/probe.ts';
 
 const PEER = nodeId(2);
 

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import { expressFor, pauseMs, whyNotKey } from '../../../agent/changes/move-engine/express.ts';
 import { planFrom } from '../../../agent/changes/move-engine/move.ts';
 import { newerFileIn } from '../../../agent/rollout/news/news.ts';
-import { diagnose, newConf } from '../../../agent/conf/index.ts';
+import { diagnose, newConf } from '../../../agent/core/conf/index.ts';
 import { SwitchableEngine } from '../../../agent/engine/switchable-engine.ts';
-import type { Delivery, EngineStatus, GroupEngine, View } from '../../../agent/engine/engine.ts';
+import type { Delivery, EngineStatus, GroupEngine, View } from '../../../agent/core/engine/engine.ts';
 import { Listeners } from '../../../agent/engine/listeners.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const conf = (transport: string, secauth: 'on' | 'off', extraTotem: Record<string, string> = {}): string =>
   newConf({

@@ -15,8 +15,8 @@ import {
   type QuorumSettings,
   type QuorumState,
   type QuorumStatus,
-} from '../../../agent/quorum/quorum.ts';
-import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
+} from '../../../agent/core/quorum/quorum.ts';
+import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
 
 /** A part of the network. If it splits before all reports are delivered: its parts, each with the reports it gets. */
 export interface Group {

@@ -1,7 +1,7 @@
 /** Random clusters with all options of votequorum(5), and random histories of them. */
 import fc from 'fast-check';
-import { quorumSettingsOf, type QuorumSettings } from '../../../agent/quorum/quorum.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { quorumSettingsOf, type QuorumSettings } from '../../../agent/core/quorum/quorum.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { QuorumCluster, type Group } from './quorum-cluster.ts';
 
 export type Event =

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { decodeQuorumMessage, encodeQuorumMessage, type QuorumMessage } from '../../../agent/quorum/messages.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { decodeQuorumMessage, encodeQuorumMessage, type QuorumMessage } from '../../../agent/core/quorum/messages.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const record = <T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }) => fc.record<T>(model, { noNullPrototype: true });
 const u32 = fc.integer({ min: 0, max: 0xffffffff });

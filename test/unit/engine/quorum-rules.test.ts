@@ -1,7 +1,7 @@
 /** The diagnostics for the section `quorum`: contradictions, and options without effect. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { diagnose, newConf } from '../../../agent/conf/index.ts';
+import { diagnose, newConf } from '../../../agent/core/conf/index.ts';
 
 const conf = (votes: readonly number[], ...lines: string[]): string =>
   newConf({

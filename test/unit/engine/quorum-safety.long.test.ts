@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { quorumSettingsOf } from '../../../agent/quorum/quorum.ts';
-import { rulesOf } from '../../../agent/quorum/settings.ts';
+import { quorumSettingsOf } from '../../../agent/core/quorum/quorum.ts';
+import { rulesOf } from '../../../agent/core/quorum/settings.ts';
 import { QuorumCluster } from './quorum-cluster.ts';
 import { event, formed, happen, settings } from './quorum-histories.ts';
 

@@ -5,10 +5,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { quorumStatus } from '../../../agent/quorum/quorum.ts';
-import { votesOf } from '../../../agent/quorum/settings.ts';
-import { treeVotes } from '../../../agent/quorum/tree-votes.ts';
-import type { NodeId } from '../../../agent/totem/ids.ts';
+import { quorumStatus } from '../../../agent/core/quorum/quorum.ts';
+import { votesOf } from '../../../agent/core/quorum/settings.ts';
+import { treeVotes } from '../../../agent/core/quorum/tree-votes.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import type { QuorumCluster } from './quorum-cluster.ts';
 import { each, event, formed, happen, settings, type Event } from './quorum-histories.ts';
 

@@ -1,8 +1,8 @@
 /** The rules of votequorum(5). */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { quorumSettingsOf, type QuorumKeys, type QuorumSettings } from '../../../agent/quorum/quorum.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { quorumSettingsOf, type QuorumKeys, type QuorumSettings } from '../../../agent/core/quorum/quorum.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { evenVotes, QuorumCluster } from './quorum-cluster.ts';
 
 const settings = (votes: number | readonly number[], keys: Partial<QuorumKeys> = {}): QuorumSettings =>

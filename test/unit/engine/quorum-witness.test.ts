@@ -1,17 +1,17 @@
 /** Tests which half gets the vote of the witness. test/sim/witness runs the same rules under faults. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { treeVotesNeeded } from '../../../agent/quorum/tree-votes.ts';
-import { witnessMatter, type WitnessMatter } from '../../../agent/quorum/halves.ts';
+import { treeVotesNeeded } from '../../../agent/core/quorum/tree-votes.ts';
+import { witnessMatter, type WitnessMatter } from '../../../agent/core/quorum/halves.ts';
 import {
   quorumSettingsOf,
   quorumStatus,
   startQuorum,
   stepQuorum,
   type QuorumState,
-} from '../../../agent/quorum/quorum.ts';
-import { askWitness, startWitness, type WitnessAnswer, type WitnessState } from '../../../agent/quorum/witness.ts';
-import { nodeId, type RingId } from '../../../agent/totem/ids.ts';
+} from '../../../agent/core/quorum/quorum.ts';
+import { askWitness, startWitness, type WitnessAnswer, type WitnessState } from '../../../agent/core/quorum/witness.ts';
+import { nodeId, type RingId } from '../../../agent/core/totem/ids.ts';
 import { evenVotes } from './quorum-cluster.ts';
 
 /** A witness, and nodes that ask it. Rings ascend by themselves. */

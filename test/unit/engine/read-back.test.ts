@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { cmapOf, diagnose, newConf, setValue } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { differingSettings, readBackCorosync } from '../../../agent/engine/read-back.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import { readCmap } from '../../../agent/health/readers/read-cmap.ts';
+import { cmapOf, diagnose, newConf, setValue } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { differingSettings, readBackCorosync } from '../../../agent/core/engine/read-back.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { readCmap } from '../../../agent/core/health/readers/read-cmap.ts';
 
 const cmap = readCmap(readFileSync(join(import.meta.dirname, '../../fixtures/adopt/knet.cmap.txt'), 'utf8'));
 const nodes = [1, 2, 3].map((id) => {

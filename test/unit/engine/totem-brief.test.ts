@@ -1,8 +1,8 @@
 /** Tests briefBytes and BriefMap, which keep the short-lived data of a write away from V8's slow paths. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { briefBytes, briefCopy } from '../../../agent/totem/brief-bytes.ts';
-import { BriefMap } from '../../../agent/totem/brief-map.ts';
+import { briefBytes, briefCopy } from '../../../agent/core/totem/brief-bytes.ts';
+import { BriefMap } from '../../../agent/core/totem/brief-map.ts';
 
 test('brief bytes begin as zeros, and later ones do not change them', () => {
   const all = Array.from({ length: 600 }, (_, number) => {

@@ -1,10 +1,10 @@
 /** Records what a ring sends while one node writes without a pause, and after that. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BUNDLE_MS, FIRST_UNBUNDLED } from '../../../agent/totem/bundles.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import { Ring } from '../../../agent/totem/ring.ts';
-import type { RingInput } from '../../../agent/totem/ring-types.ts';
+import { BUNDLE_MS, FIRST_UNBUNDLED } from '../../../agent/core/totem/bundles.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { Ring } from '../../../agent/core/totem/ring.ts';
+import type { RingInput } from '../../../agent/core/totem/ring-types.ts';
 
 const TIMEOUTS = { token: 805, retransmit: 67, hold: 160, join: 50, consensus: 322, merge: 200 };
 const nodesOf = (count: number) => Array.from({ length: count }, (_, at) => nodeId(at + 1));

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
+import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
 import {
   CARRIED_OVERHEAD,
   decodeHelp,
   encodeCarried,
   encodeDistances,
   targetsThatFit,
-} from '../../../agent/totem/links/carried.ts';
-import { Detours } from '../../../agent/totem/links/detours.ts';
+} from '../../../agent/core/totem/links/carried.ts';
+import { Detours } from '../../../agent/core/totem/links/detours.ts';
 
 const node = fc.integer({ min: 1, max: 0xffffffff }).map(nodeId);
 const hops = fc.integer({ min: 0, max: 255 });

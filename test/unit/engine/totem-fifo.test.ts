@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { Fifo } from '../../../agent/totem/fifo.ts';
+import { Fifo } from '../../../agent/core/totem/fifo.ts';
 
 test('a queue returns the same items as an array, over thousands of operations', () => {
   fc.assert(

@@ -1,8 +1,8 @@
 /** A simulated network for the links of a few nodes: one clock, and cables that can be cut. */
-import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
-import type { LinkConfig, LinkEffect, LinkMode } from '../../../agent/totem/links/link-types.ts';
-import { Links } from '../../../agent/totem/links/links.ts';
-import { isProbe } from '../../../agent/totem/links/probe.ts';
+import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
+import type { LinkConfig, LinkEffect, LinkMode } from '../../../agent/core/totem/links/link-types.ts';
+import { Links } from '../../../agent/core/totem/links/links.ts';
+import { isProbe } from '../../../agent/core/totem/links/probe.ts';
 
 /** Bytes: IPv4, UDP and an envelope. */
 export const OVERHEAD = 60;

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import { decodeProbe, encodeProbe, isProbe, MIN_ASK_SIZE, type Probe } from '../../../agent/totem/links/probe.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { decodeProbe, encodeProbe, isProbe, MIN_ASK_SIZE, type Probe } from '../../../agent/core/totem/links/probe.ts';
 import { LinkNetwork } from './totem-links-network.ts';
 
 const id = fc.integer({ min: 0, max: 0xffffffff });

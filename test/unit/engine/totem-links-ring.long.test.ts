@@ -1,10 +1,10 @@
 /** The ring on two links: a fault of one link changes no membership and loses no message. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { NodeId } from '../../../agent/totem/ids.ts';
-import type { LinkEffect, LinkMode } from '../../../agent/totem/links/link-types.ts';
-import { Ring } from '../../../agent/totem/ring.ts';
-import type { RingInput } from '../../../agent/totem/ring-types.ts';
+import type { NodeId } from '../../../agent/core/totem/ids.ts';
+import type { LinkEffect, LinkMode } from '../../../agent/core/totem/links/link-types.ts';
+import { Ring } from '../../../agent/core/totem/ring.ts';
+import type { RingInput } from '../../../agent/core/totem/ring-types.ts';
 import { LinkNetwork, OVERHEAD, type Above, type Cable } from './totem-links-network.ts';
 
 /** The defaults of the bundled engine with three nodes. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { LinkNetwork, OVERHEAD, type Logged } from './totem-links-network.ts';
 
 /** Milliseconds: knet_ping_timeout of the network in these tests. */

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { inspect } from 'node:util';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import { decode, encode, type Packet } from '../../../agent/totem/packet.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { decode, encode, type Packet } from '../../../agent/core/totem/packet.ts';
 import { Dice, slice } from './totem-security-dice.ts';
 import { ONE, TAG, THREE, TWO } from './totem-security-nodes.ts';
 

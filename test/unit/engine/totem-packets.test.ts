@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import { clusterTag, decode, encode, type Packet } from '../../../agent/totem/packet.ts';
-import { Inbox, Outbox } from '../../../agent/totem/packing.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { clusterTag, decode, encode, type Packet } from '../../../agent/core/totem/packet.ts';
+import { Inbox, Outbox } from '../../../agent/core/totem/packing.ts';
 
 const node = fc.integer({ min: 1, max: 0xffffffff }).map(nodeId);
 const number48 = fc.integer({ min: 0, max: 2 ** 48 - 1 });

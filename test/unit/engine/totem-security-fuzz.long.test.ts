@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { inspect } from 'node:util';
-import { clusterTag } from '../../../agent/totem/packet.ts';
-import { splitDatagrams } from '../../../agent/totem/security/envelope.ts';
-import type { Security } from '../../../agent/totem/security/security.ts';
+import { clusterTag } from '../../../agent/core/totem/packet.ts';
+import { splitDatagrams } from '../../../agent/core/totem/security/envelope.ts';
+import type { Security } from '../../../agent/core/totem/security/security.ts';
 import { Dice, noise, slice } from './totem-security-dice.ts';
 import { introduce, KEY, keyOf, life, ONE, said, STRANGER, THREE, TWO } from './totem-security-nodes.ts';
 

@@ -1,10 +1,10 @@
 /** Nodes that have only Security, for its tests. */
 import { createHash } from 'node:crypto';
 import { clusterKey } from '../../../agent/engine/bundled/cipher.ts';
-import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
-import { clusterTag } from '../../../agent/totem/packet.ts';
-import type { ClusterKey } from '../../../agent/totem/security/cluster-key.ts';
-import { Security, type Opened } from '../../../agent/totem/security/security.ts';
+import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
+import { clusterTag } from '../../../agent/core/totem/packet.ts';
+import type { ClusterKey } from '../../../agent/core/totem/security/cluster-key.ts';
+import { Security, type Opened } from '../../../agent/core/totem/security/security.ts';
 
 export const TAG = clusterTag('prod');
 export const ONE = nodeId(1);

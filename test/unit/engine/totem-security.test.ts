@@ -4,12 +4,12 @@ import { createHmac, hkdfSync } from 'node:crypto';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { clusterKey } from '../../../agent/engine/bundled/cipher.ts';
-import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
-import { clusterTag } from '../../../agent/totem/packet.ts';
-import { TAG_BYTES } from '../../../agent/totem/security/cluster-key.ts';
-import { PROOF_HEAD, SEALED_HEAD, splitDatagrams } from '../../../agent/totem/security/envelope.ts';
-import { RefusalReports } from '../../../agent/totem/security/refusals.ts';
-import { ReplayWindow, WINDOW } from '../../../agent/totem/security/peer.ts';
+import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
+import { clusterTag } from '../../../agent/core/totem/packet.ts';
+import { TAG_BYTES } from '../../../agent/core/totem/security/cluster-key.ts';
+import { PROOF_HEAD, SEALED_HEAD, splitDatagrams } from '../../../agent/core/totem/security/envelope.ts';
+import { RefusalReports } from '../../../agent/core/totem/security/refusals.ts';
+import { ReplayWindow, WINDOW } from '../../../agent/core/totem/security/peer.ts';
 import { introduce, KEY, keyOf, life, ONE, said, sent, STRANGER, text, THREE, TWO } from './totem-security-nodes.ts';
 
 describe('a sealed payload', () => {

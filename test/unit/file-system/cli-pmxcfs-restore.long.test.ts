@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process';
 import { after, describe, test } from 'node:test';
 import { Store } from '../../../agent/pmxcfs/store/store.ts';
 import { nodeLayout, type NodeLayout } from '../../../agent/os/layout.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
 import { changed } from './mount-store-changes.ts';
 
 const entry = join(import.meta.dirname, '../../../agent/cli/main.ts');

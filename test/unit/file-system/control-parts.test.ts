@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TreeClient } from '../../../agent/node/tree/tree-client.ts';
-import type { FileSystemControl, FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
+import type { FileSystemControl, FileSystemStatus } from '../../../agent/core/pmxcfs/control.ts';
 import { ControlServer } from '../../../agent/pmxcfs/control-server.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 import { connectSocket } from '../../../agent/os/socket-client.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { TreeNode } from '../../../agent/tree/types.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { TreeNode } from '../../../agent/core/tree/types.ts';
 
 const FILES = 30_000;
 const FOLDER = 2;

@@ -4,10 +4,10 @@ import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { removeFile, renameFile, writeFile } from '../../../agent/changes/edit-files/edit-files.ts';
 import { restoreVersion } from '../../../agent/changes/edit-files/file-history.ts';
-import { faultsOfFile } from '../../../agent/guests/conf/unreadable-files.ts';
+import { faultsOfFile } from '../../../agent/core/guests/conf/unreadable-files.ts';
 import { UnreadableFiles } from '../../../agent/guests/service/report-unreadable.ts';
 import { taskLog } from '../../../agent/node/task-log/record-task.ts';
-import type { Task } from '../../../agent/node/task-log/task.ts';
+import type { Task } from '../../../agent/core/task-log/task.ts';
 import { memoryNode } from '../members/memory-node.ts';
 
 const PATH = 'nodes/pve1/qemu-server/100.conf';

@@ -10,15 +10,15 @@ import { digestOf } from '../../../agent/guests/firewall/digest.ts';
 import { ownTree } from '../../../agent/node/tree/own-tree.ts';
 import { makeFoldersAbove, readOrNull, removeAll, toBase64 } from '../../../agent/node/tree/tree-files.ts';
 import { treeCalls } from '../../../agent/pmxcfs/control-server.ts';
-import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
+import type { FileSystemStatus } from '../../../agent/core/pmxcfs/control.ts';
 import { EmptiedWatch } from '../../../agent/pmxcfs/emptied-watch.ts';
 import { backupsDirectory } from '../../../agent/pmxcfs/store/backups.ts';
 import { BackupFolder, type UsefulBackup } from '../../../agent/pmxcfs/store/make-backup.ts';
 import { checkDatabase } from '../../../agent/pmxcfs/store/store-check.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { EMPTIED_FILE } from '../../../agent/tree/own-files.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { AnyOperation, Errno } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { EMPTIED_FILE } from '../../../agent/core/tree/own-files.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { AnyOperation, Errno } from '../../../agent/core/tree/types.ts';
 
 const confOf = (name: string, version = 1): string =>
   `totem {\n  cluster_name: ${name}\n  config_version: ${version}\n}\n`;

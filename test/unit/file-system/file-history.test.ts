@@ -23,10 +23,10 @@ import {
   versionWith,
 } from '../../../agent/pmxcfs/history/archive.ts';
 import { BURST, HistoryRecorder, REFILL_MS } from '../../../agent/pmxcfs/history/recorder.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { historyRule } from '../../../agent/tree/history-rule.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { Operation } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { historyRule } from '../../../agent/core/tree/history-rule.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { Operation } from '../../../agent/core/tree/types.ts';
 import type { HistoryEntry } from '../../../electron/host/api.ts';
 import { mergeHistories } from '../../../electron/host/drivers/agent/file-history.ts';
 import { fileStamp } from '../../../agent/os/durable-file.ts';

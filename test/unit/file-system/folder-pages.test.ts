@@ -3,9 +3,9 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { TreeEntry } from '../../../agent/pmxcfs/control.ts';
+import type { TreeEntry } from '../../../agent/core/pmxcfs/control.ts';
 import { FolderPages } from '../../../agent/changes/edit-files/folder-pages.ts';
-import type { Page } from '../../../agent/tree/folder-order.ts';
+import type { Page } from '../../../agent/core/tree/folder-order.ts';
 
 /** A tree whose only folder is `large`. */
 class Folder {

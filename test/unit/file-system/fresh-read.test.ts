@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
 import { Group, type SimNode } from './replica-group.ts';
 
 function formed(size: number): Group {

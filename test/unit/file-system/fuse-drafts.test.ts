@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ERRNO, O, OPCODE } from '../../../agent/pmxcfs/fuse/protocol.ts';
-import { CHOSEN_INODES } from '../../../agent/tree/types.ts';
+import { CHOSEN_INODES } from '../../../agent/core/tree/types.ts';
 import { PID, ServedMount } from './served-mount.ts';
 
 const ROOT = 1;

@@ -15,9 +15,9 @@ import { ERRNO, OPCODE, RequestBuffer } from '../../../agent/pmxcfs/fuse/protoco
 import { mayRename } from '../../../agent/pmxcfs/fuse/callers.ts';
 import { Serving } from '../../../agent/pmxcfs/fuse/serving.ts';
 import { Inodes } from '../../../agent/pmxcfs/fuse/inodes.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import { ROOT_INODE, type Operation } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import { ROOT_INODE, type Operation } from '../../../agent/core/tree/types.ts';
 
 const RENAMER = 11;
 const READER = 12;

@@ -6,13 +6,13 @@ import { CopyPublisher } from '../../../agent/changes/set-aside/publish-copies.t
 import type { Node } from '../../../agent/node/node.ts';
 import { ownTree } from '../../../agent/node/tree/own-tree.ts';
 import { makeFoldersAbove, toBase64 } from '../../../agent/node/tree/tree-files.ts';
-import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
+import type { FileSystemStatus } from '../../../agent/core/pmxcfs/control.ts';
 import { treeCalls, type ControlPort } from '../../../agent/pmxcfs/control-server.ts';
 import { Store } from '../../../agent/pmxcfs/store/store.ts';
 import { runJobs } from '../../../agent/pmxcfs/store/store-thread.ts';
-import type { Replica } from '../../../agent/replica/replica.ts';
-import type { ReplicaImage } from '../../../agent/replica/types.ts';
-import type { Operation } from '../../../agent/tree/types.ts';
+import type { Replica } from '../../../agent/core/replica/replica.ts';
+import type { ReplicaImage } from '../../../agent/core/replica/types.ts';
+import type { Operation } from '../../../agent/core/tree/types.ts';
 import { memoryNode } from '../members/memory-node.ts';
 import { formed } from './replica-group.ts';
 

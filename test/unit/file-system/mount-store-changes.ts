@@ -1,12 +1,12 @@
 /** Makes store records for tests, as a replica does. */
 import assert from 'node:assert/strict';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import type { ReplicaImage, StoreRecord } from '../../../agent/replica/types.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { ByteWriter } from '../../../agent/totem/bytes.ts';
-import { type Tree, treeOf } from '../../../agent/tree/tree.ts';
-import { treeNodeCodec } from '../../../agent/tree/codec.ts';
-import type { Operation } from '../../../agent/tree/types.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import type { ReplicaImage, StoreRecord } from '../../../agent/core/replica/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { ByteWriter } from '../../../agent/core/totem/bytes.ts';
+import { type Tree, treeOf } from '../../../agent/core/tree/tree.ts';
+import { treeNodeCodec } from '../../../agent/core/tree/codec.ts';
+import type { Operation } from '../../../agent/core/tree/types.ts';
 
 /** Applies the operations to the tree as operations `first`, `first + 1`, ... of epoch 4. */
 export function changed(tree: Tree, operations: readonly Operation[], first = 1): StoreRecord[] {

@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { DiskRefuses, Store } from '../../../agent/pmxcfs/store/store.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { Operation } from '../../../agent/tree/types.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { Operation } from '../../../agent/core/tree/types.ts';
 import { changed, encodeTree, treeBytes } from './mount-store-changes.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'ringmaster-power-'));
@@ -180,7 +180,7 @@ const at = (path: string): string => join(import.meta.dirname, path);
 const LINE = [
   at('../../../agent/pmxcfs/store/store.ts'),
   at('mount-store-changes.ts'),
-  at('../../../agent/tree/tree.ts'),
+  at('../../../agent/core/tree/tree.ts'),
 ];
 
 function isWhole(directory: string, acknowledged: number): void {

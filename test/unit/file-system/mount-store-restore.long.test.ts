@@ -21,8 +21,8 @@ import { noteTookPart, replaceMissing, restoreFrom } from '../../../agent/pmxcfs
 import { checkDatabase, holderOf } from '../../../agent/pmxcfs/store/store-check.ts';
 import { backUp } from '../../../agent/pmxcfs/store/store-thread.ts';
 import { Store, StoreDamaged, UNFINISHED_RESTORE } from '../../../agent/pmxcfs/store/store.ts';
-import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/replica/types.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
+import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/core/replica/types.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
 import { changed } from './mount-store-changes.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'ringmaster-restore-'));

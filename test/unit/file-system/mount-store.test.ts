@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { Store, StoreDamaged } from '../../../agent/pmxcfs/store/store.ts';
 import { runJobs } from '../../../agent/pmxcfs/store/store-thread.ts';
-import { unknownProvenance } from '../../../agent/replica/provenance.ts';
-import { FRESH_IMAGE } from '../../../agent/replica/types.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import { NEVER, type Operation } from '../../../agent/tree/types.ts';
+import { unknownProvenance } from '../../../agent/core/replica/provenance.ts';
+import { FRESH_IMAGE } from '../../../agent/core/replica/types.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import { NEVER, type Operation } from '../../../agent/core/tree/types.ts';
 import { changed, encodeTree, treeBytes } from './mount-store-changes.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'ringmaster-store-'));

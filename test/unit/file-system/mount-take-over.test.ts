@@ -7,7 +7,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { after, describe, test } from 'node:test';
 import { Store, StoreHeld } from '../../../agent/pmxcfs/store/store.ts';
 import { takeOverDatabase, unusedDatabase } from '../../../agent/pmxcfs/store/take-over.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
 import { changed } from './mount-store-changes.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'ringmaster-take-over-'));

@@ -4,9 +4,9 @@ import { describe, test } from 'node:test';
 import { rrdLine } from '../../../agent/pmxcfs/node-status.ts';
 import { SharedStatus } from '../../../agent/pmxcfs/virtual/shared-status.ts';
 import { VirtualFiles } from '../../../agent/pmxcfs/virtual/virtual-files.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { Operation } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { Operation } from '../../../agent/core/tree/types.ts';
 
 class Node {
   readonly tree = new Tree();

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { applyChange, replaceTree } from '../../../agent/pmxcfs/fuse/mounted-tree.ts';
 import { ERRNO, O, OPCODE } from '../../../agent/pmxcfs/fuse/protocol.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import type { Tree } from '../../../agent/tree/tree.ts';
-import type { Change, Operation } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import type { Tree } from '../../../agent/core/tree/tree.ts';
+import type { Change, Operation } from '../../../agent/core/tree/types.ts';
 import { PID, ServedMount } from './served-mount.ts';
 
 const OTHER = PID + 1;

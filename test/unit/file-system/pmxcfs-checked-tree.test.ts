@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { whyNotInTree } from '../../../agent/changes/edit-conf/conf-refusal.ts';
-import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
+import { newConf, setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { CheckedTree } from '../../../agent/pmxcfs/checked-tree.ts';
-import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
+import type { FileSystemStatus } from '../../../agent/core/pmxcfs/control.ts';
 import { treeCalls } from '../../../agent/pmxcfs/control-server.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { AnyOperation, Errno, Operation } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { AnyOperation, Errno, Operation } from '../../../agent/core/tree/types.ts';
 
 const CONF = setConfigVersion(
   newConf({

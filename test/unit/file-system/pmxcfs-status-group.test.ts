@@ -1,9 +1,9 @@
 /** Checks that the nodes of a cluster send their load and memory figures at the same moments. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Delivery, Group } from '../../../agent/engine/engine.ts';
+import type { Delivery, Group } from '../../../agent/core/engine/engine.ts';
 import { StatusGroup } from '../../../agent/pmxcfs/status-group.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 test('nodes that were started at different times soon send together, every ten seconds', async (t) => {
   let seconds = 0;

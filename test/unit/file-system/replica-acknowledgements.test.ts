@@ -7,8 +7,8 @@ import {
   mustAckPromptly,
   OwedAcks,
   OwnAcks,
-} from '../../../agent/replica/acknowledgements.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+} from '../../../agent/core/replica/acknowledgements.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 interface Applied {
   readonly node: number;

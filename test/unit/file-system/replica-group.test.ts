@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { formed, Group, has } from './replica-group.ts';
-import { decodeMessage, encodeMessage } from '../../../agent/replica/messages.ts';
-import { FRESH_IMAGE } from '../../../agent/replica/types.ts';
+import { decodeMessage, encodeMessage } from '../../../agent/core/replica/messages.ts';
+import { FRESH_IMAGE } from '../../../agent/core/replica/types.ts';
 
 const outcomes = (group: Group): string[] => group.answers.map(({ errno }) => errno ?? 'ok');
 

@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { decodeMessage } from '../../../agent/replica/messages.ts';
-import type { VoteTable } from '../../../agent/replica/provenance.ts';
-import { Replica } from '../../../agent/replica/replica.ts';
+import { decodeMessage } from '../../../agent/core/replica/messages.ts';
+import type { VoteTable } from '../../../agent/core/replica/provenance.ts';
+import { Replica } from '../../../agent/core/replica/replica.ts';
 import {
   FRESH_IMAGE,
   type Quorum,
@@ -15,9 +15,9 @@ import {
   type ReplicaInput,
   type SessionRow,
   type StoreRecord,
-} from '../../../agent/replica/types.ts';
-import type { Errno, Operation, TreeNode } from '../../../agent/tree/types.ts';
-import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
+} from '../../../agent/core/replica/types.ts';
+import type { Errno, Operation, TreeNode } from '../../../agent/core/tree/types.ts';
+import { nodeId, type NodeId } from '../../../agent/core/totem/ids.ts';
 
 export const sha = (bytes: Uint8Array): Uint8Array => createHash('sha256').update(bytes).digest();
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { Replica } from '../../../agent/replica/replica.ts';
-import { FRESH_IMAGE, type ReplicaEffect, type ReplicaImage } from '../../../agent/replica/types.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { Replica } from '../../../agent/core/replica/replica.ts';
+import { FRESH_IMAGE, type ReplicaEffect, type ReplicaImage } from '../../../agent/core/replica/types.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { applyRecord, formed, has, sha } from './replica-group.ts';
 
 describe('local mode', () => {

@@ -1,9 +1,9 @@
 /** Whose files stay when a forced quorum meets the other nodes, and what is set aside. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { FRESH_IMAGE, type Quorum } from '../../../agent/replica/types.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import type { Operation } from '../../../agent/tree/types.ts';
+import { FRESH_IMAGE, type Quorum } from '../../../agent/core/replica/types.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import type { Operation } from '../../../agent/core/tree/types.ts';
 import { formed, has, type Group, type SimNode } from './replica-group.ts';
 
 class Cluster {

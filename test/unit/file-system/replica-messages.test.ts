@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { planEpoch } from '../../../agent/replica/agreement.ts';
-import { ReplicatedState, Sessions } from '../../../agent/replica/replicated-state.ts';
+import { planEpoch } from '../../../agent/core/replica/agreement.ts';
+import { ReplicatedState, Sessions } from '../../../agent/core/replica/replicated-state.ts';
 import {
   PART_BYTES,
   decodeMessage,
@@ -11,11 +11,11 @@ import {
   PartAssembler,
   type ReplicaMessage,
   type StateMessage,
-} from '../../../agent/replica/messages.ts';
-import { Replica } from '../../../agent/replica/replica.ts';
-import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/replica/types.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
+} from '../../../agent/core/replica/messages.ts';
+import { Replica } from '../../../agent/core/replica/replica.ts';
+import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/core/replica/types.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
 import { sha } from './replica-group.ts';
 
 /** Objects with a prototype, as deepEqual expects them. */

@@ -1,7 +1,7 @@
 /** The vote of a replica with a restored or missing database cannot prove which writes were committed. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/replica/types.ts';
+import { FRESH_IMAGE, type ReplicaImage } from '../../../agent/core/replica/types.ts';
 import { Group, type SimNode } from './replica-group.ts';
 
 const NEW_DATABASE: ReplicaImage = { ...FRESH_IMAGE, mayHaveLostWrites: true };

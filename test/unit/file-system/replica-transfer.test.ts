@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { DEFLATE } from '../../../agent/pmxcfs/tree-service.ts';
-import { ReplicatedState } from '../../../agent/replica/replicated-state.ts';
+import { ReplicatedState } from '../../../agent/core/replica/replicated-state.ts';
 import {
   BLOCK_BYTES,
   compressed,
@@ -12,13 +12,13 @@ import {
   PieceSender,
   StateReceiver,
   StateSender,
-} from '../../../agent/replica/state-transfer.ts';
-import { FRESH_IMAGE } from '../../../agent/replica/types.ts';
-import { joined } from '../../../agent/totem/bytes.ts';
-import { type Piece, PIECE_BYTES } from '../../../agent/replica/messages.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { Operation } from '../../../agent/tree/types.ts';
+} from '../../../agent/core/replica/state-transfer.ts';
+import { FRESH_IMAGE } from '../../../agent/core/replica/types.ts';
+import { joined } from '../../../agent/core/totem/bytes.ts';
+import { type Piece, PIECE_BYTES } from '../../../agent/core/replica/messages.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { Operation } from '../../../agent/core/tree/types.ts';
 import { sha } from './replica-group.ts';
 
 const roundId = { tag: '0'.repeat(32), round: 0 };

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, test } from 'node:test';
-import type { Delivery, EngineStatus, Group, GroupEngine, View } from '../../../agent/engine/engine.ts';
-import { ok } from '../../../agent/result.ts';
+import type { Delivery, EngineStatus, Group, GroupEngine, View } from '../../../agent/core/engine/engine.ts';
+import { ok } from '../../../agent/core/result.ts';
 import { TreeService } from '../../../agent/pmxcfs/tree-service.ts';
-import { FRESH_IMAGE } from '../../../agent/replica/types.ts';
-import { nodeId, type RingId } from '../../../agent/totem/ids.ts';
+import { FRESH_IMAGE } from '../../../agent/core/replica/types.ts';
+import { nodeId, type RingId } from '../../../agent/core/totem/ids.ts';
 
 const SELF = nodeId(1);
 

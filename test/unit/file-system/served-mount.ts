@@ -10,9 +10,9 @@ import type { LateReply } from '../../../agent/pmxcfs/fuse/late-reply.ts';
 import { OPCODE, RequestBuffer } from '../../../agent/pmxcfs/fuse/protocol.ts';
 import { RemoteRenames } from '../../../agent/pmxcfs/fuse/remote-renames.ts';
 import { Serving } from '../../../agent/pmxcfs/fuse/serving.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { AnyOperation } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { AnyOperation } from '../../../agent/core/tree/types.ts';
 
 /** No process can have this id, because it is above PID_MAX_LIMIT of Linux. */
 export const PID = 2 ** 22 + 1;

@@ -9,13 +9,13 @@ import { releaseAllCopies } from '../../../agent/changes/set-aside/publish-copie
 import { fitFiles, readOpenSummaries, recordFile, RECORDS } from '../../../agent/changes/set-aside/record.ts';
 import { restoreSetAside } from '../../../agent/changes/set-aside/restore.ts';
 import { setAsideCalls } from '../../../agent/changes/set-aside/review.ts';
-import type { Facts } from '../../../agent/health/cluster/facts.ts';
-import { setAsideFinding, setAsideRule } from '../../../agent/health/cluster/set-aside-rules.ts';
-import { known, type AgentFacts } from '../../../agent/health/observation/observation.ts';
-import { describeLostFile } from '../../../agent/health/set-aside.ts';
+import type { Facts } from '../../../agent/core/health/cluster/facts.ts';
+import { setAsideFinding, setAsideRule } from '../../../agent/core/health/cluster/set-aside-rules.ts';
+import { known, type AgentFacts } from '../../../agent/core/health/observation/observation.ts';
+import { describeLostFile } from '../../../agent/core/health/set-aside.ts';
 import { namesIn, readOrNull, removeAll } from '../../../agent/node/tree/tree-files.ts';
 import { setAsideDatabases } from '../../../agent/pmxcfs/store/replaced-databases.ts';
-import { LIMITS } from '../../../agent/tree/types.ts';
+import { LIMITS } from '../../../agent/core/tree/types.ts';
 import { MergedCluster } from './merged-cluster.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'ringmaster-set-aside-'));

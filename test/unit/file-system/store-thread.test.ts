@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreThread, type StoreDone } from '../../../agent/pmxcfs/store/store-thread.ts';
-import type { Result } from '../../../agent/result.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { Operation } from '../../../agent/tree/types.ts';
+import type { Result } from '../../../agent/core/result.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { Operation } from '../../../agent/core/tree/types.ts';
 import { changed, encodeTree, treeBytes } from './mount-store-changes.ts';
 
 const base = mkdtempSync(join(tmpdir(), 'ringmaster-store-thread-'));

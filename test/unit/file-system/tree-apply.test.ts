@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { LOCK_LIFETIME_MS, LockWatch } from '../../../agent/tree/locks.ts';
-import { followLinks, list, present } from '../../../agent/tree/presentation.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import { CHOSEN_INODES, LIMITS, type AnyOperation, type Errno, type Operation } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { LOCK_LIFETIME_MS, LockWatch } from '../../../agent/core/tree/locks.ts';
+import { followLinks, list, present } from '../../../agent/core/tree/presentation.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import {
+  CHOSEN_INODES,
+  LIMITS,
+  type AnyOperation,
+  type Errno,
+  type Operation,
+} from '../../../agent/core/tree/types.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (tree: Tree, path: string): string => {

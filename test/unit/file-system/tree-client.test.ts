@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TreeClient } from '../../../agent/node/tree/tree-client.ts';
-import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
+import type { FileSystemStatus } from '../../../agent/core/pmxcfs/control.ts';
 import { ControlServer } from '../../../agent/pmxcfs/control-server.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
 
 test('a status event that arrives with an older answer wins', async () => {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-link-'));

@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { ByteWriter, decoded } from '../../../agent/totem/bytes.ts';
-import { decodeOperation, digestTree, encodeOperation, treeNodeCodec } from '../../../agent/tree/codec.ts';
-import { decodeName, encodeName, nameFault } from '../../../agent/tree/names.ts';
-import { Tree, treeOf } from '../../../agent/tree/tree.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { ByteWriter, decoded } from '../../../agent/core/totem/bytes.ts';
+import { decodeOperation, digestTree, encodeOperation, treeNodeCodec } from '../../../agent/core/tree/codec.ts';
+import { decodeName, encodeName, nameFault } from '../../../agent/core/tree/names.ts';
+import { Tree, treeOf } from '../../../agent/core/tree/tree.ts';
 import {
   CHOSEN_INODES,
   type AnyOperation,
   type Operation,
   type Target,
   type TreeNode,
-} from '../../../agent/tree/types.ts';
+} from '../../../agent/core/tree/types.ts';
 
 const sha = (bytes: Uint8Array): Uint8Array => createHash('sha256').update(bytes).digest();
 

@@ -1,10 +1,10 @@
 /** The expiry of cluster-wide locks, with a clock of the test. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { LOCK_LIFETIME_MS, LockWatch } from '../../../agent/tree/locks.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { Operation, Version } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { LOCK_LIFETIME_MS, LockWatch } from '../../../agent/core/tree/locks.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { Operation, Version } from '../../../agent/core/tree/types.ts';
 
 const LOCK = 'priv/lock/storage';
 

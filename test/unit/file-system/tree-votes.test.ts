@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { quorateWithTree } from '../../../agent/pmxcfs/quorate.ts';
-import { treeVotes, type TreeVotes } from '../../../agent/quorum/tree-votes.ts';
+import { treeVotes, type TreeVotes } from '../../../agent/core/quorum/tree-votes.ts';
 
 interface Ring {
   readonly here: readonly number[];

@@ -9,7 +9,7 @@ import {
   wouldPass,
   type PacketVerdict,
   type Match,
-} from '../../../agent/firewall/conf/index.ts';
+} from '../../../agent/core/firewall/conf/index.ts';
 
 const CLUSTER = `[OPTIONS]
 enable: 1

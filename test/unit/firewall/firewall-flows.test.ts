@@ -1,11 +1,11 @@
 /** Tests which flows between nodes the files of a firewall block, and what the editor says of it. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { applyEdits, newConf, setValue, withDevice } from '../../../agent/conf/index.ts';
-import { diagnoseFirewall } from '../../../agent/firewall/conf/index.ts';
-import { flowWords, lostNames, proxmoxFlows } from '../../../agent/firewall/rules/flows.ts';
-import { blockedByFiles, shadowedGiven } from '../../../agent/firewall/rules/shadowed-given.ts';
-import { usualSurroundings } from '../../../agent/firewall/rules/surroundings.ts';
+import { applyEdits, newConf, setValue, withDevice } from '../../../agent/core/conf/index.ts';
+import { diagnoseFirewall } from '../../../agent/core/firewall/conf/index.ts';
+import { flowWords, lostNames, proxmoxFlows } from '../../../agent/core/firewall/rules/flows.ts';
+import { blockedByFiles, shadowedGiven } from '../../../agent/core/firewall/rules/shadowed-given.ts';
+import { usualSurroundings } from '../../../agent/core/firewall/rules/surroundings.ts';
 
 const IDS = [1, 2, 3];
 const CONF = newConf({

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { compileHere } from '../../../agent/changes/firewall/compile.ts';
-import { diagnoseFirewall, MAX_RULES, readRange } from '../../../agent/firewall/conf/index.ts';
-import { addressElements } from '../../../agent/firewall/rules/ranges.ts';
+import { diagnoseFirewall, MAX_RULES, readRange } from '../../../agent/core/firewall/conf/index.ts';
+import { addressElements } from '../../../agent/core/firewall/rules/ranges.ts';
 
 const AROUND = {
   nodes: ['192.0.2.1'],

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { applyEdits, type Diagnostic } from '../../../agent/conf/index.ts';
-import { diagnoseFirewall, type FirewallSubject } from '../../../agent/firewall/conf/index.ts';
-import { rulesInForce } from '../../../agent/firewall/rules/in-force.ts';
-import { nftText } from '../../../agent/firewall/rules/nft-text.ts';
-import { planFirewall, type FirewallPlan } from '../../../agent/firewall/rules/plan.ts';
-import { reached } from '../../../agent/firewall/rules/reaches.ts';
+import { applyEdits, type Diagnostic } from '../../../agent/core/conf/index.ts';
+import { diagnoseFirewall, type FirewallSubject } from '../../../agent/core/firewall/conf/index.ts';
+import { rulesInForce } from '../../../agent/core/firewall/rules/in-force.ts';
+import { nftText } from '../../../agent/core/firewall/rules/nft-text.ts';
+import { planFirewall, type FirewallPlan } from '../../../agent/core/firewall/rules/plan.ts';
+import { reached } from '../../../agent/core/firewall/rules/reaches.ts';
 
 const ON = '[OPTIONS]\nenable: 1\n';
 const STRANGER = '203.0.113.9';

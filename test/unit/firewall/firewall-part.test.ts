@@ -8,8 +8,8 @@ import { loginsIn } from '../../../agent/changes/firewall/kernel.ts';
 import { startTimeIn, whyNoNewWayIn } from '../../../agent/changes/firewall/new-way-in.ts';
 import { NodeRules } from '../../../agent/changes/firewall/node-rules.ts';
 import { sshSessions } from '../../../agent/changes/firewall/ssh-sessions.ts';
-import type { Outcome, Rollout } from '../../../agent/rollout/record.ts';
-import { err, ok } from '../../../agent/result.ts';
+import type { Outcome, Rollout } from '../../../agent/core/rollout/record.ts';
+import { err, ok } from '../../../agent/core/result.ts';
 import { toBase64 } from '../../../agent/node/tree/tree-files.ts';
 
 const FILE = 'firewall/cluster.fw';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SurroundingsFinder } from '../../../agent/changes/firewall/find-surroundings.ts';
-import { setValue, withDevice } from '../../../agent/conf/index.ts';
-import { nftText } from '../../../agent/firewall/rules/nft-text.ts';
-import { planFirewall } from '../../../agent/firewall/rules/plan.ts';
+import { setValue, withDevice } from '../../../agent/core/conf/index.ts';
+import { nftText } from '../../../agent/core/firewall/rules/nft-text.ts';
+import { planFirewall } from '../../../agent/core/firewall/rules/plan.ts';
 import { confOf } from '../ha/sbd-cluster.ts';
 
 const SHUT = '[OPTIONS]\nenable: 1\npolicy_out: DROP\n[IPSET blacklist]\n0.0.0.0/0\n[RULES]\nIN DROP\nOUT DROP';

@@ -3,10 +3,10 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { nftText } from '../../../agent/firewall/rules/nft-text.ts';
-import { planFirewall, type FirewallPlan } from '../../../agent/firewall/rules/plan.ts';
-import { reached, type Reached } from '../../../agent/firewall/rules/reaches.ts';
-import type { Surroundings } from '../../../agent/firewall/rules/surroundings.ts';
+import { nftText } from '../../../agent/core/firewall/rules/nft-text.ts';
+import { planFirewall, type FirewallPlan } from '../../../agent/core/firewall/rules/plan.ts';
+import { reached, type Reached } from '../../../agent/core/firewall/rules/reaches.ts';
+import type { Surroundings } from '../../../agent/core/firewall/rules/surroundings.ts';
 
 const AROUND: Surroundings = {
   nodes: ['10.0.0.1', '10.0.0.2', 'fd01::1'],

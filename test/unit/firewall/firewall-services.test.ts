@@ -1,16 +1,16 @@
 /** Tests which flows storages, Ceph and fence devices need, and how new files are held against them and against open connections. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { readCephConf, readMonitors } from '../../../agent/conf/ceph.ts';
-import { applyEdits } from '../../../agent/conf/index.ts';
-import { fenceServers, proxmoxFenceDevices } from '../../../agent/firewall/rules/fence-devices.ts';
-import { flowWords, type Flow } from '../../../agent/firewall/rules/flows.ts';
-import { blockedWords, judgeFiles } from '../../../agent/firewall/rules/judge-files.ts';
-import { readConnections, seeFlows } from '../../../agent/firewall/rules/open-connections.ts';
-import { serviceFlows, unresolvedServers, type Services } from '../../../agent/firewall/rules/service-flows.ts';
-import { blockedByFiles, shadowedGiven } from '../../../agent/firewall/rules/shadowed-given.ts';
-import { usualSurroundings } from '../../../agent/firewall/rules/surroundings.ts';
-import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
+import { readCephConf, readMonitors } from '../../../agent/core/conf/ceph.ts';
+import { applyEdits } from '../../../agent/core/conf/index.ts';
+import { fenceServers, proxmoxFenceDevices } from '../../../agent/core/firewall/rules/fence-devices.ts';
+import { flowWords, type Flow } from '../../../agent/core/firewall/rules/flows.ts';
+import { blockedWords, judgeFiles } from '../../../agent/core/firewall/rules/judge-files.ts';
+import { readConnections, seeFlows } from '../../../agent/core/firewall/rules/open-connections.ts';
+import { serviceFlows, unresolvedServers, type Services } from '../../../agent/core/firewall/rules/service-flows.ts';
+import { blockedByFiles, shadowedGiven } from '../../../agent/core/firewall/rules/shadowed-given.ts';
+import { usualSurroundings } from '../../../agent/core/firewall/rules/surroundings.ts';
+import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'];
 const facts = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { nextEvent, readCalendarEvent } from '../../../agent/guests/conf/calendar-event.ts';
+import { nextEvent, readCalendarEvent } from '../../../agent/core/guests/conf/calendar-event.ts';
 
 process.env['TZ'] = 'America/New_York';
 

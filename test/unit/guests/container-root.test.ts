@@ -15,8 +15,8 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { containerSettings, type ContainerSettings } from '../../../agent/guests/conf/container-settings.ts';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
+import { containerSettings, type ContainerSettings } from '../../../agent/core/guests/conf/container-settings.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import {
   addLoginKeys,
   setRootPassword,

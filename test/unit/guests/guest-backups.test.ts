@@ -5,11 +5,17 @@ import fc from 'fast-check';
 import { openVma } from '../../../agent/guests/backup/read-vma.ts';
 import { CLUSTER } from '../../../agent/guests/backup/vma-format.ts';
 import { writeVma } from '../../../agent/guests/backup/write-vma.ts';
-import { confForArchive, readArchivedConf } from '../../../agent/guests/conf/archived-conf.ts';
-import { commandOf, dueJobs, readJobs, withoutGuest, type DueView } from '../../../agent/guests/conf/backup-jobs.ts';
-import { archiveEnding, backupStem, readBackupName } from '../../../agent/guests/conf/backup-names.ts';
-import { nextEvent, readCalendarEvent } from '../../../agent/guests/conf/calendar-event.ts';
-import { readRetention, superfluous } from '../../../agent/guests/conf/retention.ts';
+import { confForArchive, readArchivedConf } from '../../../agent/core/guests/conf/archived-conf.ts';
+import {
+  commandOf,
+  dueJobs,
+  readJobs,
+  withoutGuest,
+  type DueView,
+} from '../../../agent/core/guests/conf/backup-jobs.ts';
+import { archiveEnding, backupStem, readBackupName } from '../../../agent/core/guests/conf/backup-names.ts';
+import { nextEvent, readCalendarEvent } from '../../../agent/core/guests/conf/calendar-event.ts';
+import { readRetention, superfluous } from '../../../agent/core/guests/conf/retention.ts';
 
 // In this time zone, daylight saving time begins on 29 March 2026 and ends on 25 October 2026.
 process.env['TZ'] = 'Europe/Berlin';

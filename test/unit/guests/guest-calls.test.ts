@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
+import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
 import type { TreeAccess } from '../../../agent/node/node.ts';
 import { toBase64 } from '../../../agent/node/tree/tree-files.ts';
 import { guestMaterial } from '../../../agent/guests/storages/volumes.ts';

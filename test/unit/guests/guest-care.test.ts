@@ -6,7 +6,7 @@ import { republished, START_MS } from '../../../agent/guests/service/look-after-
 import { waitingForQuorum } from '../../../agent/guests/power/boot-starts.ts';
 import { guestSteps } from '../../../agent/guests/service/end-strays.ts';
 import type { PublishedGuests } from '../../../agent/guests/reports/published-guests.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const local = (vmid: number, state: LocalGuest['state']) => ({ vmid, state, pid: null, kind: 'vm' }) as const;
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
-import { overFormer, withChange } from '../../../agent/guests/conf/unused-disks.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
+import { overFormer, withChange } from '../../../agent/core/guests/conf/unused-disks.ts';
 import {
   whyKeep,
   whyKeepSnapshots,

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { editJob, shownJobs } from '../../../agent/guests/conf/edit-jobs.ts';
-import { changeGuest, readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import type { GuestKind } from '../../../agent/guests/conf/guest-file.ts';
-import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
-import { typedOptions } from '../../../agent/guests/conf/typed-options.ts';
-import { describeGuest } from '../../../agent/guests/details/describe-guest.ts';
+import { editJob, shownJobs } from '../../../agent/core/guests/conf/edit-jobs.ts';
+import { changeGuest, readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import type { GuestKind } from '../../../agent/core/guests/conf/guest-file.ts';
+import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
+import { typedOptions } from '../../../agent/core/guests/conf/typed-options.ts';
+import { describeGuest } from '../../../agent/core/guests/details/describe-guest.ts';
 import { obstaclesOf } from '../../../agent/guests/gate/obstacles.ts';
 import { checkOptions } from '../../../agent/guests/options/check-options.ts';
 import { mergeGuests, withHaState } from '../../../electron/host/drivers/agent/list-guests.ts';

@@ -10,8 +10,8 @@ import { changeGuestOptions, unlockGuest } from '../../../agent/guests/options/c
 import { destroyGuest } from '../../../agent/guests/deletion/destroy-guest.ts';
 import { powerGuest, type PowerRequest } from '../../../agent/guests/power/power-guest.ts';
 import { removeOldLocks, withLock } from '../../../agent/guests/gate/old-locks.ts';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import { withKeptDisks } from '../../../agent/guests/conf/unused-disks.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { withKeptDisks } from '../../../agent/core/guests/conf/unused-disks.ts';
 import { whileLocked } from '../../../agent/guests/gate/edit-guest.ts';
 import { holdGuest } from '../../../agent/guests/gate/gate.ts';
 import type { Operation } from '../../../agent/guests/gate/held-guest.ts';
@@ -24,8 +24,8 @@ import { publishedBy, publishGuests } from '../../../agent/guests/reports/publis
 import { readBootStarts, writeBootStarts } from '../../../agent/guests/power/boot-starts.ts';
 import type { GuestPorts } from '../../../agent/guests/guest-ports.ts';
 import { taskLog } from '../../../agent/node/task-log/record-task.ts';
-import type { Task } from '../../../agent/node/task-log/task.ts';
-import { UNWATCHED } from '../../../agent/procedure.ts';
+import type { Task } from '../../../agent/core/task-log/task.ts';
+import { UNWATCHED } from '../../../agent/core/procedure.ts';
 import { memoryNode } from '../members/memory-node.ts';
 
 const run = mkdtempSync(join(tmpdir(), 'ringmaster-gate-'));

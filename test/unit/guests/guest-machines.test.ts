@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import { USUAL_MAP } from '../../../agent/guests/conf/id-map.ts';
-import { vmSettings } from '../../../agent/guests/conf/vm-settings.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { USUAL_MAP } from '../../../agent/core/guests/conf/id-map.ts';
+import { vmSettings } from '../../../agent/core/guests/conf/vm-settings.ts';
 import { withRanges } from '../../../agent/guests/container/subordinate-ids.ts';
 import { appArmorState } from '../../../agent/guests/needs/programs.ts';
 import { allowMigrations, MIGRATION_RULE, removeMigrationRule } from '../../../agent/guests/vm/apparmor.ts';

@@ -4,8 +4,8 @@ import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
 import { migratingGuests, readJournal, lockMigration } from '../../../agent/guests/migration/migration-journal.ts';
 import { decide, openRecord, readRecord } from '../../../agent/guests/migration/migration-record.ts';
 import {

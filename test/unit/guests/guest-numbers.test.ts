@@ -1,9 +1,9 @@
 /** Tests which number a new guest gets, and whose a backup is. test/node/guests/guest-data.long.test.ts tests the commands. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { nextNumber } from '../../../agent/conf/guest-numbers.ts';
+import { nextNumber } from '../../../agent/core/conf/guest-numbers.ts';
 import { whyNotOwn, withEvent, type NumberEvent, type Period } from '../../../agent/guests/backup/whose-backup.ts';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import { takenNumbers } from '../../../agent/guests/create/taken-numbers.ts';
 import { memoryNode } from '../members/memory-node.ts';
 

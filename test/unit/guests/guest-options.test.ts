@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import type { GuestKind } from '../../../agent/guests/conf/guest-file.ts';
+import type { GuestKind } from '../../../agent/core/guests/conf/guest-file.ts';
 import { checkOptions } from '../../../agent/guests/options/check-options.ts';
 import { asLongOptions } from '../../../agent/cli/guests/guest-context.ts';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import { namedVolumes, snapshotVolumes } from '../../../agent/guests/conf/named-volumes.ts';
-import { newDisk } from '../../../agent/guests/conf/new-disk.ts';
-import { aboutSize, GIB, readSize, writeSize } from '../../../agent/guests/conf/sizes.ts';
-import { typedOptions } from '../../../agent/guests/conf/typed-options.ts';
-import { withChange } from '../../../agent/guests/conf/unused-disks.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { namedVolumes, snapshotVolumes } from '../../../agent/core/guests/conf/named-volumes.ts';
+import { newDisk } from '../../../agent/core/guests/conf/new-disk.ts';
+import { aboutSize, GIB, readSize, writeSize } from '../../../agent/core/guests/conf/sizes.ts';
+import { typedOptions } from '../../../agent/core/guests/conf/typed-options.ts';
+import { withChange } from '../../../agent/core/guests/conf/unused-disks.ts';
 import { Command } from 'commander';
 
 const dice = (bytes: number): Uint8Array => new Uint8Array(bytes).fill(0xab);

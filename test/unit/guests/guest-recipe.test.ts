@@ -1,6 +1,6 @@
 /** Tests the data for cloud-init, the options of clones, and the snapshots in a guest's file. */
 import assert from 'node:assert/strict';
-import * as snapshots from '../../../agent/guests/conf/snapshots.ts';
+import * as snapshots from '../../../agent/core/guests/conf/snapshots.ts';
 import { describe, test } from 'node:test';
 import { Command } from 'commander';
 import { asLongOptions } from '../../../agent/cli/guests/guest-context.ts';
@@ -8,18 +8,18 @@ import { listedSnapshots, snapshotTree } from '../../../agent/cli/guests/qm-snap
 import { seedOf } from '../../../agent/guests/cloud-init/nocloud.ts';
 import { withHashedPassword } from '../../../agent/guests/cloud-init/password.ts';
 import { clonedOptions } from '../../../agent/guests/clone/clone-guest.ts';
-import { containerSettings } from '../../../agent/guests/conf/container-settings.ts';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
-import { typedOptions } from '../../../agent/guests/conf/typed-options.ts';
-import { vmSettings } from '../../../agent/guests/conf/vm-settings.ts';
+import { containerSettings } from '../../../agent/core/guests/conf/container-settings.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
+import { typedOptions } from '../../../agent/core/guests/conf/typed-options.ts';
+import { vmSettings } from '../../../agent/core/guests/conf/vm-settings.ts';
 import { leastUsed } from '../../../agent/guests/container/cgroups.ts';
 import { containerConf } from '../../../agent/guests/container/container-conf.ts';
 import { checkOptions } from '../../../agent/guests/options/check-options.ts';
 import { canRunOn } from '../../../agent/guests/ha/where-it-can-run.ts';
 import { mayBeInactive } from '../../../agent/guests/snapshots/disk-snapshots.ts';
 import { scsiControllers } from '../../../agent/guests/vm/disk-xml.ts';
-import type { Result } from '../../../agent/result.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import { destructionOf } from '../../../renderer/guests/destruction.ts';
 
 const valueOf = <T>(result: Result<T, string>): T => (result.ok ? result.value : assert.fail(result.error));

@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { commandOf, dueJobs, readJobs } from '../../../agent/guests/conf/backup-jobs.ts';
-import { containerSettings } from '../../../agent/guests/conf/container-settings.ts';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import type { GuestKind } from '../../../agent/guests/conf/guest-file.ts';
-import { TABLES } from '../../../agent/guests/conf/guest-options.ts';
-import { pendingOptions, pendingText } from '../../../agent/guests/conf/pending.ts';
-import { readRetention, superseded } from '../../../agent/guests/conf/retention.ts';
-import { findVolume, readStorages, storageNotes } from '../../../agent/guests/conf/storage-conf.ts';
-import type { Entry } from '../../../agent/guests/conf/tables/table.ts';
-import { vmSettings } from '../../../agent/guests/conf/vm-settings.ts';
+import { commandOf, dueJobs, readJobs } from '../../../agent/core/guests/conf/backup-jobs.ts';
+import { containerSettings } from '../../../agent/core/guests/conf/container-settings.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import type { GuestKind } from '../../../agent/core/guests/conf/guest-file.ts';
+import { TABLES } from '../../../agent/core/guests/conf/guest-options.ts';
+import { pendingOptions, pendingText } from '../../../agent/core/guests/conf/pending.ts';
+import { readRetention, superseded } from '../../../agent/core/guests/conf/retention.ts';
+import { findVolume, readStorages, storageNotes } from '../../../agent/core/guests/conf/storage-conf.ts';
+import type { Entry } from '../../../agent/core/guests/conf/tables/table.ts';
+import { vmSettings } from '../../../agent/core/guests/conf/vm-settings.ts';
 
 const BASE = { vm: '', container: 'rootfs: local:100/vm-100-disk-0.raw\n' };
 const read = (kind: GuestKind, text: string) => (kind === 'vm' ? vmSettings : containerSettings)(readGuest(text));

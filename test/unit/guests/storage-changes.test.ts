@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planChange, type StorageChange } from '../../../agent/changes/storage/plan-change.ts';
 import { contentTable, statusTable } from '../../../agent/cli/guests/pvesm-output.ts';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import type { GuestFile } from '../../../agent/guests/conf/guest-file.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import type { GuestFile } from '../../../agent/core/guests/conf/guest-file.ts';
 
 const FILE = `# Caf\xE9, in Latin-1
 lvmthin: fast

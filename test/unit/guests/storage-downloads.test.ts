@@ -11,7 +11,7 @@ import { after, test } from 'node:test';
 import { downloadFile, type WantedFile } from '../../../agent/changes/storage/download-file.ts';
 import type { HttpSettings } from '../../../agent/changes/storage/http-get.ts';
 import { locateImage, USUAL_IMAGES } from '../../../agent/changes/storage/usual-images.ts';
-import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
+import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
 
 for (const name of Object.keys(process.env)) if (/_proxy$/i.test(name)) delete process.env[name];
 

@@ -10,7 +10,7 @@ import { buffer } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { piecesOf } from '../../../agent/guests/disks/read-image.ts';
 import * as files from '../../../agent/guests/storages/storage-files.ts';
-import { UNWATCHED } from '../../../agent/procedure.ts';
+import { UNWATCHED } from '../../../agent/core/procedure.ts';
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'storage-files-')));
 after(() => rmSync(folder, { recursive: true }));

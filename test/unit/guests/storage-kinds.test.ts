@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planChange } from '../../../agent/changes/storage/plan-change.ts';
-import { USABLE_KINDS } from '../../../agent/conf/storage-kinds.ts';
-import { storageServers } from '../../../agent/firewall/rules/service-flows.ts';
-import { findVolume, readStorages, storageNotes } from '../../../agent/guests/conf/storage-conf.ts';
-import { ownStoragesIn } from '../../../agent/guests/storages/own-storages.ts';
+import { USABLE_KINDS } from '../../../agent/core/conf/storage-kinds.ts';
+import { storageServers } from '../../../agent/core/firewall/rules/service-flows.ts';
+import { findVolume, readStorages, storageNotes } from '../../../agent/core/guests/conf/storage-conf.ts';
+import { ownStoragesIn } from '../../../agent/core/guests/storages/own-storages.ts';
 import { whyVolumesStay } from '../../../electron/host/drivers/proxmox/guest-volumes.ts';
 
 const FILE = `dir: local

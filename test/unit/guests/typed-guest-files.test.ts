@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { changeGuest, readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import { readStartup } from '../../../agent/guests/conf/startup.ts';
-import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
+import { changeGuest, readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { readStartup } from '../../../agent/core/guests/conf/startup.ts';
+import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
 
 const WAYS: Readonly<Record<string, (text: string) => string>> = {
   'line ends of Windows': (text) => text.replaceAll('\n', '\r\n'),

@@ -1,7 +1,7 @@
 /** Tests the check of a fixed address that `qm set`, `pct set` and a new guest pass. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import { checkAddresses } from '../../../agent/guests/options/used-addresses.ts';
 import { publishGuests, runningSince, withGuest } from '../../../agent/guests/reports/published-guests.ts';
 import { memoryNode } from '../members/memory-node.ts';

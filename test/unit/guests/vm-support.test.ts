@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import { vmSettings } from '../../../agent/guests/conf/vm-settings.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { vmSettings } from '../../../agent/core/guests/conf/vm-settings.ts';
 import { domainXml } from '../../../agent/guests/vm/domain-xml.ts';
 import {
   checkSupport,
@@ -15,7 +15,7 @@ import {
   withKeptMachine,
   type ClusterSupport,
 } from '../../../agent/guests/vm/node-support.ts';
-import { freshSystem, readVmSupport, type VmSupport } from '../../../agent/health/readers/vm-support.ts';
+import { freshSystem, readVmSupport, type VmSupport } from '../../../agent/core/health/readers/vm-support.ts';
 
 const debian = (release: number, more = ''): VmSupport =>
   readVmSupport(

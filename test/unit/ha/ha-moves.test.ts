@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mayEndForeign } from '../../../agent/guests/ha/look-after-holds.ts';
 import { movesOf, whyNotMoved } from '../../../agent/guests/ha/moves.ts';
-import { readConfiguration } from '../../../agent/pacemaker/configuration.ts';
-import type { FencingEvent, HaNode, HaResource } from '../../../agent/pacemaker/ha-state.ts';
+import { readConfiguration } from '../../../agent/core/pacemaker/configuration.ts';
+import type { FencingEvent, HaNode, HaResource } from '../../../agent/core/pacemaker/ha-state.ts';
 import { holdsIn, holdXml, type Hold } from '../../../agent/pacemaker/holds.ts';
 import type { SeenPacemaker } from '../../../agent/pacemaker/pacemaker.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fencingKind, readConfiguration } from '../../../agent/pacemaker/configuration.ts';
-import { readMonitor } from '../../../agent/pacemaker/monitor.ts';
+import { fencingKind, readConfiguration } from '../../../agent/core/pacemaker/configuration.ts';
+import { readMonitor } from '../../../agent/core/pacemaker/monitor.ts';
 import {
   deviceXml,
   groupXml,

@@ -1,5 +1,5 @@
 /** A cluster with sbd, for the tests of watchdog fencing. */
-import type { Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
+import type { Sbd } from '../../../agent/core/pacemaker/fencing/sbd.ts';
 
 export const sbd = (more: Partial<Sbd> = {}): Sbd => ({
   runs: true,

@@ -11,15 +11,15 @@ import {
   setNodeKey,
   setValue,
   withDevice,
-} from '../../../agent/conf/index.ts';
-import { whyNoNewcomer } from '../../../agent/pacemaker/fencing/newcomer.ts';
-import { restartRisk, type Ring } from '../../../agent/conf/watchdogs/quorum-risk.ts';
-import { secondsOf } from '../../../agent/conf/watchdogs/pacemaker-values.ts';
-import { readSbd, type Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
-import { isRefusedForSbd, judgeSelfFencing, whyNotBeside } from '../../../agent/conf/watchdogs/self-fencing.ts';
-import { fencingTimes } from '../../../agent/conf/watchdogs/times.ts';
-import type { Result } from '../../../agent/result.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+} from '../../../agent/core/conf/index.ts';
+import { whyNoNewcomer } from '../../../agent/core/pacemaker/fencing/newcomer.ts';
+import { restartRisk, type Ring } from '../../../agent/core/conf/watchdogs/quorum-risk.ts';
+import { secondsOf } from '../../../agent/core/conf/watchdogs/pacemaker-values.ts';
+import { readSbd, type Sbd } from '../../../agent/core/pacemaker/fencing/sbd.ts';
+import { isRefusedForSbd, judgeSelfFencing, whyNotBeside } from '../../../agent/core/conf/watchdogs/self-fencing.ts';
+import { fencingTimes } from '../../../agent/core/conf/watchdogs/times.ts';
+import type { Result } from '../../../agent/core/result.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { withSbd } from '../../../electron/host/drivers/adopted/fencing.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/pacemaker/fencing.ts';
 import { observe, pacemaker } from '../adopted/recorded-cluster.ts';

@@ -1,13 +1,13 @@
 /** The assessment of states that once showed wrongly. The answers are edits of those that a real Corosync gave (test/fixtures/adopt). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { protect } from '../../../agent/conf/encryption.ts';
-import { removeNode, setValue } from '../../../agent/conf/index.ts';
-import { finding } from '../../../agent/health/finding.ts';
-import type { Inspection } from '../../../agent/health/observation/inspection.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
-import { isRepairable } from '../../../agent/health/ways-out.ts';
-import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
+import { protect } from '../../../agent/core/conf/encryption.ts';
+import { removeNode, setValue } from '../../../agent/core/conf/index.ts';
+import { finding } from '../../../agent/core/health/finding.ts';
+import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import { isRepairable } from '../../../agent/core/health/ways-out.ts';
+import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import {

@@ -1,10 +1,10 @@
 /** The comparison of a cluster with its baseline. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compareHealth, whyNotKept } from '../../../agent/health/baseline/compare.ts';
-import { NO_PROMISES, type Promises } from '../../../agent/health/baseline/promises.ts';
-import type { ClusterSnapshot, NodeSnapshot, Workload } from '../../../agent/health/baseline/snapshot.ts';
-import { findStopped, listWorkloads } from '../../../agent/health/baseline/workloads.ts';
+import { compareHealth, whyNotKept } from '../../../agent/core/health/baseline/compare.ts';
+import { NO_PROMISES, type Promises } from '../../../agent/core/health/baseline/promises.ts';
+import type { ClusterSnapshot, NodeSnapshot, Workload } from '../../../agent/core/health/baseline/snapshot.ts';
+import { findStopped, listWorkloads } from '../../../agent/core/health/baseline/workloads.ts';
 import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 
 const resource = (id: string, ...nodes: string[]): Workload => ({ kind: 'resource', id, name: id, nodes });

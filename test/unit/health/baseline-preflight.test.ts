@@ -1,15 +1,15 @@
 /** Tests the promises, timeouts and refusals derived from the old and the new corosync.conf. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import {
   needsQDeviceVote,
   runPreflight,
   type Preflight,
   type PreflightFacts,
-} from '../../../agent/health/baseline/preflight.ts';
-import { changesQDevice, derivePromises, NO_PROMISES } from '../../../agent/health/baseline/promises.ts';
-import { evidenceTimeouts } from '../../../agent/health/baseline/timeouts.ts';
+} from '../../../agent/core/health/baseline/preflight.ts';
+import { changesQDevice, derivePromises, NO_PROMISES } from '../../../agent/core/health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../../agent/core/health/baseline/timeouts.ts';
 
 function conf(ids = [1, 2, 3], links = [0], secauth: 'on' | 'off' = 'on'): string {
   const nodes = ids.map((nodeId) => ({

@@ -1,9 +1,9 @@
 /** The physical path under the links: its findings, the failures that it tolerates, and its drawing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readCabling } from '../../../agent/health/readers/read-cabling.ts';
-import { findCablingFaults } from '../../../agent/health/topology/cabling-rules.ts';
-import type { Cabling } from '../../../agent/health/topology/cabling.ts';
+import { readCabling } from '../../../agent/core/health/readers/read-cabling.ts';
+import { findCablingFaults } from '../../../agent/core/health/topology/cabling-rules.ts';
+import type { Cabling } from '../../../agent/core/health/topology/cabling.ts';
 import { layOutCabling } from '../../../renderer/topology/cabling-layout.ts';
 import { NO_FAILURE, outcomeOf, survivals } from '../../../renderer/topology/outcome.ts';
 import { bond, cablingOf, nic, vlan, wellCabled } from '../../e2e/invented-cabling.ts';

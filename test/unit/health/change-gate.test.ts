@@ -1,8 +1,8 @@
 /** No change starts during a split brain or while /etc/pve hangs, and the ways out of both stay open. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { whyChangeRefused, type ChangeStage } from '../../../agent/health/change-gate.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
+import { whyChangeRefused, type ChangeStage } from '../../../agent/core/health/change-gate.ts';
+import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import { readProbe } from '../../../electron/host/drivers/probe-members.ts';
 import { gatherGateFacts } from '../../../electron/host/drivers/check-gate.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';

@@ -1,12 +1,12 @@
 /** Runs the health check on three nodes with recorded answers. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newConf, setValue } from '../../../agent/conf/index.ts';
-import { checkUp, type Checkup } from '../../../agent/health/checkup/checkup.ts';
-import type { CheckupFacts } from '../../../agent/health/checkup/facts.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
-import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
-import { readExamination } from '../../../agent/inspect/checkup/read-answers.ts';
+import { newConf, setValue } from '../../../agent/core/conf/index.ts';
+import { checkUp, type Checkup } from '../../../agent/core/health/checkup/checkup.ts';
+import type { CheckupFacts } from '../../../agent/core/health/checkup/facts.ts';
+import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import { questionsFor } from '../../../agent/core/inspect/checkup/questions.ts';
+import { readExamination } from '../../../agent/core/inspect/checkup/read-answers.ts';
 import { observe } from '../adopted/recorded-cluster.ts';
 
 export const recorded = (name: string): string =>

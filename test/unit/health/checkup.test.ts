@@ -8,11 +8,11 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { leftFlagsScript } from '../../../agent/ceph/noout.ts';
-import { newConf, setValue } from '../../../agent/conf/index.ts';
-import { uncheckedWords, verdictWords, type Checkup } from '../../../agent/health/checkup/checkup.ts';
-import { flappingLinks, type LinkEnd } from '../../../agent/health/cluster/flaps.ts';
-import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
+import { leftFlagsScript } from '../../../agent/core/ceph/noout.ts';
+import { newConf, setValue } from '../../../agent/core/conf/index.ts';
+import { uncheckedWords, verdictWords, type Checkup } from '../../../agent/core/health/checkup/checkup.ts';
+import { flappingLinks, type LinkEnd } from '../../../agent/core/health/cluster/flaps.ts';
+import { questionsFor } from '../../../agent/core/inspect/checkup/questions.ts';
 import { foundIn } from '../../node/provoked-faults.ts';
 import { CephNode, osdDump } from '../ceph/ceph-node.ts';
 import { checked, CMAP, CONF, ids, listed, NOW_MS, recorded, STATS, type Answers } from './checked-cluster.ts';

@@ -1,9 +1,9 @@
 /** An operation of the app raises no alarm on a healthy cluster, and hides no fault that it cannot have caused. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { setConfigVersion, setValue } from '../../../agent/conf/index.ts';
-import { isWorse } from '../../../agent/health/verdict.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
+import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
+import { isWorse } from '../../../agent/core/health/verdict.ts';
+import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { isExplainedBy } from '../../../renderer/shell/planned-work.ts';

@@ -1,12 +1,12 @@
 /** A trial explains only what it can cause, and only while its rollback timer works. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { setConfigVersion, setValue } from '../../../agent/conf/index.ts';
-import { whyChangeRefused } from '../../../agent/health/change-gate.ts';
-import type { ClusterOperation } from '../../../agent/health/cluster/assess.ts';
-import type { TrialMeta } from '../../../agent/health/observation/trial-state.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
-import { isExplainedByTrial } from '../../../agent/health/trial-scope.ts';
+import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
+import { whyChangeRefused } from '../../../agent/core/health/change-gate.ts';
+import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
+import type { TrialMeta } from '../../../agent/core/health/observation/trial-state.ts';
+import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import { isExplainedByTrial } from '../../../agent/core/health/trial-scope.ts';
 import type { ClusterState, OperationKind } from '../../../electron/host/api.ts';
 import { gatherGateFacts } from '../../../electron/host/drivers/check-gate.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';

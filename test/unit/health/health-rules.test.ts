@@ -1,10 +1,10 @@
-/** Tests the rules of agent/health on clusters with our agent. adopt-cluster.test.ts has those without it. */
+/** Tests the rules of agent/core/health on clusters with our agent. adopt-cluster.test.ts has those without it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findingOfCheck } from '../../../agent/health/check.ts';
-import { findingText } from '../../../agent/health/finding.ts';
-import { fault } from '../../../agent/health/node/fault.ts';
-import { healthProblemOf } from '../../../agent/health/node/reported.ts';
+import { findingOfCheck } from '../../../agent/core/health/check.ts';
+import { findingText } from '../../../agent/core/health/finding.ts';
+import { fault } from '../../../agent/core/health/node/fault.ts';
+import { healthProblemOf } from '../../../agent/core/health/node/reported.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 

@@ -5,14 +5,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import type { LinkReading } from '../../../agent/health/link-history/reading.ts';
-import { LinkRecorder } from '../../../agent/health/link-history/recorder.ts';
-import { HISTORY_MS, readRows, rowMsFor, type PathCell, type Row } from '../../../agent/health/link-history/row.ts';
-import { seriesOf } from '../../../agent/health/link-history/series.ts';
+import type { LinkReading } from '../../../agent/core/health/link-history/reading.ts';
+import { LinkRecorder } from '../../../agent/core/health/link-history/recorder.ts';
+import {
+  HISTORY_MS,
+  readRows,
+  rowMsFor,
+  type PathCell,
+  type Row,
+} from '../../../agent/core/health/link-history/row.ts';
+import { seriesOf } from '../../../agent/core/health/link-history/series.ts';
 import { LinkKeeper } from '../../../agent/metrics/keep-link-history.ts';
 import { MAX_FILE_BYTES, rowWriter, storedRows } from '../../../agent/metrics/link-history-files.ts';
-import { LinkHealth } from '../../../agent/totem/links/health.ts';
-import type { PathReading } from '../../../agent/totem/links/path-reading.ts';
+import { LinkHealth } from '../../../agent/core/totem/links/health.ts';
+import type { PathReading } from '../../../agent/core/totem/links/path-reading.ts';
 
 const START = Date.UTC(2026, 11, 1);
 const work = mkdtempSync(join(tmpdir(), 'ringmaster-links-'));

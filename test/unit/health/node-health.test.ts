@@ -1,16 +1,16 @@
 /** Tests the sentence in which a node says why it does not take part in its cluster. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import type { ownerOfUdpPort } from '../../../agent/os/port-owner.ts';
 import { socketsOn } from '../../../agent/os/port-owner.ts';
 import type { ServiceState } from '../../../agent/os/supervisor-control.ts';
 import { whyAlone } from '../../../agent/inspect/alone.ts';
 import type { Greeting } from '../../../agent/rollout/news/exchange.ts';
-import type { ProgramFacts } from '../../../agent/health/node/facts.ts';
-import { fault } from '../../../agent/health/node/fault.ts';
-import { outageOf, type Questions } from '../../../agent/health/node/outage.ts';
-import { healthProblemOf } from '../../../agent/health/node/reported.ts';
+import type { ProgramFacts } from '../../../agent/core/health/node/facts.ts';
+import { fault } from '../../../agent/core/health/node/fault.ts';
+import { outageOf, type Questions } from '../../../agent/core/health/node/outage.ts';
+import { healthProblemOf } from '../../../agent/core/health/node/reported.ts';
 import { presentStatus } from '../../../agent/inspect/present-status.ts';
 import { memoryNode } from '../members/memory-node.ts';
 

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { corosyncLogScript, findRejections, mayBeRejected } from '../../../agent/health/baseline/rejections.ts';
+import { corosyncLogScript, findRejections, mayBeRejected } from '../../../agent/core/health/baseline/rejections.ts';
 
 /** Logged by Corosync 3.1.7 at a reload with zlib at level 77, knet_pmtud_interval 100000 and knet_mtu 70000. */
 const LOG = `Dec 31 07:03:43.767 notice  [CFG   ] Config reload requested by node 1

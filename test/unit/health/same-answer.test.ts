@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readStopFacts } from '../../../agent/cli/health/pvecm-may-stop.ts';
-import { finding, type Finding } from '../../../agent/health/finding.ts';
+import { finding, type Finding } from '../../../agent/core/health/finding.ts';
 import { keepCheckup } from '../../../agent/inspect/checkup/last-checkup.ts';
-import { newConf } from '../../../agent/conf/index.ts';
-import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
-import { measuredByPmxcfs } from '../../../agent/may-stop/measured.ts';
-import type { Rollout } from '../../../agent/rollout/record.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
+import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { measuredByPmxcfs } from '../../../agent/core/may-stop/measured.ts';
+import type { Rollout } from '../../../agent/core/rollout/record.ts';
 import { beginRollout } from '../../../agent/rollout/store.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { composeReport } from '../../../agent/rpc/report.ts';

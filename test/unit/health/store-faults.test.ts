@@ -1,12 +1,12 @@
 /** A member that cannot store writes counts nowhere: the verdict, the failure tolerance, What if and may-stop all agree on that. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { storeFinding, type StoreFault } from '../../../agent/health/node/store-fault.ts';
-import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
+import { storeFinding, type StoreFault } from '../../../agent/core/health/node/store-fault.ts';
+import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { StoreWatch } from '../../../agent/pmxcfs/store-watch.ts';
-import { afterFailures } from '../../../agent/quorum/failures.ts';
+import { afterFailures } from '../../../agent/core/quorum/failures.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { factsOf } from '../../../renderer/may-stop/facts-of.ts';

@@ -7,10 +7,10 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { explainFiles, type SavedFile } from '../../../agent/incidents/explain-files.ts';
-import { collectReport } from '../../../agent/support-report/collect.ts';
-import { withoutNotes } from '../../../agent/support-report/node-files.ts';
-import { SecretFilter } from '../../../agent/support-report/secrets.ts';
+import { explainFiles, type SavedFile } from '../../../agent/core/incidents/explain-files.ts';
+import { collectReport } from '../../../agent/core/support-report/collect.ts';
+import { withoutNotes } from '../../../agent/core/support-report/node-files.ts';
+import { SecretFilter } from '../../../agent/core/support-report/secrets.ts';
 import { cut } from '../incidents/incident-logs.ts';
 import { PLANTED_FILES, PLANTED_MESSAGES, SECRET_MARK } from './planted-secrets.ts';
 

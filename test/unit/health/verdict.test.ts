@@ -1,10 +1,10 @@
 /** Tests that all statements about a cluster follow from one verdict, also while the reports of its nodes disagree. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { haFindings } from '../../../agent/health/checkup/ha-rules.ts';
-import { finding } from '../../../agent/health/finding.ts';
-import { readConfiguration } from '../../../agent/pacemaker/configuration.ts';
-import { readMonitor } from '../../../agent/pacemaker/monitor.ts';
+import { haFindings } from '../../../agent/core/health/checkup/ha-rules.ts';
+import { finding } from '../../../agent/core/health/finding.ts';
+import { readConfiguration } from '../../../agent/core/pacemaker/configuration.ts';
+import { readMonitor } from '../../../agent/core/pacemaker/monitor.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ClusterState, ClusterView } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';

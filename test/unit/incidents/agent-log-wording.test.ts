@@ -1,7 +1,7 @@
 /** `pvecm explain` reads the agent's log lines in today's wording, and in that of release 0.1.0. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { signReader } from '../../../agent/incidents/signs/read-sign.ts';
+import { signReader } from '../../../agent/core/incidents/signs/read-sign.ts';
 
 const MEMBERSHIP = 'ring 1.8: pve1, pve2; 2 of 3 votes;';
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Incident, IncidentCause } from '../../../agent/incidents/incident.ts';
+import type { Incident, IncidentCause } from '../../../agent/core/incidents/incident.ts';
 import { textsIn } from '../../node/incidents/judge.ts';
 import { explained, recorded } from './incident-logs.ts';
 import { STORIES } from './incident-stories.ts';

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { explainFiles } from '../../../agent/incidents/explain-files.ts';
-import type { Incident } from '../../../agent/incidents/incident.ts';
+import { explainFiles } from '../../../agent/core/incidents/explain-files.ts';
+import type { Incident } from '../../../agent/core/incidents/incident.ts';
 import { asFiles } from '../../node/incidents/judge.ts';
 import { dead, explained, verdicts } from './incident-logs.ts';
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { timeAt } from '../../../agent/cli/health/since-time.ts';
-import { explainFiles } from '../../../agent/incidents/explain-files.ts';
-import { LineParser } from '../../../agent/incidents/lines/parse-lines.ts';
+import { explainFiles } from '../../../agent/core/incidents/explain-files.ts';
+import { LineParser } from '../../../agent/core/incidents/lines/parse-lines.ts';
 import { asFiles } from '../../node/incidents/judge.ts';
 import { BEGIN_MS, explained, Logs, verdicts, without } from './incident-logs.ts';
 

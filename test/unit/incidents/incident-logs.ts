@@ -1,8 +1,8 @@
 /** Writes the logs of a cluster for the tests of incidents. Corosync's lines are those of test/fixtures/incidents. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { explainFiles } from '../../../agent/incidents/explain-files.ts';
-import type { Explanation } from '../../../agent/incidents/incident.ts';
+import { explainFiles } from '../../../agent/core/incidents/explain-files.ts';
+import type { Explanation } from '../../../agent/core/incidents/incident.ts';
 import { asFiles, textsIn } from '../../node/incidents/judge.ts';
 
 /** Corosync logs this after each ring. A log that has it was not filtered. */

@@ -1,9 +1,9 @@
 /** Lines that belong together are told as one story, by the clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { explainFiles, type SavedFile } from '../../../agent/incidents/explain-files.ts';
-import type { Episode, Reason } from '../../../agent/incidents/rules/episode.ts';
-import { partOf, sentencesOf } from '../../../agent/incidents/sequence.ts';
+import { explainFiles, type SavedFile } from '../../../agent/core/incidents/explain-files.ts';
+import type { Episode, Reason } from '../../../agent/core/incidents/rules/episode.ts';
+import { partOf, sentencesOf } from '../../../agent/core/incidents/sequence.ts';
 import { cut, dead, explained, Logs, PAUSE, summary } from './incident-logs.ts';
 
 const at = (second: number, rest: string): string =>

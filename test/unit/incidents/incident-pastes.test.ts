@@ -1,4 +1,4 @@
-/** The kinds of lines that people post. The messages are worded as in the sources that agent/incidents/signs cites. */
+/** The kinds of lines that people post. The messages are worded as in the sources that agent/core/incidents/signs cites. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { explained, Logs } from './incident-logs.ts';

@@ -1,7 +1,7 @@
 /** An incident tells of a split brain and of the files that its merge discarded, and claims neither without the lines. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Incident } from '../../../agent/incidents/incident.ts';
+import type { Incident } from '../../../agent/core/incidents/incident.ts';
 import { explained, Logs } from './incident-logs.ts';
 
 const COPY = '/var/lib/ringmaster/tree/config.db.set-aside-2026-06-10T13-03-20-100Z';

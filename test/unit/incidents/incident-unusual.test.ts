@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import type { Incident } from '../../../agent/incidents/incident.ts';
-import { LineFinder } from '../../../agent/incidents/lines/lines-around.ts';
-import { explainNodes, logText, readNodeLogs } from '../../../agent/incidents/nodes/read-nodes.ts';
+import type { Incident } from '../../../agent/core/incidents/incident.ts';
+import { LineFinder } from '../../../agent/core/incidents/lines/lines-around.ts';
+import { explainNodes, logText, readNodeLogs } from '../../../agent/core/incidents/nodes/read-nodes.ts';
 import { BEGIN_MS, cut, dead, explained, Logs, without } from './incident-logs.ts';
 import { STORIES } from './incident-stories.ts';
 

@@ -8,7 +8,7 @@ import { basename, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, describe, test } from 'node:test';
 import { storedFirewall } from '../../../agent/changes/firewall/stored-rules.ts';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import { readJobMemory } from '../../../agent/guests/backup/scheduled-backups.ts';
 import { publishedBy } from '../../../agent/guests/reports/published-guests.ts';
 import { lastCheckup } from '../../../agent/inspect/checkup/last-checkup.ts';

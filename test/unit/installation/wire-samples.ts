@@ -1,7 +1,7 @@
 /** One packet of the ring and one message of the replicas of each kind. The first release has encoded these for its fixtures. */
-import type { ReplicaMessage } from '../../../agent/replica/messages.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import type { Packet } from '../../../agent/totem/packet.ts';
+import type { ReplicaMessage } from '../../../agent/core/replica/messages.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import type { Packet } from '../../../agent/core/totem/packet.ts';
 
 const sender = nodeId(2);
 const ring = { representative: nodeId(1), sequence: 300 };

@@ -1,12 +1,12 @@
 /** Tests that the answer about votes agrees with the bundled engine, when a node stops in the orderly way. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NodeFacts } from '../../../agent/health/cluster/facts.ts';
-import type { StopFacts } from '../../../agent/may-stop/facts.ts';
-import { stoppingVotes } from '../../../agent/may-stop/votes.ts';
-import type { QuorumSettings } from '../../../agent/quorum/quorum.ts';
-import { survivableFailures } from '../../../agent/quorum/failures.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import type { NodeFacts } from '../../../agent/core/health/cluster/facts.ts';
+import type { StopFacts } from '../../../agent/core/may-stop/facts.ts';
+import { stoppingVotes } from '../../../agent/core/may-stop/votes.ts';
+import type { QuorumSettings } from '../../../agent/core/quorum/quorum.ts';
+import { survivableFailures } from '../../../agent/core/quorum/failures.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { QuorumCluster } from '../engine/quorum-cluster.ts';
 
 const NOTHING = {

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { printedAnswer } from '../../../agent/cli/health/printed-findings.ts';
-import type { NodeFacts } from '../../../agent/health/cluster/facts.ts';
-import type { StopFacts, StopGuest } from '../../../agent/may-stop/facts.ts';
-import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
-import { spread } from '../../../agent/may-stop/spread.ts';
-import { readForecast } from '../../../agent/pacemaker/stop-forecast.ts';
+import type { NodeFacts } from '../../../agent/core/health/cluster/facts.ts';
+import type { StopFacts, StopGuest } from '../../../agent/core/may-stop/facts.ts';
+import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { spread } from '../../../agent/core/may-stop/spread.ts';
+import { readForecast } from '../../../agent/core/pacemaker/stop-forecast.ts';
 
 const GIB = 1024 ** 3;
 

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readStopFacts } from '../../../agent/cli/health/pvecm-may-stop.ts';
-import { newConf } from '../../../agent/conf/index.ts';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
-import { ownStorages } from '../../../agent/guests/storages/own-storages.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
+import { readStorages } from '../../../agent/core/guests/conf/storage-conf.ts';
+import { ownStorages } from '../../../agent/core/guests/storages/own-storages.ts';
 import { publishGuests, runningSince } from '../../../agent/guests/reports/published-guests.ts';
-import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
+import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { memoryNode } from '../members/memory-node.ts';
 
 const GIB = 1024 ** 3;

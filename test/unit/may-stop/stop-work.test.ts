@@ -7,10 +7,10 @@ import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { test } from 'node:test';
 import { tryLock } from '../../../agent/guests/gate/process-lock.ts';
-import { stopFacts } from '../../../agent/may-stop/collect.ts';
-import type { StopKind } from '../../../agent/may-stop/facts.ts';
-import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
-import { askWork } from '../../../agent/may-stop/gates/list.ts';
+import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
+import type { StopKind } from '../../../agent/core/may-stop/facts.ts';
+import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
+import { askWork } from '../../../agent/core/may-stop/gates/list.ts';
 import { CephNode, osdDump, quorumStatus } from '../ceph/ceph-node.ts';
 
 interface Case {

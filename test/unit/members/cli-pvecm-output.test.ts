@@ -12,9 +12,9 @@ import {
 } from '../../../agent/cli/pvecm-output.ts';
 import { longOption } from '../../../agent/cli/pvecm.ts';
 import { parseTicket } from '../../../agent/cli/members/pvecm-add.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { visibleText } from '../../../agent/visible-text.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { visibleText } from '../../../agent/core/visible-text.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 /** The cluster of pvecm(1), "Cluster status after adding 4 nodes", seen from its second node. */
 const status: EngineStatus = {

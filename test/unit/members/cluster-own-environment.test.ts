@@ -5,7 +5,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ownEnvironment } from '../../../agent/node/own-environment.ts';
-import { diagnose, newConf } from '../../../agent/conf/index.ts';
+import { diagnose, newConf } from '../../../agent/core/conf/index.ts';
 
 test('a key file, an own address and a host name that this node lacks are problems of the file', async () => {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-own-'));

@@ -1,10 +1,10 @@
 /** The procedures that create a cluster, add a node and join, with their checks and their rollback. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { modelOf } from '../../../agent/conf/read-model.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
 import { requestRollback, untilRolledBack } from '../../../agent/rollout/run-rollout.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
-import { setConfigVersion, withDevice } from '../../../agent/conf/index.ts';
+import { setConfigVersion, withDevice } from '../../../agent/core/conf/index.ts';
 import { addNodeToCluster, undoAddNode } from '../../../agent/changes/join/add-node.ts';
 import { createCluster } from '../../../agent/changes/create/create.ts';
 import { installConf } from '../../../agent/changes/edit-conf/install-conf.ts';

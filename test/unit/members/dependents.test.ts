@@ -2,22 +2,22 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { withRenamedNode } from '../../../agent/changes/addresses-and-names/node-lists.ts';
-import { answerLines } from '../../../agent/changes/dependents/answer-words.ts';
-import { changesOfEdit, type ShapeChange } from '../../../agent/changes/dependents/change.ts';
+import { answerLines } from '../../../agent/core/changes/dependents/answer-words.ts';
+import { changesOfEdit, type ShapeChange } from '../../../agent/core/changes/dependents/change.ts';
 import type { Facts } from '../../../agent/changes/dependents/dependent.ts';
 import { answersTo } from '../../../agent/changes/dependents/list.ts';
 import { formerNodesIn } from '../../../agent/changes/ha/former-nodes.ts';
 import { checkMembers } from '../../../agent/changes/ha/plan.ts';
-import { changeLink, newConf, removeNode, setNodeKey, setValue, withDevice } from '../../../agent/conf/index.ts';
-import { modelOf } from '../../../agent/conf/read-model.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
+import { changeLink, newConf, removeNode, setNodeKey, setValue, withDevice } from '../../../agent/core/conf/index.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { readGuest } from '../../../agent/core/guests/conf/guest-conf.ts';
 import type { PublishedLock } from '../../../agent/guests/reports/published-guests.ts';
-import { readConfiguration } from '../../../agent/pacemaker/configuration.ts';
-import type { HaNode, HaResource } from '../../../agent/pacemaker/ha-state.ts';
+import { readConfiguration } from '../../../agent/core/pacemaker/configuration.ts';
+import type { HaNode, HaResource } from '../../../agent/core/pacemaker/ha-state.ts';
 import { deviceXml, guestXml } from '../../../agent/pacemaker/written.ts';
-import { err, ok, type Result } from '../../../agent/result.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { err, ok, type Result } from '../../../agent/core/result.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 const sure = (made: Result<string, string>): string => (made.ok ? made.value : assert.fail(made.error));
 

@@ -12,9 +12,9 @@ import {
   removeNode,
   setValue,
   withDevice,
-} from '../../../agent/conf/index.ts';
-import { twoQuorumsOf } from '../../../agent/conf/two-quorums.ts';
-import type { Result } from '../../../agent/result.ts';
+} from '../../../agent/core/conf/index.ts';
+import { twoQuorumsOf } from '../../../agent/core/conf/two-quorums.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import { checkVotes } from '../../../electron/host/drivers/proxmox/join-rules.ts';
 
 const nodeOf = (nodeId: number, votes = 1) => ({

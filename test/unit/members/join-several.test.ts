@@ -3,15 +3,15 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { modelOf } from '../../../agent/conf/read-model.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
 import { agentVersion } from '../../../agent/os/program.ts';
 import { addNodeToCluster } from '../../../agent/changes/join/add-node.ts';
 import { createCluster } from '../../../agent/changes/create/create.ts';
-import type { AddNodeRequest } from '../../../agent/changes/join/new-node.ts';
+import type { AddNodeRequest } from '../../../agent/core/changes/join/new-node.ts';
 import { preflightAdd } from '../../../agent/changes/join/preflight.ts';
 import { owedVotes, withNextVote } from '../../../agent/changes/join/first-votes.ts';
-import { FACTS, type Outcome, type Rollout } from '../../../agent/rollout/record.ts';
-import type { ConfChange } from '../../../agent/rollout/kinds/conf-change.ts';
+import { FACTS, type Outcome, type Rollout } from '../../../agent/core/rollout/record.ts';
+import type { ConfChange } from '../../../agent/core/rollout/kinds/conf-change.ts';
 import { type MemoryNode, memoryNode, stepWatcher } from './memory-node.ts';
 
 const request = (number: number): AddNodeRequest => ({

@@ -1,8 +1,8 @@
 /** Tests a join of several hosts: what the person is told, and what the members are asked for. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { leadJoin, type JoinPorts, type JoiningHost } from '../../../agent/changes/join/lead-join.ts';
-import type { Check, Step } from '../../../agent/procedure.ts';
+import { leadJoin, type JoinPorts, type JoiningHost } from '../../../agent/core/changes/join/lead-join.ts';
+import type { Check, Step } from '../../../agent/core/procedure.ts';
 
 const TICKET = { clusterName: 'c', engine: 'totem', conf: '', authkey: null } as const;
 

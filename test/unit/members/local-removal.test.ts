@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { followLocalRemoval } from '../../../agent/changes/remove/local-removal.ts';
 import { DEPART } from '../../../agent/changes/remove/remove-node.ts';
-import { Cancelled } from '../../../agent/procedure.ts';
-import { RECORD_FILE, type Rollout } from '../../../agent/rollout/record.ts';
+import { Cancelled } from '../../../agent/core/procedure.ts';
+import { RECORD_FILE, type Rollout } from '../../../agent/core/rollout/record.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
 import { memoryNode } from './memory-node.ts';
 

@@ -2,20 +2,20 @@
  * Members of one cluster that run procedures at the same time. Each has its own replica of the tree, and applies the
  * total order at its own pace. Time is virtual, and a seed decides the order of events.
  */
-import { modelOf } from '../../../agent/conf/read-model.ts';
-import { messageOf } from '../../../agent/result.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import type { Node } from '../../../agent/node/node.ts';
 import { whyNotInTree } from '../../../agent/changes/edit-conf/conf-refusal.ts';
-import { isOpen, joiningOf, type Outcome } from '../../../agent/rollout/record.ts';
+import { isOpen, joiningOf, type Outcome } from '../../../agent/core/rollout/record.ts';
 import { changeRecord, readRecord } from '../../../agent/rollout/store.ts';
 import { toBase64 } from '../../../agent/node/tree/tree-files.ts';
 import { replaceTreeConf } from '../../../agent/node/conf-write.ts';
-import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
+import type { FileSystemStatus } from '../../../agent/core/pmxcfs/control.ts';
 import { CheckedTree } from '../../../agent/pmxcfs/checked-tree.ts';
 import { treeCalls } from '../../../agent/pmxcfs/control-server.ts';
-import { applyOperation } from '../../../agent/tree/apply.ts';
-import { Tree } from '../../../agent/tree/tree.ts';
-import type { AnyOperation, Errno } from '../../../agent/tree/types.ts';
+import { applyOperation } from '../../../agent/core/tree/apply.ts';
+import { Tree } from '../../../agent/core/tree/tree.ts';
+import type { AnyOperation, Errno } from '../../../agent/core/tree/types.ts';
 import { memoryNode, type MemoryNode } from './memory-node.ts';
 import { randomOf } from '../file-system/replica-group.ts';
 

@@ -1,18 +1,18 @@
 /** A node in memory for the tests of procedures. Files, services, engine, tree and clock are simulated. */
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import { modelOf } from '../../../agent/conf/read-model.ts';
+import type { EngineKind } from '../../../agent/core/conf/engines.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
 import type { ServiceName } from '../../../agent/os/supervisor-control.ts';
 import type { Node } from '../../../agent/node/node.ts';
 import type { JoinAnswer } from '../../../agent/node/peers/join-calls.ts';
-import type { Watcher } from '../../../agent/procedure.ts';
+import type { Watcher } from '../../../agent/core/procedure.ts';
 import { noteJoin, rollBackJoin, type JoinDisk, type JoinNote } from '../../../agent/node/join-note.ts';
-import { isOpen, readRollout, RECORD_FILE } from '../../../agent/rollout/record.ts';
-import type { EngineStatus, MemberStatus } from '../../../agent/engine/engine.ts';
-import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
+import { isOpen, readRollout, RECORD_FILE } from '../../../agent/core/rollout/record.ts';
+import type { EngineStatus, MemberStatus } from '../../../agent/core/engine/engine.ts';
+import type { FileSystemStatus } from '../../../agent/core/pmxcfs/control.ts';
 import type { Step } from '../../../agent/rpc/api.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 export interface MemoryNode {
   /** Its name never changes, so a test may spread it. */

@@ -1,9 +1,9 @@
 /** The place of a new node in the nodelist: its id, and its address on each link. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { modelOf } from '../../../agent/conf/read-model.ts';
-import { newConf } from '../../../agent/conf/index.ts';
-import { offer, placeFor, type AddNodeRequest, type KnownNodes } from '../../../agent/changes/join/new-node.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
+import { offer, placeFor, type AddNodeRequest, type KnownNodes } from '../../../agent/core/changes/join/new-node.ts';
 
 /** Members hp1 and hp2 with one address on each of these networks. */
 const cluster = (...networks: string[]) =>

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { addNodeToCluster, undoAddNode } from '../../../agent/changes/join/add-node.ts';
-import { modelOf } from '../../../agent/conf/read-model.ts';
-import { messageOf } from '../../../agent/result.ts';
-import type { Rollout } from '../../../agent/rollout/record.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
+import { messageOf } from '../../../agent/core/result.ts';
+import type { Rollout } from '../../../agent/core/rollout/record.ts';
 import { beginRollout, changeRecord, readRecord } from '../../../agent/rollout/store.ts';
 import { replaceTreeConf, TREE_CONF } from '../../../agent/node/conf-write.ts';
-import { newConf, raiseConfigVersion } from '../../../agent/conf/index.ts';
+import { newConf, raiseConfigVersion } from '../../../agent/core/conf/index.ts';
 import type { JoinTicket } from '../../../agent/rpc/api.ts';
 import { stepWatcher } from './memory-node.ts';
 import { members, Schedule, type Member } from './members-racing.ts';

@@ -1,9 +1,9 @@
 /** Tests the order in which another node's addresses are tried, the greeting, and `migration:` of datacenter.cfg. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { datacenterValue, isInNetwork, readMigration } from '../../../agent/conf/datacenter.ts';
-import { newConf } from '../../../agent/conf/index.ts';
-import type { EngineStatus, LinkStatus } from '../../../agent/engine/engine.ts';
+import { datacenterValue, isInNetwork, readMigration } from '../../../agent/core/conf/datacenter.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus, LinkStatus } from '../../../agent/core/engine/engine.ts';
 import { ABILITIES, ownGreeting, readGreeting } from '../../../agent/node/peers/greeting.ts';
 import { waysTo } from '../../../agent/node/peers/peers.ts';
 

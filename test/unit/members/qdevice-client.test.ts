@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { openWitnessClient, type WitnessClient } from '../../../agent/changes/witness/client.ts';
-import { newConf, withDevice } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { newConf, withDevice } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { memoryNode } from './memory-node.ts';
 
 const nodes = [1, 2].map((id) => ({

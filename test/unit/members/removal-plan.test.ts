@@ -3,11 +3,11 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
-import { modelOf } from '../../../agent/conf/read-model.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
+import { modelOf } from '../../../agent/core/conf/read-model.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { planRemoval, withAnswers, type RemovalKnown } from '../../../agent/changes/remove/plan.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 
 /** `alive`: how many of the nodes are in the ring. `expected`: the votes that "pvecm expected" has set. */
 function known(count: number, alive: number, expected = count): RemovalKnown {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import { removalAmong } from '../../../agent/rollout/news/removed-nodes.ts';
-import type { Rollout } from '../../../agent/rollout/record.ts';
+import type { Rollout } from '../../../agent/core/rollout/record.ts';
 
 const conf = (...ids: number[]): string =>
   newConf({

@@ -1,7 +1,7 @@
 /** The keys of the nodes in /etc/pve/priv: what is entered for a node, and what its removal takes away. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { listedNodes } from '../../../agent/engine/settings.ts';
+import { listedNodes } from '../../../agent/core/engine/settings.ts';
 import { forgetNodeKeys, HOSTS, LOGINS, publishNodeKeys, renameNodeKeys } from '../../../agent/node/ssh/node-keys.ts';
 import { memoryNode } from './memory-node.ts';
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { model, newConf, parse, withDevice } from '../../../agent/conf/index.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import { model, newConf, parse, withDevice } from '../../../agent/core/conf/index.ts';
+import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { withWitness } from '../../../agent/changes/witness/plan.ts';
-import { couldBothHaveQuorum } from '../../../agent/conf/two-quorums.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import { BUNDLED, type EngineKind } from '../../../agent/conf/engines.ts';
+import { couldBothHaveQuorum } from '../../../agent/core/conf/two-quorums.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { BUNDLED, type EngineKind } from '../../../agent/core/conf/engines.ts';
 import { whyWitness, witnessWords } from '../../../renderer/words/witness-words.ts';
 
 const conf = (count: number): string =>

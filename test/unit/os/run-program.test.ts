@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { runProgram, runProgramSync, startProgram, SYSTEM_PATH, tryProgram } from '../../../agent/os/run-program.ts';
-import { Cancelled } from '../../../agent/procedure.ts';
+import { Cancelled } from '../../../agent/core/procedure.ts';
 
 const FAILS = ['-c', 'echo half; echo first >&2; echo "error: last" >&2; exit 3'];
 const FAILURE = { message: 'sh: last', kind: 'failed', code: 3, stdout: 'half\n', stderr: 'first\nerror: last\n' };

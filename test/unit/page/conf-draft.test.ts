@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { configVersionOf, newConf, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { configVersionOf, newConf, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
 import type { EndedApply, OpenedConf } from '../../../electron/host/api.ts';
 import { seeded } from '../../../electron/simulator/chance.ts';
 import { openDraft, type ConfDraft } from '../../../renderer/configuration/draft.ts';

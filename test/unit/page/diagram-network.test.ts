@@ -1,8 +1,8 @@
 /** The network in the editor's diagram: subnets, active links, live state, and a layout in which nothing overlaps. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newConf, setValue, type Dialect } from '../../../agent/conf/index.ts';
-import { linkSetting, withSetting } from '../../../agent/conf/setting-edits.ts';
+import { newConf, setValue, type Dialect } from '../../../agent/core/conf/index.ts';
+import { linkSetting, withSetting } from '../../../agent/core/conf/setting-edits.ts';
 import { machinesOf } from '../../../renderer/addresses/address-offers.ts';
 import { chooseCards, measureTotal } from '../../../renderer/ring/card-styles.ts';
 import { draftRing } from '../../../renderer/configuration/picture/draft-ring.ts';
@@ -12,7 +12,7 @@ import { findLiveParts } from '../../../renderer/configuration/picture/live-node
 import { placePopover } from '../../../renderer/configuration/picture/popover-place.ts';
 import { shortenAddresses } from '../../../renderer/ring/short-addresses.ts';
 import { describeSubnet } from '../../../renderer/ring/subnets.ts';
-import type { Box } from '../../../agent/conf/diagram/ring-layout.ts';
+import type { Box } from '../../../agent/core/conf/diagram/ring-layout.ts';
 import type { BrokenPair } from '../../../renderer/words/member-links.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 

@@ -1,11 +1,17 @@
 /** The ring of a draft: its marks, its blocks, the edits that it makes, and its answer to "What if". */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { addNode, diagnose, newConf, removeNode, setValue } from '../../../agent/conf/index.ts';
-import { lineChanges } from '../../../agent/conf/line-changes.ts';
-import { nextLink, withLink, withoutLink } from '../../../agent/conf/link-edits.ts';
-import { linkSetting, nodeSetting, withQuorumFlag, withSetting, withTyped } from '../../../agent/conf/setting-edits.ts';
-import type { Result } from '../../../agent/result.ts';
+import { addNode, diagnose, newConf, removeNode, setValue } from '../../../agent/core/conf/index.ts';
+import { lineChanges } from '../../../agent/core/conf/line-changes.ts';
+import { nextLink, withLink, withoutLink } from '../../../agent/core/conf/link-edits.ts';
+import {
+  linkSetting,
+  nodeSetting,
+  withQuorumFlag,
+  withSetting,
+  withTyped,
+} from '../../../agent/core/conf/setting-edits.ts';
+import type { Result } from '../../../agent/core/result.ts';
 import { likeAddress } from '../../../renderer/addresses/address-offers.ts';
 import { draftRing, partsAt } from '../../../renderer/configuration/picture/draft-ring.ts';
 import { votesWithout } from '../../../renderer/configuration/picture/what-if.ts';

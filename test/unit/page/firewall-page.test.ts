@@ -1,9 +1,9 @@
 /** Tests the page Firewall: how it changes the files, and how it describes the rules. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { diagnoseFirewall, parseFirewall } from '../../../agent/firewall/conf/index.ts';
-import { planFirewall } from '../../../agent/firewall/rules/plan.ts';
-import { reached } from '../../../agent/firewall/rules/reaches.ts';
+import { diagnoseFirewall, parseFirewall } from '../../../agent/core/firewall/conf/index.ts';
+import { planFirewall } from '../../../agent/core/firewall/rules/plan.ts';
+import { reached } from '../../../agent/core/firewall/rules/reaches.ts';
 import {
   addRule,
   firstFile,

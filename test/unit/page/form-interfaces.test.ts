@@ -1,7 +1,7 @@
 /** The form offers a node's own addresses, and selects one only when there is no other choice. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import type { HostView } from '../../../electron/host/api.ts';
 import { machinesOf, offersFor, onlyCommonNetwork } from '../../../renderer/addresses/address-offers.ts';
 

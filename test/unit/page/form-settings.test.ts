@@ -9,7 +9,7 @@ import {
   protectionOf,
   setValue,
   withDevice,
-} from '../../../agent/conf/index.ts';
+} from '../../../agent/core/conf/index.ts';
 import { machinesOf } from '../../../renderer/addresses/address-offers.ts';
 import {
   effectWords,
@@ -18,7 +18,7 @@ import {
   situationOf,
 } from '../../../renderer/configuration/form/setting-words.ts';
 import { placeProblems, searchSettings, settingsOf } from '../../../renderer/configuration/form/settings.ts';
-import { withSetting } from '../../../agent/conf/setting-edits.ts';
+import { withSetting } from '../../../agent/core/conf/setting-edits.ts';
 
 const conf = (count: number, ...votes: readonly number[]): string =>
   newConf({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AdoptedManager, QuorumStatus } from '../../../electron/host/api.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { gainOf } from '../../../renderer/join/gain.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 

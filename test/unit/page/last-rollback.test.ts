@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setConfigVersion } from '../../../agent/conf/index.ts';
+import { setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { rollbackCause, whyVersionSkips } from '../../../renderer/apply/last-rollback.ts';
 
 const BEFORE = `logging {

@@ -1,7 +1,7 @@
 /** Links that are down, on Topology and in the editor's diagram. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
 import { draftRing } from '../../../renderer/configuration/picture/draft-ring.ts';
 import { findLinkFaults } from '../../../renderer/configuration/picture/live-links.ts';
 import { describeLinkFault } from '../../../renderer/words/member-links.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { configVersionOf, setConfigVersion, withoutVersion } from '../../../agent/conf/index.ts';
+import { configVersionOf, setConfigVersion, withoutVersion } from '../../../agent/core/conf/index.ts';
 import {
   createDocument,
   isModified,

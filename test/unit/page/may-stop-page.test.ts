@@ -1,8 +1,8 @@
 /** Tests which facts the page has for "may this node stop now?", also on clusters without our agent. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StopKind } from '../../../agent/may-stop/facts.ts';
-import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
+import type { StopKind } from '../../../agent/core/may-stop/facts.ts';
+import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import type { AdoptedCluster, GuestView, OperationView, StopDetails } from '../../../electron/host/api.ts';
 import { readProxmox } from '../../../electron/host/drivers/proxmox/may-stop.ts';
 import { factsOf } from '../../../renderer/may-stop/facts-of.ts';

@@ -1,8 +1,8 @@
 /** Tests the simulation of a network split. The cases marked "measured" ran on Corosync 3.1.7 with corosync-qnetd 3.0.3, in network namespaces. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
-import type { Reader } from '../../../agent/conf/voting.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
+import type { Reader } from '../../../agent/core/conf/voting.ts';
 import { draftRing } from '../../../renderer/configuration/picture/draft-ring.ts';
 import { describeSplit } from '../../../renderer/configuration/picture/split-verdict.ts';
 import { splitNetwork, votesWithout } from '../../../renderer/configuration/picture/what-if.ts';

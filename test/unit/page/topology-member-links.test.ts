@@ -1,8 +1,8 @@
 /** The screen's words on links: from both sides, and only for links that matter. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { LinkStatus } from '../../../agent/engine/engine.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import type { LinkStatus } from '../../../agent/core/engine/engine.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import type { ClusterMember } from '../../../electron/host/api.ts';
 import { memberLinks } from '../../../electron/host/fleet/member-links.ts';
 import { brokenPairs, linkNames, linkWords, linksToBlame } from '../../../renderer/words/member-links.ts';

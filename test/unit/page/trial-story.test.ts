@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Loss } from '../../../agent/health/baseline/compare.ts';
+import type { Loss } from '../../../agent/core/health/baseline/compare.ts';
 import type { NodeReport, OpenApply } from '../../../agent/rpc/api.ts';
 import type { ApplyCheck, ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { readTrialState } from '../../../agent/health/observation/trial-state.ts';
+import { readTrialState } from '../../../agent/core/health/observation/trial-state.ts';
 import { isOnTrial, trialDecision, trialEndWords, trialStory } from '../../../renderer/words/trial-words.ts';
 import { inventedReport, type InventedCluster } from '../../e2e/invented-clusters.ts';
 

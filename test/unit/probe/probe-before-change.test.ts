@@ -1,7 +1,7 @@
 /** The repeated network test before a join or a change of addresses, on networks in memory. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { networkChecks, testedBeforeChange } from '../../../agent/probe/checks.ts';
+import { networkChecks, testedBeforeChange } from '../../../agent/core/probe/checks.ts';
 import { runTest, type VirtualNetwork } from './probe-network.ts';
 
 const blockedTo = (...hosts: number[]): VirtualNetwork => ({

@@ -1,13 +1,13 @@
 /** A network test between hosts in memory, in virtual time and with the faults that a test asks for. */
 import { createSecretKey } from 'node:crypto';
 import { printedProblem } from '../../../agent/cli/health/printed-findings.ts';
-import type { ProbeResult } from '../../../agent/health/network/facts.ts';
+import type { ProbeResult } from '../../../agent/core/health/network/facts.ts';
 import { Measurement, type Outgoing } from '../../../agent/probe/measurement.ts';
-import { resultOf } from '../../../agent/probe/result.ts';
+import { resultOf } from '../../../agent/core/probe/result.ts';
 import { comingPacket } from '../../../agent/probe/packet.ts';
-import type { ProbePlan } from '../../../agent/probe/plan.ts';
-import type { HostReport } from '../../../agent/probe/report.ts';
-import { networkFindings, type NetworkFinding } from '../../../agent/health/network/rules.ts';
+import type { ProbePlan } from '../../../agent/core/probe/plan.ts';
+import type { HostReport } from '../../../agent/core/probe/report.ts';
+import { networkFindings, type NetworkFinding } from '../../../agent/core/health/network/rules.ts';
 
 export type Problem = ReturnType<typeof printedProblem>;
 

@@ -1,15 +1,15 @@
 /** The rules of the network test, on networks in memory with one fault each. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { networkChecks } from '../../../agent/probe/checks.ts';
+import { networkChecks } from '../../../agent/core/probe/checks.ts';
 import { isTestPacket } from '../../../agent/engine/bundled/test-packet.ts';
 import { decodePacket, encodePacket, testKeyOf, type Packet } from '../../../agent/probe/packet.ts';
-import type { Cell } from '../../../agent/health/network/facts.ts';
+import type { Cell } from '../../../agent/core/health/network/facts.ts';
 import type { Outgoing } from '../../../agent/probe/measurement.ts';
-import { pathsFrom, readPlan } from '../../../agent/probe/plan.ts';
+import { pathsFrom, readPlan } from '../../../agent/core/probe/plan.ts';
 import { RoundTrips } from '../../../agent/probe/round-trips.ts';
-import { networkFindings } from '../../../agent/health/network/rules.ts';
-import { storageTraffic } from '../../../agent/probe/storage-traffic.ts';
+import { networkFindings } from '../../../agent/core/health/network/rules.ts';
+import { storageTraffic } from '../../../agent/core/probe/storage-traffic.ts';
 import { planOf, runTest, type VirtualNetwork } from './probe-network.ts';
 
 /** The rules and sentences of the problems that a network has. */

@@ -1,8 +1,8 @@
 /** The plan and the rules of the network test without the agent, on made-up probe output. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { newConf } from '../../../agent/conf/index.ts';
-import { findingText } from '../../../agent/health/finding.ts';
+import { newConf } from '../../../agent/core/conf/index.ts';
+import { findingText } from '../../../agent/core/health/finding.ts';
 import { testChangedLinks } from '../../../electron/host/network/ssh-probe/changed-links.ts';
 import { checkNames, evaluateTest } from '../../../electron/host/network/ssh-probe/evaluate.ts';
 import { parseHostFacts, resolveAddress, type HostFacts } from '../../../electron/host/network/ssh-probe/host-facts.ts';

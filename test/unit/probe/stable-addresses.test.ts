@@ -1,8 +1,8 @@
 /** Floating, secondary, temporary and /32 addresses are not offered for a link. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { offer } from '../../../agent/changes/join/new-node.ts';
-import { listStableAddresses } from '../../../agent/conf/stable-addresses.ts';
+import { offer } from '../../../agent/core/changes/join/new-node.ts';
+import { listStableAddresses } from '../../../agent/core/conf/stable-addresses.ts';
 import { observe } from '../adopted/recorded-cluster.ts';
 
 /** Written by hand in the format of `ip -o addr show`, without the lifetimes. */

@@ -13,7 +13,7 @@ let functions = 0;
 for (const readme of readmes)
   test(`every file, function and link in ${readme} exists`, () => {
     const markdown = readFileSync(join(project, readme), 'utf8');
-    const folders = [dirname(readme), readme.replace(/\/.*/, ''), ''];
+    const folders = [dirname(readme), ...(/^agent\/core\//.exec(readme) ?? []), readme.replace(/\/.*/, ''), ''];
     const missing: string[] = [];
     let file = '';
     // A function belongs to the file that is named before it.

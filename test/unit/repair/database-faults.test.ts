@@ -1,11 +1,11 @@
 /** The repair of our agent's config.db: an /etc/pve that has lost its files, and a damaged database. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fault } from '../../../agent/health/node/fault.ts';
-import { storeFinding } from '../../../agent/health/node/store-fault.ts';
-import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
-import { withNodeOutages } from '../../../agent/repair/node-outages.ts';
-import { findRemainingFaults } from '../../../agent/repair/outcome.ts';
+import { fault } from '../../../agent/core/health/node/fault.ts';
+import { storeFinding } from '../../../agent/core/health/node/store-fault.ts';
+import type { NodeEvidence } from '../../../agent/core/repair/evidence.ts';
+import { withNodeOutages } from '../../../agent/core/repair/node-outages.ts';
+import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 const HOUR_MS = 3_600_000;

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
-import { formatGuestStops } from '../../../agent/repair/guests.ts';
-import { COMMAND_PREAMBLE } from '../../../agent/repair/script.ts';
+import { formatGuestStops } from '../../../agent/core/repair/guests.ts';
+import { COMMAND_PREAMBLE } from '../../../agent/core/repair/script.ts';
 
 function createNode(t: TestContext) {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-guest-stop-'));

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { installConf, type InstallRequest } from '../../../agent/changes/edit-conf/install-conf.ts';
-import { setConfigVersion } from '../../../agent/conf/index.ts';
+import { setConfigVersion } from '../../../agent/core/conf/index.ts';
 import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import type { Node } from '../../../agent/node/node.ts';
 import type { RepairedConf } from '../../../agent/node/repaired-conf.ts';
-import { UNWATCHED } from '../../../agent/procedure.ts';
+import { UNWATCHED } from '../../../agent/core/procedure.ts';
 import { memoryNode } from '../members/memory-node.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 

@@ -1,7 +1,7 @@
 /** The repair's forecast of a merge of our agent's /etc/pve, checked against what the replicas then do. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { RepairPlan, RepairRequest } from '../../../agent/repair/plan-types.ts';
+import type { RepairPlan, RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 import { readCopy } from '../../../electron/host/drivers/repair/read-stores.ts';
 import { formed, has, type Group } from '../file-system/replica-group.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';

@@ -1,13 +1,13 @@
 /** The outputs are written after those of iproute2 6.1, nftables 1.0.6 and iptables 1.8.9. repair-network.long.test.ts has the real ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
-import { matchNodes } from '../../../agent/repair/members.ts';
-import { diagnoseNetwork } from '../../../agent/repair/network/diagnose.ts';
-import { findIptablesDrop } from '../../../agent/repair/network/iptables.ts';
-import { findNftDrops } from '../../../agent/repair/network/nftables.ts';
-import type { Packet } from '../../../agent/repair/network/packet-filter.ts';
-import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
+import type { NodeEvidence } from '../../../agent/core/repair/evidence.ts';
+import { matchNodes } from '../../../agent/core/repair/members.ts';
+import { diagnoseNetwork } from '../../../agent/core/repair/network/diagnose.ts';
+import { findIptablesDrop } from '../../../agent/core/repair/network/iptables.ts';
+import { findNftDrops } from '../../../agent/core/repair/network/nftables.ts';
+import type { Packet } from '../../../agent/core/repair/network/packet-filter.ts';
+import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
 import { readNetwork } from '../../../electron/host/drivers/repair/network-questions.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 

@@ -5,10 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { withDevice } from '../../../agent/conf/index.ts';
-import type { NodeEvidence, StoreEvidence } from '../../../agent/repair/evidence.ts';
-import { listLosses } from '../../../agent/repair/merge.ts';
-import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
+import { withDevice } from '../../../agent/core/conf/index.ts';
+import type { NodeEvidence, StoreEvidence } from '../../../agent/core/repair/evidence.ts';
+import { listLosses } from '../../../agent/core/repair/merge.ts';
+import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
 import { changesOf, FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 
 const kindsOf = ({ causes }: RepairPlan): string[] => causes.map(({ kind }) => kind);

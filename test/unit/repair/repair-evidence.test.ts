@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { inspectionOf } from '../../../agent/health/observation/inspection.ts';
-import { askScript, readSections, type Answer } from '../../../agent/health/readers/sections.ts';
-import { readObservation } from '../../../agent/inspect/observation/read-observation.ts';
-import { COMMAND_PREAMBLE } from '../../../agent/repair/script.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
+import { inspectionOf } from '../../../agent/core/health/observation/inspection.ts';
+import { askScript, readSections, type Answer } from '../../../agent/core/health/readers/sections.ts';
+import { readObservation } from '../../../agent/core/inspect/observation/read-observation.ts';
+import { COMMAND_PREAMBLE } from '../../../agent/core/repair/script.ts';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { listLookupQuestions, listStateQuestions } from '../../../electron/host/drivers/repair/questions.ts';
 import { readEvidence } from '../../../electron/host/drivers/repair/read-evidence.ts';
 import { readCib, readPveStore } from '../../../electron/host/drivers/repair/read-stores.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { withDevice } from '../../../agent/conf/index.ts';
-import { hideInlineKey } from '../../../agent/conf/inline-key.ts';
-import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
-import { isMembershipChanging, matchNodes } from '../../../agent/repair/members.ts';
-import { findRemainingFaults } from '../../../agent/repair/outcome.ts';
-import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
-import { formatScript } from '../../../agent/repair/script.ts';
+import { withDevice } from '../../../agent/core/conf/index.ts';
+import { hideInlineKey } from '../../../agent/core/conf/inline-key.ts';
+import type { NodeEvidence } from '../../../agent/core/repair/evidence.ts';
+import { isMembershipChanging, matchNodes } from '../../../agent/core/repair/members.ts';
+import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
+import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
+import { formatScript } from '../../../agent/core/repair/script.ts';
 import { readPortProbe } from '../../../electron/host/drivers/repair/read-evidence.ts';
 import { changesOf, FAULTS, SimulatedCluster, withTypo } from './simulated-cluster.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { configVersionOf } from '../../../agent/conf/index.ts';
-import type { RepairPlan, RepairRequest } from '../../../agent/repair/plan-types.ts';
+import { configVersionOf } from '../../../agent/core/conf/index.ts';
+import type { RepairPlan, RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 
 const KINDS = ['proxmox', 'pacemaker', 'plain', 'agent'] as const;

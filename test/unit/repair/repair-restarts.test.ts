@@ -1,7 +1,7 @@
 /** What a repair does so that a start of Corosync harms neither the running nodes nor HA. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClusterEvidence } from '../../../agent/repair/evidence.ts';
+import type { ClusterEvidence } from '../../../agent/core/repair/evidence.ts';
 import { DISARM_COMMANDS } from '../../../electron/host/drivers/adopted/disarm.ts';
 import { changesOf, FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { setConfigVersion } from '../../../agent/conf/index.ts';
+import { setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 
 /** n3 has another address. Runs the steps of n1 up to the first reload, and then their undo while Corosync runs this version. */

@@ -10,8 +10,8 @@ import {
   RepairedFollower,
   type RepairedPorts,
 } from '../../../agent/changes/edit-conf/repaired-follower.ts';
-import { setConfigVersion } from '../../../agent/conf/index.ts';
-import { versionOf } from '../../../agent/conf/read-model.ts';
+import { setConfigVersion } from '../../../agent/core/conf/index.ts';
+import { versionOf } from '../../../agent/core/conf/read-model.ts';
 import { REPAIRED_CONF_FILE, repairedConfStore, type RepairedConf } from '../../../agent/node/repaired-conf.ts';
 import { endedRollouts } from '../../../agent/rollout/store.ts';
 import { memoryNode } from '../members/memory-node.ts';

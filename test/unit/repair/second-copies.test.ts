@@ -1,13 +1,13 @@
 /** Which copy of a guest or resource is stopped, and what the final check of a repair says about those that remain. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { finding } from '../../../agent/health/finding.ts';
-import type { PacemakerResource, PacemakerStatus } from '../../../agent/health/observation/observation.ts';
-import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
-import type { NodeEvidence, StoreEvidence } from '../../../agent/repair/evidence.ts';
-import { formatGuestStop } from '../../../agent/repair/guests.ts';
-import { findRemainingFaults } from '../../../agent/repair/outcome.ts';
-import type { RepairRequest } from '../../../agent/repair/plan-types.ts';
+import { finding } from '../../../agent/core/health/finding.ts';
+import type { PacemakerResource, PacemakerStatus } from '../../../agent/core/health/observation/observation.ts';
+import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
+import type { NodeEvidence, StoreEvidence } from '../../../agent/core/repair/evidence.ts';
+import { formatGuestStop } from '../../../agent/core/repair/guests.ts';
+import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
+import type { RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 
 type Change = (node: NodeEvidence) => Partial<NodeEvidence>;

@@ -9,14 +9,14 @@ import {
   parse,
   setConfigVersion,
   syntaxErrorOf,
-} from '../../../agent/conf/index.ts';
-import { methodOf, plannedChanges } from '../../../agent/conf/effects.ts';
-import { pmxcfsVersionOf } from '../../../agent/conf/pmxcfs-version.ts';
-import { UNLISTED_NOTE } from '../../../agent/repair/conf-files.ts';
-import type { ClusterEvidence, ClusterKind, NodeEvidence, ServiceName } from '../../../agent/repair/evidence.ts';
-import { withoutNodes } from '../../../agent/repair/members.ts';
-import type { RepairPlan, RepairRequest, RepairStep } from '../../../agent/repair/plan-types.ts';
-import { planRepair } from '../../../agent/repair/plan.ts';
+} from '../../../agent/core/conf/index.ts';
+import { methodOf, plannedChanges } from '../../../agent/core/conf/effects.ts';
+import { pmxcfsVersionOf } from '../../../agent/core/conf/pmxcfs-version.ts';
+import { UNLISTED_NOTE } from '../../../agent/core/repair/conf-files.ts';
+import type { ClusterEvidence, ClusterKind, NodeEvidence, ServiceName } from '../../../agent/core/repair/evidence.ts';
+import { withoutNodes } from '../../../agent/core/repair/members.ts';
+import type { RepairPlan, RepairRequest, RepairStep } from '../../../agent/core/repair/plan-types.ts';
+import { planRepair } from '../../../agent/core/repair/plan.ts';
 import { DISARM_COMMANDS } from '../../../electron/host/drivers/adopted/disarm.ts';
 
 interface Store {

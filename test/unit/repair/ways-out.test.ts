@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { FROZEN_GUESTS } from '../../../agent/health/cluster/ha-rules.ts';
-import { finding } from '../../../agent/health/finding.ts';
-import { findWayOut } from '../../../agent/health/ways-out.ts';
-import { withAssessedCauses } from '../../../agent/repair/assessed-causes.ts';
-import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
+import { FROZEN_GUESTS } from '../../../agent/core/health/cluster/ha-rules.ts';
+import { finding } from '../../../agent/core/health/finding.ts';
+import { findWayOut } from '../../../agent/core/health/ways-out.ts';
+import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
+import type { NodeEvidence } from '../../../agent/core/repair/evidence.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
-const RULES = join(import.meta.dirname, '../../../agent/health/cluster');
+const RULES = join(import.meta.dirname, '../../../agent/core/health/cluster');
 
 test('every error that the assessment can report has a way out', () => {
   const ids = readdirSync(RULES).flatMap((name) =>

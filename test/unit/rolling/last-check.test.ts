@@ -5,9 +5,9 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { lastCheck } from '../../../agent/rolling/last-check.ts';
-import type { Run } from '../../../agent/rolling/run.ts';
-import { INSTALLERS_SHELL } from '../../../agent/updates/node-shell.ts';
+import { lastCheck } from '../../../agent/core/rolling/last-check.ts';
+import type { Run } from '../../../agent/core/rolling/run.ts';
+import { INSTALLERS_SHELL } from '../../../agent/core/updates/node-shell.ts';
 import { rebootScript } from '../../../electron/host/drivers/adopted/rolling/node-scripts.ts';
 import { NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 

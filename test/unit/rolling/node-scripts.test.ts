@@ -1,7 +1,7 @@
 /** Runs the scripts of a run that the app leads in dash, with a folder in place of the node's /run and /etc. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Run } from '../../../agent/rolling/run.ts';
+import type { Run } from '../../../agent/core/rolling/run.ts';
 import type { Fleet } from '../../../electron/host/fleet/fleet.ts';
 import { pacemakerWorkloads } from '../../../electron/host/drivers/pacemaker/rolling.ts';
 import { nodeQuestions, readNode } from '../../../electron/host/drivers/adopted/rolling/node-scripts.ts';

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { ok } from '../../../agent/result.ts';
-import { repair } from '../../../agent/rolling/repairs.ts';
-import type { Run } from '../../../agent/rolling/run.ts';
-import { askByShell, type Shells } from '../../../agent/rolling/scripts.ts';
-import { readStoredRun } from '../../../agent/rolling/stored.ts';
+import { ok } from '../../../agent/core/result.ts';
+import { repair } from '../../../agent/core/rolling/repairs.ts';
+import type { Run } from '../../../agent/core/rolling/run.ts';
+import { askByShell, type Shells } from '../../../agent/core/rolling/scripts.ts';
+import { readStoredRun } from '../../../agent/core/rolling/stored.ts';
 import { CephNode, osdDump, uuidOf } from '../ceph/ceph-node.ts';
 
 const NOTES_CALL = '#!/bin/sh\necho "${0##*/} $*" >> "$RINGMASTER_ROOT/calls"\n';

@@ -57,7 +57,7 @@ test('each commit runs the core and fills its time, and over many commits every 
 });
 
 test('a commit makes the same choice each time, in whatever order the disk lists the files', () => {
-  const changed = ['agent/os/reboot.ts', 'agent/probe/plan.ts'];
+  const changed = ['agent/os/reboot.ts', 'agent/core/probe/plan.ts'];
   assert.deepEqual([...choose('a', changed.toReversed(), files.toReversed()).chosen], [...choose('a', changed).chosen]);
 });
 
@@ -67,7 +67,7 @@ test('a changed test is due, and so are the files of a changed suite', () => {
     long('node/health/health-corosync'),
     long('node/health/health-totem'),
   ]);
-  assert.deepEqual(chosenFor('test/node/lab-nodes.ts', 'README.md', 'agent/rolling/README.md'), []);
+  assert.deepEqual(chosenFor('test/node/lab-nodes.ts', 'README.md', 'agent/core/rolling/README.md'), []);
 });
 
 test('a changed source folder gets the tests of its name, the most direct and the cheapest first', () => {
@@ -90,13 +90,13 @@ test('a folder without tests of its name gets those of the folders that use it',
 });
 
 test('a simulation is due when something that it imports has changed, also one that runs a copy with a defect', () => {
-  const { due } = choose('a', ['agent/totem/ids.ts']);
+  const { due } = choose('a', ['agent/core/totem/ids.ts']);
   for (const name of ['sim/replica/replicas', 'sim/replica/defects/defects']) assert.ok(due.has(long(name)), name);
-  assert.ok(!choose('a', ['agent/replica/view-replication.ts']).due.has(long('sim/totem/ring')));
+  assert.ok(!choose('a', ['agent/core/replica/view-replication.ts']).due.has(long('sim/totem/ring')));
 });
 
 test('a folder with many cheap tests leaves time for another, and no change makes a landing longer', () => {
-  const chosen = chosenFor('agent/pmxcfs/control.ts', 'agent/changes/remove/plan.ts');
+  const chosen = chosenFor('agent/core/pmxcfs/control.ts', 'agent/changes/remove/plan.ts');
   assert.ok(chosen.slice(0, 2).includes(long('node/remove/leave-cluster')));
   const choice = choose('a', files);
   assert.equal(choice.due.size, files.length);

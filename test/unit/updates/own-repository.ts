@@ -1,5 +1,5 @@
 /** Builds small Debian packages, and a flat repository of them, with dpkg-deb alone. */
-import { quote } from '../../../agent/shell-word.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 
 export interface OwnPackage {
   readonly name: string;

@@ -1,5 +1,5 @@
 /**
- * Runs the scripts of agent/updates with this machine's apt, on a root and repositories of the test's own. test/hosts/updates/updates.long.test.ts
+ * Runs the scripts of agent/core/updates with this machine's apt, on a root and repositories of the test's own. test/hosts/updates/updates.long.test.ts
  * runs the update itself.
  */
 import assert from 'node:assert/strict';
@@ -11,13 +11,13 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { askWork, gateFindings } from '../../../agent/may-stop/gates/list.ts';
-import type { Result } from '../../../agent/result.ts';
-import { actByShell } from '../../../agent/rolling/scripts.ts';
-import { readRefresh, REFRESH_SCRIPT } from '../../../agent/updates/refresh.ts';
-import { LOOK_SCRIPT, readSoftware } from '../../../agent/updates/software.ts';
-import { lastLinesScript, readUpgrade, startScript, stateScript } from '../../../agent/updates/upgrade.ts';
-import { KERNELS_SCRIPT, readKernels } from '../../../agent/updates/versions.ts';
+import { askWork, gateFindings } from '../../../agent/core/may-stop/gates/list.ts';
+import type { Result } from '../../../agent/core/result.ts';
+import { actByShell } from '../../../agent/core/rolling/scripts.ts';
+import { readRefresh, REFRESH_SCRIPT } from '../../../agent/core/updates/refresh.ts';
+import { LOOK_SCRIPT, readSoftware } from '../../../agent/core/updates/software.ts';
+import { lastLinesScript, readUpgrade, startScript, stateScript } from '../../../agent/core/updates/upgrade.ts';
+import { KERNELS_SCRIPT, readKernels } from '../../../agent/core/updates/versions.ts';
 import { sanitized } from '../../../electron/host/agent/received.ts';
 import { must } from '../../../electron/lab/run.ts';
 import { publishScript, type OwnPackage } from './own-repository.ts';

@@ -1,6 +1,6 @@
 /** Moves the settings of a card to a bridge in the files of ifupdown: interfaces(5), bridge-utils-interfaces(5). Pure. */
 import { posix } from 'node:path';
-import { err, ok } from '../../../result.ts';
+import { err, ok } from '../../../core/result.ts';
 import type { Card } from '../card.ts';
 import { linesOf, textOf, whyUntouchable, type NetworkFile, type Rewritten } from './network-file.ts';
 

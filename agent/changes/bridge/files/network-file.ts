@@ -1,5 +1,5 @@
 /** What the rules for ifupdown and for systemd-networkd share. Pure. */
-import type { Result } from '../../../result.ts';
+import type { Result } from '../../../core/result.ts';
 
 export interface NetworkFile {
   readonly path: string;

@@ -1,10 +1,10 @@
 /** Compares the cluster with the baseline of an apply: during its trial, before it is kept, and after its rollback. */
-import { compareHealth, type ApplyHealth } from '../../../health/baseline/compare.ts';
-import { derivePromises, NO_PROMISES } from '../../../health/baseline/promises.ts';
-import type { ClusterSnapshot } from '../../../health/baseline/snapshot.ts';
-import { evidenceTimeouts } from '../../../health/baseline/timeouts.ts';
+import { compareHealth, type ApplyHealth } from '../../../core/health/baseline/compare.ts';
+import { derivePromises, NO_PROMISES } from '../../../core/health/baseline/promises.ts';
+import type { ClusterSnapshot } from '../../../core/health/baseline/snapshot.ts';
+import { evidenceTimeouts } from '../../../core/health/baseline/timeouts.ts';
 import type { Node } from '../../../node/node.ts';
-import { isOfConf, loadTimeOf, stageOf, type ConfRollout } from '../../../rollout/record.ts';
+import { isOfConf, loadTimeOf, stageOf, type ConfRollout } from '../../../core/rollout/record.ts';
 import { findRollout, lastRollout } from '../../../rollout/store.ts';
 import { readBaseline, removeBaseline } from './baseline-file.ts';
 import { takeSnapshot, type HealthPorts } from './take-snapshot.ts';

@@ -4,11 +4,11 @@
  * It is compressed: the links of a hundred nodes would exceed the size limit of a file.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { clusterSnapshot, type ClusterSnapshot } from '../../../health/baseline/snapshot.ts';
+import { clusterSnapshot, type ClusterSnapshot } from '../../../core/health/baseline/snapshot.ts';
 import type { TreeAccess } from '../../../node/node.ts';
 import { makeFolder, namesIn, unless } from '../../../node/tree/tree-files.ts';
-import type { Rollout } from '../../../rollout/record.ts';
-import { FOLDER } from '../../../tree/file-calls.ts';
+import type { Rollout } from '../../../core/rollout/record.ts';
+import { FOLDER } from '../../../core/tree/file-calls.ts';
 import { encodeDocument, parseDocument } from '../tree-questions.ts';
 
 export const BASELINES = `${FOLDER}/baselines`;

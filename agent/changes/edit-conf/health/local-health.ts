@@ -1,11 +1,11 @@
 /** A node's answer to the question for its health. */
 import * as z from 'zod/mini';
-import type { EngineStatus } from '../../../engine/engine.ts';
-import { findRejections, mayBeRejected } from '../../../health/baseline/rejections.ts';
-import { clusterSnapshot, nodeSnapshot, readMembership } from '../../../health/baseline/snapshot.ts';
-import { isResourceUp, listWorkloads, readHaState } from '../../../health/baseline/workloads.ts';
-import type { Trial } from '../../../rollout/record.ts';
-import { FOLDER } from '../../../tree/file-calls.ts';
+import type { EngineStatus } from '../../../core/engine/engine.ts';
+import { findRejections, mayBeRejected } from '../../../core/health/baseline/rejections.ts';
+import { clusterSnapshot, nodeSnapshot, readMembership } from '../../../core/health/baseline/snapshot.ts';
+import { isResourceUp, listWorkloads, readHaState } from '../../../core/health/baseline/workloads.ts';
+import type { Trial } from '../../../core/rollout/record.ts';
+import { FOLDER } from '../../../core/tree/file-calls.ts';
 import type { ConfPartPorts, HaAnswer } from '../conf-ports.ts';
 import type { Topic } from '../tree-questions.ts';
 

@@ -1,11 +1,11 @@
 /** Takes a snapshot of the whole cluster from one node, in a limited time and also without quorum. */
-import { versionOf } from '../../../conf/read-model.ts';
-import { nameOfMember, type EngineStatus, type MemberStatus } from '../../../engine/engine.ts';
+import { versionOf } from '../../../core/conf/read-model.ts';
+import { nameOfMember, type EngineStatus, type MemberStatus } from '../../../core/engine/engine.ts';
 import { allPublished } from '../../../guests/reports/published-guests.ts';
-import { readMembership, type ClusterSnapshot, type NodeSnapshot } from '../../../health/baseline/snapshot.ts';
-import { listWorkloads } from '../../../health/baseline/workloads.ts';
+import { readMembership, type ClusterSnapshot, type NodeSnapshot } from '../../../core/health/baseline/snapshot.ts';
+import { listWorkloads } from '../../../core/health/baseline/workloads.ts';
 import type { Node } from '../../../node/node.ts';
-import type { Clock } from '../../../procedure.ts';
+import type { Clock } from '../../../core/procedure.ts';
 import { allFacts } from '../../../rollout/store.ts';
 import { askQuestion } from '../tree-questions.ts';
 import { HEALTH, NO_HA, readHa, type HealthAnswer } from './local-health.ts';

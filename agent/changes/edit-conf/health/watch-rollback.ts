@@ -2,7 +2,7 @@
  * Verifies a rollback that no command and no app waits for. Otherwise the baseline would stay, and a guest that is shut down half an
  * hour later would count as a loss of that rollback.
  */
-import { messageOf } from '../../../result.ts';
+import { messageOf } from '../../../core/result.ts';
 import type { Look } from '../../../rollout/follower.ts';
 import type { ConfPartPorts } from '../conf-ports.ts';
 import { readApplyHealth } from './apply-health.ts';

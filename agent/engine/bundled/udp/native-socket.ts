@@ -1,6 +1,6 @@
 /** UDP sockets by system calls. A burst of packets costs one call. */
 import { isIP } from 'node:net';
-import { addressBytes } from '../../../conf/address.ts';
+import { addressBytes } from '../../../core/conf/address.ts';
 import {
   addressText,
   ERRNO,

@@ -5,7 +5,7 @@
  * dgram asks for 64 KiB twice, and frees them again.
  */
 import { isIP, SocketAddress } from 'node:net';
-import { addressBytes } from '../../../conf/address.ts';
+import { addressBytes } from '../../../core/conf/address.ts';
 import { loadKoffi, loadLibc, type Koffi } from '../../../os/native-calls.ts';
 import { watchDescriptor, type DescriptorWatch } from '../../../os/poll-loop.ts';
 

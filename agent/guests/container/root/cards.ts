@@ -1,7 +1,7 @@
 /** Reads what the file of a container asks for each network card, in the form that all network files need. Pure. */
 import { isIP } from 'node:net';
-import { isInSubnet } from '../../../conf/address.ts';
-import type { ContainerNetwork } from '../../conf/container-settings.ts';
+import { isInSubnet } from '../../../core/conf/address.ts';
+import type { ContainerNetwork } from '../../../core/guests/conf/container-settings.ts';
 
 export type Family = 4 | 6;
 

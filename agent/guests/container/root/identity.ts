@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runProgramSync } from '../../../os/run-program.ts';
-import { err, messageOf, ok, type Result } from '../../../result.ts';
+import { err, messageOf, ok, type Result } from '../../../core/result.ts';
 import { cryptPassword } from '../../crypt-password.ts';
 import { failuresOf, writeUnlessIgnored, RootFiles } from './root-files.ts';
 import { linesOf, textOf } from './marks.ts';

@@ -1,6 +1,6 @@
 /** Writes the name of a container and its name servers: /etc/hostname, hosts(5) and resolv.conf(5). */
 import { readFileOrNull } from '../../../os/durable-file.ts';
-import type { ContainerSettings } from '../../conf/container-settings.ts';
+import type { ContainerSettings } from '../../../core/guests/conf/container-settings.ts';
 import { readCards, staticsOf } from './cards.ts';
 import { hasSection, linesOf, MARK, section, textOf, withoutSections } from './marks.ts';
 import { writeUnlessIgnored, type RootFiles } from './root-files.ts';

@@ -1,5 +1,5 @@
 /** Chooses the program that brings up the network of a container, and writes its files. */
-import type { ContainerSettings } from '../../conf/container-settings.ts';
+import type { ContainerSettings } from '../../../core/guests/conf/container-settings.ts';
 import { readCards } from './cards.ts';
 import { distributionOf, type Distribution } from './distribution.ts';
 import { ifupdown } from './ifupdown.ts';

@@ -20,7 +20,7 @@ import {
   type Stats,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { err, messageOf, ok, type Result } from '../../../result.ts';
+import { err, messageOf, ok, type Result } from '../../../core/result.ts';
 
 /** Linux follows as many links in one path (path_resolution(7)). */
 const MAX_LINKS = 40;

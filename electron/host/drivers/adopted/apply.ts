@@ -1,15 +1,15 @@
 /** corosync.conf of an adopted cluster: opened, planned and put on trial. open-trial.ts ends the trial. */
 import { hostname } from 'node:os';
-import { whyNotAnnounced } from '../../../../agent/changes/edit-conf/plan.ts';
-import { model, namesToResolve, parse } from '../../../../agent/conf/index.ts';
-import { versionOf } from '../../../../agent/conf/read-model.ts';
-import { Procedure } from '../../../../agent/procedure.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { whyNotAnnounced } from '../../../../agent/core/changes/edit-conf/plan.ts';
+import { model, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
+import { versionOf } from '../../../../agent/core/conf/read-model.ts';
+import { Procedure } from '../../../../agent/core/procedure.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { ApplyConfRequest, ApplyPlan, ConfFile, NodeConf, OpenedConf } from '../../api.ts';
 import { runReading } from '../../command-scope.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
-import type { TrialBaseline, TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
+import type { TrialBaseline, TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
 import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';

@@ -2,7 +2,7 @@
  * High availability that is active on an adopted cluster: it fences nodes, or stops what runs on them, when a change
  * costs the ring. Asks its nodes, and adds what a plan says of sbd.
  */
-import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/conf/watchdogs/self-fencing.ts';
+import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/core/conf/watchdogs/self-fencing.ts';
 import type { Fencing } from './active-ha.ts';
 import { onAnyNode } from './on-nodes.ts';
 import { fencingOfPacemaker } from '../pacemaker/fencing.ts';

@@ -1,5 +1,5 @@
 /** The members of a cluster without our agent that can be asked, and those that cannot. */
-import { lacksTree, type Inspection } from '../../../../agent/health/observation/inspection.ts';
+import { lacksTree, type Inspection } from '../../../../agent/core/health/observation/inspection.ts';
 import type { ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Member } from '../../inspect/ask-members.ts';

@@ -1,11 +1,11 @@
 /** Remembers the config_version of each node, and reports the offline nodes that have missed a change. */
-import { model, parse } from '../../../../agent/conf/index.ts';
-import { versionOf } from '../../../../agent/conf/read-model.ts';
-import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
-import { findMissedChange } from '../../../../agent/health/cluster/missed-change.ts';
-import type { Finding } from '../../../../agent/health/finding.ts';
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
-import { runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
+import { versionOf } from '../../../../agent/core/conf/read-model.ts';
+import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
+import { findMissedChange } from '../../../../agent/core/health/cluster/missed-change.ts';
+import type { Finding } from '../../../../agent/core/health/finding.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { runtimeMembers } from '../../../../agent/core/health/readers/read-cmap.ts';
 import type { ClusterState } from '../../api.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 
@@ -35,7 +35,7 @@ export function noteVersions(history: AdoptedHistory, facts: Inspection): void {
   if (changed.length > 0) history.recordNodeVersions(status.clusterName, changed);
 }
 
-/** `answering`: the facts of the hosts that respond now. The rules of agent/health/cluster compare the files of those. */
+/** `answering`: the facts of the hosts that respond now. The rules of agent/core/health/cluster compare the files of those. */
 export function findMissedChanges(
   history: AdoptedHistory,
   {

@@ -1,11 +1,11 @@
 /** Chooses the address of a new node on each link of an adopted cluster, whose nodelist may have host names. Pure. */
-import { offer, type LinkAddress } from '../../../../agent/changes/join/new-node.ts';
-import { familyOf, isInSubnet, plainAddress } from '../../../../agent/conf/address.ts';
-import type { ConfNode } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { isLoopback } from '../../../../agent/conf/valid-names.ts';
+import { offer, type LinkAddress } from '../../../../agent/core/changes/join/new-node.ts';
+import { familyOf, isInSubnet, plainAddress } from '../../../../agent/core/conf/address.ts';
+import type { ConfNode } from '../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { isLoopback } from '../../../../agent/core/conf/valid-names.ts';
 import type { OwnAddress } from '../../../../agent/rpc/api.ts';
-import { err, ok, type Result } from '../../../../agent/result.ts';
+import { err, ok, type Result } from '../../../../agent/core/result.ts';
 
 /** The IP addresses of host names, as one host resolves them. */
 export type Resolved = ReadonlyMap<string, readonly string[]>;

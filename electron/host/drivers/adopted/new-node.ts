@@ -1,10 +1,10 @@
 /** Describes hosts as the nodes that they would be in an adopted cluster, with the checks that every kind of join needs. */
-import type { LinkAddress } from '../../../../agent/changes/join/new-node.ts';
-import { machineScript, model, parse, readMachine, type ConfNode } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { checkPlainName } from '../../../../agent/conf/valid-names.ts';
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import type { LinkAddress } from '../../../../agent/core/changes/join/new-node.ts';
+import { machineScript, model, parse, readMachine, type ConfNode } from '../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { checkPlainName } from '../../../../agent/core/conf/valid-names.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Check, JoinAddresses, JoinPreflight } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';

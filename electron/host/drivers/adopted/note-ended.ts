@@ -1,7 +1,7 @@
 /** Learns from the nodes how applies ended that this app did not end itself. */
-import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
-import { isFinished } from '../../../../agent/health/observation/trial-state.ts';
+import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { isFinished } from '../../../../agent/core/health/observation/trial-state.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import { sameSettings } from './trial/file-state.ts';

@@ -1,5 +1,5 @@
 /** Runs one piece of work on all nodes, or on the first node where it succeeds. */
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 
 /** Does it on all nodes at once. Rejects with every failure, when all have ended. */
 export async function onAll<T>(nodes: readonly T[], work: (node: T) => Promise<unknown>): Promise<void> {

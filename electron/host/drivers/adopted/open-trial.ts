@@ -1,12 +1,12 @@
 /** The apply that is on trial on an adopted cluster, whoever began it: its health, its confirmation and its rollback. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { compareHealth, whyNotKept, type ApplyHealth } from '../../../../agent/health/baseline/compare.ts';
-import { NO_PROMISES } from '../../../../agent/health/baseline/promises.ts';
-import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
-import { hasStoppedTimer } from '../../../../agent/health/observation/stopped-timer.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { compareHealth, whyNotKept, type ApplyHealth } from '../../../../agent/core/health/baseline/compare.ts';
+import { NO_PROMISES } from '../../../../agent/core/health/baseline/promises.ts';
+import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { hasStoppedTimer } from '../../../../agent/core/health/observation/stopped-timer.ts';
 import type { EndedApply } from '../../api.ts';
-import type { TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
+import type { TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
 import { checkGate } from '../check-gate.ts';
 import type { DriverContext } from '../driver.ts';

@@ -1,5 +1,5 @@
 /** The procedures on an adopted cluster, as operations with live steps where they take time. */
-import { quorumRisk } from '../../../../agent/conf/watchdogs/quorum-risk.ts';
+import { quorumRisk } from '../../../../agent/core/conf/watchdogs/quorum-risk.ts';
 import type { ApplyConfRequest, ConfPlan, PlannedCommands } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver, DriverContext } from '../driver.ts';

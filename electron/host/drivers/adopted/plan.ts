@@ -5,21 +5,21 @@ import {
   planApply,
   type PastApply,
   type Wanted,
-} from '../../../../agent/changes/edit-conf/plan.ts';
-import { waitingEdits, whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.ts';
-import { versionOf } from '../../../../agent/conf/read-model.ts';
-import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
-import { warnOfOfflineNodes } from '../../../../agent/health/cluster/missed-change.ts';
-import type { NodeFacts } from '../../../../agent/rollout/record.ts';
-import { model, parse, type Machine } from '../../../../agent/conf/index.ts';
-import { listed, nameOrId } from '../../../../agent/conf/named-node.ts';
-import { startupSettings } from '../../../../agent/engine/startup-settings.ts';
-import type { EngineStatus } from '../../../../agent/engine/engine.ts';
-import { whyLastLinkLost } from '../../../../agent/rollout/links.ts';
-import { findDrift } from '../../../../agent/conf/running-conf.ts';
-import { pmxcfsVersionOf } from '../../../../agent/conf/pmxcfs-version.ts';
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
-import { err, ok, type Result } from '../../../../agent/result.ts';
+} from '../../../../agent/core/changes/edit-conf/plan.ts';
+import { waitingEdits, whyNoReload } from '../../../../agent/core/changes/edit-conf/waiting-edits.ts';
+import { versionOf } from '../../../../agent/core/conf/read-model.ts';
+import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
+import { warnOfOfflineNodes } from '../../../../agent/core/health/cluster/missed-change.ts';
+import type { NodeFacts } from '../../../../agent/core/rollout/record.ts';
+import { model, parse, type Machine } from '../../../../agent/core/conf/index.ts';
+import { listed, nameOrId } from '../../../../agent/core/conf/named-node.ts';
+import { startupSettings } from '../../../../agent/core/engine/startup-settings.ts';
+import type { EngineStatus } from '../../../../agent/core/engine/engine.ts';
+import { whyLastLinkLost } from '../../../../agent/core/rollout/links.ts';
+import { findDrift } from '../../../../agent/core/conf/running-conf.ts';
+import { pmxcfsVersionOf } from '../../../../agent/core/conf/pmxcfs-version.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { err, ok, type Result } from '../../../../agent/core/result.ts';
 import type { AdoptedManager, ApplyPlan, ClusterState } from '../../api.ts';
 
 export interface PlanSurvey {

@@ -2,10 +2,10 @@
  * Checks the network between joining hosts and the members. It opens no connection to sshd, which would ban a host that does not
  * log in. Writes nothing anywhere.
  */
-import { model, parse, type ConfNode } from '../../../../agent/conf/index.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { model, parse, type ConfNode } from '../../../../agent/core/conf/index.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { LinkAddress } from '../../../../agent/rpc/api.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Check } from '../../api.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { listSshHosts } from '../../network/ssh-probe/changed-links.ts';

@@ -1,15 +1,15 @@
 /** Holds a change of an adopted cluster against the watchdogs of its nodes. */
-import { type ConfStep, quorumRisk, type Ring } from '../../../../agent/conf/watchdogs/quorum-risk.ts';
-import { readSbd, SBD_SHELL, type Sbd } from '../../../../agent/pacemaker/fencing/sbd.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { checkProxmoxTimeouts, whyRollbackTooLate } from '../../../../agent/conf/watchdogs/proxmox-limits.ts';
+import { type ConfStep, quorumRisk, type Ring } from '../../../../agent/core/conf/watchdogs/quorum-risk.ts';
+import { readSbd, SBD_SHELL, type Sbd } from '../../../../agent/core/pacemaker/fencing/sbd.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { checkProxmoxTimeouts, whyRollbackTooLate } from '../../../../agent/core/conf/watchdogs/proxmox-limits.ts';
 import {
   judgeSelfFencing,
   SAFE,
   type NodeSbd,
   type FencingRisk,
-} from '../../../../agent/conf/watchdogs/self-fencing.ts';
-import { findManager } from '../../../../agent/health/cluster/proxmox-ha.ts';
+} from '../../../../agent/core/conf/watchdogs/self-fencing.ts';
+import { findManager } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
 import { isHaArmed } from '../proxmox/fencing.ts';
 import { unconnectedOf, type Survey } from './survey.ts';

@@ -1,5 +1,5 @@
 /** Puts one node into standby: high availability (HA) migrates what it runs there to other nodes, and lets it return afterwards. */
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { ClusterDriver, StandbyNode } from '../driver.ts';
 import { surveyCluster, type Survey } from './survey.ts';

@@ -1,12 +1,12 @@
 /** The cluster that a procedure works on: its nodes as they are now, and whether it can be changed from here. */
 import { createHash } from 'node:crypto';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { describeQuorumRecovery, USE_REPAIR } from '../../../../agent/conf/repair-advice.ts';
-import { recoverRunningConf } from '../../../../agent/conf/running-conf.ts';
-import { isOrAre } from '../../../../agent/counted.ts';
-import type { EngineStatus } from '../../../../agent/engine/engine.ts';
-import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
-import { hasLostProvider, lacksTree, type Inspection } from '../../../../agent/health/observation/inspection.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { describeQuorumRecovery, USE_REPAIR } from '../../../../agent/core/conf/repair-advice.ts';
+import { recoverRunningConf } from '../../../../agent/core/conf/running-conf.ts';
+import { isOrAre } from '../../../../agent/core/counted.ts';
+import type { EngineStatus } from '../../../../agent/core/engine/engine.ts';
+import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
+import { hasLostProvider, lacksTree, type Inspection } from '../../../../agent/core/health/observation/inspection.ts';
 import type { AdoptedManager, ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';

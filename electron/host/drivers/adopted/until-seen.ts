@@ -1,6 +1,6 @@
 /** Follows a request to another cluster manager until the cluster's state shows the result. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 
 /** `queued`: the manager has yet to take up the request. `withinMs`: how long the state that `why` names may last. */
 export interface Waiting {

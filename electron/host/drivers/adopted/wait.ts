@@ -1,9 +1,9 @@
 /** Looks at the nodes of an adopted cluster until something is as it should be. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineStatus } from '../../../../agent/engine/engine.ts';
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
+import type { EngineStatus } from '../../../../agent/core/engine/engine.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
 import { until as poll } from '../../../../agent/os/wait.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { SurveyedNode } from './survey.ts';
 

@@ -1,8 +1,8 @@
 /** The checks before a join, and the join as an operation with live steps. */
-import { offer, type AddNodeRequest, type NewPlace } from '../../../../agent/changes/join/new-node.ts';
-import { plainAddress } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { offer, type AddNodeRequest, type NewPlace } from '../../../../agent/core/changes/join/new-node.ts';
+import { plainAddress } from '../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import { availableRuntimes, detectAgent, whyUnsupported } from '../../agent/bootstrap.ts';
 import type { Check, JoinAddresses, JoinPreflight, PlanAnswers } from '../../api.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';

@@ -1,5 +1,5 @@
 /** The commands of an apply on a cluster with our agent. The app sends one request there, which `pvecm conf apply` sends too. */
-import { quote } from '../../../../agent/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import { formatSshCommand } from '../../fleet/ssh-command.ts';
 import type { Answers } from '../driver.ts';

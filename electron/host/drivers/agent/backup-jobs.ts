@@ -1,6 +1,6 @@
 /** Reads and changes the backup jobs in /etc/pve/jobs.cfg. It needs only the calls for files, which every agent has. */
 import { createHash } from 'node:crypto';
-import { editJob, shownJobs } from '../../../../agent/guests/conf/edit-jobs.ts';
+import { editJob, shownJobs } from '../../../../agent/core/guests/conf/edit-jobs.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { Fleet } from '../../fleet/fleet.ts';

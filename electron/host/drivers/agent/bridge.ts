@@ -1,6 +1,6 @@
 /** The bridge for guests, on a cluster with our agent. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { hasOrHave } from '../../../../agent/counted.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { hasOrHave } from '../../../../agent/core/counted.ts';
 import { until } from '../../../../agent/os/wait.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';

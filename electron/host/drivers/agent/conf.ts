@@ -1,8 +1,8 @@
 /** Opens and applies the corosync.conf of a cluster with our agent. */
-import { dialectOfEngine } from '../../../../agent/conf/engines.ts';
-import { heldAgainstMachines } from '../../../../agent/changes/edit-conf/plan.ts';
-import { consequencesOf, namesToResolve, parse } from '../../../../agent/conf/index.ts';
-import type { ApplyHealth } from '../../../../agent/health/baseline/compare.ts';
+import { dialectOfEngine } from '../../../../agent/core/conf/engines.ts';
+import { heldAgainstMachines } from '../../../../agent/core/changes/edit-conf/plan.ts';
+import { consequencesOf, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
+import type { ApplyHealth } from '../../../../agent/core/health/baseline/compare.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import { author } from '../../author.ts';

@@ -1,6 +1,6 @@
 /** The driver of clusters with our agent. */
-import { measuredByPmxcfs } from '../../../../agent/may-stop/measured.ts';
-import { inOrder, pageOf } from '../../../../agent/tree/folder-order.ts';
+import { measuredByPmxcfs } from '../../../../agent/core/may-stop/measured.ts';
+import { inOrder, pageOf } from '../../../../agent/core/tree/folder-order.ts';
 import { sanitized } from '../../agent/received.ts';
 import { author } from '../../author.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';

@@ -1,5 +1,5 @@
 /** Changes the engine of a cluster, and restarts that of one node. */
-import { ENGINE_NAMES, type EngineKind } from '../../../../agent/conf/engines.ts';
+import { ENGINE_NAMES, type EngineKind } from '../../../../agent/core/conf/engines.ts';
 import type { EngineMovePlan } from '../../../../agent/rpc/api.ts';
 import { author } from '../../author.ts';
 import { noSuchNode, type DriverContext } from '../driver.ts';

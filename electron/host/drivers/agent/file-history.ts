@@ -2,7 +2,7 @@
  * The history of a file in /etc/pve from all reachable nodes: each node keeps the versions that it has seen, and a node that
  * was away has gaps. Likewise, only the nodes that lost a merge have the contents that were set aside.
  */
-import { describeMissingCopy } from '../../../../agent/health/set-aside.ts';
+import { describeMissingCopy } from '../../../../agent/core/health/set-aside.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { FileHistory, HistoryEntry, SetAsideChanges, StoredVersion } from '../../api.ts';
 import { author } from '../../author.ts';

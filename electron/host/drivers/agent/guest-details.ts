@@ -1,5 +1,5 @@
 /** Reaches one guest through its node: its details, its backups, its console and its screen. */
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import { AGENT_HOME } from '../../agent/bootstrap.ts';
 import type { GuestBackup } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';

@@ -1,6 +1,6 @@
 /** High availability (HA) of a cluster with our agent, which drives Pacemaker. */
 import { until } from '../../../../agent/os/wait.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { HaPlan, HaView } from '../../api.ts';

@@ -1,5 +1,5 @@
 /** Installs the agent on a host, as a step of an operation. */
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { agentSilentOn, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';

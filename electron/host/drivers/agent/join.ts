@@ -1,8 +1,8 @@
 /** Joins hosts to a cluster with the agent's lead-join.ts, whose ports call the agents of both sides. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { leadJoin, type Findings } from '../../../../agent/changes/join/lead-join.ts';
-import type { NewPlace } from '../../../../agent/changes/join/new-node.ts';
-import { guestOfPath } from '../../../../agent/conf/guest-numbers.ts';
+import { leadJoin, type Findings } from '../../../../agent/core/changes/join/lead-join.ts';
+import type { NewPlace } from '../../../../agent/core/changes/join/new-node.ts';
+import { guestOfPath } from '../../../../agent/core/conf/guest-numbers.ts';
 import type { AddNodeRequest, Check, NodeReport } from '../../../../agent/rpc/api.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { author } from '../../author.ts';
@@ -58,7 +58,7 @@ export const requestOf = (name: string, offered: AddNodeRequest['offered']): Add
   author: author(),
 });
 
-/** Rejects with a sentence when the join fails or is cancelled (agent/changes/join/lead-join.ts). */
+/** Rejects with a sentence when the join fails or is cancelled (agent/core/changes/join/lead-join.ts). */
 export async function joinHosts(options: JoinOptions): Promise<void> {
   const { member, newcomers, operation, others, onStep, signal } = options;
   const agents = [member, ...newcomers.map(({ agent }) => agent)];

@@ -2,7 +2,7 @@
  * Lists the guests of a cluster. Each node reports its own guests; another node reports those of a node that cannot be asked.
  */
 import { withinOr } from '../../../../agent/os/wait.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { ClusterGuests, GuestView, HaResource } from '../../api.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { DriverContext } from '../driver.ts';

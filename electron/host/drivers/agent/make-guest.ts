@@ -1,6 +1,6 @@
 /** Creates, clones and restores guests through the agent of their node. */
-import { nextNumber, type GuestNumbers } from '../../../../agent/conf/guest-numbers.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { nextNumber, type GuestNumbers } from '../../../../agent/core/conf/guest-numbers.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { GuestRequest } from '../../api.ts';
 import { author } from '../../author.ts';

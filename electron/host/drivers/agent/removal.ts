@@ -1,5 +1,5 @@
 /** Removes nodes from clusters with our agent, and ends such clusters. */
-import { listed } from '../../../../agent/conf/named-node.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
 import type { RemovalPlan } from '../../../../agent/rpc/api.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { author } from '../../author.ts';

@@ -1,5 +1,5 @@
 /** Reads and changes the storages of a cluster through the agents of its nodes. */
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import { agentTooOldForStorage, type AgentClient } from '../../agent/client.ts';
 import type { ClusterStorages, StorageRequest } from '../../api.ts';
 import { author } from '../../author.ts';

@@ -1,5 +1,5 @@
 /** "Upgrade all nodes": installs this app's version of the agent on all nodes of a cluster. */
-import { joinNames } from '../../../../agent/counted.ts';
+import { joinNames } from '../../../../agent/core/counted.ts';
 import { detectAgent, readManifest } from '../../agent/bootstrap.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';

@@ -1,9 +1,9 @@
 /** Upgrades the agents of a cluster one after the other, so that the cluster stays quorate. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { answerLines } from '../../../../agent/changes/dependents/answer-words.ts';
-import { explainStoreFaults } from '../../../../agent/health/node/store-fault.ts';
-import { afterFailures, decidingOn } from '../../../../agent/quorum/failures.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { answerLines } from '../../../../agent/core/changes/dependents/answer-words.ts';
+import { explainStoreFaults } from '../../../../agent/core/health/node/store-fault.ts';
+import { afterFailures, decidingOn } from '../../../../agent/core/quorum/failures.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { DependentAnswer, NodeReport } from '../../../../agent/rpc/api.ts';
 import type { PlacedStep } from '../../operations.ts';
 

@@ -1,6 +1,6 @@
 /** A host outside of a cluster becomes its witness, over the app's own connections. */
-import { BUNDLED } from '../../../../agent/conf/engines.ts';
-import { isInSubnet } from '../../../../agent/conf/address.ts';
+import { BUNDLED } from '../../../../agent/core/conf/engines.ts';
+import { isInSubnet } from '../../../../agent/core/conf/address.ts';
 import { forgetScript, witnessRecipe, type HostStep } from '../../../../agent/os/witness-host.ts';
 import type { NodeReport, WitnessPlan } from '../../../../agent/rpc/api.ts';
 import { author } from '../../author.ts';

@@ -1,7 +1,7 @@
 /** Decides from a node's observation whether Pacemaker would fence a node that loses its quorum, or stop its resources. Pure. */
-import { counted } from '../../../../agent/counted.ts';
-import { valueOf, type Observation } from '../../../../agent/health/observation/observation.ts';
-import { isTrue } from '../../../../agent/conf/watchdogs/pacemaker-values.ts';
+import { counted } from '../../../../agent/core/counted.ts';
+import { valueOf, type Observation } from '../../../../agent/core/health/observation/observation.ts';
+import { isTrue } from '../../../../agent/core/conf/watchdogs/pacemaker-values.ts';
 import type { Fencing } from '../adopted/active-ha.ts';
 
 const pacemakerFencesNodes = (resources: number): string =>

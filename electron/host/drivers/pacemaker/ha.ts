@@ -1,7 +1,7 @@
 /** Reads high availability (HA), and clears its errors, through the tools of Pacemaker. */
-import { readConfiguration } from '../../../../agent/pacemaker/configuration.ts';
-import { clearedWords, hasError, isCleared, readMonitor } from '../../../../agent/pacemaker/monitor.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { readConfiguration } from '../../../../agent/core/pacemaker/configuration.ts';
+import { clearedWords, hasError, isCleared, readMonitor } from '../../../../agent/core/pacemaker/monitor.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { HaView } from '../../api.ts';
 import { askMembers, runOn, type Member } from '../../inspect/ask-members.ts';

@@ -1,5 +1,5 @@
 /** Puts a node of Pacemaker into standby. */
-import { quote } from '../../../../agent/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { HaView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { StandbyNode } from '../driver.ts';

@@ -1,11 +1,11 @@
 /** Gives a stranded node of Proxmox VE the cluster's corosync.conf, and starts its Corosync. pmxcfs then brings /etc/pve up to date. */
-import { strangeAddresses } from '../../../../agent/health/cluster/own-addresses.ts';
-import { strandedOf } from '../../../../agent/health/cluster/stranded.ts';
-import { Procedure } from '../../../../agent/procedure.ts';
+import { strangeAddresses } from '../../../../agent/core/health/cluster/own-addresses.ts';
+import { strandedOf } from '../../../../agent/core/health/cluster/stranded.ts';
+import { Procedure } from '../../../../agent/core/procedure.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { LOCAL_CONF } from '../../../../agent/inspect/observation/questions.ts';
-import { COUNTER_QUERY, OPEN_DATABASE_COPY } from '../../../../agent/repair/pve-database.ts';
+import { LOCAL_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { COUNTER_QUERY, OPEN_DATABASE_COPY } from '../../../../agent/core/repair/pve-database.ts';
 import type { DriverContext } from '../driver.ts';
 import { digestOf, surveyCluster, type SurveyedNode } from '../adopted/survey.ts';
 import { firstMissing, until, type Watch } from '../adopted/wait.ts';

@@ -1,6 +1,6 @@
 /** Changes a guest of Proxmox VE with its own tools, and follows the change until the cluster shows it. */
 import { randomBytes } from 'node:crypto';
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { GuestsRequest, GuestView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected } from '../../fleet/remote-host.ts';

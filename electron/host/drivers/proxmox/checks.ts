@@ -1,6 +1,6 @@
 /** Preflight checks that several pvecm procedures share. Pure. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { isOrAre } from '../../../../agent/counted.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { isOrAre } from '../../../../agent/core/counted.ts';
 import type { Check } from '../../api.ts';
 import { prepareProcedure, type PreparedProcedure } from '../adopted/membership/procedure.ts';
 import type { Survey } from '../adopted/survey.ts';

@@ -1,8 +1,8 @@
 /** Asks a cluster of Proxmox VE what is left of its former nodes, and cleans up what a person has chosen. */
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
-import { Procedure } from '../../../../agent/procedure.ts';
-import { messageOf } from '../../../../agent/result.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { Procedure } from '../../../../agent/core/procedure.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { Leftover, RemovedNode } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';

@@ -1,10 +1,10 @@
 /** The checks and the command of "pvecm create". pvecm writes corosync.conf first, and never checks that Corosync can use it. Pure. */
-import { familyOf, plainAddress } from '../../../../agent/conf/address.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { checkClusterName, checkNodeAddress, isLoopback } from '../../../../agent/conf/valid-names.ts';
-import { fullSentence } from '../../../../agent/procedure.ts';
+import { familyOf, plainAddress } from '../../../../agent/core/conf/address.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { checkClusterName, checkNodeAddress, isLoopback } from '../../../../agent/core/conf/valid-names.ts';
+import { fullSentence } from '../../../../agent/core/procedure.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
-import { quoteAll } from '../../../../agent/shell-word.ts';
+import { quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { Check } from '../../api.ts';
 import { failIf, passOrFail } from './checks.ts';
 

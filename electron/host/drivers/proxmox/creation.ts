@@ -1,11 +1,11 @@
 /** Creates a cluster on a standalone Proxmox VE host with "pvecm create". */
-import { familyOf } from '../../../../agent/conf/address.ts';
-import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
+import { familyOf } from '../../../../agent/core/conf/address.ts';
+import { isHostName, model, parse } from '../../../../agent/core/conf/index.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
-import { quote, quoteAll } from '../../../../agent/shell-word.ts';
+import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
 import type { Features } from '../driver.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';

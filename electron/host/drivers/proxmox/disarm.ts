@@ -1,9 +1,9 @@
 /** Disarms HA of Proxmox VE for a creation, a join, a removal or a repair. A timer on each node arms it again when the app is gone. */
 import { randomUUID } from 'node:crypto';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import type { HaNodeFacts } from '../../../../agent/health/cluster/proxmox-ha.ts';
-import type { Say } from '../../../../agent/procedure.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import type { HaNodeFacts } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import type { Say } from '../../../../agent/core/procedure.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { Check } from '../../api.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { ProxmoxDisarming } from '../adopted/active-ha.ts';

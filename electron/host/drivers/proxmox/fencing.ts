@@ -1,8 +1,8 @@
 /** Decides from each node's own facts whether HA of Proxmox VE would fence a node that loses quorum. Pure. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { isOrAre } from '../../../../agent/counted.ts';
-import { findManager, quorateOf, type HaNodeFacts } from '../../../../agent/health/cluster/proxmox-ha.ts';
-import { frozenOn } from '../../../../agent/health/readers/proxmox-ha.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { isOrAre } from '../../../../agent/core/counted.ts';
+import { findManager, quorateOf, type HaNodeFacts } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { frozenOn } from '../../../../agent/core/health/readers/proxmox-ha.ts';
 import type { Fencing, ProxmoxDisarming } from '../adopted/active-ha.ts';
 
 /**

@@ -2,7 +2,7 @@
  * The scripts that change files of /etc/pve on a node of Proxmox VE. SFTP can neither compare and replace a file in one step nor
  * tell why a change was refused. Pure: text only.
  */
-import { quote } from '../../../../agent/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import { lockOf } from './file-locks.ts';
 import { NODE_SHELL } from '../../node-scripts/scripts.ts';
 

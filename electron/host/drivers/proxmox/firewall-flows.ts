@@ -1,9 +1,9 @@
 /** Holds the firewall of Proxmox VE against the flows that its nodes need: by the files, and by new flows between the nodes. */
-import { DATACENTER_FILE } from '../../../../agent/conf/datacenter.ts';
-import { machineScript, readMachine } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { CLUSTER_FILE, hostFile } from '../../../../agent/firewall/conf/index.ts';
-import { FENCE_FILE, proxmoxFenceDevices } from '../../../../agent/firewall/rules/fence-devices.ts';
+import { DATACENTER_FILE } from '../../../../agent/core/conf/datacenter.ts';
+import { machineScript, readMachine } from '../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { CLUSTER_FILE, hostFile } from '../../../../agent/core/firewall/conf/index.ts';
+import { FENCE_FILE, proxmoxFenceDevices } from '../../../../agent/core/firewall/rules/fence-devices.ts';
 import {
   blockedFlows,
   flowWords,
@@ -12,17 +12,26 @@ import {
   proxmoxFlows,
   type Flow,
   type FlowFacts,
-} from '../../../../agent/firewall/rules/flows.ts';
-import { blockedWords, byAge, judgeFiles, type FirewallVerdict } from '../../../../agent/firewall/rules/judge-files.ts';
-import { seeFlows } from '../../../../agent/firewall/rules/open-connections.ts';
+} from '../../../../agent/core/firewall/rules/flows.ts';
+import {
+  blockedWords,
+  byAge,
+  judgeFiles,
+  type FirewallVerdict,
+} from '../../../../agent/core/firewall/rules/judge-files.ts';
+import { seeFlows } from '../../../../agent/core/firewall/rules/open-connections.ts';
 import {
   CEPH_FILE,
   namesOfServers,
   serviceFlows,
   unresolvedServers,
-} from '../../../../agent/firewall/rules/service-flows.ts';
-import { blockedByFiles, type BlockedFlow, type FilesOf } from '../../../../agent/firewall/rules/shadowed-given.ts';
-import { readStorages } from '../../../../agent/guests/conf/storage-conf.ts';
+} from '../../../../agent/core/firewall/rules/service-flows.ts';
+import {
+  blockedByFiles,
+  type BlockedFlow,
+  type FilesOf,
+} from '../../../../agent/core/firewall/rules/shadowed-given.ts';
+import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import type { Survey, SurveyedNode } from '../adopted/survey.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { FirewallChange } from '../../api.ts';
 import { author } from '../../author.ts';
-import type { TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
+import type { TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
 import type { DriverContext } from '../driver.ts';
 import { FIREWALL_ON_TRIAL } from '../follow-trial.ts';
 import { endOfTrial } from './firewall-trial-end.ts';

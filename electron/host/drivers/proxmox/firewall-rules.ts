@@ -1,14 +1,14 @@
 /** Predicts what the firewall of Proxmox VE does with the same files, and reads its status. Pure. */
-import { networkOf } from '../../../../agent/conf/index.ts';
+import { networkOf } from '../../../../agent/core/conf/index.ts';
 import {
   planFirewall,
   type FirewallPlan,
   type FirewallTexts,
   type Mistake,
-} from '../../../../agent/firewall/rules/plan.ts';
-import { asOnProxmox } from '../../../../agent/firewall/rules/proxmox-given.ts';
-import { usualSurroundings, type Surroundings } from '../../../../agent/firewall/rules/surroundings.ts';
-import { ok, type Result } from '../../../../agent/result.ts';
+} from '../../../../agent/core/firewall/rules/plan.ts';
+import { asOnProxmox } from '../../../../agent/core/firewall/rules/proxmox-given.ts';
+import { usualSurroundings, type Surroundings } from '../../../../agent/core/firewall/rules/surroundings.ts';
+import { ok, type Result } from '../../../../agent/core/result.ts';
 import type { NodeFirewall } from '../../api.ts';
 
 interface Network {

@@ -1,11 +1,11 @@
 /** The end of a trial of the firewall on Proxmox VE: the rules stay, or every node rolls back. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { type Survey, type SurveyedNode, surveyCluster } from '../adopted/survey.ts';
 import { onAll } from '../adopted/on-nodes.ts';
 import { confirmTrial } from '../adopted/trial/trial-end.ts';
-import type { TrialState } from '../../../../agent/health/observation/trial-state.ts';
+import type { TrialState } from '../../../../agent/core/health/observation/trial-state.ts';
 import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from '../adopted/trial/trial.ts';
 import { whyNoNewLogin } from '../../fleet/new-connection.ts';
 

@@ -4,14 +4,14 @@
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import { model, parse } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { guestOfFile } from '../../../../agent/firewall/conf/index.ts';
-import { blockedWords } from '../../../../agent/firewall/rules/judge-files.ts';
-import { fullSentence, Procedure, type Say } from '../../../../agent/procedure.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { guestOfFile } from '../../../../agent/core/firewall/conf/index.ts';
+import { blockedWords } from '../../../../agent/core/firewall/rules/judge-files.ts';
+import { fullSentence, Procedure, type Say } from '../../../../agent/core/procedure.ts';
 import type { FirewallChange } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { whyRollbackTooLate } from '../../../../agent/conf/watchdogs/proxmox-limits.ts';
+import { whyRollbackTooLate } from '../../../../agent/core/conf/watchdogs/proxmox-limits.ts';
 import { notConnected } from '../../fleet/remote-host.ts';
 import { fileScript } from './file-script.ts';
 import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';
@@ -31,7 +31,7 @@ import { onAll } from '../adopted/on-nodes.ts';
 import { isHaArmed } from './fencing.ts';
 import { graceS } from '../adopted/trial/timer-settings.ts';
 import { TrialOver } from '../adopted/trial/trial-host.ts';
-import type { TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
+import type { TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
 import { ANOTHER_TRIAL_IS_OPEN, NOT_EVERY_NODE_TOOK_PART } from '../adopted/trial/trial.ts';
 import { until, RolledBack, type Watch } from '../adopted/wait.ts';
 

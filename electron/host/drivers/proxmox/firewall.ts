@@ -1,11 +1,11 @@
 /** Reads the firewall of a cluster of Proxmox VE. Its own service pve-firewall carries out the files. */
-import { networkOf } from '../../../../agent/conf/index.ts';
-import { flowsForEditor } from '../../../../agent/firewall/rules/flows.ts';
-import { reached } from '../../../../agent/firewall/rules/reaches.ts';
+import { networkOf } from '../../../../agent/core/conf/index.ts';
+import { flowsForEditor } from '../../../../agent/core/firewall/rules/flows.ts';
+import { reached } from '../../../../agent/core/firewall/rules/reaches.ts';
 import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import type { TrialMeta } from '../../../../agent/health/observation/trial-state.ts';
+import type { TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
 import { digestOf } from '../adopted/survey.ts';
 import { localNetworkOf, proxmoxPlan, readStatus, surroundingsOf } from './firewall-rules.ts';
 import { flowsOf } from './firewall-flows.ts';

@@ -1,6 +1,6 @@
 /** Begins new flows between the nodes of Proxmox VE with a script in its own language, and reads what became of them. Pure. */
-import { keyOf, type Flow, type Passage } from '../../../../agent/firewall/rules/flows.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { keyOf, type Flow, type Passage } from '../../../../agent/core/firewall/rules/flows.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 
 /**
  * All nodes run it at the same time. Corosync has the ports of the ring, so no other socket can be opened there. A raw socket gets a

@@ -1,8 +1,8 @@
 /** Decides who is a member of a cluster of Proxmox VE, which other names it still has, and whether a host is a former node. Pure. */
-import { model, parse } from '../../../../agent/conf/index.ts';
-import { proxmoxName } from '../../../../agent/conf/named-node.ts';
-import { readSections } from '../../../../agent/guests/conf/sections.ts';
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
+import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
 
 /** A node's folder has the name of its host without the domain (nodename in PVE/INotify.pm). */
 export const withoutDomain = (host: string): string => host.split('.')[0] ?? '';

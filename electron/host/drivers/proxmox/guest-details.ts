@@ -5,9 +5,9 @@ import {
   readArpTable,
   readIpAddress,
   type SeenAddress,
-} from '../../../../agent/guests/details/addresses.ts';
-import { describeGuest, filesAbout } from '../../../../agent/guests/details/describe-guest.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+} from '../../../../agent/core/guests/details/addresses.ts';
+import { describeGuest, filesAbout } from '../../../../agent/core/guests/details/describe-guest.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import { parseDetails, sanitized } from '../../agent/received.ts';
 import type { GuestBackups, GuestDetails, NamedGuest } from '../../api.ts';
 import { askMembers, runOn } from '../../inspect/ask-members.ts';

@@ -2,10 +2,10 @@
  * Judges each line of a guest's file on Proxmox VE: does it work on another node? A line that no list here knows is a question.
  * The keys are those of src/PVE/QemuServer.pm of qemu-server 9.2.6, and src/PVE/LXC/Config.pm of pve-container 6.1.10. Pure.
  */
-import { readGuest, sectionsOf, type GuestConf } from '../../../../agent/guests/conf/guest-conf.ts';
-import { pathsOfLxcLines, uncheckedLxcLines } from '../../../../agent/guests/conf/lxc-lines.ts';
-import { namedVolumes } from '../../../../agent/guests/conf/named-volumes.ts';
-import { readProperties } from '../../../../agent/guests/conf/properties.ts';
+import { readGuest, sectionsOf, type GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
+import { pathsOfLxcLines, uncheckedLxcLines } from '../../../../agent/core/guests/conf/lxc-lines.ts';
+import { namedVolumes } from '../../../../agent/core/guests/conf/named-volumes.ts';
+import { readProperties } from '../../../../agent/core/guests/conf/properties.ts';
 import type { NamedGuest } from '../../api.ts';
 
 type GuestKind = NamedGuest['kind'];

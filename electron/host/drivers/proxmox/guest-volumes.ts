@@ -1,12 +1,12 @@
 /** Finds the volumes that a migration on Proxmox VE copies, and those that it refuses. Pure. */
-import { abilitiesOf } from '../../../../agent/conf/storage-kinds.ts';
-import { isCloudInitDrive } from '../../../../agent/guests/conf/cloud-init.ts';
-import { readGuest, sectionsOf } from '../../../../agent/guests/conf/guest-conf.ts';
-import { namedVolumes, type NamedVolume } from '../../../../agent/guests/conf/named-volumes.ts';
-import { isOff, readProperties } from '../../../../agent/guests/conf/properties.ts';
-import { readSections } from '../../../../agent/guests/conf/sections.ts';
-import { readSize } from '../../../../agent/guests/conf/sizes.ts';
-import { readStorages, type Storage } from '../../../../agent/guests/conf/storage-conf.ts';
+import { abilitiesOf } from '../../../../agent/core/conf/storage-kinds.ts';
+import { isCloudInitDrive } from '../../../../agent/core/guests/conf/cloud-init.ts';
+import { readGuest, sectionsOf } from '../../../../agent/core/guests/conf/guest-conf.ts';
+import { namedVolumes, type NamedVolume } from '../../../../agent/core/guests/conf/named-volumes.ts';
+import { isOff, readProperties } from '../../../../agent/core/guests/conf/properties.ts';
+import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
+import { readSize } from '../../../../agent/core/guests/conf/sizes.ts';
+import { readStorages, type Storage } from '../../../../agent/core/guests/conf/storage-conf.ts';
 import type { NamedGuest } from '../../api.ts';
 import { confOf } from './guests.ts';
 

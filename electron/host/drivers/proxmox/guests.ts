@@ -1,10 +1,10 @@
 /** Reads and changes the guests of a cluster of Proxmox VE, through its own tools. */
 import * as z from 'zod';
-import type { GuestConf } from '../../../../agent/guests/conf/guest-conf.ts';
-import { readProperties } from '../../../../agent/guests/conf/properties.ts';
-import { readArpTable } from '../../../../agent/guests/details/addresses.ts';
-import { listedAddress } from '../../../../agent/guests/details/describe-guest.ts';
-import { quote, quoteAll } from '../../../../agent/shell-word.ts';
+import type { GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
+import { readProperties } from '../../../../agent/core/guests/conf/properties.ts';
+import { readArpTable } from '../../../../agent/core/guests/details/addresses.ts';
+import { listedAddress } from '../../../../agent/core/guests/details/describe-guest.ts';
+import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import { AGENT_FAILED_SILENTLY } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { GuestView, NamedGuest } from '../../api.ts';

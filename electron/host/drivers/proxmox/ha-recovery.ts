@@ -1,5 +1,5 @@
 /** Predicts from its rules where the HA manager of Proxmox VE recovers the guests of failed nodes. Changes nothing. */
-import type { Effect, FailureForecast, NodeLoss } from '../../../../agent/may-stop/failure-forecast.ts';
+import type { Effect, FailureForecast, NodeLoss } from '../../../../agent/core/may-stop/failure-forecast.ts';
 import type { GuestView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers } from '../../inspect/ask-members.ts';

@@ -1,6 +1,6 @@
 /** Reads the rules of Proxmox VE's HA and its older groups, and holds a migration against them. Pure. */
 import * as z from 'zod';
-import { readSections } from '../../../../agent/guests/conf/sections.ts';
+import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
 import { sanitized } from '../../agent/received.ts';
 import { flag, type HaStatus, type Service } from './ha-status.ts';
 

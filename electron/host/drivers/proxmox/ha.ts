@@ -1,7 +1,7 @@
 /** Reads the guests and the high availability (HA) of Proxmox VE from the first member that answers, and controls HA. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { findManager, isHaDisarmed } from '../../../../agent/health/cluster/proxmox-ha.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { findManager, isHaDisarmed } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers, runOn } from '../../inspect/ask-members.ts';
 import type { Answers } from '../driver.ts';

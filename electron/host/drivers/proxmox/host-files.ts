@@ -1,6 +1,6 @@
 /** The files of /etc/pve on a host of Proxmox VE, over SSH. */
-import { refuseLocked } from '../../../../agent/changes/edit-files/locked-guests.ts';
-import { inOrder, pageOf } from '../../../../agent/tree/folder-order.ts';
+import { refuseLocked } from '../../../../agent/core/changes/edit-files/locked-guests.ts';
+import { inOrder, pageOf } from '../../../../agent/core/tree/folder-order.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { HostFiles } from '../driver.ts';

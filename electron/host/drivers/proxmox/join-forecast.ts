@@ -1,9 +1,9 @@
 /** Predicts corosync.conf and the membership while hosts join a Proxmox VE cluster. Pure. */
-import { deviceOf, withoutDevice } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { addNodes } from '../../../../agent/conf/predicted-conf.ts';
-import { quorumRisk, type ConfStep } from '../../../../agent/conf/watchdogs/quorum-risk.ts';
-import { nodeId as toNodeId } from '../../../../agent/totem/ids.ts';
+import { deviceOf, withoutDevice } from '../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { addNodes } from '../../../../agent/core/conf/predicted-conf.ts';
+import { quorumRisk, type ConfStep } from '../../../../agent/core/conf/watchdogs/quorum-risk.ts';
+import { nodeId as toNodeId } from '../../../../agent/core/totem/ids.ts';
 import type { NewNode } from '../adopted/new-node.ts';
 import type { Survey } from '../adopted/survey.ts';
 

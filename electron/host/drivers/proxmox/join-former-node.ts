@@ -1,5 +1,5 @@
 /** Plans the part of a join that is special when the cluster still has the folder of a former node with the host's name. */
-import { listed } from '../../../../agent/conf/named-node.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
 import type { Check } from '../../api.ts';
 import { SSH_TRUST_SHELL } from '../../node-scripts/scripts.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';

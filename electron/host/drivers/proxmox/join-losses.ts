@@ -1,6 +1,6 @@
 /** Describes the settings that a host loses when the cluster's /etc/pve replaces its own. Pure. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { readSections, type Section } from '../../../../agent/guests/conf/sections.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { readSections, type Section } from '../../../../agent/core/guests/conf/sections.ts';
 import { BACKUP_DIRECTORY } from '../adopted/membership/backup.ts';
 import { keysIn } from './former-nodes.ts';
 import { hasFolder, listGuestPaths, type HostState, type PveContents } from './pve-contents.ts';

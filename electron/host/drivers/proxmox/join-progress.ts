@@ -1,7 +1,7 @@
 /** Adds the hosts that have joined already to the error of a join. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { hasOrHave } from '../../../../agent/counted.ts';
-import { fullSentence } from '../../../../agent/procedure.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { hasOrHave } from '../../../../agent/core/counted.ts';
+import { fullSentence } from '../../../../agent/core/procedure.ts';
 import type { HostStep, PreparedProcedure } from '../adopted/membership/procedure.ts';
 
 /** A host that has joined stays, and the QDevice then stays removed. A later failure or a cancellation must say so. */

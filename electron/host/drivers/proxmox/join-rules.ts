@@ -2,9 +2,9 @@
  * Checks the rules that Proxmox VE applies before its cluster gets a node: `assert_joinable` in PVE/Cluster/Setup.pm, `addnode`
  * in PVE/API2/ClusterConfig.pm, `verify_conf` in PVE/Corosync.pm, and pvecm(1). Pure.
  */
-import { model, parse } from '../../../../agent/conf/index.ts';
-import { proxmoxName } from '../../../../agent/conf/named-node.ts';
-import { twoQuorumsOf } from '../../../../agent/conf/two-quorums.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
+import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { twoQuorumsOf } from '../../../../agent/core/conf/two-quorums.ts';
 import type { Check } from '../../api.ts';
 import { failIf, passOrFail } from './checks.ts';
 import { checkGuests, type HostGuests } from './join-stale-guests.ts';

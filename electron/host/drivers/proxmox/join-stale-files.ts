@@ -1,5 +1,5 @@
 /** Plans the deletion of the stale guest files and of the HA configuration on a host that is about to join. Never touches a disk. */
-import { readSections } from '../../../../agent/guests/conf/sections.ts';
+import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
 import type { Check, Confirmation } from '../../api.ts';
 import { STANDALONE_SHELL } from '../../node-scripts/scripts.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';

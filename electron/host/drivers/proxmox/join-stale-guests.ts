@@ -2,12 +2,12 @@
  * Tells which guests of a joining host are stale copies of the cluster's guests. A former member has such copies, and destroying
  * one would delete the disks of the original on shared storage. A doubtful guest counts as the host's own. Pure.
  */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { readGuest } from '../../../../agent/guests/conf/guest-conf.ts';
-import { namedVolumes } from '../../../../agent/guests/conf/named-volumes.ts';
-import { readSections } from '../../../../agent/guests/conf/sections.ts';
-import { readStorages } from '../../../../agent/guests/conf/storage-conf.ts';
-import { isOrAre } from '../../../../agent/counted.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { readGuest } from '../../../../agent/core/guests/conf/guest-conf.ts';
+import { namedVolumes } from '../../../../agent/core/guests/conf/named-volumes.ts';
+import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
+import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
+import { isOrAre } from '../../../../agent/core/counted.ts';
 import type { Check } from '../../api.ts';
 import { passOrFail } from './checks.ts';
 import { CA_FILE, listGuestPaths, type GuestFile, type HostState, type PveContents } from './pve-contents.ts';

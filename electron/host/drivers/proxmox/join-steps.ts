@@ -1,12 +1,12 @@
 /** The steps that join one standalone Proxmox VE host with "pvecm add", and their rollback. */
-import type { LinkAddress } from '../../../../agent/changes/join/new-node.ts';
-import { model, parse } from '../../../../agent/conf/index.ts';
-import { proxmoxName } from '../../../../agent/conf/named-node.ts';
+import type { LinkAddress } from '../../../../agent/core/changes/join/new-node.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
+import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
 import { hintAtBan } from '../../../../agent/os/ssh-ban.ts';
-import { fullSentence } from '../../../../agent/procedure.ts';
-import { messageOf } from '../../../../agent/result.ts';
-import { quote } from '../../../../agent/shell-word.ts';
-import { TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
+import { fullSentence } from '../../../../agent/core/procedure.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
+import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
 import { PROXMOX_DATABASE_SHELL } from '../../node-scripts/scripts.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../adopted/membership/procedure.ts';

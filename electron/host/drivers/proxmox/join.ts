@@ -1,9 +1,9 @@
 /** Plans the join of standalone hosts to a Proxmox VE cluster. Each host runs "pvecm add", which logs in at a member over SSH. */
-import { model, parse } from '../../../../agent/conf/index.ts';
-import { listed, proxmoxName } from '../../../../agent/conf/named-node.ts';
-import { couldNotReturn } from '../../../../agent/conf/refusals/adopted.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
+import { listed, proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { couldNotReturn } from '../../../../agent/core/conf/refusals/adopted.ts';
 import type { Check } from '../../api.ts';
-import { TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
+import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { PlanJoin } from '../adopted/membership/operations.ts';

@@ -3,10 +3,10 @@
  * "Cleanup Steps After Node Removal". Pure.
  */
 import { createHash } from 'node:crypto';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { readSections, type Section } from '../../../../agent/guests/conf/sections.ts';
-import { nodesWithDisks } from '../../../../agent/guests/storages/own-storages.ts';
-import { quote, quoteAll } from '../../../../agent/shell-word.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { readSections, type Section } from '../../../../agent/core/guests/conf/sections.ts';
+import { nodesWithDisks } from '../../../../agent/core/guests/storages/own-storages.ts';
+import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { Leftover } from '../../api.ts';
 import { BACKUPS, keepCopy } from './file-script.ts';
 import { cronNodes, entriesOf, hostKeysOf, keysIn, nameIn, withoutDomain } from './former-nodes.ts';

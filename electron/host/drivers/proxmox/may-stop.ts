@@ -1,9 +1,9 @@
 /** Asks Proxmox VE for the facts about a node that is to stop which only its nodes know. Changes nothing. */
-import { readGuest } from '../../../../agent/guests/conf/guest-conf.ts';
-import { isUnusedSlot } from '../../../../agent/guests/conf/named-volumes.ts';
-import { ownStoragesIn } from '../../../../agent/guests/storages/own-storages.ts';
-import { freeMemory } from '../../../../agent/may-stop/measured.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { readGuest } from '../../../../agent/core/guests/conf/guest-conf.ts';
+import { isUnusedSlot } from '../../../../agent/core/guests/conf/named-volumes.ts';
+import { ownStoragesIn } from '../../../../agent/core/guests/storages/own-storages.ts';
+import { freeMemory } from '../../../../agent/core/may-stop/measured.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestLimits, GuestView, StopDetails } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers } from '../../inspect/ask-members.ts';

@@ -2,8 +2,8 @@
  * The data of the pages Guests and High availability. A call of pvesh takes a second of a processor, so its answer is used again
  * until the observations or a few files in /etc/pve show a change. Whether a guest runs comes from the observation of its node.
  */
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
-import { valueOf } from '../../../../agent/health/observation/observation.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { ClusterView, GuestView, HaView } from '../../api.ts';
 import { askMembers } from '../../inspect/ask-members.ts';
 import { membersOf, silentNodes, type ObservedFleet } from '../adopted/members.ts';

@@ -1,6 +1,6 @@
 /** Looks for signs that a node which has left the cluster is still running. */
-import { model, parse } from '../../../../agent/conf/index.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { TrialHost } from '../adopted/trial/trial-host.ts';
 
 const PING_MS = 30_000;

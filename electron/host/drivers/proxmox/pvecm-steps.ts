@@ -1,11 +1,11 @@
 /** The parts that a join, its rollback and a removal have in common. */
-import { model, parse } from '../../../../agent/conf/index.ts';
-import { proxmoxName } from '../../../../agent/conf/named-node.ts';
-import { versionOf } from '../../../../agent/conf/read-model.ts';
-import type { Inspection } from '../../../../agent/health/observation/inspection.ts';
-import { fullSentence } from '../../../../agent/procedure.ts';
-import { messageOf } from '../../../../agent/result.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { model, parse } from '../../../../agent/core/conf/index.ts';
+import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { versionOf } from '../../../../agent/core/conf/read-model.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { fullSentence } from '../../../../agent/core/procedure.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { StepContext } from '../adopted/membership/procedure.ts';
 import { treeUnread, type SurveyedNode } from '../adopted/survey.ts';
 import { renewLease } from '../adopted/trial/lease.ts';

@@ -1,7 +1,7 @@
 /** Asks the nodes and the QDevice host what qdevice-rules.ts needs. Changes nothing. */
-import { familyOf } from '../../../../agent/conf/address.ts';
+import { familyOf } from '../../../../agent/core/conf/address.ts';
 import { describeBan } from '../../../../agent/os/ssh-ban.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Check } from '../../api.ts';
 import { QDEVICE_SHELL, STACK_SHELL } from '../../node-scripts/scripts.ts';
 import { penalties, PENALTY_MS } from '../../ssh/penalties.ts';

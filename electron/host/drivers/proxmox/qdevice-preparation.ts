@@ -1,5 +1,5 @@
 /** Plans all that "pvecm qdevice setup" needs: packages, a running corosync-qnetd, a login to its host, and an open port. */
-import { plainAddress } from '../../../../agent/conf/index.ts';
+import { plainAddress } from '../../../../agent/core/conf/index.ts';
 import type { Check, Confirmation } from '../../api.ts';
 import { mergeInstallations, planInstallation } from '../adopted/membership/packages.ts';
 import { commandStep, type HostStep } from '../adopted/membership/procedure.ts';

@@ -1,8 +1,8 @@
 /** Plans the QDevice's part of a join, a removal or a separation: Proxmox VE wants it removed before, and set up again after. */
-import { deviceOf, withoutDevice } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { renewDevice, whyNotRenewed } from '../../../../agent/conf/predicted-conf.ts';
-import { fullSentence } from '../../../../agent/procedure.ts';
+import { deviceOf, withoutDevice } from '../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { renewDevice, whyNotRenewed } from '../../../../agent/core/conf/predicted-conf.ts';
+import { fullSentence } from '../../../../agent/core/procedure.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';
 import type { Survey, SurveyedNode } from '../adopted/survey.ts';

@@ -1,7 +1,7 @@
 /** Decides whether "pvecm qdevice setup" would give a QDevice that works. pvecm itself checks only the node count. Pure. */
-import { cmapOf, model, parse } from '../../../../agent/conf/index.ts';
-import { listed, proxmoxName } from '../../../../agent/conf/named-node.ts';
-import { counted, hasOrHave, isOrAre } from '../../../../agent/counted.ts';
+import { cmapOf, model, parse } from '../../../../agent/core/conf/index.ts';
+import { listed, proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { counted, hasOrHave, isOrAre } from '../../../../agent/core/counted.ts';
 import { describeBan } from '../../../../agent/os/ssh-ban.ts';
 import type { Check, Confirmation } from '../../api.ts';
 import { failIf, passOrFail } from './checks.ts';

@@ -1,11 +1,11 @@
 /** The steps around "pvecm qdevice setup" and "pvecm qdevice remove", each with its undo. */
-import { insertAtEnd } from '../../../../agent/conf/edits.ts';
-import { configVersionOf, deviceOf, parse, setConfigVersion } from '../../../../agent/conf/index.ts';
-import { listNames } from '../../../../agent/conf/named-node.ts';
-import { sectionsAt } from '../../../../agent/conf/syntax.ts';
-import { messageOf } from '../../../../agent/result.ts';
-import { quote } from '../../../../agent/shell-word.ts';
-import { TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
+import { insertAtEnd } from '../../../../agent/core/conf/edits.ts';
+import { configVersionOf, deviceOf, parse, setConfigVersion } from '../../../../agent/core/conf/index.ts';
+import { listNames } from '../../../../agent/core/conf/named-node.ts';
+import { sectionsAt } from '../../../../agent/core/conf/syntax.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
+import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../adopted/membership/procedure.ts';

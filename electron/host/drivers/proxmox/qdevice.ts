@@ -1,11 +1,11 @@
 /** Plans the addition and the removal of a QDevice on Proxmox VE. */
-import { deviceOf, model, parse, withDevice, withoutDevice } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { isLoopback } from '../../../../agent/conf/valid-names.ts';
+import { deviceOf, model, parse, withDevice, withoutDevice } from '../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { isLoopback } from '../../../../agent/core/conf/valid-names.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
-import { LOCAL_CONF } from '../../../../agent/inspect/observation/questions.ts';
+import { LOCAL_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { QDevicePlanners } from '../adopted/membership/operations.ts';

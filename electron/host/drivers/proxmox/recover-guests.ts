@@ -3,11 +3,11 @@
  * last status says that its LRM had closed the watchdog. Once that says "active", HA fences the node and places the guests by its
  * own rules. This is one write, so no guest is left half way if the app dies.
  */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { isOrAre } from '../../../../agent/counted.ts';
-import { findManager } from '../../../../agent/health/cluster/proxmox-ha.ts';
-import { frozenOn, type HaManager } from '../../../../agent/health/readers/proxmox-ha.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { isOrAre } from '../../../../agent/core/counted.ts';
+import { findManager } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { frozenOn, type HaManager } from '../../../../agent/core/health/readers/proxmox-ha.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { Starts } from '../driver.ts';
 import { startProcedure } from '../adopted/membership/operations.ts';

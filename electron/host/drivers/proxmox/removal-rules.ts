@@ -1,8 +1,8 @@
 /** Decides whether nodes can be removed from a Proxmox VE cluster, and describes what they leave behind. Pure. */
-import { model, parse, removeNode } from '../../../../agent/conf/index.ts';
-import { listed, proxmoxName } from '../../../../agent/conf/named-node.ts';
-import { isOrAre } from '../../../../agent/counted.ts';
-import { isMajority } from '../../../../agent/quorum/majority.ts';
+import { model, parse, removeNode } from '../../../../agent/core/conf/index.ts';
+import { listed, proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { isOrAre } from '../../../../agent/core/counted.ts';
+import { isMajority } from '../../../../agent/core/quorum/majority.ts';
 import { absentOf, type Survey, type SurveyedNode } from '../adopted/survey.ts';
 import { nodesNamedIn } from './former-nodes.ts';
 import { hasFolder, listGuests, type PveContents } from './pve-contents.ts';

@@ -1,9 +1,9 @@
 /** Plans the removal of dead nodes from a Proxmox VE cluster with "pvecm delnode". leftovers.ts covers what stays of them. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { fullSentence } from '../../../../agent/procedure.ts';
-import { mayGoOnElsewhere } from '../../../../agent/quorum/absent-votes.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { fullSentence } from '../../../../agent/core/procedure.ts';
+import { mayGoOnElsewhere } from '../../../../agent/core/quorum/absent-votes.ts';
 import type { Check } from '../../api.ts';
-import { TREE_CONF } from '../../../../agent/inspect/observation/questions.ts';
+import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { PlanRemoval } from '../adopted/membership/operations.ts';

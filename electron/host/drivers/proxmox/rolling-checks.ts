@@ -1,15 +1,15 @@
 /** Checks for a plan on Proxmox VE whether a guest can migrate to a node, and whether it would start again on its own. Changes nothing. */
 import * as z from 'zod';
-import { readMigration } from '../../../../agent/conf/datacenter.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { readGuest, type GuestConf } from '../../../../agent/guests/conf/guest-conf.ts';
-import { readStorages } from '../../../../agent/guests/conf/storage-conf.ts';
+import { readMigration } from '../../../../agent/core/conf/datacenter.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { readGuest, type GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
+import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
 import {
   forbiddingSetting,
   forwardingScript,
   noForwardingWords,
-} from '../../../../agent/health/readers/ssh-forwarding.ts';
-import { quote, quoteAll } from '../../../../agent/shell-word.ts';
+} from '../../../../agent/core/health/readers/ssh-forwarding.ts';
+import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
 import { atNextStart, judgeLines, needsOf, pendingIn, type Needs } from './guest-lines.ts';
 import { isLocal, volumesOf, whyVolumesStay } from './guest-volumes.ts';

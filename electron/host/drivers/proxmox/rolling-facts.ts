@@ -1,12 +1,12 @@
 /** Reads the nodes and guests of Proxmox VE for a rolling update or reboot. Pure. */
-import { RUNNING_GUESTS_SHELL } from '../../../../agent/health/readers/proxmox-guests.ts';
-import { readGuest, usesHostProcessor, type GuestConf } from '../../../../agent/guests/conf/guest-conf.ts';
-import { isOn, readProperties } from '../../../../agent/guests/conf/properties.ts';
-import { textOf, type Question } from '../../../../agent/health/readers/sections.ts';
-import { ok } from '../../../../agent/result.ts';
-import type { SeenCluster, SeenGuest, SeenNode } from '../../../../agent/rolling/facts.ts';
-import type { StandbyForecast } from '../../../../agent/rolling/ha-forecast.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/health/readers/proxmox-guests.ts';
+import { readGuest, usesHostProcessor, type GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
+import { isOn, readProperties } from '../../../../agent/core/guests/conf/properties.ts';
+import { textOf, type Question } from '../../../../agent/core/health/readers/sections.ts';
+import { ok } from '../../../../agent/core/result.ts';
+import type { SeenCluster, SeenGuest, SeenNode } from '../../../../agent/core/rolling/facts.ts';
+import type { StandbyForecast } from '../../../../agent/core/rolling/ha-forecast.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
 import type { NodeLook } from '../adopted/rolling/node-scripts.ts';
 import { atNextStart, judgeLines } from './guest-lines.ts';

@@ -1,7 +1,7 @@
 /** A rolling update or reboot on Proxmox VE, through its own tools. */
-import { RUNNING_GUESTS_SHELL } from '../../../../agent/health/readers/proxmox-guests.ts';
-import { err, ok } from '../../../../agent/result.ts';
-import { quote, quoteAll } from '../../../../agent/shell-word.ts';
+import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/health/readers/proxmox-guests.ts';
+import { err, ok } from '../../../../agent/core/result.ts';
+import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers } from '../../inspect/ask-members.ts';

@@ -1,7 +1,7 @@
 /** The checks and the losses of "Separate a Node Without Reinstalling" in pvecm(1). Pure. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { readSections } from '../../../../agent/guests/conf/sections.ts';
-import { readStorages } from '../../../../agent/guests/conf/storage-conf.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
+import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
 import type { Check, Confirmation } from '../../api.ts';
 import { failIf, passOrFail } from './checks.ts';
 

@@ -1,8 +1,8 @@
 /** Starts node-scripts/separate.sh on a node, and follows it across a lost SSH connection. */
 import { randomBytes } from 'node:crypto';
 import { until } from '../../../../agent/os/wait.ts';
-import type { Say } from '../../../../agent/procedure.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import type { Say } from '../../../../agent/core/procedure.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { NODE_SHELL, SEPARATE_SHELL } from '../../node-scripts/scripts.ts';
 import { BACKUP_DIRECTORY } from '../adopted/membership/backup.ts';

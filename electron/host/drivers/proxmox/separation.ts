@@ -1,10 +1,10 @@
 /** Plans "Separate a Node Without Reinstalling" of pvecm(1): one script on the node, and then "pvecm delnode" on another. */
-import { configVersionOf, model, parse, removeNode } from '../../../../agent/conf/index.ts';
-import { proxmoxName } from '../../../../agent/conf/named-node.ts';
-import { fullSentence } from '../../../../agent/procedure.ts';
+import { configVersionOf, model, parse, removeNode } from '../../../../agent/core/conf/index.ts';
+import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { fullSentence } from '../../../../agent/core/procedure.ts';
 import type { ProcedurePlan } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { LOCAL_CONF } from '../../../../agent/inspect/observation/questions.ts';
+import { LOCAL_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
 import { noSuchNode, type Features } from '../driver.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';

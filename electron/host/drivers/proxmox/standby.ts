@@ -1,5 +1,5 @@
 /** Puts a node of Proxmox VE into standby, which its HA calls maintenance. */
-import { quote } from '../../../../agent/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { StandbyNode } from '../driver.ts';
 import { HA_IS_DISARMED, HA_QUEUED } from '../adopted/maintenance-mode.ts';

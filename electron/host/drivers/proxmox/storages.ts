@@ -1,6 +1,6 @@
 /** Reads the storages of a cluster of Proxmox VE through its own API. Nothing here changes them. */
 import * as z from 'zod';
-import { quote } from '../../../../agent/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { ClusterStorages, StorageReport, StoredVolume } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';

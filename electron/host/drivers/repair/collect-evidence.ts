@@ -1,10 +1,10 @@
 /** Collects the evidence for a repair from every host of a cluster that the app can log in to. */
 import { randomBytes } from 'node:crypto';
-import { familyOf, specialOf } from '../../../../agent/conf/address.ts';
-import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
-import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
-import { fixSyntax, shortName } from '../../../../agent/health/observation/configured-cluster.ts';
-import { inspectionOf } from '../../../../agent/health/observation/inspection.ts';
+import { familyOf, specialOf } from '../../../../agent/core/conf/address.ts';
+import { isHostName, model, parse } from '../../../../agent/core/conf/index.ts';
+import { hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
+import { fixSyntax, shortName } from '../../../../agent/core/health/observation/configured-cluster.ts';
+import { inspectionOf } from '../../../../agent/core/health/observation/inspection.ts';
 import {
   askScript,
   readSections,
@@ -12,23 +12,23 @@ import {
   type Answer,
   type Answers,
   type Question,
-} from '../../../../agent/health/readers/sections.ts';
+} from '../../../../agent/core/health/readers/sections.ts';
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { until, withinOr } from '../../../../agent/os/wait.ts';
-import { findKeyFile } from '../../../../agent/repair/authkey.ts';
-import { recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
-import type { ClusterEvidence, HostLogin, NodeEvidence } from '../../../../agent/repair/evidence.ts';
-import { isMembershipChanging, matchNodes } from '../../../../agent/repair/members.ts';
-import { SERVER_CERTIFICATES } from '../../../../agent/repair/qdevice-certificates.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { findKeyFile } from '../../../../agent/core/repair/authkey.ts';
+import { recoverRunningConfs } from '../../../../agent/core/repair/conf-files.ts';
+import type { ClusterEvidence, HostLogin, NodeEvidence } from '../../../../agent/core/repair/evidence.ts';
+import { isMembershipChanging, matchNodes } from '../../../../agent/core/repair/members.ts';
+import { SERVER_CERTIFICATES } from '../../../../agent/core/repair/qdevice-certificates.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';
 import { runReading } from '../../command-scope.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { listSshArguments } from '../../fleet/ssh-command.ts';
-import { dialectOf } from '../../../../agent/health/observation/versions.ts';
-import { readObservation, readSecrets } from '../../../../agent/inspect/observation/read-observation.ts';
+import { dialectOf } from '../../../../agent/core/health/observation/versions.ts';
+import { readObservation, readSecrets } from '../../../../agent/core/inspect/observation/read-observation.ts';
 import { DISARM_COMMANDS } from '../adopted/disarm.ts';
 import { listStrays } from '../adopted/membership/strays.ts';
 import { disarmMethodOf, WHILE_DISARMED } from '../proxmox/fencing.ts';

@@ -1,17 +1,17 @@
 /** Turns a host's answers into the evidence for a repair. An answer that did not come is a gap, never a "no". Pure. */
 import { hash } from 'node:crypto';
-import { readAddresses, readLookups } from '../../../../agent/health/readers/machine-questions.ts';
-import { runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
-import { NO_FILE, textOf, type Answers } from '../../../../agent/health/readers/sections.ts';
-import { UNITS } from '../../../../agent/repair/commands.ts';
-import { HIDDEN_KEY, hideInlineKey } from '../../../../agent/conf/inline-key.ts';
-import { runsDaemonOf } from '../../../../agent/health/baseline/from-observation.ts';
-import type { EngineStatus } from '../../../../agent/health/observation/engine-status.ts';
-import { listGaps, type Inspection } from '../../../../agent/health/observation/inspection.ts';
-import { valueOf } from '../../../../agent/health/observation/observation.ts';
-import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../../../../agent/repair/evidence.ts';
+import { readAddresses, readLookups } from '../../../../agent/core/health/readers/machine-questions.ts';
+import { runtimeMembers } from '../../../../agent/core/health/readers/read-cmap.ts';
+import { NO_FILE, textOf, type Answers } from '../../../../agent/core/health/readers/sections.ts';
+import { UNITS } from '../../../../agent/core/repair/commands.ts';
+import { HIDDEN_KEY, hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
+import { runsDaemonOf } from '../../../../agent/core/health/baseline/from-observation.ts';
+import type { EngineStatus } from '../../../../agent/core/health/observation/engine-status.ts';
+import { listGaps, type Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
+import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../../../../agent/core/repair/evidence.ts';
 import type { NodeReport } from '../../../../agent/rpc/api.ts';
-import { visibleText } from '../../../../agent/visible-text.ts';
+import { visibleText } from '../../../../agent/core/visible-text.ts';
 import { isAtLeast } from '../pacemaker/pcs/facts.ts';
 import { readCib, readCopy, readPveStore } from './read-stores.ts';
 

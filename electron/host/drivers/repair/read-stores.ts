@@ -2,14 +2,14 @@
 import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
 import * as z from 'zod';
-import type { Answer } from '../../../../agent/health/readers/sections.ts';
-import type { PacemakerStatus } from '../../../../agent/health/observation/observation.ts';
-import { readManager } from '../../../../agent/health/readers/proxmox-ha.ts';
-import { isFencingEnabled } from '../../../../agent/conf/watchdogs/fencing-properties.ts';
-import { isTrue } from '../../../../agent/conf/watchdogs/pacemaker-values.ts';
-import { configurationIn } from '../../../../agent/pacemaker/configuration.ts';
-import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/pacemaker/xml.ts';
-import type { HaEvidence, NodeEvidence, StoreEntry, StoreEvidence } from '../../../../agent/repair/evidence.ts';
+import type { Answer } from '../../../../agent/core/health/readers/sections.ts';
+import type { PacemakerStatus } from '../../../../agent/core/health/observation/observation.ts';
+import { readManager } from '../../../../agent/core/health/readers/proxmox-ha.ts';
+import { isFencingEnabled } from '../../../../agent/core/conf/watchdogs/fencing-properties.ts';
+import { isTrue } from '../../../../agent/core/conf/watchdogs/pacemaker-values.ts';
+import { configurationIn } from '../../../../agent/core/pacemaker/configuration.ts';
+import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/core/pacemaker/xml.ts';
+import type { HaEvidence, NodeEvidence, StoreEntry, StoreEvidence } from '../../../../agent/core/repair/evidence.ts';
 
 interface ReadStore {
   readonly store: StoreEvidence;

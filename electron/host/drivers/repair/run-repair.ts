@@ -1,15 +1,15 @@
 /** Plans a repair from fresh evidence, runs the approved plan as an operation, and checks the result. */
 import { hash } from 'node:crypto';
-import { listed } from '../../../../agent/conf/named-node.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { within } from '../../../../agent/os/wait.ts';
-import { Procedure, type Say } from '../../../../agent/procedure.ts';
-import { withAssessedCauses } from '../../../../agent/repair/assessed-causes.ts';
-import { withNodeOutages } from '../../../../agent/repair/node-outages.ts';
-import { findRemainingFaults } from '../../../../agent/repair/outcome.ts';
-import { planRepair } from '../../../../agent/repair/plan.ts';
-import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
-import { COMMAND_PREAMBLE } from '../../../../agent/repair/script.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { Procedure, type Say } from '../../../../agent/core/procedure.ts';
+import { withAssessedCauses } from '../../../../agent/core/repair/assessed-causes.ts';
+import { withNodeOutages } from '../../../../agent/core/repair/node-outages.ts';
+import { findRemainingFaults } from '../../../../agent/core/repair/outcome.ts';
+import { planRepair } from '../../../../agent/core/repair/plan.ts';
+import type { ClusterEvidence } from '../../../../agent/core/repair/evidence.ts';
+import { COMMAND_PREAMBLE } from '../../../../agent/core/repair/script.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { RepairApproval, RepairRequest, RepairStep, ReviewedRepair } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';

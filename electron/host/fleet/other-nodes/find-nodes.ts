@@ -1,7 +1,7 @@
 /** Finds the way to each node of a cluster that is no host yet, and holds its host key against those that the cluster knows. */
 import { within } from '../../../../agent/os/wait.ts';
-import { messageOf } from '../../../../agent/result.ts';
-import { visibleText } from '../../../../agent/visible-text.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
+import { visibleText } from '../../../../agent/core/visible-text.ts';
 import type { ClusterMember, HostAddress, OfferedKey } from '../../api.ts';
 import type { KnownHostLine } from '../../ssh/known-hosts.ts';
 import { type ConnectOptions, settingsOf } from '../../ssh/log-in.ts';

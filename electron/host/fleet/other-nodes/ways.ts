@@ -1,6 +1,6 @@
 /** The ways on which another node may be reached with the login of the first. Pure. */
-import { familyOf } from '../../../../agent/conf/address.ts';
-import { networkOf, plainAddress, type Machine } from '../../../../agent/conf/index.ts';
+import { familyOf } from '../../../../agent/core/conf/address.ts';
+import { networkOf, plainAddress, type Machine } from '../../../../agent/core/conf/index.ts';
 import type { ClusterMember, HostAddress } from '../../api.ts';
 import type { ConfigFile } from '../../ssh/config-file.ts';
 import { jumpWords } from '../../ssh/log-in.ts';

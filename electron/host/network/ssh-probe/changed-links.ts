@@ -1,6 +1,6 @@
 /** The short network test for the links that a new corosync.conf adds or changes. */
-import { model, parse, plainAddress } from '../../../../agent/conf/index.ts';
-import { enginePorts } from '../../../../agent/probe/plan.ts';
+import { model, parse, plainAddress } from '../../../../agent/core/conf/index.ts';
+import { enginePorts } from '../../../../agent/core/probe/plan.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 import type { SshHost } from './measure-over-ssh.ts';
 import { checkLinksOverSsh } from './short-test.ts';

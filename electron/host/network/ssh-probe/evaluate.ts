@@ -1,10 +1,10 @@
 /** Turns the output of the probes into the result and the findings that a test with the agent has. Pure. */
-import { listed } from '../../../../agent/conf/named-node.ts';
-import { plainAddress } from '../../../../agent/conf/index.ts';
-import { finding, worstFirst } from '../../../../agent/health/finding.ts';
-import type { Cell, Gap, ProbeResult } from '../../../../agent/health/network/facts.ts';
-import { networkFindings, type NetworkFinding } from '../../../../agent/health/network/rules.ts';
-import { middle } from '../../../../agent/probe/result.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { plainAddress } from '../../../../agent/core/conf/index.ts';
+import { finding, worstFirst } from '../../../../agent/core/health/finding.ts';
+import type { Cell, Gap, ProbeResult } from '../../../../agent/core/health/network/facts.ts';
+import { networkFindings, type NetworkFinding } from '../../../../agent/core/health/network/rules.ts';
+import { middle } from '../../../../agent/core/probe/result.ts';
 import { resolveAddress, type HostFacts } from './host-facts.ts';
 import { computeTiming, type Timing } from './latency.ts';
 import { createGap, listFlows, type Path, type PathPlan, type TestHost } from './paths.ts';

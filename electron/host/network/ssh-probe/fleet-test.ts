@@ -1,7 +1,7 @@
 /** Finds the hosts, the addresses and the ports for a test that the user starts on hosts without the agent. */
-import { namesToResolve, parse } from '../../../../agent/conf/index.ts';
-import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
-import { enginePorts } from '../../../../agent/probe/plan.ts';
+import { namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
+import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
+import { enginePorts } from '../../../../agent/core/probe/plan.ts';
 import type { NetworkTestRequest } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';

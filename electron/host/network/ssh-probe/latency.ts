@@ -1,5 +1,5 @@
 /** Computes round trips from the timestamps of two one-way streams, as NTP does (RFC 5905, section 8). Pure. */
-import type { Cell } from '../../../../agent/health/network/facts.ts';
+import type { Cell } from '../../../../agent/core/health/network/facts.ts';
 import type { Arrival } from './protocol.ts';
 
 /** The clocks drift apart, so a packet is paired only with one that was sent back soon after it arrived. */

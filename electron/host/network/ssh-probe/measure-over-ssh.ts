@@ -1,13 +1,13 @@
 /** Runs a network test on hosts without the agent. Nothing is written on them, and the probes end with their SSH channel. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { familyOf } from '../../../../agent/conf/address.ts';
-import { worstFirst } from '../../../../agent/health/finding.ts';
-import type { ProbeResult } from '../../../../agent/health/network/facts.ts';
-import type { NetworkFinding } from '../../../../agent/health/network/rules.ts';
+import { familyOf } from '../../../../agent/core/conf/address.ts';
+import { worstFirst } from '../../../../agent/core/health/finding.ts';
+import type { ProbeResult } from '../../../../agent/core/health/network/facts.ts';
+import type { NetworkFinding } from '../../../../agent/core/health/network/rules.ts';
 import { within } from '../../../../agent/os/wait.ts';
-import { lastsMs, msOf } from '../../../../agent/probe/plan.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { lastsMs, msOf } from '../../../../agent/core/probe/plan.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 import { checkNames, evaluateTest } from './evaluate.ts';
 import { formatFactsScript, parseHostFacts, type HostFacts } from './host-facts.ts';

@@ -1,9 +1,9 @@
 /** Plans a network test without the agent: its paths, and the datagrams on each of them. Pure. */
-import { familyOf } from '../../../../agent/conf/address.ts';
-import { model, parse, plainAddress } from '../../../../agent/conf/index.ts';
-import { entryOfLink } from '../../../../agent/conf/machines/ports.ts';
-import type { Gap, TestedHosts } from '../../../../agent/health/network/facts.ts';
-import { enginePorts, SIZES, TEST_PORT } from '../../../../agent/probe/plan.ts';
+import { familyOf } from '../../../../agent/core/conf/address.ts';
+import { model, parse, plainAddress } from '../../../../agent/core/conf/index.ts';
+import { entryOfLink } from '../../../../agent/core/conf/machines/ports.ts';
+import type { Gap, TestedHosts } from '../../../../agent/core/health/network/facts.ts';
+import { enginePorts, SIZES, TEST_PORT } from '../../../../agent/core/probe/plan.ts';
 import type { LinkAddress } from '../../../../agent/rpc/api.ts';
 import { resolveAddress, type HostFacts } from './host-facts.ts';
 import type { Course, Flow } from './protocol.ts';

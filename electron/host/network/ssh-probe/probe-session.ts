@@ -2,7 +2,7 @@
 import { once, EventEmitter } from 'node:events';
 import { createInterface } from 'node:readline';
 import { withinOr } from '../../../../agent/os/wait.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { OpenedCommand, SshConnection } from '../../ssh/connection.ts';
 import { ProbeOutput } from './protocol.ts';
 

@@ -8,9 +8,9 @@
  * It reads its job up to an empty line and prints `ready`. It sends after `g`, until its rounds are over or it reads `s`, and prints
  * `done`. It exits at the end of its input, which also comes when the app dies, and at the latest by alarm(2).
  */
-import { plainAddress } from '../../../../agent/conf/index.ts';
-import { lastsMs, type ProbePlan } from '../../../../agent/probe/plan.ts';
-import { quote } from '../../../../agent/shell-word.ts';
+import { plainAddress } from '../../../../agent/core/conf/index.ts';
+import { lastsMs, type ProbePlan } from '../../../../agent/core/probe/plan.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import { NETWORK_PROBE_PERL, NETWORK_PROBE_PYTHON } from '../../node-scripts/scripts.ts';
 
 export type Course = Pick<ProbePlan, 'packets' | 'intervalMs' | 'soakS'>;

@@ -1,7 +1,7 @@
 /** The short network test before a change of a cluster without the agent. */
-import type { NetworkFinding } from '../../../../agent/health/network/rules.ts';
-import { networkChecks, notTested, testedBeforeChange } from '../../../../agent/probe/checks.ts';
-import { messageOf } from '../../../../agent/result.ts';
+import type { NetworkFinding } from '../../../../agent/core/health/network/rules.ts';
+import { networkChecks, notTested, testedBeforeChange } from '../../../../agent/core/probe/checks.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { Check } from '../../api.ts';
 import { measureOverSsh, type SshTest } from './measure-over-ssh.ts';
 

@@ -1,7 +1,7 @@
 /** Tests the pages on an invented cluster of Proxmox VE: a trial of the firewall, and the button for a stranded node. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { finding } from '../../../../agent/health/finding.ts';
+import { finding } from '../../../../agent/core/health/finding.ts';
 import type { AdoptedCluster, Snapshot } from '../../../../electron/host/api.ts';
 import { leftoversOf } from '../../../../electron/host/drivers/proxmox/leftovers.ts';
 import { FORMER_NODE, keyOf } from '../../../unit/adopted/former-node.ts';

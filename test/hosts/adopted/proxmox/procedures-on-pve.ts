@@ -1,6 +1,6 @@
 /** The app on Proxmox VE test hosts, with the calls and assertions that the tests of its procedures share. */
 import assert from 'node:assert/strict';
-import { deviceOf, model, parse } from '../../../../agent/conf/index.ts';
+import { deviceOf, model, parse } from '../../../../agent/core/conf/index.ts';
 import type { HostView, OperationView, PlanAnswers, ProcedurePlan } from '../../../../electron/host/api.ts';
 import { AppOnCluster } from '../../../node/app-on-cluster.ts';
 import { until } from '../../../node/lab-nodes.ts';

@@ -1,7 +1,7 @@
 /** Two standalone Proxmox VE hosts become a cluster, which is then refused a QDevice. The tests build on each other. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { model, parse, raiseConfigVersion } from '../../../../agent/conf/index.ts';
+import { model, parse, raiseConfigVersion } from '../../../../agent/core/conf/index.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';

@@ -1,7 +1,7 @@
 /** A Proxmox VE cluster of five nodes shrinks to one, through the app's API. The tests build on each other. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { quote } from '../../../../agent/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { OperationView } from '../../../../electron/host/api.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';

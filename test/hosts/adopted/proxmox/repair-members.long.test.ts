@@ -1,7 +1,7 @@
 /** Repairs a Proxmox VE cluster whose nodes have moved or are lost, or whose QDevice is. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { withDevice } from '../../../../agent/conf/index.ts';
+import { withDevice } from '../../../../agent/core/conf/index.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';
 import { LOCAL_CONF, NODES } from '../../proxmox/pve-hosts.ts';

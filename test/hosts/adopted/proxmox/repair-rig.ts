@@ -1,6 +1,6 @@
 /** A Proxmox VE cluster that a test breaks by hand, repairs by clicks in the page, and then reboots. */
 import assert from 'node:assert/strict';
-import { configVersionOf, raiseConfigVersion, setConfigVersion } from '../../../../agent/conf/index.ts';
+import { configVersionOf, raiseConfigVersion, setConfigVersion } from '../../../../agent/core/conf/index.ts';
 import { AppOnCluster } from '../../../node/app-on-cluster.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { RepairThroughApp } from '../../../node/repair/repair-through-app.ts';

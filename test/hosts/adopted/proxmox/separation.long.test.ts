@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import { deviceOf } from '../../../../agent/conf/index.ts';
+import { deviceOf } from '../../../../agent/core/conf/index.ts';
 import { readQnetd } from '../../../../electron/host/drivers/proxmox/qdevice-rules.ts';
 import { NODE_SHELL, QDEVICE_SHELL, STACK_SHELL } from '../../../../electron/host/node-scripts/scripts.ts';
 import { until } from '../../../node/lab-nodes.ts';

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../../../agent/conf/engines.ts';
+import type { EngineKind } from '../../../../agent/core/conf/engines.ts';
 import { until } from '../../../../agent/os/wait.ts';
 import { installAgentOn } from '../../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../../lab/host-lab.ts';

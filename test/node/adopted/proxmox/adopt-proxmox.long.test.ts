@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { model, parse, setValue } from '../../../../agent/conf/index.ts';
+import { model, parse, setValue } from '../../../../agent/core/conf/index.ts';
 import type { ConfPlan } from '../../../../electron/host/api.ts';
 import { answersAt, type Play } from '../../../unit/adopted/recorded-proxmox.ts';
 import { AppOnCluster, dropDeafPort, LOCAL_CONF, toDeafPort } from '../../app-on-cluster.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { closeSync, copyFileSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { HaState } from '../../../../agent/pacemaker/ha-state.ts';
+import type { HaState } from '../../../../agent/core/pacemaker/ha-state.ts';
 import { BRIDGE_ADDRESS, ContainerNodes, whyNoContainerLab } from './container-nodes.ts';
 import { acknowledgementsIn, assertClean, assertKept, recordsIn, type Acknowledgement } from '../guest-records.ts';
 import { FENCE } from '../../fenced-nodes.ts';

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { GuestKind } from '../../../../agent/guests/conf/guest-file.ts';
+import type { GuestKind } from '../../../../agent/core/guests/conf/guest-file.ts';
 import type { GuestNodes } from '../../guest-nodes.ts';
 import { until } from '../../lab-nodes.ts';
 

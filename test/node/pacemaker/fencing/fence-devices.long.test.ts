@@ -14,7 +14,7 @@ import { lengthenWait, setWait } from '../../../../agent/changes/ha/watchdog-wai
 import { until } from '../../../../agent/os/wait.ts';
 import { askDevice, deviceTrier, fenceParameters } from '../../../../agent/pacemaker/fencing/ask-device.ts';
 import { fencingOfNewNode } from '../../../../agent/pacemaker/fencing/node-devices.ts';
-import { fencingTimes } from '../../../../agent/conf/watchdogs/times.ts';
+import { fencingTimes } from '../../../../agent/core/conf/watchdogs/times.ts';
 import { presentConfiguration, putIntoConfiguration } from '../../../../agent/pacemaker/pacemaker.ts';
 import { runToolWell } from '../../../../agent/pacemaker/run-command.ts';
 import { deviceXml } from '../../../../agent/pacemaker/written.ts';

@@ -4,10 +4,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../../../agent/conf/engines.ts';
-import { modelOf } from '../../../../agent/conf/read-model.ts';
+import type { EngineKind } from '../../../../agent/core/conf/engines.ts';
+import { modelOf } from '../../../../agent/core/conf/read-model.ts';
 import type { ConfRecord } from '../../../../agent/node/conf-record.ts';
-import { removeKey, setConfigVersion, setValue } from '../../../../agent/conf/index.ts';
+import { removeKey, setConfigVersion, setValue } from '../../../../agent/core/conf/index.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab, type Outcome } from '../../lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'] as const;

@@ -13,12 +13,12 @@ export interface ReplicaDefect extends Mutation {
   readonly forced?: true;
 }
 
-const core = (file: string): string => `agent/replica/${file}.ts`;
+const core = (file: string): string => `agent/core/replica/${file}.ts`;
 
 export const defects: readonly ReplicaDefect[] = [
   {
     name: 'a half that the engine counts as quorate needs a majority of all votes to write',
-    file: 'agent/quorum/tree-votes.ts',
+    file: 'agent/core/quorum/tree-votes.ts',
     find: 'Math.min(here, majorityOf(expected))',
     replace: 'majorityOf(expected)',
     caughtBy: 'quorate-writes',
@@ -27,7 +27,7 @@ export const defects: readonly ReplicaDefect[] = [
   },
   {
     name: 'one disk of a half is enough',
-    file: 'agent/quorum/tree-votes.ts',
+    file: 'agent/core/quorum/tree-votes.ts',
     find: 'Math.min(here, majorityOf(expected))',
     replace: '1',
     caughtBy: 'stored-by-majority',
@@ -69,7 +69,7 @@ export const defects: readonly ReplicaDefect[] = [
   },
   {
     name: 'the conditions of an operation are not checked',
-    file: 'agent/tree/apply.ts',
+    file: 'agent/core/tree/apply.ts',
     find: 'operation.conditions.every(',
     replace: '[].every(',
     caughtBy: 'one-successor',
@@ -199,7 +199,7 @@ export const defects: readonly ReplicaDefect[] = [
   },
   {
     name: 'mkdir of an existing lock succeeds',
-    file: 'agent/tree/apply.ts',
+    file: 'agent/core/tree/apply.ts',
     find: "if (at.value.node !== undefined || isReserved(at.value.names)) return err('EEXIST');",
     replace: 'if (at.value.node !== undefined) return ok(NOTHING);',
     caughtBy: 'one-winner',
@@ -225,7 +225,7 @@ export const defects: readonly ReplicaDefect[] = [
   },
   {
     name: 'bookkeeping counts as a change',
-    file: 'agent/tree/bookkeeping.ts',
+    file: 'agent/core/tree/bookkeeping.ts',
     find: 'BOOKKEEPING.test(path)',
     replace: 'false',
     caughtBy: 'forced-work-kept',

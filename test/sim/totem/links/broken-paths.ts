@@ -3,7 +3,7 @@
  * votes. Nodes that are connected in any way, even if only through others, must form one ring, and must keep it as long as the
  * network stays as it is.
  */
-import type { NodeId } from '../../../../agent/totem/ids.ts';
+import type { NodeId } from '../../../../agent/core/totem/ids.ts';
 import { CALM, planOf, type Plan } from '../../plan.ts';
 import { Simulation, type Breach } from '../../simulation.ts';
 import { healingTime } from '../../storm.ts';

@@ -1,5 +1,5 @@
 /** Saves files on a host before a procedure replaces or deletes them. */
-import { quote } from '../../../../../agent/shell-word.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import type { HostStep } from './procedure.ts';
 

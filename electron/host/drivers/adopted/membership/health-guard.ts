@@ -1,10 +1,10 @@
 /** Records the health of a cluster before a membership change, and compares it afterwards by the rules of an apply. */
-import { compareHealth, describeLosses } from '../../../../../agent/health/baseline/compare.ts';
-import type { HealthComparison } from '../../../../../agent/health/baseline/compare.ts';
-import { derivePromises, NO_PROMISES, type Promises } from '../../../../../agent/health/baseline/promises.ts';
-import type { ClusterSnapshot } from '../../../../../agent/health/baseline/snapshot.ts';
-import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
-import { fullSentence } from '../../../../../agent/procedure.ts';
+import { compareHealth, describeLosses } from '../../../../../agent/core/health/baseline/compare.ts';
+import type { HealthComparison } from '../../../../../agent/core/health/baseline/compare.ts';
+import { derivePromises, NO_PROMISES, type Promises } from '../../../../../agent/core/health/baseline/promises.ts';
+import type { ClusterSnapshot } from '../../../../../agent/core/health/baseline/snapshot.ts';
+import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
+import { fullSentence } from '../../../../../agent/core/procedure.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import { inspectNodes, type Survey, type SurveyedNode } from '../survey.ts';
 import { takeSnapshot } from '../trial/health.ts';

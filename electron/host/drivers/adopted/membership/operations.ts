@@ -1,6 +1,6 @@
 /** Turns the planners of one kind of cluster into driver methods. Each method plans again when it starts, and then runs that plan. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { hasOrHave } from '../../../../../agent/counted.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { hasOrHave } from '../../../../../agent/core/counted.ts';
 import type { JoinPreflight, OperationKind, PlanAnswers, ProcedurePlan } from '../../../api.ts';
 import type { JoinAddresses, RemovalPlan, WitnessPlan } from '../../../api.ts';
 import { author } from '../../../author.ts';

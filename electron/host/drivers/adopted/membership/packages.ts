@@ -1,6 +1,6 @@
 /** Finds the distribution packages that a procedure needs on a host, and installs them once the administrator has agreed. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { commandStep, type HostStep } from './procedure.ts';

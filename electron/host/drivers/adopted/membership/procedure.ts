@@ -1,6 +1,6 @@
 /** Runs a membership change. One list of steps gives both the plan and the run, so the plan shows the commands that will run. */
-import { Cancelled, fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
-import { messageOf } from '../../../../../agent/result.ts';
+import { Cancelled, fullSentence, Procedure, type Say } from '../../../../../agent/core/procedure.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
 import type { PlanAnswers, PlannedHostStep, ProcedurePlan } from '../../../api.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import type { Watch } from '../wait.ts';

@@ -1,7 +1,7 @@
 /** Describes the votes of a cluster before and after nodes are removed. Pure. */
-import { quorumWithout } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { counted } from '../../../../../agent/counted.ts';
+import { quorumWithout } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { counted } from '../../../../../agent/core/counted.ts';
 import { noSuchNode } from '../../driver.ts';
 import { absentOf, type Survey } from '../survey.ts';
 import type { PreparedRemoval } from './operations.ts';

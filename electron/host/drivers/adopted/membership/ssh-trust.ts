@@ -3,8 +3,8 @@
  * so it needs no password, and it reads the host keys over its own authenticated connection.
  */
 import { describeBan } from '../../../../../agent/os/ssh-ban.ts';
-import { messageOf } from '../../../../../agent/result.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { PROBE_TCP_SHELL, SSH_TRUST_SHELL } from '../../../node-scripts/scripts.ts';
 import { penalties, PENALTY_MS } from '../../../ssh/penalties.ts';

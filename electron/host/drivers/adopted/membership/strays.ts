@@ -1,5 +1,5 @@
 /** The checks of a join or a removal for listed nodes whose host was reinstalled, wiped or separated. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import type { Check, ClusterMember } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 

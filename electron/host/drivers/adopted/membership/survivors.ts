@@ -1,5 +1,5 @@
 /** Lets a rollback go on when a member has died. The others need it to regain quorum and recover that member's resources. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 
 type Host = Pick<TrialHost, 'name' | 'shell'>;

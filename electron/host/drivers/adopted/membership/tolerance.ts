@@ -1,7 +1,7 @@
 /** Computes how many node failures a cluster tolerates before and after a membership change. Pure. */
-import { model, parse } from '../../../../../agent/conf/index.ts';
-import { votingOf } from '../../../../../agent/conf/voting.ts';
-import { survivableFailures } from '../../../../../agent/quorum/failures.ts';
+import { model, parse } from '../../../../../agent/core/conf/index.ts';
+import { votingOf } from '../../../../../agent/core/conf/voting.ts';
+import { survivableFailures } from '../../../../../agent/core/quorum/failures.ts';
 import type { ProcedurePlan } from '../../../api.ts';
 
 /** `offline`: the ids of the nodes that have failed already. */

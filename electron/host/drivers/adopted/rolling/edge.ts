@@ -1,27 +1,27 @@
-/** Connects the pure core in agent/rolling to a cluster without our agent. It reads and changes the nodes over SSH. */
+/** Connects the pure core in agent/core/rolling to a cluster without our agent. It reads and changes the nodes over SSH. */
 import { randomBytes } from 'node:crypto';
 import {
   askScript,
   readSections,
   type Question as ShellQuestion,
-} from '../../../../../agent/health/readers/sections.ts';
-import { err, messageOf, ok, type Result } from '../../../../../agent/result.ts';
+} from '../../../../../agent/core/health/readers/sections.ts';
+import { err, messageOf, ok, type Result } from '../../../../../agent/core/result.ts';
 import {
   sentence,
   type InquiryReply,
   type Question,
   type SeenCluster,
   type SeenNode,
-} from '../../../../../agent/rolling/facts.ts';
-import type { Run } from '../../../../../agent/rolling/run.ts';
+} from '../../../../../agent/core/rolling/facts.ts';
+import type { Run } from '../../../../../agent/core/rolling/run.ts';
 import {
   actByShell,
   askByShell,
   isByShell,
   type ShellAction,
   type Shells,
-} from '../../../../../agent/rolling/scripts.ts';
-import type { Action } from '../../../../../agent/rolling/steps.ts';
+} from '../../../../../agent/core/rolling/scripts.ts';
+import type { Action } from '../../../../../agent/core/rolling/steps.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { ClusterMember } from '../../../api.ts';
 import { runReading } from '../../../command-scope.ts';

@@ -1,13 +1,13 @@
 /** The scripts of a rolling update or reboot that are the same on every node without our agent. They write to /run only. Pure. */
-import { textOf, type Answers, type Question } from '../../../../../agent/health/readers/sections.ts';
+import { textOf, type Answers, type Question } from '../../../../../agent/core/health/readers/sections.ts';
 import { CANNOT_REBOOT, REBOOT_PROGRAM } from '../../../../../agent/os/reboot-program.ts';
-import { err, ok, type Result } from '../../../../../agent/result.ts';
-import type { SeenNode } from '../../../../../agent/rolling/facts.ts';
-import type { Run } from '../../../../../agent/rolling/run.ts';
-import { rebootLine } from '../../../../../agent/rolling/scripts.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
-import { visibleLine } from '../../../../../agent/visible-text.ts';
-import { BOOT_ID_SCRIPT, INSTALLERS_SHELL } from '../../../../../agent/updates/node-shell.ts';
+import { err, ok, type Result } from '../../../../../agent/core/result.ts';
+import type { SeenNode } from '../../../../../agent/core/rolling/facts.ts';
+import type { Run } from '../../../../../agent/core/rolling/run.ts';
+import { rebootLine } from '../../../../../agent/core/rolling/scripts.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
+import { visibleLine } from '../../../../../agent/core/visible-text.ts';
+import { BOOT_ID_SCRIPT, INSTALLERS_SHELL } from '../../../../../agent/core/updates/node-shell.ts';
 
 const FOLDER = '/run/ringmaster-rolling';
 // shellcheck allow SC2174: /run exists, and -p only allows that the folder does too.

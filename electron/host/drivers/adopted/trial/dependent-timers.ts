@@ -1,11 +1,11 @@
 /** Plans the timers of Pacemaker and sbd that an edit makes too short, and raises them as a step of its trial (node-scripts/timers.sh). */
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { listTimerChanges, type TimerChange } from '../../../../../agent/conf/watchdogs/dependent-timers.ts';
-import { sbdNodesOf, type PacemakerFencing } from '../../../../../agent/conf/watchdogs/fencing-setup.ts';
-import { adviseTimers } from '../../../../../agent/conf/watchdogs/timer-advice.ts';
-import { computeStartTimeoutS, findShortMsgwait } from '../../../../../agent/conf/watchdogs/timer-limits.ts';
-import { clusterFencingOf, fencingSetupOf } from '../../../../../agent/health/observation/fencing.ts';
-import type { Say } from '../../../../../agent/procedure.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { listTimerChanges, type TimerChange } from '../../../../../agent/core/conf/watchdogs/dependent-timers.ts';
+import { sbdNodesOf, type PacemakerFencing } from '../../../../../agent/core/conf/watchdogs/fencing-setup.ts';
+import { adviseTimers } from '../../../../../agent/core/conf/watchdogs/timer-advice.ts';
+import { computeStartTimeoutS, findShortMsgwait } from '../../../../../agent/core/conf/watchdogs/timer-limits.ts';
+import { clusterFencingOf, fencingSetupOf } from '../../../../../agent/core/health/observation/fencing.ts';
+import type { Say } from '../../../../../agent/core/procedure.ts';
 import type { PlannedTimers } from '../../../api.ts';
 import { onAll, onAnyNode } from '../on-nodes.ts';
 import { absentOf, type Survey, type SurveyedNode } from '../survey.ts';

@@ -1,11 +1,11 @@
 /** Puts the installed file of a trial into effect, by a reload or by restarts, and checks what the nodes then run. */
-import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
-import { changesQDevice } from '../../../../../agent/health/baseline/promises.ts';
-import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
-import type { Say } from '../../../../../agent/procedure.ts';
-import { effectiveTimers, model, parse } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import type { Inspection } from '../../../../../agent/health/observation/inspection.ts';
+import { readBackCorosync } from '../../../../../agent/core/engine/read-back.ts';
+import { changesQDevice } from '../../../../../agent/core/health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
+import type { Say } from '../../../../../agent/core/procedure.ts';
+import { effectiveTimers, model, parse } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import type { Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
 import { runReading } from '../../../command-scope.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { SurveyedNode } from '../survey.ts';

@@ -1,9 +1,9 @@
 /** Says which file each node has after a trial, by the node's own report. Pure. */
-import { setConfigVersion } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { hasOrHave, isOrAre } from '../../../../../agent/counted.ts';
-import { clusterConf } from '../../../../../agent/health/cluster/inspected.ts';
-import type { Inspection } from '../../../../../agent/health/observation/inspection.ts';
+import { setConfigVersion } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { hasOrHave, isOrAre } from '../../../../../agent/core/counted.ts';
+import { clusterConf } from '../../../../../agent/core/health/cluster/inspected.ts';
+import type { Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
 
 export interface SeenNode {
   readonly name: string;

@@ -1,26 +1,30 @@
-/** Collects the health snapshot of an adopted cluster over SSH. agent/health/baseline has the rules. */
-import { effectiveTimers, parse } from '../../../../../agent/conf/index.ts';
-import { findDrift } from '../../../../../agent/conf/running-conf.ts';
-import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
+/** Collects the health snapshot of an adopted cluster over SSH. agent/core/health/baseline has the rules. */
+import { effectiveTimers, parse } from '../../../../../agent/core/conf/index.ts';
+import { findDrift } from '../../../../../agent/core/conf/running-conf.ts';
+import { readBackCorosync } from '../../../../../agent/core/engine/read-back.ts';
 import {
   listServices,
   observeGuests,
   observePacemaker,
   observeProxmoxHa,
-} from '../../../../../agent/health/baseline/from-observation.ts';
-import { corosyncLogScript, findRejections, mayBeRejected } from '../../../../../agent/health/baseline/rejections.ts';
+} from '../../../../../agent/core/health/baseline/from-observation.ts';
+import {
+  corosyncLogScript,
+  findRejections,
+  mayBeRejected,
+} from '../../../../../agent/core/health/baseline/rejections.ts';
 import {
   readMembership,
   type ClusterSnapshot,
   type NodeSnapshot,
-} from '../../../../../agent/health/baseline/snapshot.ts';
-import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
-import { listWorkloads } from '../../../../../agent/health/baseline/workloads.ts';
-import { clusterConf } from '../../../../../agent/health/cluster/inspected.ts';
-import { lacksTree, type Inspection } from '../../../../../agent/health/observation/inspection.ts';
-import { guestName } from '../../../../../agent/rolling/facts.ts';
+} from '../../../../../agent/core/health/baseline/snapshot.ts';
+import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
+import { listWorkloads } from '../../../../../agent/core/health/baseline/workloads.ts';
+import { clusterConf } from '../../../../../agent/core/health/cluster/inspected.ts';
+import { lacksTree, type Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
+import { guestName } from '../../../../../agent/core/rolling/facts.ts';
 import { askMembers, type Member } from '../../../inspect/ask-members.ts';
-import { isFinished } from '../../../../../agent/health/observation/trial-state.ts';
+import { isFinished } from '../../../../../agent/core/health/observation/trial-state.ts';
 import { runReading } from '../../../command-scope.ts';
 import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { LIST_GUESTS, readResources } from '../../proxmox/guests.ts';

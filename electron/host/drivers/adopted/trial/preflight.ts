@@ -1,11 +1,15 @@
-/** Asks the nodes of an adopted cluster for the facts of the preflight. agent/health/baseline/preflight.ts has the rules. */
-import { setConfigVersion } from '../../../../../agent/conf/index.ts';
-import { neutralizeVersionComments } from '../../../../../agent/conf/pmxcfs-version.ts';
-import { isRunningConf } from '../../../../../agent/conf/running-conf.ts';
-import { listServices, runsDaemonOf } from '../../../../../agent/health/baseline/from-observation.ts';
-import { needsQDeviceVote, runPreflight, type PreflightFacts } from '../../../../../agent/health/baseline/preflight.ts';
-import { valueOf } from '../../../../../agent/health/observation/observation.ts';
-import type { Result } from '../../../../../agent/result.ts';
+/** Asks the nodes of an adopted cluster for the facts of the preflight. agent/core/health/baseline/preflight.ts has the rules. */
+import { setConfigVersion } from '../../../../../agent/core/conf/index.ts';
+import { neutralizeVersionComments } from '../../../../../agent/core/conf/pmxcfs-version.ts';
+import { isRunningConf } from '../../../../../agent/core/conf/running-conf.ts';
+import { listServices, runsDaemonOf } from '../../../../../agent/core/health/baseline/from-observation.ts';
+import {
+  needsQDeviceVote,
+  runPreflight,
+  type PreflightFacts,
+} from '../../../../../agent/core/health/baseline/preflight.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
+import type { Result } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';

@@ -3,11 +3,11 @@
  * connection that could send them.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Procedure, type Say } from '../../../../../agent/procedure.ts';
+import { Procedure, type Say } from '../../../../../agent/core/procedure.ts';
 import { currentChange, runChange } from '../../../command-scope.ts';
 import { NODE_SHELL } from '../../../node-scripts/scripts.ts';
 import type { Executed, SshConnection } from '../../../ssh/connection.ts';
-import { valueOf } from '../../../../../agent/health/observation/observation.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
 import { DC_SCRIPT } from './effect.ts';
 import { LEASE_S } from './lease.ts';

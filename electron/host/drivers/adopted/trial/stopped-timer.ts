@@ -1,7 +1,7 @@
 /** Restarts the rollback timers that have stopped, so that their trial can end. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { hasStoppedTimer } from '../../../../../agent/health/observation/stopped-timer.ts';
-import { isFinished } from '../../../../../agent/health/observation/trial-state.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { hasStoppedTimer } from '../../../../../agent/core/health/observation/stopped-timer.ts';
+import { isFinished } from '../../../../../agent/core/health/observation/trial-state.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { onAll } from '../on-nodes.ts';
 import { inspectNodes, type SurveyedNode } from '../survey.ts';

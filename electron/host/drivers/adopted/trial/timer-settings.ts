@@ -1,9 +1,9 @@
 /** The settings of the rollback timer (node-scripts/rollback-timer.sh), which it reads as shell variables. Pure. */
-import type { Method } from '../../../../../agent/conf/effects.ts';
-import { effectiveTimers, parse } from '../../../../../agent/conf/index.ts';
-import type { TimerChange } from '../../../../../agent/conf/watchdogs/dependent-timers.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/inspect/observation/questions.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import type { Method } from '../../../../../agent/core/conf/effects.ts';
+import { effectiveTimers, parse } from '../../../../../agent/core/conf/index.ts';
+import type { TimerChange } from '../../../../../agent/core/conf/watchdogs/dependent-timers.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/inspect/observation/questions.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Disarmed } from '../active-ha.ts';
 
 /** The timers that a trial raises on one node. Each node has its own settings of sbd. */

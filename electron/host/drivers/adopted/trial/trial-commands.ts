@@ -1,5 +1,5 @@
 /** Turns the rehearsal of an apply into the list of its commands, and into a script that runs them. Pure. */
-import { quote } from '../../../../../agent/shell-word.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { PlannedCommand, PlannedCommands } from '../../../api.ts';
 import { formatSshCommand } from '../../../fleet/ssh-command.ts';
 import { abbreviateLibraries, LIBRARIES, listLibraries } from '../../../node-scripts/scripts.ts';

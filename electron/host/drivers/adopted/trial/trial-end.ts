@@ -1,9 +1,9 @@
 /** The end of a trial on an adopted cluster: the file stays, or every node rolls back. */
-import { describeLosses } from '../../../../../agent/health/baseline/compare.ts';
-import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
-import type { Procedure } from '../../../../../agent/procedure.ts';
-import { messageOf } from '../../../../../agent/result.ts';
-import type { TrialBaseline, TrialMeta } from '../../../../../agent/health/observation/trial-state.ts';
+import { describeLosses } from '../../../../../agent/core/health/baseline/compare.ts';
+import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
+import type { Procedure } from '../../../../../agent/core/procedure.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
+import type { TrialBaseline, TrialMeta } from '../../../../../agent/core/health/observation/trial-state.ts';
 import { onAll } from '../on-nodes.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
 import { fileState, isRolledBack, type TrialTexts } from './file-state.ts';

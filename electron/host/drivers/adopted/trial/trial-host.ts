@@ -1,13 +1,13 @@
 /** One node's part of a trial, over SSH: its rollback timer is armed before anything is changed there. */
 import { createHash } from 'node:crypto';
 import { within } from '../../../../../agent/os/wait.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
-import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/inspect/observation/questions.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/inspect/observation/questions.ts';
 import {
   trialBaseline,
   type TrialBaseline,
   type TrialMeta,
-} from '../../../../../agent/health/observation/trial-state.ts';
+} from '../../../../../agent/core/health/observation/trial-state.ts';
 import { runReading } from '../../../command-scope.ts';
 import {
   FIREWALL_SHELL,

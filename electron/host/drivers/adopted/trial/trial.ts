@@ -3,17 +3,17 @@
  * changed, so whatever happens to this app or to the network, each node rolls back by its own clock.
  */
 import { randomUUID } from 'node:crypto';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { versionOf } from '../../../../../agent/conf/read-model.ts';
-import { isOrAre } from '../../../../../agent/counted.ts';
-import { describeLosses } from '../../../../../agent/health/baseline/compare.ts';
-import { hasSafeRollback } from '../../../../../agent/health/baseline/preflight.ts';
-import { changesQDevice } from '../../../../../agent/health/baseline/promises.ts';
-import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
-import type { Procedure, Say } from '../../../../../agent/procedure.ts';
-import { messageOf } from '../../../../../agent/result.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { versionOf } from '../../../../../agent/core/conf/read-model.ts';
+import { isOrAre } from '../../../../../agent/core/counted.ts';
+import { describeLosses } from '../../../../../agent/core/health/baseline/compare.ts';
+import { hasSafeRollback } from '../../../../../agent/core/health/baseline/preflight.ts';
+import { changesQDevice } from '../../../../../agent/core/health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
+import type { Procedure, Say } from '../../../../../agent/core/procedure.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
-import type { TrialBaseline, TrialMeta } from '../../../../../agent/health/observation/trial-state.ts';
+import type { TrialBaseline, TrialMeta } from '../../../../../agent/core/health/observation/trial-state.ts';
 import type { Disarmed } from '../active-ha.ts';
 import { DISARM_COMMANDS, disarmHa, HA_STEP_MS } from '../disarm.ts';
 import { nodesWithHa } from '../fencing.ts';

@@ -1,10 +1,10 @@
 /** Compares an adopted cluster with the baseline of its trial: before a change is kept, and after its rollback. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { compareHealth, type HealthComparison, type Loss } from '../../../../../agent/health/baseline/compare.ts';
-import { derivePromises, NO_PROMISES } from '../../../../../agent/health/baseline/promises.ts';
-import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
+import { compareHealth, type HealthComparison, type Loss } from '../../../../../agent/core/health/baseline/compare.ts';
+import { derivePromises, NO_PROMISES } from '../../../../../agent/core/health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
-import type { TrialBaseline } from '../../../../../agent/health/observation/trial-state.ts';
+import type { TrialBaseline } from '../../../../../agent/core/health/observation/trial-state.ts';
 import { inspectNodes, type SurveyedNode } from '../survey.ts';
 import { pollDelayMs } from '../wait.ts';
 import { takeSnapshot, type Depth } from './health.ts';

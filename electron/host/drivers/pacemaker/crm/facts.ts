@@ -1,5 +1,5 @@
 /** Collects the facts of one host that decide whether crmsh can add or remove a node. */
-import { quote } from '../../../../../agent/shell-word.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import { CRM_FACTS_SHELL } from '../../../node-scripts/scripts.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 

@@ -1,9 +1,9 @@
 /** Decides whether `crm cluster join` can add these hosts, with which command, and what it overwrites. Pure. */
-import { linksOf, model, parse } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { entryAt } from '../../../../../agent/conf/syntax.ts';
-import type { InterfaceAddress } from '../../../../../agent/health/readers/machine-questions.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { linksOf, model, parse } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { entryAt } from '../../../../../agent/core/conf/syntax.ts';
+import type { InterfaceAddress } from '../../../../../agent/core/health/readers/machine-questions.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { CRM_LOCK, isAtLeast, QDEVICE_DIRECTORY, SYNCED_PATHS, usesCsync2, type CrmFacts } from './facts.ts';
 import { describeDelayChanges, predictFenceDelays, type Setting } from './settings.ts';

@@ -1,6 +1,6 @@
 /** The steps that add one host with `crm cluster join`, and their rollback. */
-import { model, parse } from '../../../../../agent/conf/index.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { model, parse } from '../../../../../agent/core/conf/index.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import { commandStep, type HostAction, type HostStep } from '../../adopted/membership/procedure.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { scriptStep, stopStackStep } from '../membership/host-steps.ts';

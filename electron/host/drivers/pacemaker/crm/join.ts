@@ -1,5 +1,5 @@
 /** Plans the join of hosts to a cluster that crmsh manages. They join one after the other, and a failure takes all of them back. */
-import { model, parse } from '../../../../../agent/conf/index.ts';
+import { model, parse } from '../../../../../agent/core/conf/index.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import type { PlanJoin } from '../../adopted/membership/operations.ts';
 import { mergeInstallations, planInstallation, type Requirement } from '../../adopted/membership/packages.ts';

@@ -1,7 +1,7 @@
 /** Decides whether `crm cluster remove` can remove these nodes. Where it would fail, it has often stopped the node by then. Pure. */
 import { isIP } from 'node:net';
-import { model, parse } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
+import { model, parse } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { isAtLeast, usesCsync2, type CrmFacts } from './facts.ts';
 import { findCsync2Problems, findLoginProblems, findVoteProblems } from './join-rules.ts';
 

@@ -1,7 +1,7 @@
 /** Plans the removal of nodes from a cluster that crmsh manages. Where crmsh cannot do it, the app's own removal takes its place. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { allIn, readXml, valueOf } from '../../../../../agent/pacemaker/xml.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { allIn, readXml, valueOf } from '../../../../../agent/core/pacemaker/xml.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { BACKUP_DIRECTORY, backupStep } from '../../adopted/membership/backup.ts';
 import type { PlanRemoval } from '../../adopted/membership/operations.ts';

@@ -1,9 +1,9 @@
 /** The settings in the CIB that crmsh changes with the number of nodes. Pure. */
-import { isDevice, readConfiguration } from '../../../../../agent/pacemaker/configuration.ts';
-import { ALL_FENCING_NAMES } from '../../../../../agent/conf/watchdogs/fencing-properties.ts';
-import { secondsOf } from '../../../../../agent/conf/watchdogs/pacemaker-values.ts';
-import { allIn, readXml, valueOf } from '../../../../../agent/pacemaker/xml.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { isDevice, readConfiguration } from '../../../../../agent/core/pacemaker/configuration.ts';
+import { ALL_FENCING_NAMES } from '../../../../../agent/core/conf/watchdogs/fencing-properties.ts';
+import { secondsOf } from '../../../../../agent/core/conf/watchdogs/pacemaker-values.ts';
+import { allIn, readXml, valueOf } from '../../../../../agent/core/pacemaker/xml.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 
 export interface Setting {
   readonly name: string;

@@ -1,6 +1,6 @@
 /** The steps that a join and a removal with crmsh share. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import type { HostAction, HostStep } from '../../adopted/membership/procedure.ts';
 import type { Login } from '../../adopted/membership/ssh-trust.ts';

@@ -1,7 +1,7 @@
 /** Asks the members which tool manages their cluster. The observation may lack an answer, because crmsh starts slowly on a busy node. */
-import { TOOL_SIGNS } from '../../../../../agent/inspect/observation/questions.ts';
-import { readToolSigns } from '../../../../../agent/inspect/observation/read-observation.ts';
-import { messageOf } from '../../../../../agent/result.ts';
+import { TOOL_SIGNS } from '../../../../../agent/core/inspect/observation/questions.ts';
+import { readToolSigns } from '../../../../../agent/core/inspect/observation/read-observation.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
 import type { AdoptedManager } from '../../../api.ts';
 import { chooseTool } from '../../../inspect/cluster-tool.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';

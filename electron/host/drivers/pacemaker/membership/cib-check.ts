@@ -5,8 +5,8 @@ import {
   readCibCopies,
   RUNNING_CIB,
   type CibCopy,
-} from '../../../../../agent/pacemaker/cib-copies.ts';
-import { messageOf } from '../../../../../agent/result.ts';
+} from '../../../../../agent/core/pacemaker/cib-copies.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
 import type { Check } from '../../../api.ts';
 import { BACKUP_DIRECTORY } from '../../adopted/membership/backup.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';

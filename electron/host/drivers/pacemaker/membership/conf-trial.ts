@@ -1,7 +1,7 @@
 /** Installs the corosync.conf of a join or a removal on the members, under their rollback timers, as steps of a procedure. */
 import { hostname } from 'node:os';
-import { Procedure, UNWATCHED, type Step } from '../../../../../agent/procedure.ts';
-import type { Result } from '../../../../../agent/result.ts';
+import { Procedure, UNWATCHED, type Step } from '../../../../../agent/core/procedure.ts';
+import type { Result } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan, Check } from '../../../api.ts';
 import { author } from '../../../author.ts';
 import type { HostStep } from '../../adopted/membership/procedure.ts';

@@ -1,8 +1,8 @@
 /** The steps of a join that run on the new host, whichever tool adds it. */
-import { configVersionOf, model, parse } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
-import { LOCAL_CONF } from '../../../../../agent/inspect/observation/questions.ts';
+import { configVersionOf, model, parse } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
+import { LOCAL_CONF } from '../../../../../agent/core/inspect/observation/questions.ts';
 import { MEMBERSHIP_SHELL, PCS_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import type { HostAction, HostStep } from '../../adopted/membership/procedure.ts';

@@ -1,5 +1,5 @@
 /** The checks and steps that every join to a Pacemaker or plain Corosync cluster has, whichever tool adds the node. */
-import { readConfiguration, watchdogWaitOf } from '../../../../../agent/pacemaker/configuration.ts';
+import { readConfiguration, watchdogWaitOf } from '../../../../../agent/core/pacemaker/configuration.ts';
 import type { Check, ProcedurePlan, JoinAddresses } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
@@ -12,7 +12,7 @@ import { absentOf } from '../../adopted/survey.ts';
 import { checkCib } from './cib-check.ts';
 import { clearHostSteps, copyPacemakerKeyStep, setBootStep } from './host-steps.ts';
 import { askStack, findBootUnits, type PacemakerTool } from './member-facts.ts';
-import { predictJoin } from '../../../../../agent/conf/predicted-conf.ts';
+import { predictJoin } from '../../../../../agent/core/conf/predicted-conf.ts';
 import { checkJoinQuorum, checkTwoNode } from './quorum-checks.ts';
 import { checkHostSbd, checkTieBreaker, findClusterSbd } from './sbd-checks.ts';
 import { askFenceability, checkFencing, holdStep, queryCib, releaseStep, waitOnlineStep } from './standby-steps.ts';

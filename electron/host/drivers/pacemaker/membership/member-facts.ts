@@ -1,7 +1,7 @@
 /** Asks the nodes for the facts that a join or a removal needs besides the survey. Changes nothing. */
-import { listGaps, type Inspection } from '../../../../../agent/health/observation/inspection.ts';
-import { valueOf } from '../../../../../agent/health/observation/observation.ts';
-import type { Sbd } from '../../../../../agent/pacemaker/fencing/sbd.ts';
+import { listGaps, type Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
+import type { Sbd } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
 import type { ClusterTool } from '../../../api.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { HAS_PACEMAKER_KEY, STACK_UNITS } from './host-steps.ts';

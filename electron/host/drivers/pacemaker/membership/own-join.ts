@@ -2,9 +2,9 @@
  * Adds hosts to a cluster that has neither pcs nor crmsh. The hosts are prepared first. Then the members load a file that
  * lists them, and keep it only when the hosts have joined.
  */
-import { model, parse, type CorosyncConf } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { model, parse, type CorosyncConf } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import { MEMBERSHIP_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import type { PlanJoin } from '../../adopted/membership/operations.ts';

@@ -2,8 +2,8 @@
  * Removes nodes from a cluster that has neither pcs nor crmsh. The nodes stop first. Then the others load a file without
  * them, under their rollback timers.
  */
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { err, type Result } from '../../../../../agent/result.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { err, type Result } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { MEMBERSHIP_SHELL } from '../../../node-scripts/scripts.ts';
@@ -15,7 +15,7 @@ import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { firstMissing, until } from '../../adopted/wait.ts';
 import { checkConfChange, planConfTrial } from './conf-trial.ts';
 import { CLUSTER_FILES, refreshConf, scriptStep, STACK_UNITS, STOP_MS, stopStackStep } from './host-steps.ts';
-import { predictRemoval } from '../../../../../agent/conf/predicted-conf.ts';
+import { predictRemoval } from '../../../../../agent/core/conf/predicted-conf.ts';
 import { prepareRemovalGuards, type RemovalGuards, type Restart } from './removal-guards.ts';
 
 /** Corosync notices a clean stop within a second, and a dead node after up to 17 s (measured on nine nodes). */

@@ -1,7 +1,7 @@
 /** Checks what a join or a removal does to quorum. Pure. */
-import { model, parse, quorumWithout } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { fencingKind, readConfiguration } from '../../../../../agent/pacemaker/configuration.ts';
+import { model, parse, quorumWithout } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { fencingKind, readConfiguration } from '../../../../../agent/core/pacemaker/configuration.ts';
 import type { Check } from '../../../api.ts';
 import { absentOf, type Survey } from '../../adopted/survey.ts';
 

@@ -1,9 +1,9 @@
 /** The checks and steps that every removal from a Pacemaker or plain Corosync cluster has, whichever tool removes the node. */
-import { model, parse } from '../../../../../agent/conf/index.ts';
-import { removalWord } from '../../../../../agent/pacemaker/configuration.ts';
-import { describeNodeReferences } from '../../../../../agent/pacemaker/node-references.ts';
-import { messageOf } from '../../../../../agent/result.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { model, parse } from '../../../../../agent/core/conf/index.ts';
+import { removalWord } from '../../../../../agent/core/pacemaker/configuration.ts';
+import { describeNodeReferences } from '../../../../../agent/core/pacemaker/node-references.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Check, ProcedurePlan } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { MEMBERSHIP_SHELL } from '../../../node-scripts/scripts.ts';
@@ -18,7 +18,7 @@ import { checkWatchdogs } from '../../adopted/self-fencing.ts';
 import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../../adopted/survey.ts';
 import { CIB_DIRECTORY, CLUSTER_FILES, scriptStep } from './host-steps.ts';
 import type { PacemakerTool } from './member-facts.ts';
-import { predictRemoval } from '../../../../../agent/conf/predicted-conf.ts';
+import { predictRemoval } from '../../../../../agent/core/conf/predicted-conf.ts';
 import { checkRemovalQuorum, checkTwoNode } from './quorum-checks.ts';
 import { forecastResources, unknownForecast } from './resource-forecast.ts';
 import { checkTieBreaker, findClusterSbd } from './sbd-checks.ts';

@@ -1,7 +1,7 @@
 /** Predicts which resources a removal would move or stop. Pure. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { resourcesIn } from '../../../../../agent/pacemaker/transition.ts';
-import { allIn, readXml, valueOf } from '../../../../../agent/pacemaker/xml.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { resourcesIn } from '../../../../../agent/core/pacemaker/transition.ts';
+import { allIn, readXml, valueOf } from '../../../../../agent/core/pacemaker/xml.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 
 interface Leaving {

@@ -1,7 +1,7 @@
 /** Checks a change of the membership against sbd on the members. Pure. */
-import { model, parse } from '../../../../../agent/conf/index.ts';
-import { whyNoNewcomer } from '../../../../../agent/pacemaker/fencing/newcomer.ts';
-import type { Sbd } from '../../../../../agent/pacemaker/fencing/sbd.ts';
+import { model, parse } from '../../../../../agent/core/conf/index.ts';
+import { whyNoNewcomer } from '../../../../../agent/core/pacemaker/fencing/newcomer.ts';
+import type { Sbd } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
 import type { Check } from '../../../api.ts';
 
 /** The settings of a member on which sbd runs; null when the cluster does not use sbd. */

@@ -1,14 +1,14 @@
 /** Keeps resources off a new node until it can be fenced. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import {
   judgeFenceability,
   type Fenceability,
   type FenceTarget,
-} from '../../../../../agent/pacemaker/fencing/can-fence.ts';
-import { readSbd, SBD_SHELL } from '../../../../../agent/pacemaker/fencing/sbd.ts';
-import { escaped } from '../../../../../agent/pacemaker/xml.ts';
-import { messageOf } from '../../../../../agent/result.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+} from '../../../../../agent/core/pacemaker/fencing/can-fence.ts';
+import { readSbd, SBD_SHELL } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
+import { escaped } from '../../../../../agent/core/pacemaker/xml.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { MEMBERSHIP_SHELL } from '../../../node-scripts/scripts.ts';
 import { commandStep, type HostStep } from '../../adopted/membership/procedure.ts';

@@ -1,7 +1,7 @@
 /** The checks and losses that follow from how pcs changes a cluster, whatever the change is. Pure. */
-import { cmapOf, model, parse } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { isOrAre } from '../../../../../agent/counted.ts';
+import { cmapOf, model, parse } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { isOrAre } from '../../../../../agent/core/counted.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 import { isAtLeast, type PcsHost } from './facts.ts';
 

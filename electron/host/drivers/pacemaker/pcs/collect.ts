@@ -1,6 +1,6 @@
 /** Collects the facts that the planners for pcs need. Changes nothing. */
-import { model, parse } from '../../../../../agent/conf/index.ts';
-import { quote, quoteAll } from '../../../../../agent/shell-word.ts';
+import { model, parse } from '../../../../../agent/core/conf/index.ts';
+import { quote, quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { noMemberReachable } from '../../../fleet/clusters.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';

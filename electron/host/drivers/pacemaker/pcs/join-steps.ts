@@ -1,8 +1,8 @@
 /** The steps of a join with pcs, in order. */
-import { deviceOf, model, parse } from '../../../../../agent/conf/index.ts';
-import { messageOf } from '../../../../../agent/result.ts';
-import { quoteAll } from '../../../../../agent/shell-word.ts';
-import { SBD_FILES } from '../../../../../agent/pacemaker/fencing/sbd.ts';
+import { deviceOf, model, parse } from '../../../../../agent/core/conf/index.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
+import { quoteAll } from '../../../../../agent/core/shell-word.ts';
+import { SBD_FILES } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../../adopted/membership/procedure.ts';
 import type { NewNode } from '../../adopted/new-node.ts';

@@ -1,5 +1,5 @@
 /** Plans the join of hosts with `pcs cluster node add`. */
-import { deviceOf } from '../../../../../agent/conf/index.ts';
+import { deviceOf } from '../../../../../agent/core/conf/index.ts';
 import type { PlanJoin } from '../../adopted/membership/operations.ts';
 import { mergeInstallations } from '../../adopted/membership/packages.ts';
 import { prepareProcedure } from '../../adopted/membership/procedure.ts';

@@ -1,8 +1,8 @@
 /** Decides whether pcs can add, remove or use a QDevice on a running cluster. Pure. */
-import { model, parse, quorumWithout, setValue, withoutDevice } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { entryAt } from '../../../../../agent/conf/syntax.ts';
-import { isOrAre } from '../../../../../agent/counted.ts';
+import { model, parse, quorumWithout, setValue, withoutDevice } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { entryAt } from '../../../../../agent/core/conf/syntax.ts';
+import { isOrAre } from '../../../../../agent/core/counted.ts';
 import type { Check } from '../../../api.ts';
 import { failOn, type NamedNode } from './checks.ts';
 import { isAtLeast, statusOf, type PcsHost } from './facts.ts';

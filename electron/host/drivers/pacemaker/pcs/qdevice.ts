@@ -1,7 +1,7 @@
 /** Plans `pcs quorum device add` and `pcs quorum device remove`. Neither ever deletes the setup of corosync-qnetd. */
-import { deviceOf, withDevice } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { quoteAll } from '../../../../../agent/shell-word.ts';
+import { deviceOf, withDevice } from '../../../../../agent/core/conf/index.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';

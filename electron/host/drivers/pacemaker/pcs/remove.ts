@@ -1,6 +1,6 @@
 /** Plans the removal of nodes with `pcs cluster node remove`. */
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { quoteAll } from '../../../../../agent/shell-word.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { PlanRemoval } from '../../adopted/membership/operations.ts';
 import { commandStep, prepareProcedure, type HostStep } from '../../adopted/membership/procedure.ts';
 import { refreshConf, STOP_MS } from '../membership/host-steps.ts';

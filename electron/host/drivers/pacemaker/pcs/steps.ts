@@ -1,6 +1,6 @@
 /** Steps that several procedures for pcs have. */
-import { messageOf } from '../../../../../agent/result.ts';
-import { quoteAll } from '../../../../../agent/shell-word.ts';
+import { messageOf } from '../../../../../agent/core/result.ts';
+import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import { PCS_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../../adopted/membership/procedure.ts';

@@ -5,8 +5,8 @@
  * "pcs.auth.client.token"). Older releases need the password of hacluster. Both reach pcs on standard input only.
  */
 import { randomBytes } from 'node:crypto';
-import { listed } from '../../../../../agent/conf/named-node.ts';
-import { quote, quoteAll } from '../../../../../agent/shell-word.ts';
+import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { quote, quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { Check, PasswordRequest } from '../../../api.ts';
 import { commandStep, type HostAction, type HostStep, type StepContext } from '../../adopted/membership/procedure.ts';
 import { isAtLeast, statusOf, type PcsHost } from './facts.ts';

@@ -2,7 +2,7 @@
 import { FOLDER } from '../tree/file-calls.ts';
 import type { Run } from './run.ts';
 import { stateWords, titleOf } from './words.ts';
-import { TASK_FORMAT, type Task } from '../node/task-log/task.ts';
+import { TASK_FORMAT, type Task } from '../task-log/task.ts';
 
 export const RUN_FILE = `${FOLDER}/rolling.json`;
 

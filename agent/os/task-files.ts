@@ -4,10 +4,10 @@
  */
 import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { appendLine } from '../../os/durable-file.ts';
-import type { NodeLayout } from '../../os/layout.ts';
-import { messageOf } from '../../result.ts';
-import { isNewerTask, readTask, type Task } from './task.ts';
+import { appendLine } from './durable-file.ts';
+import type { NodeLayout } from './layout.ts';
+import { messageOf } from '../core/result.ts';
+import { isNewerTask, readTask, type Task } from '../core/task-log/task.ts';
 
 export const TASKS = 'tasks';
 const NAME = /^\d{4}\.jsonl$/;

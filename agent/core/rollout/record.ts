@@ -11,7 +11,7 @@ import { dissolution, DISSOLUTION_WORDS } from './kinds/dissolution.ts';
 import { firewallRefusal, firewallChange, FIREWALL_WORDS } from './kinds/firewall-change.ts';
 import { keyChange, KEY_WORDS } from './kinds/key-change.ts';
 import type { KindWords, NamedNode } from './kinds/kind-words.ts';
-import { steadyDeadline } from '../os/stored-deadline.ts';
+import { steadyDeadline } from '../stored-deadline.ts';
 
 const change = z.discriminatedUnion('kind', [confChange, keyChange, firewallChange, dissolution]);
 

@@ -22,7 +22,7 @@ export function bundledTransport(document: ConfDocument): BundledTransport | nul
   return given === 'udp' || given === 'udpu' || given === 'knet' ? given : null;
 }
 
-/** In milliseconds. RingTimeouts in agent/totem explains them. */
+/** In milliseconds. RingTimeouts in agent/core/totem explains them. */
 export interface BundledTimers {
   readonly token: number;
   readonly retransmit: number;

@@ -2,7 +2,7 @@
  * A task is one thing that somebody did to a host or a cluster: who began it, from where, and how it ended. The model is Proxmox
  * VE's task log. Every node keeps all tasks for ever. Pure.
  */
-import { counted } from '../../counted.ts';
+import { counted } from '../counted.ts';
 import * as z from 'zod/mini';
 
 /** Number of the stored format: raised when an older agent would misread a task. */
