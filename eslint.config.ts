@@ -223,14 +223,14 @@ const config: Linter.Config[] = [
   },
   {
     files: ['agent/**/*.ts'],
-    // The commands reach a host that a person names, before the two trust each other: a member to join, or a witness.
+    // The commands reach a host that a person names, before the two trust each other: a member to join, or a QDevice.
     ignores: ['agent/node/peers/peers.ts', 'agent/cli/members/{host-key,pvecm-add,pvecm-qdevice,ssh-root}.ts'],
     rules: { 'local/no-own-ssh': 'error' },
   },
   {
     files: ['agent/**/*.ts'],
-    // The last two connect to the witness and to a guest.
-    ignores: ['agent/{node/peers/ask-by-key,os/knock,engine/witness/link,guests/details/read-details}.ts'],
+    // The last two connect to the QDevice and to a guest.
+    ignores: ['agent/{node/peers/ask-by-key,os/knock,engine/qdevice/link,guests/details/read-details}.ts'],
     rules: { 'local/no-own-connection': 'error' },
   },
   { files: ['agent/**/*.ts'], ignores: ['agent/guests/gate/gate.ts'], rules: { 'local/no-forged-gate': 'error' } },

@@ -51,7 +51,7 @@ const pageFloors = [
   'configuration',
   'hosts|join|may-stop|ring|storage',
   'guests',
-  'activity|firewall|ha|network|witness',
+  'activity|firewall|ha|network|qdevice',
   'files|link-history|operation',
   'health',
   'addresses|bridge',

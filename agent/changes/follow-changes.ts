@@ -9,7 +9,7 @@ import { openAddressText } from '../os/address-text.ts';
 import type { EngineStatus, ReloadReport } from '../core/engine/engine.ts';
 import { listedNodes, localNode } from '../core/engine/settings.ts';
 import type { SwitchableEngine } from '../engine/switchable-engine.ts';
-import { witnessKeyFile } from '../engine/witness/wire.ts';
+import { qdeviceKeyFile } from '../engine/qdevice/wire.ts';
 import { Idle } from '../os/idle.ts';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
@@ -42,7 +42,7 @@ import { localAddresses } from '../node/network.ts';
 import { nodeFiles } from '../node/node-files.ts';
 import { nodePackages } from '../node/packages/node-packages.ts';
 import type { ShapeChange } from '../core/changes/dependents/change.ts';
-import { openWitnessClient } from './witness/client.ts';
+import { openQDeviceClient } from './qdevice/client.ts';
 import { openFirewall } from './firewall/open-firewall.ts';
 import { ownMachine } from '../node/own-machine.ts';
 import { PLANS } from './edit-conf/ask-nodes.ts';
@@ -128,14 +128,14 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     );
   // The file is in /run: a reboot restarts the QDevice client anyway, so no restart is pending afterwards.
   const pendingQDeviceFile = join(layout.run, 'qdevice-pending-settings');
-  const witness = openWitnessClient({
+  const witness = openQDeviceClient({
     services,
     tree,
     monotonic,
     log,
     packages: nodePackages(layout),
     putKey: (key) => {
-      const file = witnessKeyFile(layout);
+      const file = qdeviceKeyFile(layout);
       if (key === null) rmSync(file, { force: true });
       else if (readFileOrNull(file)?.toString() !== key) replaceFile(file, key, 0o400);
     },

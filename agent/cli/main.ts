@@ -31,7 +31,7 @@ const commands: Readonly<Record<string, (args: string[]) => Promise<Command>>> =
   'mount-storage': () => import('./guests/mount-storage.ts'),
   'container-root': () => import('./guests/container-root.ts'),
   prepare: () => import('./engine/prepare.ts'),
-  witness: () => import('./members/witness.ts'),
+  witness: () => import('./members/qdevice.ts'),
   guests: () => import('./guests/guests.ts'),
   metrics: () => import('./health/metrics.ts'),
   'receive-guest': () => import('./guests/receive-guest.ts'),

@@ -1,7 +1,7 @@
 /** The texts that pvecm prints. `status` and `nodes` have the layout of corosync-quorumtool(8), as in Proxmox VE's pvecm(1). */
 import type { Consequence } from '../core/conf/index.ts';
 import { answersAndWarnings } from '../core/changes/dependents/answer-words.ts';
-import type { EngineStatus, MemberStatus, WitnessContact } from '../core/engine/engine.ts';
+import type { EngineStatus, MemberStatus, QDeviceContact } from '../core/engine/engine.ts';
 import type { FileSystemStatus } from '../core/pmxcfs/control.ts';
 import { unusedWords } from '../pmxcfs/store/take-over.ts';
 import type { HealthComparison } from '../core/health/baseline/compare.ts';
@@ -63,7 +63,7 @@ function membership(status: EngineStatus): string {
 }
 
 /** Alive, votes, master wins: corosync-quorumtool(8). */
-const deviceFlags = (contact: WitnessContact | undefined): string =>
+const deviceFlags = (contact: QDeviceContact | undefined): string =>
   contact === undefined || contact.client === 'none'
     ? 'NR'
     : `${contact.client === 'answers' ? 'A' : 'NA'},${contact.votes ? 'V' : 'NV'},NMW`;
@@ -152,7 +152,7 @@ export function formatNodes(status: EngineStatus): string {
 
 type Row = readonly [id: string, votes: number, name: string];
 
-/** `device`: the column Qdevice, for a cluster with a witness. */
+/** `device`: the column Qdevice, for a cluster with a QDevice. */
 const table = (rows: readonly Row[], device: readonly string[] | null = null): string =>
   [['Nodeid', 'Votes', 'Name'] as const, ...rows]
     .map(([id, votes, name], index) => {

@@ -23,7 +23,7 @@ import { addRemovalCommands } from './members/pvecm-removal.ts';
 import { addMayStopCommand } from './health/pvecm-may-stop.ts';
 import { addMetricsCommands } from './health/pvecm-metrics.ts';
 import { addMemberCommands } from './members/pvecm-members.ts';
-import { addWitnessCommands } from './members/pvecm-qdevice.ts';
+import { addQDeviceCommands } from './members/pvecm-qdevice.ts';
 import { addNetworkCommands } from './configuration/pvecm-network.ts';
 import { addProbeCommand } from './health/pvecm-probe.ts';
 import { addUpgradeCommand } from './installation/pvecm-upgrade.ts';
@@ -60,7 +60,7 @@ export function pvecmProgram(context: PvecmContext): Command {
   addRemovalCommands(program, context);
   addMayStopCommand(program, context);
   addDoctorCommand(program, context);
-  addWitnessCommands(program, context);
+  addQDeviceCommands(program, context);
   addHaCommands(program, context);
   addNetworkCommands(program, context);
   addBridgeCommand(program, context);

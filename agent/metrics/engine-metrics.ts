@@ -49,7 +49,7 @@ function voteMetrics(status: EngineStatus): Metric[] {
     .filter(({ state }) => state === 'member')
     .map((one): Sample => [{ node_id: one.nodeId, node: nameOf(status, one.nodeId), local: one.local }, one.votes]);
   const contact = witness?.members.find(({ nodeId }) => nodeId === status.localNode);
-  // A witness that rests has no votes to give, which is no fault.
+  // A QDevice that rests has no votes to give, which is no fault.
   const needed = witness === undefined || witness.votes === 0 ? [] : [contact?.votes === true ? witness.votes : 0];
   return [
     gauge('ha_cluster_corosync_member_votes', 'The votes that each member contributes to the current quorum.', [

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
 import type { NodeLayout } from '../os/layout.ts';
-import { witnessKeyFile } from '../engine/witness/wire.ts';
+import { qdeviceKeyFile } from '../engine/qdevice/wire.ts';
 import { localConf } from '../os/local-conf.ts';
 import { processMark } from '../os/process-state.ts';
 import { backupsIn, DATABASE } from '../pmxcfs/store/backups.ts';
@@ -78,8 +78,8 @@ export function nodeFiles(layout: NodeLayout): NodeFiles {
     },
     endJoin: joining.forget,
     rollBackJoin: () => {
-      // With this key the host could get the witness's vote in its next join, before it has the tree.
-      if (joining.read() !== null) rmSync(witnessKeyFile(layout), { force: true });
+      // With this key the host could get the QDevice's vote in its next join, before it has the tree.
+      if (joining.read() !== null) rmSync(qdeviceKeyFile(layout), { force: true });
       rollBackJoin(joining, files, { choose: (kind) => preferEngine(layout, kind) });
     },
   };

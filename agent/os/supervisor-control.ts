@@ -1,7 +1,7 @@
 /** The calls that a running supervisor answers on its socket (birpc over JSON lines). */
 export interface ServiceState {
   /**
-   * Listed only while they run, or should: `qdevice`, Corosync's client of the witness, and `witness`, which votes for clusters that
+   * Listed only while they run, or should: `qdevice`, Corosync's client of the QDevice, and `witness`, which votes for clusters that
    * this host is no member of; `guests`, which looks after virtual machines and containers; and `metrics`. Never listed: `pacemaker`,
    * which tells its state itself.
    */

@@ -20,8 +20,8 @@ import type { PlanRequest, ApplyPlan } from '../core/changes/edit-conf/plan.ts';
 import type { ApplyRequest, EndedApply, OpenApply } from '../changes/edit-conf/apply.ts';
 import type { LiveRequest, LivePlan } from '../changes/addresses-and-names/carry-out.ts';
 import type { EngineMovePlan } from '../changes/move-engine/move.ts';
-import type { WitnessRequest } from '../changes/witness/plan.ts';
-import type { AddWitnessRequest, WitnessPlan } from '../changes/witness/set-up.ts';
+import type { QDeviceRequest } from '../changes/qdevice/plan.ts';
+import type { AddQDeviceRequest, QDevicePlan } from '../changes/qdevice/set-up.ts';
 import type { ProbePlan } from '../core/probe/plan.ts';
 import type { HostReport } from '../core/probe/report.ts';
 import type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts';
@@ -88,7 +88,7 @@ export type * from '../changes/firewall/state.ts';
 export type { FenceParameter } from '../pacemaker/fencing/agent-parameters.ts';
 export type { FencingRequest, HaRequest, HaPlan, HaRuleRequest } from '../changes/ha/ha-requests.ts';
 export type * from '../core/pacemaker/ha-state.ts';
-export type { WitnessPlan } from '../changes/witness/set-up.ts';
+export type { QDevicePlan } from '../changes/qdevice/set-up.ts';
 
 export type { Page, PageQuery } from '../core/tree/folder-order.ts';
 
@@ -233,12 +233,12 @@ export interface AgentApi extends BridgeApi, SetAsideApi, StorageApi, HaApi, Rol
   dependents(change: PlainChange): Promise<readonly DependentAnswer[]>;
   /** Resolves when the whole cluster runs on the engine. After a failure every node rolls back. */
   moveEngine(operation: string, request: { readonly to: EngineKind; readonly author: string }): Promise<void>;
-  /** Says what a witness at this address would do, and changes nothing. Rejects when it is not possible. */
-  planWitness(request: WitnessRequest): Promise<WitnessPlan>;
-  /** Answers what the witness's host has told first. Its own answer then is part of `addWitness`. */
-  greetWitness(request: WitnessRequest & { readonly greeting: string }): Promise<string>;
-  /** Resolves when the witness votes for every node. After a failure every node rolls back. */
-  addWitness(operation: string, request: AddWitnessRequest): Promise<void>;
+  /** Says what a QDevice at this address would do, and changes nothing. Rejects when it is not possible. */
+  planWitness(request: QDeviceRequest): Promise<QDevicePlan>;
+  /** Answers what the QDevice's host has told first. Its own answer then is part of `addWitness`. */
+  greetWitness(request: QDeviceRequest & { readonly greeting: string }): Promise<string>;
+  /** Resolves when the QDevice votes for every node. After a failure every node rolls back. */
+  addWitness(operation: string, request: AddQDeviceRequest): Promise<void>;
   removeWitness(operation: string, author: string): Promise<void>;
   /** Says what another address, link or name would take, and changes nothing. Rejects when it is not possible. */
   planLiveChange(request: LiveRequest): Promise<LivePlan>;

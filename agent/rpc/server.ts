@@ -46,7 +46,7 @@ import { dissolveCluster, planRemovalOf, removeNodes, standAlone } from '../chan
 import { readPlan } from '../core/probe/plan.ts';
 import type { HostReport } from '../core/probe/report.ts';
 import { takePart } from '../probe/take-part.ts';
-import { addWitness, greetWitness, planWitness, removeWitness } from '../changes/witness/set-up.ts';
+import { addWitness, greetWitness, planWitness, removeWitness } from '../changes/qdevice/set-up.ts';
 import { expectVotes } from '../changes/engine/expect-votes.ts';
 import { restartEngine } from '../changes/engine/restart-engine.ts';
 import { openTrial } from '../rollout/trial-disk.ts';

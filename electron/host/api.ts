@@ -68,7 +68,7 @@ import type {
   PlanAnswers,
   ProcedurePlan,
   RemovalPlan,
-  WitnessPlan,
+  QDevicePlan,
 } from './api/membership.ts';
 import type { RepairCalls } from './api/repair.ts';
 import type { RollingCalls } from './api/rolling.ts';
@@ -464,9 +464,9 @@ export interface BackendApi
   setStandby(clusterId: string, nodeId: number, begins: boolean): Promise<void>;
   /** Asks the nodes for everything that the page cannot know about stopping this node. Changes nothing. */
   askBeforeStop(clusterId: string, nodeId: number): Promise<StopDetails>;
-  /** Plans this host as the witness of the cluster, without changing anything. Rejects with the reason when it is impossible. */
-  planWitness(clusterId: string, hostId: string): Promise<WitnessPlan>;
-  /** Installs the witness on the host, and has the nodes ask it. */
+  /** Plans this host as the QDevice of the cluster, without changing anything. Rejects with the reason when it is impossible. */
+  planWitness(clusterId: string, hostId: string): Promise<QDevicePlan>;
+  /** Installs the QDevice on the host, and has the nodes ask it. */
   addWitness(clusterId: string, hostId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
   removeWitness(clusterId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
   /** Plans another address, link or name without changing anything. Rejects with the reason when it is impossible. */

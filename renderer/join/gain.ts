@@ -72,11 +72,11 @@ function fitAfterJoin({ adopted }: Joined, before: string, after: string): strin
   return fitPacemakerVotes(after, adopted.manager === 'pacemaker' || Boolean(adopted.tool));
 }
 
-/** Each host brings one vote. `hasWitnessJoining`: one of them is the cluster's QDevice host, and stops being that. */
-export function gainOf(cluster: Joined, hosts: number, hasWitnessJoining = false): Gain {
+/** Each host brings one vote. `hasQDeviceJoining`: one of them is the cluster's QDevice host, and stops being that. */
+export function gainOf(cluster: Joined, hosts: number, hasQDeviceJoining = false): Gain {
   const { adopted, facts, members, quorum } = cluster;
   const highest = Math.max(0, ...members.map((one) => one.nodeId));
-  const before = toConf(cluster, !hasWitnessJoining);
+  const before = toConf(cluster, !hasQDeviceJoining);
   const added = addNodes(
     before,
     Array.from({ length: hosts }, (_, index) => placeholder(highest + 1 + index)),
@@ -103,7 +103,7 @@ export function gainOf(cluster: Joined, hosts: number, hasWitnessJoining = false
     };
   };
 
-  const witness = hasWitnessJoining ? undefined : quorum.witness;
+  const witness = hasQDeviceJoining ? undefined : quorum.witness;
   const isSilent = witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
   const { given, survived, ...votes } = countVotes(after, !isSilent);
   const present = members.filter(({ state }) => state === 'member');

@@ -13,7 +13,7 @@ import CopyButton from '../ui/CopyButton.vue';
 import Fold from '../ui/Fold.vue';
 import IconButton from '../ui/IconButton.vue';
 import Loading from '../ui/Loading.vue';
-import WitnessOffer from './WitnessOffer.vue';
+import QDeviceOffer from './QDeviceOffer.vue';
 import { clockTime, count, duration } from '../words/time.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import OperationIcon from './OperationIcon.vue';
@@ -105,7 +105,7 @@ const dismiss = (): void =>
       <Banner v-else-if="operation.state === 'cancelled'" tone="quiet" data-testid="operation-cancelled">
         {{ operation.error ?? 'Canceled.' }}
       </Banner>
-      <WitnessOffer
+      <QDeviceOffer
         v-if="operation.kind === 'join' && operation.clusterId !== null"
         :cluster-id="operation.clusterId"
         :operation-id="operation.id"

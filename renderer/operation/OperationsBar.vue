@@ -4,7 +4,7 @@ import { computed } from 'vue';
 import { goTo } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
-import WitnessOffer from './WitnessOffer.vue';
+import QDeviceOffer from './QDeviceOffer.vue';
 import { count } from '../words/time.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import OperationIcon from './OperationIcon.vue';
@@ -46,7 +46,7 @@ const progress = computed(() => {
           }}</strong>
           <span :class="{ muted: first.state !== 'done' }" :data-testid="`operation-${first.state}`">{{ words }}</span>
         </p>
-        <WitnessOffer
+        <QDeviceOffer
           v-if="first.kind === 'join' && first.clusterId !== null"
           :cluster-id="first.clusterId"
           :operation-id="first.id"

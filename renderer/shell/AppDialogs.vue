@@ -21,8 +21,8 @@ import MoveEngineDialog from '../topology/MoveEngineDialog.vue';
 import RemoveNodeDialog from '../topology/RemoveNodeDialog.vue';
 import RestartEngineDialog from '../topology/RestartEngineDialog.vue';
 import SeparateNodeDialog from '../topology/SeparateNodeDialog.vue';
-import AddWitnessDialog from '../witness/AddWitnessDialog.vue';
-import RemoveWitnessDialog from '../witness/RemoveWitnessDialog.vue';
+import SetUpQDeviceDialog from '../qdevice/SetUpQDeviceDialog.vue';
+import RemoveQDeviceDialog from '../qdevice/RemoveQDeviceDialog.vue';
 import { useDialogs } from '../stores/dialogs.ts';
 
 const RepairDialog = defineAsyncComponent(() => import('../repair/RepairDialog.vue'));
@@ -107,13 +107,13 @@ const dialogs = useDialogs();
       :node-id="dialogs.current.nodeId"
       @close="dialogs.close()"
     />
-    <AddWitnessDialog
+    <SetUpQDeviceDialog
       v-else-if="dialogs.current.kind === 'add-witness'"
       :typed="dialogs.current.typed ?? null"
       :cluster-id="dialogs.current.clusterId"
       @close="dialogs.close()"
     />
-    <RemoveWitnessDialog
+    <RemoveQDeviceDialog
       v-else-if="dialogs.current.kind === 'remove-witness'"
       :cluster-id="dialogs.current.clusterId"
       @close="dialogs.close()"

@@ -20,7 +20,7 @@ import RowMenuButton from '../ui/RowMenuButton.vue';
 import { isOutdated, removedWords } from '../words/cluster-words.ts';
 import { whyNotCreate, whyNotJoin } from '../words/procedure-words.ts';
 import { hostAddress, hostWords } from '../words/host-words.ts';
-import { witnessedCluster } from '../words/witness-words.ts';
+import { qdeviceCluster } from '../words/qdevice-words.ts';
 
 const { cluster, placedIds } = defineProps<{
   /** The cluster that hosts can join; null while there is none. */
@@ -183,9 +183,9 @@ async function standAlone(host: HostView): Promise<void> {
           <Menu :entries="entries(host)">
             <RowMenuButton :label="`Actions for ${host.host.name}`" />
           </Menu>
-          <template v-if="witnessedCluster(host, fleet.clusters) !== null">
+          <template v-if="qdeviceCluster(host, fleet.clusters) !== null">
             <span class="line-end"></span>
-            <Badge class="state" tone="accent">QDevice of {{ witnessedCluster(host, fleet.clusters) ?? '' }}</Badge>
+            <Badge class="state" tone="accent">QDevice of {{ qdeviceCluster(host, fleet.clusters) ?? '' }}</Badge>
           </template>
           <div v-if="removedWords(host) !== null" class="removed" data-testid="removed-host">
             <p>{{ removedWords(host) }}</p>

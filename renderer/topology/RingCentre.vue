@@ -10,7 +10,7 @@ import VoteSummary from '../ring/VoteSummary.vue';
 import { useFleet } from '../stores/fleet.ts';
 import Badge from '../ui/Badge.vue';
 import { count } from '../words/time.ts';
-import { witnessWords } from '../words/witness-words.ts';
+import { qdeviceWords } from '../words/qdevice-words.ts';
 import { centreWords, partsOf } from './islands.ts';
 import { QDEVICE_KEY } from './outcome.ts';
 import { togglePart, whatIf } from './what-if.ts';
@@ -37,7 +37,7 @@ const gained = computed(() => {
     bars: voteBars({ totalVotes: gain.present, expectedVotes: gain.expected, quorum: gain.needed }),
   };
 });
-const device = computed(() => witnessWords(cluster, fleet.allHosts));
+const device = computed(() => qdeviceWords(cluster, fleet.allHosts));
 const isDeviceFailed = computed(() => whatIf.value?.parts.includes(QDEVICE_KEY) === true);
 const deviceState = computed(() =>
   isDeviceFailed.value

@@ -31,7 +31,7 @@ import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
 import Views from '../ui/Views.vue';
 import UpgradePanel from '../upgrade/UpgradePanel.vue';
-import WitnessPanel from '../witness/WitnessPanel.vue';
+import QDevicePanel from '../qdevice/QDevicePanel.vue';
 import { namesOrCount } from '../words/host-words.ts';
 import { canRemove, softwareWords } from '../words/cluster-words.ts';
 import { count } from '../words/time.ts';
@@ -340,7 +340,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           </Menu>
           <FindingsPanel v-if="!trial" :cluster="cluster" />
           <FailurePanel v-if="whatIf === null && !trial" :cluster="cluster" :broken="broken" />
-          <WitnessPanel v-if="cluster.adopted !== null && cluster.quorum.witness !== undefined" :cluster="cluster" />
+          <QDevicePanel v-if="cluster.adopted !== null && cluster.quorum.witness !== undefined" :cluster="cluster" />
           <AdoptedPanel
             v-if="cluster.adopted !== null && fleet.capture === null"
             :cluster="cluster"
@@ -364,7 +364,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           </summary>
           <template v-if="showsSettings">
             <EnginePanel :cluster="cluster" />
-            <WitnessPanel :cluster="cluster" />
+            <QDevicePanel :cluster="cluster" />
             <LinksPanel :cluster="cluster" />
           </template>
         </details>

@@ -4,7 +4,7 @@ import { gainOf, type Gain } from '../join/gain.ts';
 import { ghostsOf, type Ghost } from '../join/ghosts.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useJoining } from '../stores/joining.ts';
-import { witnessedCluster } from '../words/witness-words.ts';
+import { qdeviceCluster } from '../words/qdevice-words.ts';
 
 export function useArrivals(draggedIds: () => readonly string[] | undefined): {
   ghosts: ComputedRef<readonly Ghost[]>;
@@ -28,7 +28,7 @@ export function useArrivals(draggedIds: () => readonly string[] | undefined): {
     return gainOf(
       cluster,
       hosts.length,
-      hosts.some((host) => witnessedCluster(host, [cluster]) !== null),
+      hosts.some((host) => qdeviceCluster(host, [cluster]) !== null),
     );
   });
   return { ghosts, gain };

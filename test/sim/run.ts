@@ -1,6 +1,6 @@
 /**
  * `npm run sim -- --seeds N --nodes K [--seed S]`: runs the ring in the simulator, and with `--paths` on broken paths. The replicas
- * above it run with `--replica`, with a witness (`--witness`), or with rules by which less than a majority goes on (`--rules`), or
+ * above it run with `--replica`, with a QDevice (`--witness`), or with rules by which less than a majority goes on (`--rules`), or
  * with a forced quorum (`--forced`). The first breach of an invariant ends a seed. With `--seed` the trace before it is printed.
  */
 import { parseArgs } from 'node:util';
@@ -10,7 +10,7 @@ import { forcedWeather } from './replica/forced.ts';
 import { replicaPlanOf, replicaWeather } from './replica/replica-storm.ts';
 import { rulesPlanOf } from './replica/rules.ts';
 import { weather } from './storm.ts';
-import { witnessPlanOf, witnessWeather } from './witness/halves.ts';
+import { qdevicePlanOf, qdeviceWeather } from './qdevice/halves.ts';
 
 type Trace = ((line: string) => void) | null;
 type Breach = { readonly invariant: string; readonly text: string; readonly at: number } | null;
@@ -23,7 +23,7 @@ const KINDS = {
     replicaWeather(replicaPlanOf(seed, nodes), trace).breach,
   rules: (seed: number, nodes: number, trace: Trace): Breach => replicaWeather(rulesPlanOf(seed, nodes), trace).breach,
   witness: (seed: number, nodes: number, trace: Trace): Breach =>
-    witnessWeather(witnessPlanOf(seed, nodes), trace).breach,
+    qdeviceWeather(qdevicePlanOf(seed, nodes), trace).breach,
 };
 
 const { values } = parseArgs({

@@ -14,7 +14,7 @@ import { otherAgent } from '../node/installation/broken-agent.ts';
 import { FENCE } from '../node/fenced-nodes.ts';
 import { installAgent } from '../node/install-agent.ts';
 import { until } from '../node/lab-nodes.ts';
-import { HA_VM, HOME, HOSTS, NETWORKS, WITNESS, type FullCluster } from './full-cluster.ts';
+import { HA_VM, HOME, HOSTS, NETWORKS, QDEVICE, type FullCluster } from './full-cluster.ts';
 
 interface Turn {
   readonly cluster: FullCluster;
@@ -39,10 +39,10 @@ interface Change {
 
 const pick = <T>(all: readonly T[], chance: Chance): T =>
   all[chance.below(all.length)] ?? assert.fail('nothing to pick');
-const hasWitness = (cluster: FullCluster): boolean =>
-  cluster.run(HOME, 'cat /etc/pve/corosync.conf').includes(cluster.addressOf(WITNESS, NETWORKS[0]));
-const setUpWitness = (cluster: FullCluster, at: string): Promise<string> =>
-  cluster.must(at, `pvecm qdevice setup ${cluster.addressOf(WITNESS, NETWORKS[0])}`);
+const hasQDevice = (cluster: FullCluster): boolean =>
+  cluster.run(HOME, 'cat /etc/pve/corosync.conf').includes(cluster.addressOf(QDEVICE, NETWORKS[0]));
+const setUpQDevice = (cluster: FullCluster, at: string): Promise<string> =>
+  cluster.must(at, `pvecm qdevice setup ${cluster.addressOf(QDEVICE, NETWORKS[0])}`);
 
 /** Runs the command. After each refusal it takes the way out, and tries again. At the end it undoes those ways. */
 async function withWaysOut({ at, cluster }: Turn, command: string, host = at): Promise<void> {
@@ -59,7 +59,7 @@ async function withWaysOut({ at, cluster }: Turn, command: string, host = at): P
     [
       /"pvecm qdevice remove"/,
       () => {
-        undo.unshift(async () => cluster.members().length % 2 === 0 && setUpWitness(cluster, at));
+        undo.unshift(async () => cluster.members().length % 2 === 0 && setUpQDevice(cluster, at));
         return cluster.must(at, 'pvecm qdevice remove');
       },
     ],
@@ -107,7 +107,7 @@ async function joinHost(turn: Turn): Promise<void> {
   const network = cluster.links().get(1) ?? NETWORKS[0];
   const own = cluster.labStatus.nodes.find(({ name }) => name === subject)?.address ?? '';
   await withWaysOut(turn, `pvecm add ${cluster.addressOf(at, network)} --link0 ${own}`, subject);
-  if (!hasWitness(cluster)) await withWaysOut(turn, `pvecm qdevice setup ${cluster.addressOf(WITNESS, NETWORKS[0])}`);
+  if (!hasQDevice(cluster)) await withWaysOut(turn, `pvecm qdevice setup ${cluster.addressOf(QDEVICE, NETWORKS[0])}`);
 }
 
 const outsiders = (cluster: FullCluster): string[] => HOSTS.filter((host) => !cluster.members().includes(host));

@@ -25,7 +25,7 @@ const CLONE = 7404;
 /** The host that never leaves the cluster. */
 export const HOME = 'pve1';
 export const HOSTS = [HOME, 'pve2', 'pve3', 'spare1'] as const;
-export const WITNESS = 'spare2';
+export const QDEVICE = 'spare2';
 /** Each host has an address in each of these networks on eth1. Link 1 uses the first network until a change moves it. */
 export const NETWORKS = ['10.77.1', '10.77.2', '10.77.3'] as const;
 
@@ -97,7 +97,7 @@ export class FullCluster extends FencedNodes {
     const ip = (space: string, lines: readonly string[]): void =>
       void execFileSync('ip', ['-n', space, '-batch', '-'], { input: `${lines.join('\n')}\n` });
     ip(switchNamespace(id), ['link add name second up type bridge stp_state 0 forward_delay 0']);
-    for (const host of [...HOSTS, WITNESS]) {
+    for (const host of [...HOSTS, QDEVICE]) {
       const space = nodeNamespace(id, host);
       ip(switchNamespace(id), [
         `link add ${host}b type veth peer name eth1 netns ${space}`,
@@ -132,7 +132,7 @@ export class FullCluster extends FencedNodes {
   }
 
   addressOf(host: string, network: string): string {
-    return `${network}.${[...HOSTS, WITNESS].indexOf(host) + 1}`;
+    return `${network}.${[...HOSTS, QDEVICE].indexOf(host) + 1}`;
   }
 
   /** NODE=ADDRESS for every member. */
@@ -179,7 +179,7 @@ export class FullCluster extends FencedNodes {
   /** The switch drops all frames between the first cards, so that no node sees its carrier go. */
   async setLink0(isDown: boolean): Promise<void> {
     if (isDown === this.isLink0Down) return;
-    const ports = `{ ${[...HOSTS, WITNESS].map((host) => `"${host}"`).join(', ')} }`;
+    const ports = `{ ${[...HOSTS, QDEVICE].map((host) => `"${host}"`).join(', ')} }`;
     const rule = `{ chain forward { type filter hook forward priority 1; iifname ${ports} oifname ${ports} drop; }; }`;
     const input = isDown ? `table bridge link0 ${rule}\n` : 'delete table bridge link0\n';
     const space = switchNamespace(needState(labPaths(this.directory)).id);

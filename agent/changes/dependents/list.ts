@@ -2,7 +2,7 @@
  * Lists all that depends on the shape of the cluster, with its answer to each kind of change: it follows, warns, refuses, or is not
  * concerned. Every plan asks this list through ask.ts. Pure.
  */
-import { guestsStayWords, witnessKnowsNameWords } from '../../core/conf/refusals/names.ts';
+import { guestsStayWords, qdeviceKnowsNameWords } from '../../core/conf/refusals/names.ts';
 import { deviceOf, restingHost } from '../../core/conf/index.ts';
 import { listed } from '../../core/conf/named-node.ts';
 import { counted } from '../../core/counted.ts';
@@ -117,48 +117,48 @@ const GUESTS: Dependent = {
 };
 
 /** Also one that rests, while the votes are odd. */
-const witnessOf = ({ conf }: Facts): string | null => deviceOf(conf)?.host ?? restingHost(conf);
+const qdeviceOf = ({ conf }: Facts): string | null => deviceOf(conf)?.host ?? restingHost(conf);
 
-const withWitness =
+const withQDevice =
   <Kind extends ChangeKind>(
     answer: (change: ShapeChange<Kind>, host: string, facts: Facts) => Said[],
   ): Answering<Kind> =>
   (change, facts) => {
-    const host = witnessOf(facts);
+    const host = qdeviceOf(facts);
     return host === null ? [] : answer(change, host, facts);
   };
 
-const WITNESS: Dependent = {
+const QDEVICE: Dependent = {
   id: 'witness',
   title: 'QDevice',
   to: {
     // It knows the nodes by their ids, and has a key of its own. The nodes call it by their routes, not on a link.
     ...unconcernedBy('addresses', 'bridge', 'conf', 'key', 'rename-node', 'restart', 'upgrade', 'witness'),
-    join: withWitness(({ names }, host) =>
+    join: withQDevice(({ names }, host) =>
       follows(
         `The credentials for ${host} are installed on ${listed(names)}. A QDevice is inactive while the number of votes is odd.`,
       ),
     ),
-    remove: withWitness(({ after }, host) =>
+    remove: withQDevice(({ after }, host) =>
       follows(
         deviceOf(after) === null
           ? `The QDevice ${host} becomes inactive, because the number of votes is odd.`
           : `The QDevice ${host} continues to vote for the remaining nodes.`,
       ),
     ),
-    'edit-nodes': withWitness(({ added, removed }, host) =>
+    'edit-nodes': withQDevice(({ added, removed }, host) =>
       added.length === removed.length
         ? []
         : warns(`Editing corosync.conf does not adjust the votes of the QDevice ${host} to match the number of nodes.`),
     ),
-    dissolve: withWitness((_change, host) =>
+    dissolve: withQDevice((_change, host) =>
       warns(`The QDevice service keeps running on ${host}, but this cluster no longer uses it.`),
     ),
-    'leave-alone': withWitness((_change, host) =>
+    'leave-alone': withQDevice((_change, host) =>
       follows(`This host deletes its credentials for the QDevice server ${host}.`),
     ),
-    'rename-cluster': withWitness((_change, host) => refuses(witnessKnowsNameWords(host))),
-    engine: withWitness((_change, host, { status }) =>
+    'rename-cluster': withQDevice((_change, host) => refuses(qdeviceKnowsNameWords(host))),
+    engine: withQDevice((_change, host, { status }) =>
       refuses(
         `The QDevice ${host} works only with ${ENGINE_NAMES[status.engine]}. Remove the QDevice ("pvecm qdevice remove"), switch the cluster engine, and then set up the QDevice again.`,
       ),
@@ -391,7 +391,7 @@ const DEPENDENTS: readonly Dependent[] = [
   HA,
   FENCE_DEVICES,
   SBD,
-  WITNESS,
+  QDEVICE,
   NODE_FIREWALL,
   GUEST_FIREWALL,
   STORAGES,

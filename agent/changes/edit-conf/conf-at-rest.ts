@@ -66,7 +66,7 @@ export class ConfAtRest {
       return seen.treeWritable;
     }
     if (treeConf === null) return false;
-    // Not before this: a new node gets the credentials for the witness with the tree.
+    // Not before this: a new node gets the credentials for the QDevice with the tree.
     if (local !== null) await this.#ports.witness.keep(local);
     if (treeConf === local) {
       await this.#hasTreeConf(local, seen);

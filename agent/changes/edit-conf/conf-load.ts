@@ -63,7 +63,7 @@ export class ConfLoading {
     const { engine, monotonic, witness } = this.#ports;
     const text = textOf(rollout.change, stage);
     const lateMs = forMs - allowanceOf(engine.status());
-    // No node gives up while the others still wait for it: a slow engine and the client of a witness have the whole stage.
+    // No node gives up while the others still wait for it: a slow engine and the client of a QDevice have the whole stage.
     const isLate = lateMs >= LOAD_MS[rollout.change.method] && forMs >= stage.withinMs - ANSWER_MS;
     const key = `${rollout.id} ${rollout.stage}`;
     if (isByHand(rollout) && engine.kind() === 'corosync' && isRefusedLive(rollout.change))

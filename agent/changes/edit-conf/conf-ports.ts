@@ -7,7 +7,7 @@ import type { RefusedConf } from '../../node/conf-record.ts';
 import type { RepairedConfStore } from '../../node/repaired-conf.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
-import type { WitnessClient } from '../witness/client.ts';
+import type { QDeviceClient } from '../qdevice/client.ts';
 import type { NodeFacts } from '../../core/rollout/record.ts';
 import type { RenamingPorts } from '../addresses-and-names/renaming.ts';
 import type { TrialDisk } from '../../rollout/trial-disk.ts';
@@ -63,7 +63,7 @@ export interface ConfPartPorts {
     changeTo(to: EngineKind, placeConf: () => void): Promise<void>;
   };
   readonly host: RenamingPorts['host'];
-  readonly witness: WitnessClient;
+  readonly witness: QDeviceClient;
   /** A node that has it answers questions for its health. A node of the rollout simulation has none. */
   readonly stack?: Stack;
   /** Why a dependent of this node refuses the changes, such as its sbd; or null. A simulated node has none. */

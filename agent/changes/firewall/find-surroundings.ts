@@ -26,7 +26,7 @@ export interface FoundPorts {
 }
 
 /**
- * The ports of Corosync and its witness (5403), of both engines (5404 to 5412), of direct acks (5404), of the network test and of the
+ * The ports of Corosync and its QDevice (5403), of both engines (5404 to 5412), of direct acks (5404), of the network test and of the
  * news between nodes.
  */
 const USUAL: PortRange = { first: 5403, last: 5412 };
@@ -37,13 +37,13 @@ const KNOWN_MS = 60_000;
 
 const partsOf = remembered((text) => {
   const conf = model(parse(text));
-  const witnessPort = conf.quorum.device?.port ?? USUAL.first;
+  const qdevicePort = conf.quorum.device?.port ?? USUAL.first;
   return {
     nodes: conf.nodelist.flatMap(({ addresses }) => addresses.map(({ address }) => address)),
     witnesses: [conf.quorum.device?.host ?? null, restingHost(text)].filter((host) => host !== null),
     // With multicast the port below is used too (corosync.conf(5), mcastport).
     ports: bundledLinks(conf, 'knet').map(({ port }): PortRange => ({ first: port - 1, last: port })),
-    witnessPorts: witnessPort === USUAL.first ? [] : [{ first: witnessPort, last: witnessPort }],
+    witnessPorts: qdevicePort === USUAL.first ? [] : [{ first: qdevicePort, last: qdevicePort }],
     usesSctp: [...cmapOf(parse(text))].some(([key, value]) => key.endsWith('.knet_transport') && value === 'sctp'),
   };
 });

@@ -1,4 +1,4 @@
-/** Tests firewall rules with new connections to the other nodes, the witness and the servers that the node needs. Connection tracking lets old ones pass. */
+/** Tests firewall rules with new connections to the other nodes, the QDevice and the servers that the node needs. Connection tracking lets old ones pass. */
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { DATACENTER_FILE } from '../../core/conf/datacenter.ts';

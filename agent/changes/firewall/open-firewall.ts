@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { DATACENTER_FILE, isInNetwork, readMigration } from '../../core/conf/datacenter.ts';
 import { type EngineStatus, nameOfMember } from '../../core/engine/engine.ts';
-import { witnessedClusters } from '../../engine/witness/server.ts';
+import { qdeviceClusters } from '../../engine/qdevice/server.ts';
 import { bootId } from '../../os/boot-id.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { localConf } from '../../os/local-conf.ts';
@@ -31,7 +31,7 @@ import { startTimeIn } from './new-way-in.ts';
 import { sshSessions } from './ssh-sessions.ts';
 
 const TICK_MS = 1_000;
-/** Exists on a host that is the witness of a cluster on Corosync (corosync-qnetd-certutil(8)). */
+/** Exists on a host that is the QDevice of a cluster on Corosync (corosync-qnetd-certutil(8)). */
 const QNETD_KEYS = '/etc/corosync/qnetd/nssdb/qnetd-cacert.crt';
 
 /** `changing`: files that the cluster is changing to. */
@@ -51,7 +51,7 @@ export function surroundingsFinder(
     migrationAddresses: () => migrationAddresses(tree).catch(() => []),
     removedAddresses: async () => (await removedNodes(tree).catch(() => [])).flatMap(({ addresses }) => addresses),
     ownAddresses: () => network.addresses(),
-    isWitness: () => witnessedClusters(layout).length > 0 || existsSync(QNETD_KEYS),
+    isWitness: () => qdeviceClusters(layout).length > 0 || existsSync(QNETD_KEYS),
     sessionPorts: async () => (await sshSessions()).map(({ port }) => port),
     monotonic: () => performance.now(),
   });

@@ -28,9 +28,9 @@ import { waitFor } from '../../node/wait-for.ts';
 import type { JoinTicket } from '../../core/changes/join/ticket.ts';
 
 /** With Corosync the node installs corosync-qdevice in this time. */
-const WITNESS_MS: Readonly<Record<EngineKind, number>> = { [BUNDLED]: 30_000, corosync: 120_000 };
+const QDEVICE_MS: Readonly<Record<EngineKind, number>> = { [BUNDLED]: 30_000, corosync: 120_000 };
 
-export function joinSteps(node: Node, engine: EngineKind, { hasHa = false, hasWitness = false }): PlannedStep[] {
+export function joinSteps(node: Node, engine: EngineKind, { hasHa = false, hasQDevice = false }): PlannedStep[] {
   const { paths, services } = node;
   return [
     { id: 'check', title: 'Validate the join information for this node', command: null },
@@ -49,7 +49,7 @@ export function joinSteps(node: Node, engine: EngineKind, { hasHa = false, hasWi
     { id: 'sync', title: 'Wait until /etc/pve is synchronized', command: `ls ${paths.mount}` },
     ...trustSteps(node),
     { id: 'arrival', title: 'Import the guests and files of this node into the cluster', command: null },
-    ...(hasWitness ? [{ id: 'witness', title: 'Wait for the QDevice vote', command: 'pvecm qdevice status' }] : []),
+    ...(hasQDevice ? [{ id: 'witness', title: 'Wait for the QDevice vote', command: 'pvecm qdevice status' }] : []),
     ...(hasHa
       ? [{ id: 'ha', title: 'Configure fencing for this node and start Pacemaker', command: 'pvecm ha add --fence' }]
       : []),
@@ -81,8 +81,8 @@ export async function joinCluster(
 
 async function join(node: Node, ticket: JoinTicket, watcher: Watcher, calls: JoinCalls): Promise<void> {
   const { paths, services } = node;
-  const hasWitness = deviceOf(ticket.conf) !== null || restingHost(ticket.conf) !== null;
-  const procedure = new Procedure(joinSteps(node, ticket.engine, { hasHa: ticket.hasHa, hasWitness }), watcher);
+  const hasQDevice = deviceOf(ticket.conf) !== null || restingHost(ticket.conf) !== null;
+  const procedure = new Procedure(joinSteps(node, ticket.engine, { hasHa: ticket.hasHa, hasQDevice }), watcher);
   const allowance = allowanceMs(ticket.engine, modelOf(ticket.conf).nodelist.length);
   const arrival = { node, ticket, calls, allowance, signal: watcher.signal };
   let isChanged = false;
@@ -151,14 +151,14 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher, calls: Joi
     throw new Error(`${fullSentence(error)} ${restored}`, { cause: error });
   }
   // The node is a member by now, so neither a failure nor a cancellation takes the join back.
-  if (hasWitness)
+  if (hasQDevice)
     await procedure
       .step('witness', (say) => untilVoted(node, ticket, watcher.signal, say))
       .catch(() => procedure.end());
   if (ticket.hasHa === true) await procedure.step('ha', (say) => enterOrWarn(node, say)).catch(() => procedure.end());
 }
 
-/** Until the witness votes, a pair stops when one of its nodes does. */
+/** Until the QDevice votes, a pair stops when one of its nodes does. */
 async function untilVoted(
   node: Node,
   { conf, engine, nodeId }: JoinTicket,
@@ -169,7 +169,7 @@ async function untilVoted(
   if (device === null || !hasHalves(conf)) return say('the number of votes is odd, so no QDevice is needed');
   const { host, port } = device;
   try {
-    await waitFor(node, signal, WITNESS_MS[engine], `the QDevice ${host} did not vote for it`, () => {
+    await waitFor(node, signal, QDEVICE_MS[engine], `the QDevice ${host} did not vote for it`, () => {
       const contact = node.engine.status()?.quorum.witness?.members.find((one) => one.nodeId === nodeId);
       if (contact?.votes === true) return { found: null };
       const [who, how] = contact?.client === 'answers' ? ['every node', 'answers'] : ['this node', 'is not responding'];

@@ -53,9 +53,9 @@ export function withNodes(
     const edited = addNode(after, { nodeId, name, votes: requests.length > 1 ? 0 : votes, addresses });
     if (!edited.ok) return edited;
     const witness = deviceOf(after)?.host ?? restingHost(after);
-    const wasWitness = witness === name || addresses.some(({ address }) => address === witness);
-    // A node that joins stops being the cluster's witness: both votes would be lost together.
-    after = fitVotes(wasWitness ? withoutDevice(edited.value) : edited.value);
+    const wasQDevice = witness === name || addresses.some(({ address }) => address === witness);
+    // A node that joins stops being the cluster's QDevice: both votes would be lost together.
+    after = fitVotes(wasQDevice ? withoutDevice(edited.value) : edited.value);
     places.push(place.value);
   }
   return ok({ ...raiseConfigVersion(after, modelOf(text).totem.configVersion ?? 0), places });

@@ -104,7 +104,7 @@ export async function planMove(node: Node, to: EngineKind): Promise<EngineMovePl
     facts: await allFacts(node.tree),
     history: await endedApplies(node),
   };
-  // They answer first, because a witness also makes the file unfit for the other engine.
+  // They answer first, because a QDevice also makes the file unfit for the other engine.
   const dependents =
     known.status.engine === to ? [] : await consentOfDependents(node, known.status, [{ kind: 'engine', to }]);
   const plan = planFrom({ ...known, key: node.files.readAuthkey(), agent: agentVersion() }, to);

@@ -35,7 +35,7 @@ import { platformNotes, thisPlatform } from './platform.ts';
 import { guardUpgrade, tellGuard } from './upgrade-guard.ts';
 
 export const UNIT_FOLDER = '/etc/systemd/system';
-const WITNESS = 'ringmaster-witness.service';
+const QDEVICE = 'ringmaster-witness.service';
 const PMXCFS = 'ringmaster-pmxcfs.service';
 const GUESTS = 'ringmaster-guests.service';
 const METRICS = 'ringmaster-metrics.service';
@@ -43,7 +43,7 @@ export const UNITS = [
   PMXCFS,
   'ringmaster-mountpoint.service',
   'ringmaster-firewall.service',
-  WITNESS,
+  QDEVICE,
   GUESTS,
   METRICS,
 ] as const;
@@ -60,12 +60,12 @@ const EXIT_FOREIGN = 3;
 const SHUTDOWN_MS = 30_000;
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
-  const onlyWitness = args[0] === '--witness';
-  if (args.length > (onlyWitness ? 1 : 0)) {
+  const onlyQDevice = args[0] === '--witness';
+  if (args.length > (onlyQDevice ? 1 : 0)) {
     process.stderr.write('install: the only valid option is --witness\n');
     return 2;
   }
-  if (onlyWitness && !underSystemd(layout)) {
+  if (onlyQDevice && !underSystemd(layout)) {
     process.stderr.write('install: without systemd, a QDevice host needs the full agent: install it from the app\n');
     return 1;
   }
@@ -85,15 +85,15 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   }
   // These come first, because they may explain why the services do not start. The app shows the lines with this prefix.
   if (layout.root === '')
-    for (const note of platformNotes(await thisPlatform(), { home: layout.home, isWitness: onlyWitness }))
+    for (const note of platformNotes(await thisPlatform(), { home: layout.home, isWitness: onlyQDevice }))
       process.stderr.write(`install: note: ${note}\n`);
   const before = currentVersion(layout);
   if (!isPackaged()) linkRuntimeModules(folder);
   switchCurrent(layout, folder);
-  if (onlyWitness) {
-    replaceFile(join(UNIT_FOLDER, WITNESS), readFileSync(join(folder, 'units', WITNESS)));
+  if (onlyQDevice) {
+    replaceFile(join(UNIT_FOLDER, QDEVICE), readFileSync(join(folder, 'units', QDEVICE)));
     await systemctl('daemon-reload');
-    await systemctl('enable', '--quiet', WITNESS);
+    await systemctl('enable', '--quiet', QDEVICE);
     process.stdout.write(`${version}\n`);
     return 0;
   }
@@ -181,7 +181,7 @@ async function runUnderSystemd(folder: string, layout: NodeLayout, before: strin
   const restart = (): Promise<string> => systemctl('restart', PMXCFS);
   await (before === null ? restart() : replace(layout, restart));
   // Restarting these services does not stop any guest.
-  await systemctl('try-restart', WITNESS, GUESTS, METRICS);
+  await systemctl('try-restart', QDEVICE, GUESTS, METRICS);
   await systemctl('start', GUESTS, METRICS);
   return 0;
 }

@@ -89,7 +89,7 @@ const OPEN_PORTS = {
   ufw: 'ufw allow 5404:5412/udp && ufw allow 5403,5405/tcp',
 } as const;
 
-/** Empty on a system that is tested. A host that is only a witness runs no guests and installs no packages. */
+/** Empty on a system that is tested. A host that is only a QDevice runs no guests and installs no packages. */
 export function platformNotes(platform: Platform, { home, isWitness }: { home: string; isWitness: boolean }): string[] {
   const { firewall, isSelinuxEnforcing } = platform;
   return [

@@ -14,7 +14,7 @@ import { putBackOverdue } from '../../rollout/trial-disk.ts';
 import { agentVersion, ownCommand } from '../../os/program.ts';
 import { joinWithoutVersion } from '../../rollout/last-good/outdated-conf.ts';
 import { restoreMissingConf } from '../../rollout/last-good/prepare-engine.ts';
-import { witnessedClusters } from '../../engine/witness/server.ts';
+import { qdeviceClusters } from '../../engine/qdevice/server.ts';
 import { nodeClock } from '../../node/clock.ts';
 import { readLeftCluster } from '../../node/left-cluster/left-cluster.ts';
 import { connectSocket } from '../../os/socket-client.ts';
@@ -115,7 +115,7 @@ function serviceCommands(
       return { kind: 'run', command: ['corosync-qdevice', '-f'] };
     },
     witness: () =>
-      witnessedClusters(layout).length === 0
+      qdeviceClusters(layout).length === 0
         ? { kind: 'idle', reason: 'this host is not a QDevice' }
         : { kind: 'run', command: ownCommand('witness', 'serve') },
     guests: () =>

@@ -6,8 +6,8 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { removeCorosyncOverride, systemctl, underSystemd } from '../../os/services.ts';
 import { preferredEngine, hasEnginePreference } from '../../os/engine-preference.ts';
-import { witnessKeyFile } from '../../engine/witness/wire.ts';
-import { forgetCertificates } from '../../node/witness/certificates.ts';
+import { qdeviceKeyFile } from '../../engine/qdevice/wire.ts';
+import { forgetCertificates } from '../../node/qdevice/certificates.ts';
 import { removeFirewall } from '../../changes/firewall/open-firewall.ts';
 import { unmountAllOfOurs } from '../../pmxcfs/fuse/mountpoint.ts';
 import { TASKS } from '../../os/task-files.ts';
@@ -100,7 +100,7 @@ function removeData(layout: NodeLayout, isForeign: boolean): void {
   if (hasEnginePreference(layout)) {
     for (const file of [layout.corosyncConf, `${layout.corosyncConf}.bak`]) rmSync(file, { force: true });
     forgetCertificates();
-    for (const file of [layout.authkey, acceptedKeyFile(layout), previousKeyFile(layout), witnessKeyFile(layout)])
+    for (const file of [layout.authkey, acceptedKeyFile(layout), previousKeyFile(layout), qdeviceKeyFile(layout)])
       rmSync(file, { force: true });
     removeFiles(layout.ringState, /^ringid_/);
   }

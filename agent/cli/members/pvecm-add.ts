@@ -146,7 +146,7 @@ export async function planAddThisNode(ports: Node, request: AddThisNode): Promis
         NETWORK_STEP,
         ...joinSteps(ports, found.engine, {
           hasHa: found.checks.some(({ id }) => id === 'ha-follows'),
-          hasWitness: found.checks.some(({ id }) => id === 'witness-follows'),
+          hasQDevice: found.checks.some(({ id }) => id === 'witness-follows'),
         }),
       ],
     };

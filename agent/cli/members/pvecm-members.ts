@@ -6,7 +6,7 @@ import { isMemberAsWanted } from '../../changes/join/already-member.ts';
 import { createCluster, planCreate, refuseForeign, type CreateRequest } from '../../changes/create/create.ts';
 import type { OwnAddress } from '../../core/conf/stable-addresses.ts';
 import { preflightAdd } from '../../changes/join/preflight.ts';
-import { witnessHint } from './pvecm-qdevice.ts';
+import { qdeviceHint } from './pvecm-qdevice.ts';
 import { addThisNode, planAddThisNode } from './pvecm-add.ts';
 import { notListed } from '../../inspect/ways-out.ts';
 import {
@@ -151,7 +151,7 @@ function addAdd(program: Command, context: PvecmContext): void {
       answer(
         options,
         { changed, ...status },
-        `${node.hostname} ${is} a member of the cluster ${status.clusterName}.\n${witnessHint(status)}`,
+        `${node.hostname} ${is} a member of the cluster ${status.clusterName}.\n${qdeviceHint(status)}`,
       );
     });
 }

@@ -1,9 +1,9 @@
-/** `pvecm qdevice`: the witness of a cluster, a host outside of it that decides which half goes on. */
+/** `pvecm qdevice`: the QDevice of a cluster, a host outside of it that decides which half goes on. */
 import type { Command } from 'commander';
 import { BUNDLED } from '../../core/conf/engines.ts';
 import { deviceOf, restingHost } from '../../core/conf/index.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
-import { FIND_AGENT, unpackAgent, witnessRecipe } from '../../os/witness-host.ts';
+import { FIND_AGENT, unpackAgent, qdeviceRecipe } from '../../os/qdevice-host.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Procedure, type Say, type Watcher } from '../../core/procedure.ts';
@@ -11,10 +11,10 @@ import {
   addWitness,
   greetWitness,
   planWitness,
-  planWitnessRemoval,
+  planQDeviceRemoval,
   removeWitness,
-  type WitnessPlan,
-} from '../../changes/witness/set-up.ts';
+  type QDevicePlan,
+} from '../../changes/qdevice/set-up.ts';
 import { agentParts, packedAgent } from '../installation/packed-agent.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { formatPlan } from '../pvecm-output.ts';
@@ -28,9 +28,9 @@ interface SetUpOptions extends JsonOption {
   readonly sshOption?: string[];
 }
 
-const NO_WITNESS = 'The cluster has no QDevice.\n';
+const NO_QDEVICE = 'The cluster has no QDevice.\n';
 
-export function addWitnessCommands(program: Command, context: PvecmContext): void {
+export function addQDeviceCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
   const group = program.command('qdevice').description('manage the external quorum device (QDevice)');
 
@@ -66,14 +66,14 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
     .action(async (options: JsonOption & { readonly dryRun?: boolean }) => {
       await context.clusterStatus();
       if (options.dryRun === true) {
-        const plan = await planWitnessRemoval(node);
+        const plan = await planQDeviceRemoval(node);
         const { dependents = [], warnings = [] } = plan ?? {};
         const sentences = plan?.changes.map(({ sentence }) => sentence) ?? [];
         const document = { changed: false, changes: plan !== null, sentences, warnings, dependents };
-        return answer(options, document, plan === null ? NO_WITNESS : formatPlan(plan));
+        return answer(options, document, plan === null ? NO_QDEVICE : formatPlan(plan));
       }
       const changed = await removeWitness(node, authorOf(node), context.watcher(options));
-      answer(options, { changed }, changed ? 'The QDevice was removed from the cluster.\n' : NO_WITNESS);
+      answer(options, { changed }, changed ? 'The QDevice was removed from the cluster.\n' : NO_QDEVICE);
     });
 
   group
@@ -88,27 +88,27 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
       answer(
         options,
         { witness: witness ?? null, resting },
-        witnessText(status, deviceOf(text)?.host ?? null, resting),
+        qdeviceText(status, deviceOf(text)?.host ?? null, resting),
       );
     });
 }
 
 /** Printed when the second node has joined; empty otherwise. */
-export const witnessHint = ({ members, quorum }: EngineStatus): string =>
+export const qdeviceHint = ({ members, quorum }: EngineStatus): string =>
   members.length === 2 && quorum.witness === undefined
     ? 'A two-node cluster loses quorum if either node fails. To prevent this, add a QDevice on a third host: pvecm qdevice setup ADDRESS\n'
     : '';
 
-/** The steps on the witness's host, and then those on the nodes. */
+/** The steps on the QDevice's host, and then those on the nodes. */
 async function setUpFrom(
   node: Node,
-  { host, clusterName, engine }: WitnessPlan,
+  { host, clusterName, engine }: QDevicePlan,
   access: SshAccess,
   { force = false }: SetUpOptions,
   watcher: Watcher,
 ): Promise<boolean> {
   const onHost = rootAt(access, { what: 'the installation', command: 'pvecm qdevice setup' });
-  const { greet, accept } = witnessRecipe(engine, host, clusterName);
+  const { greet, accept } = qdeviceRecipe(engine, host, clusterName);
   const procedure = new Procedure(
     [
       { id: 'host', title: greet.title, command: greet.command },
@@ -136,16 +136,16 @@ async function sendAgent(onHost: ReturnType<typeof rootAt>, say: Say): Promise<v
   await onHost(unpackAgent(parts.version), packed);
 }
 
-const dryRun = ({ changes, dependents, host, sentences, steps }: WitnessPlan): string =>
+const dryRun = ({ changes, dependents, host, sentences, steps }: QDevicePlan): string =>
   changes
     ? `${[...sentences, ...answerLines(dependents), ...steps.map(({ title }) => `  ${title}`)].join('\n')}\n`
     : `${host} is already the QDevice of this cluster.\n`;
 
-function witnessText({ members, quorum }: EngineStatus, host: string | null, resting: string | null): string {
+function qdeviceText({ members, quorum }: EngineStatus, host: string | null, resting: string | null): string {
   const { witness } = quorum;
   if (resting !== null)
     return `The QDevice ${resting} is inactive: it is not needed while the nodes have an odd number of votes.\n`;
-  if (host === null) return NO_WITNESS;
+  if (host === null) return NO_QDEVICE;
   if (witness === undefined)
     return `The QDevice ${host} is in corosync.conf, but the cluster engine has not loaded it yet.\n`;
   const lines = witness.members.map(({ nodeId, client, votes }) => {

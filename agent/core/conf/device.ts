@@ -1,24 +1,24 @@
 /**
- * The quorum device of a corosync.conf (votequorum(5), corosync-qdevice(8)): the cluster's witness, a host outside of it whose
- * vote decides which half of a divided cluster goes on. With an odd number of votes there are no halves, and a lost witness
- * would only cost votes: the witness then rests, and its section stays in the file as a comment.
+ * The quorum device of a corosync.conf (votequorum(5), corosync-qdevice(8)): the cluster's QDevice, a host outside of it whose
+ * vote decides which half of a divided cluster goes on. With an odd number of votes there are no halves, and a lost QDevice
+ * would only cost votes: the QDevice then rests, and its section stays in the file as a comment.
  */
 import { insertAtEnd, mustBeValue, removeKey, setValue } from './edits.ts';
 import { model, type QuorumDevice } from './model.ts';
 import { remembered } from './remembered.ts';
 import { parse, sectionsAt, type ConfDocument, type Line, type Section } from './syntax.ts';
 
-/** The witness that votes; null when there is none, or it rests. */
+/** The QDevice that votes; null when there is none, or it rests. */
 export const deviceOf = remembered((text): QuorumDevice | null => model(parse(text)).quorum.device);
 
-/** Can the nodes divide into halves? Only then a witness makes the cluster safer. */
+/** Can the nodes divide into halves? Only then a QDevice makes the cluster safer. */
 export function hasHalves(text: string): boolean {
   const total = model(parse(text)).nodelist.reduce((sum, { votes }) => sum + votes, 0);
   return total > 0 && total % 2 === 0;
 }
 
 /**
- * Adds the witness in place of an earlier one. With halves it gives one vote (ffsplit); otherwise as many as the last node
+ * Adds the QDevice in place of an earlier one. With halves it gives one vote (ffsplit); otherwise as many as the last node
  * needs (lms), as Proxmox VE sets it up. two_node, which excludes a device, is removed.
  */
 export function withDevice(text: string, host: string): string {
@@ -40,7 +40,7 @@ export function withDevice(text: string, host: string): string {
   ]);
 }
 
-/** Removes the witness, whether it votes or rests. */
+/** Removes the QDevice, whether it votes or rests. */
 export function withoutDevice(text: string): string {
   const document = parse(text);
   const resting = restingLines(document);
@@ -50,14 +50,14 @@ export function withoutDevice(text: string): string {
   return textOf(document.lines.filter(({ line }) => !gone.has(line)));
 }
 
-/** The host of a witness that rests, or null. */
+/** The host of a QDevice that rests, or null. */
 export function restingHost(text: string): string | null {
   const lines = restingLines(parse(text));
   if (lines.length === 0) return null;
   return deviceOf(`quorum {\n${textOf(lines.slice(1).map(uncommented))}\n}`)?.host ?? null;
 }
 
-/** The file after nodes were added or removed, with a witness, a two_node and an expected_votes that fit them. */
+/** The file after nodes were added or removed, with a QDevice, a two_node and an expected_votes that fit them. */
 export function fitVotes(text: string): string {
   const { nodelist, quorum } = model(parse(text));
   // Beside a third node, two_node would give quorum to each node alone.
@@ -79,7 +79,7 @@ export function fitExpectedVotes(text: string): string {
 }
 
 /**
- * The witness votes or rests as the votes now need it. One with the algorithm lms
+ * The QDevice votes or rests as the votes now need it. One with the algorithm lms
  * was wanted for an odd number of votes, and keeps voting.
  */
 function fitDevice(text: string): string {
@@ -90,7 +90,7 @@ function fitDevice(text: string): string {
     return host !== null && halves ? awake(text) : text;
   }
   if (halves && device.algorithm !== 'ffsplit') {
-    // The other settings of the witness stay: port, tls, tie_breaker, heuristics.
+    // The other settings of the QDevice stay: port, tls, tie_breaker, heuristics.
     const split = setValue(text, 'quorum.device.net', 'algorithm', 'ffsplit');
     return setValue(split, 'quorum.device', 'votes', '1');
   }
@@ -125,7 +125,7 @@ function awake(text: string): string {
   );
 }
 
-/** The mark and the commented section after it; empty when no witness rests. */
+/** The mark and the commented section after it; empty when no QDevice rests. */
 function restingLines({ lines }: ConfDocument): readonly Line[] {
   const start = lines.findIndex((line) => line.text.trim() === MARK);
   if (start < 0) return [];

@@ -18,7 +18,7 @@ export function couldBothHaveQuorum(returning: CorosyncConf, running: CorosyncCo
   if (ofOld === null && ofPresent === null) return areApart(old, present, needed, other);
   const less = Math.max(1, needed - (ofOld?.votes ?? 0));
   const otherLess = Math.max(1, other - (ofPresent?.votes ?? 0));
-  // One witness votes for one group only.
+  // One QDevice votes for one group only.
   return ofOld?.host === ofPresent?.host
     ? areApart(old, present, less, other) || areApart(old, present, needed, otherLess)
     : areApart(old, present, less, otherLess);
@@ -56,16 +56,16 @@ export function twoQuorumsOf(conf: CorosyncConf, dialect: Dialect): TwoQuorums |
   // With these two keys the highest number of votes ever seen counts, and expected_votes is a floor (votequorum(5)).
   if (expected === null || quorum.twoNode || quorum.allowDownscale || quorum.expectedVotesTracking) return null;
   const all = nodelist.reduce((sum, { votes }) => sum + votes, 0);
-  const ofWitness = device?.votes ?? 0;
-  if (expected >= all + ofWitness) return null;
-  // A part that starts alone expects the votes of the file, or its own if those are more. The witness votes for one part.
+  const ofQDevice = device?.votes ?? 0;
+  if (expected >= all + ofQDevice) return null;
+  // A part that starts alone expects the votes of the file, or its own if those are more. The QDevice votes for one part.
   const needed = quorum.waitForAll ? expected : majorityOf(expected);
   const parts = partsOf(nodelist).keys();
-  if (![...parts].some((part) => part > 0 && part + ofWitness >= needed && all - part >= needed)) return null;
+  if (![...parts].some((part) => part > 0 && part + ofQDevice >= needed && all - part >= needed)) return null;
   return {
     key: 'expected_votes',
-    clause: `${both} after a restart, because expected_votes is ${expected} but the cluster has ${all + ofWitness} votes`,
-    remedy: `Set expected_votes to ${all + ofWitness}.`,
+    clause: `${both} after a restart, because expected_votes is ${expected} but the cluster has ${all + ofQDevice} votes`,
+    remedy: `Set expected_votes to ${all + ofQDevice}.`,
   };
 }
 

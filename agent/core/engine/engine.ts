@@ -105,7 +105,7 @@ export interface GroupEngine extends Engine {
   startupSettings?(): StartupSettings | null;
   /**
    * Tells the engine that this node has the latest writes of this ring on its disk, and that enough other nodes have them too. The
-   * bundled engine gives quorum only to nodes with the latest writes (quorum/succession.ts), and so does its witness.
+   * bundled engine gives quorum only to nodes with the latest writes (quorum/succession.ts), and so does its QDevice.
    */
   treeInSync(ring: RingId): void;
 }

@@ -69,9 +69,9 @@ export interface EngineSettings {
   readonly maxMessages: number | null;
   readonly timeouts: RingTimeouts;
   readonly quorum: QuorumSettings;
-  /** The host that votes for one of two halves; null without a witness. */
+  /** The host that votes for one of two halves; null without a QDevice. */
   readonly witness: Pick<QuorumDevice, 'host' | 'port'> | null;
-  /** The host of a witness that an odd number of votes does not need; or null. */
+  /** The host of a QDevice that an odd number of votes does not need; or null. */
   readonly restingWitness: string | null;
 }
 

@@ -392,7 +392,7 @@ export class Describer {
         : links === 1
           ? 'A second link on its own network keeps a node online when one link fails.'
           : null;
-    const lacksWitness =
+    const lacksQDevice =
       members.length === 2 &&
       !timeline.hasMark('witness') &&
       timeline.all('witness').length === 0 &&
@@ -410,7 +410,7 @@ export class Describer {
           .map(({ remedy, pluralRemedy }) => (nodes.length > 1 ? (pluralRemedy ?? remedy) : remedy)),
       ),
       isCut ? ofLinks : null,
-      hasLostQuorum && lacksWitness ? 'With a QDevice, a two-node cluster keeps quorum when one node fails.' : null,
+      hasLostQuorum && lacksQDevice ? 'With a QDevice, a two-node cluster keeps quorum when one node fails.' : null,
     ]);
   }
 

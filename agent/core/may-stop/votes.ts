@@ -37,7 +37,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
     const halts = hasFiles
       ? '/etc/pve would be read-only, and no guest could start or migrate'
       : 'services that need quorum would stop';
-    const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.${lackingWitness(facts, working)}`;
+    const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.${lackingQDevice(facts, working)}`;
     return [prevents('quorum', 'the other nodes would lose quorum', sentence)];
   }
   const behind = working.filter(({ state, storeFault }) => state === 'behind' && storeFault === undefined);
@@ -59,8 +59,8 @@ const preventedByStores = (name: string, faults: readonly StoreFault[]): Finding
     adviseOnStoreFaults(faults) || null,
   );
 
-/** A sentence on the nodes that the witness leaves out while it votes for others; empty when there are none. */
-function lackingWitness({ quorum: { witness }, witnessAway }: StopFacts, staying: readonly NodeFacts[]): string {
+/** A sentence on the nodes that the QDevice leaves out while it votes for others; empty when there are none. */
+function lackingQDevice({ quorum: { witness }, witnessAway }: StopFacts, staying: readonly NodeFacts[]): string {
   if (witness === undefined || witness.votes === 0 || witnessAway) return '';
   const lacking = staying.filter(({ nodeId }) => witness.members.some((one) => one.nodeId === nodeId && !one.votes));
   return lacking.length === 0 ? '' : ` The QDevice is not voting for ${listNames(lacking)}.`;

@@ -11,7 +11,7 @@ export interface Voter {
 export interface Votes {
   readonly quorate: boolean;
   readonly expectedVotes: number;
-  /** Includes the votes that a witness gives. */
+  /** Includes the votes that a QDevice gives. */
   readonly totalVotes: number;
   /** Votes needed. */
   readonly quorum: number;
@@ -20,7 +20,7 @@ export interface Votes {
   readonly tieNode?: number;
   /** All nodes that may break a tie, the preferred one first, where corosync.conf is known. */
   readonly tieOrder?: readonly number[];
-  /** The votes that the witness can give, and the members that get them now. */
+  /** The votes that the QDevice can give, and the members that get them now. */
   readonly witness?: {
     readonly votes: number;
     readonly members: readonly { readonly nodeId: number; readonly votes: boolean }[];
@@ -48,16 +48,16 @@ export const decidingOn = (engine: EngineKind, hasTree: boolean): Deciding =>
 
 const sumOf = (nodes: readonly Voter[]): number => nodes.reduce((sum, { votes }) => sum + votes, 0);
 
-/** Null when the witness tells nothing of this node. */
-const hasWitnessVote = ({ witness }: Votes, { nodeId }: Voter): boolean | null =>
+/** Null when the QDevice tells nothing of this node. */
+const hasQDeviceVote = ({ witness }: Votes, { nodeId }: Voter): boolean | null =>
   witness?.members.find((one) => one.nodeId === nodeId)?.votes ?? null;
 
 /**
- * The votes of the witness that all of these members of the ring can count on. `totalVotes` is the count of one node. Corosync counts
- * the witness only on a node whose own qdevice casts the vote (calculate_quorum in exec/votequorum.c). In the bundled engine one
+ * The votes of the QDevice that all of these members of the ring can count on. `totalVotes` is the count of one node. Corosync counts
+ * the QDevice only on a node whose own qdevice casts the vote (calculate_quorum in exec/votequorum.c). In the bundled engine one
  * member gets it for its whole ring.
  */
-export function witnessVotesOf(
+export function qdeviceVotesOf(
   rest: readonly Voter[],
   ring: readonly Voter[],
   quorum: Votes,
@@ -65,7 +65,7 @@ export function witnessVotesOf(
 ): number {
   const counted = quorum.totalVotes - sumOf(ring);
   if (quorum.witness === undefined || rest.length === 0) return counted;
-  const gets = (node: Voter): boolean => hasWitnessVote(quorum, node) ?? counted > 0;
+  const gets = (node: Voter): boolean => hasQDeviceVote(quorum, node) ?? counted > 0;
   return (deciding === BUNDLED ? rest.some(gets) : rest.every(gets)) ? quorum.witness.votes : 0;
 }
 
@@ -101,7 +101,7 @@ function countVotesLeft(
   deciding: Deciding,
 ): VotesLeft {
   const rest = ring.filter(({ nodeId }) => !failed.includes(nodeId));
-  const votes = Math.max(0, sumOf(rest) + witnessVotesOf(rest, ring, quorum, deciding));
+  const votes = Math.max(0, sumOf(rest) + qdeviceVotesOf(rest, ring, quorum, deciding));
   if (!quorum.quorate || rest.length === 0) return { votes, quorate: false };
   const tieNode = tieNodeOf(ring, quorum);
   const keepsTieNode = rest.some(({ nodeId }) => nodeId === tieNode);
@@ -126,7 +126,7 @@ function tieNodeOf(ring: readonly Voter[], { tieNode, tieOrder }: Votes): number
   return tieNode !== undefined && ids.includes(tieNode) ? tieNode : Math.min(...ids);
 }
 
-/** The orders of failures that end the quorum soonest. The node that breaks ties, and those that get the vote of the witness, may matter more than their votes. */
+/** The orders of failures that end the quorum soonest. The node that breaks ties, and those that get the vote of the QDevice, may matter more than their votes. */
 function worstOrders(ring: readonly Voter[], quorum: Votes): Voter[][] {
   const rank = ({ nodeId }: Voter): number => {
     const place = quorum.tieOrder?.indexOf(nodeId) ?? -1;
@@ -140,7 +140,7 @@ function worstOrders(ring: readonly Voter[], quorum: Votes): Voter[][] {
     heaviest,
     first(({ nodeId }) => nodeId === tieNode),
     ...(quorum.notStoring === undefined ? [] : [first((node) => isStoring(quorum, node))]),
-    ...(quorum.witness === undefined ? [] : [first((node) => hasWitnessVote(quorum, node) === true)]),
+    ...(quorum.witness === undefined ? [] : [first((node) => hasQDeviceVote(quorum, node) === true)]),
   ];
 }
 

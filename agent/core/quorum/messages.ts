@@ -4,7 +4,7 @@
  *   report     1, ring, flags, expected u32, forced u32, base electorate (if flag 1), undecided: u8, electorates
  *   expected   2, votes u32, set by u32
  *   cancelWait 3, set by u32
- *   witness    4, ring, votes: u8
+ *   QDevice    4, ring, votes: u8
  *   ring: representative u32, sequence u64; nodes: u16, u32 each; electorate: ring, nodes, expected u32
  */
 import type { Result } from '../result.ts';
@@ -25,7 +25,7 @@ export type QuorumMessage =
 export const REPORT = 1;
 const EXPECTED = 2;
 const CANCEL_WAIT = 3;
-const WITNESS = 4;
+const QDEVICE = 4;
 
 const HAS_BASE = 1;
 const INCOMPLETE = 2;
@@ -57,7 +57,7 @@ export function encodeQuorumMessage(message: QuorumMessage): Uint8Array {
       out.u32(message.by);
       break;
     case 'witness':
-      out.u8(WITNESS);
+      out.u8(QDEVICE);
       ring(message.ring);
       out.u8(message.votes ? 1 : 0);
       break;
@@ -86,7 +86,7 @@ function readMessage(input: ByteReader): QuorumMessage {
   if (kind === REPORT) return { kind: 'report', report: readReport(input) };
   if (kind === EXPECTED) return { kind: 'expected', votes: input.u32(), by: readNode(input) };
   if (kind === CANCEL_WAIT) return { kind: 'cancelWait', by: readNode(input) };
-  if (kind === WITNESS) return { kind: 'witness', ring: readRing(input), votes: readFlag(input) };
+  if (kind === QDEVICE) return { kind: 'witness', ring: readRing(input), votes: readFlag(input) };
   throw new Malformed(`unknown message kind ${kind}`);
 }
 

@@ -28,7 +28,7 @@
  * - expected_votes_tracking: the highest number is really stored (3.1.7 closes the file before it writes), and `expected N`
  *   can go below it in memory. The manual page says so; 3.1.7 does not do it.
  * - two_node always implies wait_for_all.
- * - The witness has one vote, for one of two halves (witness.ts), and the half keeps it as long as its ring exists.
+ * - The QDevice has one vote, for one of two halves (witness.ts), and the half keeps it as long as its ring exists.
  */
 import { err, ok, type Result } from '../result.ts';
 import { sameRing, type NodeId, type RingId } from '../totem/ids.ts';
@@ -145,9 +145,9 @@ export interface QuorumState {
   readonly memory: QuorumMemory;
   /** last_man_standing: when expected votes are lowered to the votes present; Infinity for never. */
   readonly lowerAt: number;
-  /** The last answer of the witness to members of this ring. */
+  /** The last answer of the QDevice to members of this ring. */
   readonly contacts: ReadonlyMap<NodeId, boolean>;
-  /** This half goes on with the witness's vote. It keeps it, also when the witness is lost. */
+  /** This half goes on with the QDevice's vote. It keeps it, also when the QDevice is lost. */
   readonly halved: boolean;
   /** There is a tree, and the input `kept` comes. Without one, a view replaces its predecessors when it is decided. */
   readonly hasTree: boolean;
@@ -203,7 +203,7 @@ export function stepQuorum(state: QuorumState, input: QuorumInput): Result<Quoru
     case 'settings':
       return ok(reload(state, input.settings));
     case 'witness':
-      return ok(onWitness(state, input));
+      return ok(onQDevice(state, input));
     case 'kept':
       return ok(isWaiting(state) && sameRing(input.ring, state.ring) ? becomeQuorate(state, state.expected) : state);
     case 'leave':
@@ -218,7 +218,7 @@ const earlierViews = ({ base, ring, undecided }: QuorumState): Electorate[] =>
 const isWaiting = (state: QuorumState): state is QuorumState & { readonly ring: RingId } =>
   state.ring !== null && state.reports === null && state.quorate && state.undecided.length > 0;
 
-function onWitness(state: QuorumState, { node, ring, votes }: Extract<QuorumInput, { kind: 'witness' }>): QuorumState {
+function onQDevice(state: QuorumState, { node, ring, votes }: Extract<QuorumInput, { kind: 'witness' }>): QuorumState {
   if (state.rules.witness === 0 || state.ring === null || !sameRing(ring, state.ring)) return state;
   if (!state.members.includes(node)) return state;
   const next = { ...state, contacts: new Map(state.contacts).set(node, votes) };
@@ -490,7 +490,7 @@ function forceExpected(state: QuorumState, votes: number): Result<QuorumState, s
 function reload(state: QuorumState, settings: QuorumSettings): QuorumState {
   const rules = rulesOf(settings);
   const isSameHalf = state.halved && rules.witness > 0 && rules.allVotes === state.rules.allVotes;
-  // The ring may outlast a witness. A later one has not voted for it.
+  // The ring may outlast a QDevice. A later one has not voted for it.
   const contacts = rules.witness > 0 ? state.contacts : NO_CONTACTS;
   const next = { ...state, settings, rules, contacts, forced: null, halved: isSameHalf };
   const full = fullExpected(next);

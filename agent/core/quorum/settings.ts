@@ -18,7 +18,7 @@ export interface QuorumSettings {
   readonly lastManStandingWindow: number;
   readonly allowDownscale: boolean;
   readonly expectedVotesTracking: boolean;
-  /** corosync.conf names a witness. */
+  /** corosync.conf names a QDevice. */
   readonly witness: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface QuorumKeys {
   readonly lastManStandingWindow: number | null;
   readonly allowDownscale: boolean;
   readonly expectedVotesTracking: boolean;
-  /** The section `device`: any value means that there is a witness. */
+  /** The section `device`: any value means that there is a QDevice. */
   readonly device: object | null;
 }
 
@@ -92,9 +92,9 @@ export interface QuorumRules {
   readonly votes: ReadonlyMap<NodeId, number>;
   /** Votes of all nodes of the nodelist. */
   readonly allVotes: number;
-  /** Votes of the witness: one if the nodes can divide into halves, otherwise none. */
+  /** Votes of the QDevice: one if the nodes can divide into halves, otherwise none. */
   readonly witness: number;
-  /** Expected votes when all nodes are present, with the witness's. */
+  /** Expected votes when all nodes are present, with the QDevice's. */
   readonly configured: number;
   readonly twoNode: boolean;
   readonly waitForAll: boolean;

@@ -14,7 +14,7 @@ interface Counted {
   /** Votes needed, as the engine counts them. */
   readonly quorum: number;
   readonly expectedVotes: number;
-  /** Includes the votes that a witness gives. */
+  /** Includes the votes that a QDevice gives. */
   readonly totalVotes: number;
   readonly flags: readonly string[];
   readonly witness?: object;
@@ -71,14 +71,14 @@ function whyRefused(here: number, all: number, has: (...flags: readonly string[]
 }
 
 /**
- * Counts the votes of nodes that must have stored a write, in a cluster with a witness. The witness stores nothing. So when the
+ * Counts the votes of nodes that must have stored a write, in a cluster with a QDevice. The QDevice stores nothing. So when the
  * nodes have quorum only through its votes, the nodes' own part of the quorum must store it, and more than half of the ring.
  */
 export function treeVotesNeeded(
   { quorum, totalVotes }: { readonly quorum: number; readonly totalVotes: number },
   nodes: number,
 ): number {
-  const ofWitness = totalVotes - nodes;
-  if (ofWitness <= 0 || nodes >= quorum) return quorum;
-  return Math.max(quorum - ofWitness, majorityOf(nodes));
+  const ofQDevice = totalVotes - nodes;
+  if (ofQDevice <= 0 || nodes >= quorum) return quorum;
+  return Math.max(quorum - ofQDevice, majorityOf(nodes));
 }

@@ -11,7 +11,7 @@ export interface Fault {
   readonly text: string;
 }
 
-/** The links, storages, witness and resources of HA that do not work. */
+/** The links, storages, QDevice and resources of HA that do not work. */
 export function faultsIn({ cluster, ha, nodes }: SeenCluster): Fault[] {
   const nameOf = (id: number): string => cluster.nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   const links = cluster.linksDown.map(({ link, nodes: [one, other] }) => ({
@@ -70,7 +70,7 @@ export function clusterObstacles(seen: SeenCluster): string[] {
 /** A warning counts against a stop, because it means a node that is cut off, or a Ceph that is not clean. */
 export const isAgainst = ({ id, severity }: Finding): boolean => severity !== 'info' || id === 'unknown';
 
-/** The answer of may-stop for the empty node: votes, links and the witness. */
+/** The answer of may-stop for the empty node: votes, links and the QDevice. */
 export function stopFindings({ cluster }: SeenCluster, name: string): Record<'against' | 'notes', Finding[]> {
   const nodeId = cluster.nodes.find((one) => one.name === name)?.nodeId ?? 0;
   const empty = { guests: [], rooms: [], pacemaker: null };

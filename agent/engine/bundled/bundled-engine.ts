@@ -37,7 +37,7 @@ import { EngineServer, type ServedEngine } from './server.ts';
 import { endpointsOf } from './udp/link-sockets.ts';
 import { Wire, wireConfig, type WireConfig } from './wire.ts';
 import { isQuorumReport, Votes } from './votes.ts';
-import { EngineWitness } from './witness.ts';
+import { EngineQDevice } from './qdevice.ts';
 
 /** Bytes of a packet until the links have measured the path MTU: fits the smallest MTU of IPv6. */
 const FIRST_DATAGRAM = 1100;
@@ -83,7 +83,7 @@ export class BundledEngine {
   readonly core: EngineCore;
   readonly #wire: Wire;
   readonly #votes: Votes;
-  readonly #witness: EngineWitness;
+  readonly #qdevice: EngineQDevice;
   readonly #versions: ConfVersions;
   readonly #history: RingHistory;
   readonly #detours: DetourNews;
@@ -192,7 +192,7 @@ export class BundledEngine {
       quorate: (quorate) => this.#quorate(quorate),
       log,
     });
-    this.#witness = new EngineWitness(layout, {
+    this.#qdevice = new EngineQDevice(layout, {
       self: self.nodeId,
       votes: this.#votes,
       settings: () => this.#settings,
@@ -220,7 +220,7 @@ export class BundledEngine {
       reload: () => this.#reload(),
       packets: () => this.#wire.traffic.counts(),
       treeInSync: (ring) => {
-        this.#witness.treeInSync(ring);
+        this.#qdevice.treeInSync(ring);
         this.#turn(() => this.#votes.treeKept(ring));
       },
     };
@@ -255,7 +255,7 @@ export class BundledEngine {
   /** Ends all timers and connections. Events that arrive later are ignored. */
   async #release(): Promise<void> {
     this.#isReleased = true;
-    this.#witness.close();
+    this.#qdevice.close();
     this.#alarm.close();
     this.#endShow?.();
     this.#server.close();
@@ -375,7 +375,7 @@ export class BundledEngine {
   #deliver(sender: NodeId, payload: Uint8Array): void {
     if (this.#votes.deliver(sender, payload, (node) => this.#nameOf(node))) {
       // After this turn of the ring.
-      setImmediate(() => this.#witness.look());
+      setImmediate(() => this.#qdevice.look());
       return this.#statusChanged();
     }
     this.#news.push(...this.#groups.deliver(sender, payload));
@@ -434,7 +434,7 @@ export class BundledEngine {
     // eslint-disable-next-line no-restricted-syntax -- It turns monotonic times into those that people read, and measures nothing.
     const links = linkStatuses(this.#wire.status(), Date.now() - performance.now());
     const state = this.#state();
-    const witness = this.#witness.status(this.#members);
+    const witness = this.#qdevice.status(this.#members);
     const quorum = { ...this.#votes.status, ...(witness && { witness }) };
     const outside = { quorate: false, totalVotes: 0, flags: quorum.flags.filter((flag) => flag !== 'Quorate') };
     const seen =

@@ -1,6 +1,6 @@
 /** Runs the quorum's state machine with the ring's messages, the clock, the disk and the log. */
 import { counted } from '../../core/counted.ts';
-import { witnessMatter, type WitnessMatter } from '../../core/quorum/halves.ts';
+import { qdeviceMatter, type QDeviceMatter } from '../../core/quorum/halves.ts';
 import { decodeQuorumMessage, encodeQuorumMessage, REPORT, type QuorumMessage } from '../../core/quorum/messages.ts';
 import {
   quorumDeadline,
@@ -50,11 +50,11 @@ export class Votes {
   get status(): QuorumStatus {
     return quorumStatus(this.#state);
   }
-  /** The question for the witness now, or null. */
-  get matter(): WitnessMatter | null {
-    return witnessMatter(this.#state);
+  /** The question for the QDevice now, or null. */
+  get matter(): QDeviceMatter | null {
+    return qdeviceMatter(this.#state);
   }
-  /** The witness's answers to the members of this ring. */
+  /** The QDevice's answers to the members of this ring. */
   get contacts(): ReadonlyMap<NodeId, boolean> {
     return this.#state.contacts;
   }
@@ -110,7 +110,7 @@ export class Votes {
     return message({ kind: 'expected', votes, by });
   }
 
-  /** Returns the payload that tells all members whether the witness votes for this ring. */
+  /** Returns the payload that tells all members whether the QDevice votes for this ring. */
   witness(ring: RingId, votes: boolean): Uint8Array {
     return message({ kind: 'witness', ring, votes });
   }

@@ -23,7 +23,7 @@ import {
   type MemberStatus,
   type ReloadReport,
   type Unsubscribe,
-  type WitnessStatus,
+  type QDeviceStatus,
 } from '../../core/engine/engine.ts';
 import type { QuorumFlag } from '../../core/quorum/quorum.ts';
 import { type StartupSettings, startupSettings } from '../../core/engine/startup-settings.ts';
@@ -40,7 +40,7 @@ import { type Corosync, CS, csError, loadCorosync } from './libraries.ts';
 import { VOTE_FLAG, type QuorumRing, type VoteInfo } from './library-quorum.ts';
 import { reloadReport } from './reload-report.ts';
 import { tieNodeOf, votesByConf } from './votes-by-conf.ts';
-import { witnessStatus } from './witness.ts';
+import { qdeviceStatus } from './qdevice.ts';
 
 /** Milliseconds between attempts to connect. Corosync's sockets have abstract names, so no file shows that it started. */
 const RETRY_MS = 250;
@@ -78,7 +78,7 @@ class CorosyncEngine implements GroupEngine {
   #votes: VoteInfo | null = null;
   /** Read with the votes: a Corosync that hangs would block whoever asks for it. */
   #expectedSetFor: ReadonlySet<number> | null = null;
-  #witness: WitnessStatus | null = null;
+  #qdevice: QDeviceStatus | null = null;
   #links: readonly LinkStatus[] = [];
   #reading: LinkReading | null = null;
   #lookingAtLinks = false;
@@ -176,7 +176,7 @@ class CorosyncEngine implements GroupEngine {
     return this.#standsStill ? null : this.#reading;
   }
 
-  /** Corosync's witness votes for any half. */
+  /** Corosync's QDevice votes for any half. */
   treeInSync(): void {}
 
   async readBack(text: string): Promise<readonly string[]> {
@@ -352,7 +352,7 @@ class CorosyncEngine implements GroupEngine {
     this.#departures.clear();
     this.#votes = null;
     this.#expectedSetFor = null;
-    this.#witness = null;
+    this.#qdevice = null;
     this.#links = [];
     this.#reading = null;
     this.#version = null;
@@ -388,9 +388,9 @@ class CorosyncEngine implements GroupEngine {
         blocked === null ? link : { ...link, areAcksBlocked: blocked.includes(link.peer) },
       );
       this.#reading = linkReading(this.#links, values);
-      // Corosync does not notify when a witness is lost whose votes it does not need, nor when last_man_standing lowers the
+      // Corosync does not notify when a QDevice is lost whose votes it does not need, nor when last_man_standing lowers the
       // expected votes (seen on 3.1.7).
-      if (this.#witness !== null || votesByConf(this.#text()).lowersItself) this.#refresh();
+      if (this.#qdevice !== null || votesByConf(this.#text()).lowersItself) this.#refresh();
       else this.#show(this.#compose());
     } finally {
       this.#lookingAtLinks = false;
@@ -404,7 +404,7 @@ class CorosyncEngine implements GroupEngine {
     this.#votes = this.#connections?.voteInfo() ?? this.#votes;
     // With other rules only an administrator lowers the votes. This call blocks while Corosync hangs, so avoid it there.
     if (votesByConf(this.#text()).lowersItself) this.#expectedSetFor = this.#connections?.expectedSetFor() ?? null;
-    this.#witness = witnessStatus(this.#connections, this.#text(), this.#members);
+    this.#qdevice = qdeviceStatus(this.#connections, this.#text(), this.#members);
     const version = Number(this.#connections?.configuration.get('totem.config_version') ?? Number.NaN);
     if (Number.isInteger(version) && version !== this.#version) {
       const isReload = this.#version !== null;
@@ -484,7 +484,7 @@ class CorosyncEngine implements GroupEngine {
         flags,
         ...(this.#votesSetByHand() && { byHand: true }),
         ...(breaksTies !== null && { tieNode: breaksTies }),
-        ...(this.#witness && { witness: this.#witness }),
+        ...(this.#qdevice && { witness: this.#qdevice }),
       },
     };
   }

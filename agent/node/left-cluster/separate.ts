@@ -6,7 +6,7 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { moveFile, syncDirectory } from '../../os/durable-file.ts';
-import { witnessKeyFile } from '../../engine/witness/wire.ts';
+import { qdeviceKeyFile } from '../../engine/qdevice/wire.ts';
 import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layout.ts';
 import { DATABASE } from '../../pmxcfs/store/backups.ts';
 import { asideName, removeOldestAside } from '../../pmxcfs/store/replaced-databases.ts';
@@ -16,7 +16,7 @@ import { forgetTookPart } from '../../pmxcfs/store/restore.ts';
 import { forgetConfRecord } from '../conf-record.ts';
 import type { TreeAccess } from '../node.ts';
 import { namesIn, removeAll } from '../tree/tree-files.ts';
-import { forgetCertificates } from '../witness/certificates.ts';
+import { forgetCertificates } from '../qdevice/certificates.ts';
 
 /** The cluster's files that were set aside, for a person. Only root reads them. */
 const formerFolder = ({ home }: Pick<NodeLayout, 'home'>): string => join(home, 'former-cluster');
@@ -36,8 +36,8 @@ export function setClusterFilesAside(layout: NodeLayout): void {
   // Numbers of rings and votes: a new cluster begins anew (the chapter: "rm /var/lib/corosync/*").
   for (const name of existsSync(ringState) ? readdirSync(ringState) : [])
     if (/^(ringmaster-(ring|votes)-|ringid_)/.test(name)) rmSync(join(ringState, name), { force: true });
-  // The cluster's witness must not hear of this node again.
-  rmSync(witnessKeyFile(layout), { force: true });
+  // The cluster's QDevice must not hear of this node again.
+  rmSync(qdeviceKeyFile(layout), { force: true });
   forgetCertificates();
   forgetConfRecord(layout);
   forgetTookPart(layout.home);

@@ -84,14 +84,14 @@ export async function installCorosync(ports: InstallPorts, say: Say, signal: Abo
   ports.log('notice', `Corosync ${version} was installed from the ${packages.osName()} repositories`);
 }
 
-/** Null when Corosync's client of a witness is there, or apt-get can install it. */
+/** Null when Corosync's client of a QDevice is there, or apt-get can install it. */
 export const whyNoQdevice = (packages: Pick<Packages, 'osName' | 'hasProgram'>): string | null =>
   packages.hasProgram(QDEVICE) || packages.hasProgram('apt-get')
     ? null
     : `${QDEVICE} cannot be installed automatically on ${packages.osName()}: install its package manually.`;
 
 /**
- * Installs Corosync's client of a witness, unless it is there. Rejects with a sentence for a person. `signal` as in
+ * Installs Corosync's client of a QDevice, unless it is there. Rejects with a sentence for a person. `signal` as in
  * installCorosync.
  */
 export async function installQdevice(

@@ -1,6 +1,6 @@
 /** Types for procedures that change the membership of a cluster without our agent: join, removal, QDevice, creation, separation. */
 import type { Check, CreateRequest, RemovalPlan as AgentRemovalPlan } from '../../../agent/rpc/api.ts';
-import type { WitnessPlan as AgentWitnessPlan } from '../../../agent/rpc/api.ts';
+import type { QDevicePlan as AgentQDevicePlan } from '../../../agent/rpc/api.ts';
 
 export type ClusterTool = 'pvecm' | 'pcs' | 'crm';
 
@@ -58,7 +58,7 @@ export interface RemovalPlan extends AgentRemovalPlan {
 }
 
 /** `procedure` is set on clusters without our agent. */
-export interface WitnessPlan extends AgentWitnessPlan {
+export interface QDevicePlan extends AgentQDevicePlan {
   readonly procedure?: ProcedurePlan;
 }
 

@@ -1,4 +1,4 @@
-/** The calls that create and dissolve clusters, add and remove members and witnesses, and put a node in standby. */
+/** The calls that create and dissolve clusters, add and remove members and QDevices, and put a node in standby. */
 import * as z from 'zod';
 import { standAlone } from '../drivers/agent/single-host.ts';
 import { requireFeature } from '../drivers/capabilities.ts';

@@ -46,7 +46,7 @@ interface DraftLink extends RingPart {
   readonly priority: string;
 }
 
-interface DraftWitness extends RingPart {
+interface DraftQDevice extends RingPart {
   readonly host: string;
 }
 
@@ -57,7 +57,7 @@ export interface DraftRing {
   readonly nodes: readonly DraftNode[];
   readonly links: readonly DraftLink[];
   readonly quorum: RingPart;
-  readonly witness: DraftWitness | null;
+  readonly witness: DraftQDevice | null;
 }
 
 const blockOf = ({ line, closeLine }: Section): Block => ({ from: line, to: closeLine ?? line });

@@ -1,6 +1,6 @@
 /** The nodes and the QDevice of a draft that are up or down on the running cluster. Pure. */
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { witnessWords } from '../../words/witness-words.ts';
+import { qdeviceWords } from '../../words/qdevice-words.ts';
 import type { DraftRing } from './draft-ring.ts';
 
 export interface LiveParts {
@@ -23,7 +23,7 @@ export function findLiveParts({ nodes, witness }: DraftRing, cluster: ClusterVie
     else if (cluster.engineState.kind !== 'down' || member.trouble?.part === 'engine')
       offline[key] = member.down?.why ?? 'not a member';
   }
-  const device = witness?.mark === null ? witnessWords(cluster, []) : null;
+  const device = witness?.mark === null ? qdeviceWords(cluster, []) : null;
   if (device?.tone === 'good') online.push('witness');
   else if (device?.tone === 'warn') offline['witness'] = device.label;
   return { online, offline };

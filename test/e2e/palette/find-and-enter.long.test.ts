@@ -55,7 +55,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'topology/RemoveNodeDialog': ['delnode pve3', /^Remove pve3/],
   'topology/RestartEngineDialog': ['restart corosync pve2', /^Restart the cluster engine on pve2/],
   'topology/StandbyDialog': ['drain pve2', /^Put pve2 in standby/],
-  'witness/AddWitnessDialog': ['qdevice', /^Add a QDevice/],
+  'qdevice/SetUpQDeviceDialog': ['qdevice', /^Add a QDevice/],
 };
 
 /** These dialogs need another state of the cluster, or a thing that is chosen on a page. The query lists that action or page. */
@@ -90,7 +90,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'configuration/NewConfDialog': ['without a cluster', 'Edit a corosync.conf without a cluster'],
   'configuration/membership/JoinNodeDialog': ['draft', 'Configuration'],
   // One entry adds the QDevice or removes it.
-  'witness/RemoveWitnessDialog': ['qnetd', 'Add a QDevice…'],
+  'qdevice/RemoveQDeviceDialog': ['qnetd', 'Add a QDevice…'],
 };
 
 /** A word of the field, and the first entry that it finds. */

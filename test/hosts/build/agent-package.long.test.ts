@@ -43,7 +43,7 @@ const PATHS = `find / -xdev \\( -path /var/log -o -path /tmp -o -path /var/tmp -
   -o -path /var/cache -o -path /var/lib/dpkg \\) -prune -o -print`;
 
 const PMXCFS = 'ringmaster-pmxcfs.service';
-const WITNESS = 'ringmaster-witness.service';
+const QDEVICE = 'ringmaster-witness.service';
 const MOUNT_POINT = 'ringmaster-mountpoint.service';
 const INSTALL = 'dpkg -i /tmp/agent.deb 2>&1';
 const REFUSE_ALL = `printf '#!/bin/sh\\nexit 101\\n' > /usr/sbin/policy-rc.d && chmod 755 /usr/sbin/policy-rc.d`;
@@ -77,7 +77,7 @@ describe('the Debian package of the agent', { skip: whyNoHosts() }, () => {
   });
 
   const states = async (verb: string): Promise<string[]> => {
-    const { stdout } = await host.attempt(`systemctl ${verb} ${PMXCFS} ${WITNESS} ${MOUNT_POINT}`);
+    const { stdout } = await host.attempt(`systemctl ${verb} ${PMXCFS} ${QDEVICE} ${MOUNT_POINT}`);
     // systemd reports "indirect" for a disabled unit that has a second name (build/units/generator.sh).
     return stdout.trim().replaceAll('indirect', 'disabled').split('\n');
   };
@@ -86,7 +86,7 @@ describe('the Debian package of the agent', { skip: whyNoHosts() }, () => {
   test('an upgrade from the first packages runs the new version, and keeps services disabled and masked', async () => {
     await host.run('dpkg -i /tmp/first.deb');
     await host.run('pvecm create packaged && echo precious > /etc/pve/proof');
-    await host.run(`systemctl disable ${PMXCFS} ${WITNESS} ${MOUNT_POINT}; systemctl mask ${MOUNT_POINT}`);
+    await host.run(`systemctl disable ${PMXCFS} ${QDEVICE} ${MOUNT_POINT}; systemctl mask ${MOUNT_POINT}`);
     await host.run(INSTALL);
     assert.deepEqual(await states('is-enabled'), ['disabled', 'disabled', 'masked']);
     assert.ok(await until(reads, 20_000, 200), 'the tree is not back');

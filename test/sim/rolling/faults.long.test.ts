@@ -90,7 +90,7 @@ const DEFECTS: readonly (readonly [string, Defect, keyof typeof FAULTS, RegExp])
   ],
 ];
 
-/** Each defect needs its cluster: the witness is in that of two nodes, and only five nodes keep quorum without two. */
+/** Each defect needs its cluster: the QDevice is in that of two nodes, and only five nodes keep quorum without two. */
 const seedFor = (fault: keyof typeof FAULTS): number =>
   fault === 'the witness fails' ? 8 : fault === 'another node is cut off' ? 7 : WITH_CEPH;
 const WITH_CEPH = 13;

@@ -84,7 +84,7 @@ describe('the plan', () => {
   test('refuses the one of two nodes without which the other has no quorum, unless a witness votes', async () => {
     const obstacles = async (shape: Partial<Shape>) => (await planOf(cluster({ nodes: 2, ...shape }))).obstacles;
     assert.match((await obstacles({ deciding: 'tree' })).join('\n'), /^Without pve1 .*Add a QDevice.*skip pve1\.$/);
-    assert.deepEqual(await obstacles({ deciding: 'tree', hasWitness: true }), []);
+    assert.deepEqual(await obstacles({ deciding: 'tree', hasQDevice: true }), []);
     assert.deepEqual(await obstacles({ deciding: 'totem' }), []);
     assert.match((await obstacles({ nodes: 1 }))[0] ?? '', /would stop the whole cluster/);
   });

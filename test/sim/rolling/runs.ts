@@ -123,7 +123,7 @@ function seededCluster(seed: number): { world: World; request: Partial<RollingRe
   const nodes = 2 + (seed % 4);
   const hasHa = chance.happens(0.6);
   const hasCeph = nodes > 2 && chance.happens(0.6);
-  const world = new World({ nodes, hasHa, hasCeph, hasWitness: seed % 8 === 0, keepsGuestsOff: chance.happens(0.5) });
+  const world = new World({ nodes, hasHa, hasCeph, hasQDevice: seed % 8 === 0, keepsGuestsOff: chance.happens(0.5) });
   const anyNode = (): string => `pve${1 + chance.below(nodes)}`;
   world.node(anyNode()).processor = 'EPYC';
   if (hasHa) world.services.push({ id: 'address', node: anyNode(), onlyOn: null });
@@ -166,7 +166,7 @@ export const FAULTS = {
   },
   'a link fails': (sim) => (inTurn(sim).isLinkDown = true),
   'a storage fails': (sim) => (inTurn(sim).isStorageDown = true),
-  'the witness fails': ({ world }) => (world.isWitnessAway = world.shape.hasWitness === true),
+  'the witness fails': ({ world }) => (world.isQDeviceAway = world.shape.hasQDevice === true),
   'Ceph falls silent': ({ world }) => (world.ceph = 'silent'),
   'the update fails': ({ world }) => (world.failsNextUpdate = true),
   'the check-up finds something': ({ world }) => world.findings.push(NEW_FINDING),

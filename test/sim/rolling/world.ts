@@ -65,7 +65,7 @@ export interface Shape {
   readonly nodes: number;
   readonly hasHa?: boolean;
   readonly hasCeph?: boolean;
-  readonly hasWitness?: boolean;
+  readonly hasQDevice?: boolean;
   readonly deciding?: SeenCluster['cluster']['deciding'];
   /** False for a cluster without our agent, whose nodes start all guests with `onboot`. */
   readonly keepsGuestsOff?: boolean;
@@ -81,7 +81,7 @@ export class World {
   readonly actions: Action[] = [];
   findings: Finding[] = [];
   ceph: 'clean' | 'recovering' | 'silent' = 'clean';
-  isWitnessAway = false;
+  isQDeviceAway = false;
   failsNextUpdate = false;
   nowS = 0;
   /** The guests that a node leaves off at its boot. */
@@ -164,9 +164,9 @@ export class World {
   }
 
   #votes(): SeenCluster['cluster']['quorum'] {
-    const { hasWitness = false, nodes } = this.shape;
-    const expectedVotes = nodes + Number(hasWitness);
-    const totalVotes = this.nodes.filter(({ isUp }) => isUp).length + Number(hasWitness && !this.isWitnessAway);
+    const { hasQDevice = false, nodes } = this.shape;
+    const expectedVotes = nodes + Number(hasQDevice);
+    const totalVotes = this.nodes.filter(({ isUp }) => isUp).length + Number(hasQDevice && !this.isQDeviceAway);
     const quorum = expectedVotes === 2 ? 1 : Math.floor(expectedVotes / 2) + 1;
     return { expectedVotes, totalVotes, quorum, quorate: totalVotes >= quorum, flags: quorum === 1 ? ['2Node'] : [] };
   }
@@ -211,7 +211,7 @@ export class World {
         linksDown: up.flatMap(({ isLinkDown, nodeId }) => (isLinkDown ? { link: 1, nodes: [0, nodeId] as const } : [])),
         hasFiles: true,
         apart: [],
-        witnessAway: this.isWitnessAway,
+        witnessAway: this.isQDeviceAway,
         underWay: [],
       },
       nodes: new Map(up.map((node) => [node.name, ok(own(node))])),
@@ -431,7 +431,7 @@ export class World {
       if (!node.isUp && node.isBroken) this.boot(node);
     }
     this.ceph = 'clean';
-    this.isWitnessAway = false;
+    this.isQDeviceAway = false;
     this.findings = this.findings.filter(({ id }) => id !== NEW_FINDING.id);
   }
 }

@@ -286,8 +286,8 @@ describe('a change of an adopted cluster', () => {
     assert.match(renamed.ok ? '' : renamed.error, /cannot be renamed here/);
     const device =
       'quorum {\n  device {\n    model: net\n    votes: 1\n    net {\n      host: 10.243.114.9\n    }\n  }\n';
-    const witnessed = planAdopted(proxmox, wanted(conf.replace('quorum {\n', device)), [], digest);
-    assert.match(witnessed.ok ? '' : witnessed.error, /run "pvecm qdevice setup 10\.243\.114\.9"/);
+    const withQDeviceVote = planAdopted(proxmox, wanted(conf.replace('quorum {\n', device)), [], digest);
+    assert.match(withQDeviceVote.ok ? '' : withQDeviceVote.error, /run "pvecm qdevice setup 10\.243\.114\.9"/);
   });
   test('is refused where it gives a node an address that the node does not have', () => {
     const own = facts('db1');

@@ -22,7 +22,7 @@ interface Slowness {
   readonly refusal?: string;
 }
 
-/** The answer of a node in a stage of 45 s, as a witness has it, and the second in which the node gives it. */
+/** The answer of a node in a stage of 45 s, as a QDevice has it, and the second in which the node gives it. */
 async function answerOf({ formsS = 0, refusal, silentS = 0 }: Slowness): Promise<string> {
   let second = 0;
   const engine = {

@@ -48,7 +48,7 @@ function refused(draft: string, facts: ConfFacts, rule: string, line: string): D
 
 test('the editor and the plan refuse the same drafts in the same words', () => {
   const swapped = THREE.replaceAll(/nodeid: ([12])/g, (_, id) => `nodeid: ${3 - Number(id)}`);
-  const withWitness = withDevice(confOf(2), 'w');
+  const withQDevice = withDevice(confOf(2), 'w');
   const cases: readonly (readonly [string, string, string, string, { away?: number[]; proxmox?: boolean }?])[] = [
     [THREE, made(removeNode(THREE, 2)), 'member-removed', 'nodelist {'],
     [THREE, swapped, 'member-renumbered', 'nodeid: 2'],
@@ -59,7 +59,7 @@ test('the editor and the plan refuse the same drafts in the same words', () => {
     [confOf(4), setValue(confOf(4), 'quorum', 'expected_votes', '3'), 'two-quorums', 'expected_votes: 3'],
     [THREE, setValue(THREE, 'quorum', 'two_node', '1'), 'two-quorums', 'two_node: 1'],
     [THREE, THREE.replace('name: n2', 'name: m2'), 'proxmox-rename', 'name: m2', { proxmox: true }],
-    [withWitness, withWitness.replace('host: w', 'host: v'), 'proxmox-qdevice', 'host: v', { proxmox: true }],
+    [withQDevice, withQDevice.replace('host: w', 'host: v'), 'proxmox-qdevice', 'host: v', { proxmox: true }],
   ];
   for (const [present, text, rule, line, { away = [], proxmox = false } = {}] of cases) {
     const status = statusOf(present, away);

@@ -7,7 +7,7 @@ import type { NodeFacts, ReportedFacts } from '../../../agent/core/health/cluste
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import { whyDown } from '../../../electron/host/fleet/health.ts';
 
-/** All votes are there. `votes` are those of the nodes, of a witness the last one. */
+/** All votes are there. `votes` are those of the nodes, of a QDevice the last one. */
 function survives(votes: readonly number[], flags: QuorumStatus['flags'] = [], witness = 0): number {
   const ring = votes.map((one, index) => ({ nodeId: index + 1, votes: one }));
   return survivableFailures(ring, quorumOf(votes, flags, witness), 'corosync');

@@ -1,4 +1,4 @@
-/** Tests that no rule cuts the ring or the witness off. That is why a trial of the firewall may run beside an armed sbd. */
+/** Tests that no rule cuts the ring or the QDevice off. That is why a trial of the firewall may run beside an armed sbd. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SurroundingsFinder } from '../../../agent/changes/firewall/find-surroundings.ts';

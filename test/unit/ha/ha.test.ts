@@ -120,8 +120,8 @@ void test('two nodes need a witness, and nodes that are away or unknown stop the
   const two = status('corosync', ['pve1', 'pve2']);
   assert.equal(plan({ status: two }, ['100'], DEVICES).states['votes'], 'fail');
   const witness = { host: '10.0.0.9', votes: 1, members: [] };
-  const witnessed = { ...two, quorum: { ...two.quorum, witness } };
-  assert.equal(plan({ status: witnessed }, ['100'], DEVICES).states['votes'], 'pass');
+  const withQDeviceVote = { ...two, quorum: { ...two.quorum, witness } };
+  assert.equal(plan({ status: withQDeviceVote }, ['100'], DEVICES).states['votes'], 'pass');
   const unreached = [{ node: 'pve2', why: 'pve2 cannot be reached by SSH' }];
   assert.equal(plan({ unreached }, ['100'], DEVICES).states['nodes'], 'fail');
   const nodeOptions = { pve9: { ip: '10.0.0.1' } };

@@ -28,7 +28,7 @@ import { confOf, sbd } from './sbd-cluster.ts';
 const ONE = confOf(1);
 const TWO = confOf(2);
 const THREE = confOf(3);
-const WITNESSED = withDevice(TWO, '10.0.0.9');
+const WITH_QDEVICE = withDevice(TWO, '10.0.0.9');
 const LONG = sbd({ timeoutS: 35 });
 
 const must = (made: Result<string, string>): string => (made.ok ? made.value : assert.fail(made.error));
@@ -71,7 +71,7 @@ function said(
 }
 
 void test('the times for a witness are those of crmsh, also while it rests', () => {
-  assert.deepEqual(fencingTimes({ conf: WITNESSED }), {
+  assert.deepEqual(fencingTimes({ conf: WITH_QDEVICE }), {
     ringS: 7,
     witnessS: 30,
     leastS: 35,
@@ -79,8 +79,8 @@ void test('the times for a witness are those of crmsh, also while it rests', () 
     waitS: 70,
     giveUpS: 91,
   });
-  assert.equal(fencingTimes({ conf: joined(WITNESSED, 3) }).watchdogS, 35);
-  const slow = setValue(WITNESSED, 'quorum.device', 'sync_timeout', '50000');
+  assert.equal(fencingTimes({ conf: joined(WITH_QDEVICE, 3) }).watchdogS, 35);
+  const slow = setValue(WITH_QDEVICE, 'quorum.device', 'sync_timeout', '50000');
   assert.deepEqual(
     [slow, joined(slow, 3)].map((conf) => fencingTimes({ conf }).watchdogS),
     [55, 55],
@@ -89,22 +89,22 @@ void test('the times for a witness are those of crmsh, also while it rests', () 
 });
 
 void test('a witness is refused until the shortest watchdog outlasts it', () => {
-  assert.match(said(TWO, WITNESSED, sbd()), /^All nodes would reset themselves.*\(30 s\).*pve2 \(5 s\)/);
-  assert.match(said(TWO, WITNESSED, sbd({ timeoutS: 29 })), /^All nodes/);
-  assert.match(said(TWO, WITNESSED, sbd({ runs: false })), /^All nodes/, 'it starts with the next Corosync');
-  assert.match(said(WITNESSED, WITNESSED, sbd({ runs: false }), { restarts: true }), /^All nodes/);
-  assert.match(said(TWO, WITNESSED, { ...LONG, isStale: true }), /changed after sbd started/);
+  assert.match(said(TWO, WITH_QDEVICE, sbd()), /^All nodes would reset themselves.*\(30 s\).*pve2 \(5 s\)/);
+  assert.match(said(TWO, WITH_QDEVICE, sbd({ timeoutS: 29 })), /^All nodes/);
+  assert.match(said(TWO, WITH_QDEVICE, sbd({ runs: false })), /^All nodes/, 'it starts with the next Corosync');
+  assert.match(said(WITH_QDEVICE, WITH_QDEVICE, sbd({ runs: false }), { restarts: true }), /^All nodes/);
+  assert.match(said(TWO, WITH_QDEVICE, { ...LONG, isStale: true }), /changed after sbd started/);
   for (const own of [null, sbd({ timeoutS: 30 }), sbd({ hasDisk: true }), sbd({ runs: false, isEnabled: false })])
-    assert.equal(said(TWO, WITNESSED, own), 'safe');
-  assert.equal(said(WITNESSED, TWO, LONG), 'safe');
+    assert.equal(said(TWO, WITH_QDEVICE, own), 'safe');
+  assert.equal(said(WITH_QDEVICE, TWO, LONG), 'safe');
   assert.match(
-    said(WITNESSED, TWO, LONG, { away: [2] }),
+    said(WITH_QDEVICE, TWO, LONG, { away: [2] }),
     /may cause a loss of quorum: 2 votes are needed for quorum, but only 1 is/,
   );
 });
 
 void test('a join and a removal may wake the witness', () => {
-  const resting = joined(WITNESSED, 3);
+  const resting = joined(WITH_QDEVICE, 3);
   for (const after of [joined(resting, 4), without(resting, 3)]) {
     assert.match(said(resting, after, sbd({ timeoutS: 14 })), /^All nodes would reset themselves/);
     assert.equal(said(resting, after, LONG), 'safe');
@@ -118,9 +118,9 @@ void test('the nodes that stay need a majority', () => {
   assert.equal(said(THREE, TWO, LONG), 'safe');
   assert.equal(said(THREE, TWO, LONG, { away: [3] }), 'safe');
   assert.match(said(setValue(TWO, 'quorum', 'two_node', '1'), ONE, LONG), /may cause a loss of quorum/);
-  assert.equal(said(WITNESSED, without(WITNESSED, 2), LONG), 'safe');
+  assert.equal(said(WITH_QDEVICE, without(WITH_QDEVICE, 2), LONG), 'safe');
   assert.equal(restartRisk(ringOf(THREE), THREE, 1), null);
-  assert.equal(restartRisk(ringOf(WITNESSED), WITNESSED, 1), null);
+  assert.equal(restartRisk(ringOf(WITH_QDEVICE), WITH_QDEVICE, 1), null);
   assert.match(restartRisk(ringOf(THREE, [3]), THREE, 1) ?? '', /2 votes are needed/);
 });
 
@@ -173,8 +173,8 @@ void test('on an adopted cluster sbd is never offered for disarming, and a new n
   assert.equal(unfit(idle, THREE, 10), null);
   for (const waitS of [10, -1]) assert.match(unfit(null, THREE, waitS) ?? '', /would exit on n without sbd/);
   assert.match(unfit({ ...idle, timeoutS: 15 }, THREE, 10) ?? '', /waits only 10 s/);
-  assert.match(unfit(idle, WITNESSED, 70) ?? '', /Set it to 35/);
-  assert.match(unfit(idle, WITNESSED, 28) ?? '', /same value as on the other nodes, once theirs is long enough/);
+  assert.match(unfit(idle, WITH_QDEVICE, 70) ?? '', /Set it to 35/);
+  assert.match(unfit(idle, WITH_QDEVICE, 28) ?? '', /same value as on the other nodes, once theirs is long enough/);
 });
 
 void test('on our own cluster a new node needs sbd only if Pacemaker would start there', () => {
@@ -186,7 +186,7 @@ void test('on our own cluster a new node needs sbd only if Pacemaker would start
     unfit(sbd({ runs: false, isEnabled: false }), true) ?? '',
     /disable --now pacemaker.*Joining the cluster sets up sbd/,
   );
-  assert.match(unfit(sbd({ runs: false }), false, WITNESSED) ?? '', /Set it to 35/);
+  assert.match(unfit(sbd({ runs: false }), false, WITH_QDEVICE) ?? '', /Set it to 35/);
 });
 
 void test('only an armed sbd refuses a change, and its refusal is recognised in a record', () => {

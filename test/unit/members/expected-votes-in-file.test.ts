@@ -55,8 +55,8 @@ test('expected_votes follows a join, a first vote, a removal and a witness that 
   assert.equal(keysOf(fitVotes(made(removeNode(three, 3)))).expectedVotes, 2);
   const voteless = confOf([1, 1, 1, 0, 0], { expected_votes: 3 });
   assert.equal(keysOf(withNextVote(voteless, [4, 5], new Set([1, 2, 3, 4, 5]))?.after ?? '').expectedVotes, 4);
-  const witnessed = withDevice(confOf([1, 1, 1, 1], { expected_votes: 5 }), 'w');
-  assert.equal(keysOf(fitVotes(made(removeNode(witnessed, 4)))).expectedVotes, 3);
+  const withQDeviceVote = withDevice(confOf([1, 1, 1, 1], { expected_votes: 5 }), 'w');
+  assert.equal(keysOf(fitVotes(made(removeNode(withQDeviceVote, 4)))).expectedVotes, 3);
   const floor = confOf([1, 1, 1], { expected_votes: 3, allow_downscale: 1 });
   assert.equal(keysOf(fitVotes(made(addNode(floor, nodeOf(4))))).expectedVotes, 3);
 });

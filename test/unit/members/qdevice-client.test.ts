@@ -1,7 +1,7 @@
 /** A rollback of QDevice settings must not restart the client while quorum depends on its vote, and must restart it afterwards. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { openWitnessClient, type WitnessClient } from '../../../agent/changes/witness/client.ts';
+import { openQDeviceClient, type QDeviceClient } from '../../../agent/changes/qdevice/client.ts';
 import { newConf, withDevice } from '../../../agent/core/conf/index.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
@@ -45,8 +45,8 @@ async function startNode({ isDiskFull = false } = {}) {
       witness: { host: 'new.example', votes: 1, members: [{ nodeId: nodeId(1), client: 'answers', votes: true }] },
     },
   });
-  const open = (): WitnessClient =>
-    openWitnessClient({
+  const open = (): QDeviceClient =>
+    openQDeviceClient({
       engine: { kind: () => 'corosync', status },
       services: { restart: () => assert.fail('no credentials'), stop: () => assert.fail('the QDevice stays') },
       packages: memoryNode('pve1').ports.packages,

@@ -35,7 +35,7 @@ const onLink = (nodes: number, link: number) =>
   new Map(upTo(nodes).map((index) => [index + 1, `10.0.${link}.${index + 1}`]));
 const lineOf = (text: string, words: string): number => text.split('\n').findIndex((line) => line.includes(words)) + 1;
 const THREE = conf(3);
-const withWitness = (text: string): string =>
+const withQDevice = (text: string): string =>
   text.replace(
     'corosync_votequorum\n',
     '$&  device {\n    model: net\n    votes: 1\n    net {\n      host: w\n    }\n  }\n',
@@ -94,9 +94,9 @@ describe('the marks of the ring', () => {
   test('the rule of quorum and the witness have marks of their own', () => {
     assert.deepEqual(marks(withQuorumFlag(THREE, 'wait_for_all', true)), ['quorum changed']);
     const four = conf(4);
-    const witnessed = withWitness(four);
-    assert.deepEqual(marks(witnessed, four), ['witness added']);
-    assert.deepEqual(marks(four, witnessed), ['witness removed']);
+    const withQDeviceVote = withQDevice(four);
+    assert.deepEqual(marks(withQDeviceVote, four), ['witness added']);
+    assert.deepEqual(marks(four, withQDeviceVote), ['witness removed']);
   });
 
   test('a line belongs to its node, its link or the quorum', () => {
@@ -171,8 +171,8 @@ test('what if: nodes, links and the witness fail together', () => {
   assert.equal(after(THREE, 'node 0', 'node 2'), '1 false 0');
   assert.equal(after(conf(3, 1), 'link 0'), '1 false 2');
   assert.equal(after(withSetting(THREE, nodeSetting(1, 'quorum_votes'), '5'), 'node 1'), '2 false 0');
-  assert.equal(after(withWitness(conf(2)), 'node 0'), '2 true 0');
-  assert.equal(after(withWitness(conf(2)), 'node 0', 'witness'), '1 false 0');
+  assert.equal(after(withQDevice(conf(2)), 'node 0'), '2 true 0');
+  assert.equal(after(withQDevice(conf(2)), 'node 0', 'witness'), '1 false 0');
 });
 
 test('the line of config_version shows the old and the new number', () => {

@@ -30,7 +30,7 @@ function told(
   return `${votes}: ${survives}. ${witness ?? ''}`.trim();
 }
 
-const withWitness = (nodes: number, votes: number): Partial<QuorumStatus> => ({
+const withQDevice = (nodes: number, votes: number): Partial<QuorumStatus> => ({
   expectedVotes: nodes + votes,
   totalVotes: nodes + votes,
   quorum: Math.floor((nodes + votes) / 2) + 1,
@@ -61,19 +61,19 @@ test('two_node ends with the third node', () => {
 
 test('our witness rests and wakes with the number of votes, and ends when it joins', () => {
   assert.equal(
-    told(2, 1, { quorum: withWitness(2, 1) }),
+    told(2, 1, { quorum: withQDevice(2, 1) }),
     '3 votes, 2 needed: still tolerates one failure. The QDevice will stop voting, because the nodes will have an odd number of votes.',
   );
   assert.equal(
-    told(3, 1, { quorum: withWitness(3, 0) }),
+    told(3, 1, { quorum: withQDevice(3, 0) }),
     '5 votes, 3 needed: tolerates two failures instead of one. The QDevice will vote again after the join.',
   );
-  assert.match(told(3, 1, { quorum: withWitness(3, 0), isWitness: true }), /^4 votes, 3 needed: still tolerates one/);
+  assert.match(told(3, 1, { quorum: withQDevice(3, 0), isWitness: true }), /^4 votes, 3 needed: still tolerates one/);
 });
 
 test('the witness of an adopted cluster keeps its vote', () => {
   assert.equal(
-    told(2, 1, { quorum: withWitness(2, 1), isOurs: false }),
+    told(2, 1, { quorum: withQDevice(2, 1), isOurs: false }),
     '4 votes, 3 needed: still tolerates one failure.',
   );
 });
@@ -82,7 +82,7 @@ test('the forecast follows the tool: pcs sets two_node for a pair, and Proxmox V
   assert.match(told(1, 1, { isOurs: false }), /^2 votes, 1 needed: tolerates one failure instead of none\./);
   assert.match(told(1, 1, { isOurs: false, manager: 'proxmox' }), /^2 votes, 2 needed: still tolerates no failures/);
   assert.equal(
-    told(2, 1, { quorum: withWitness(2, 1), isOurs: false, manager: 'proxmox' }),
+    told(2, 1, { quorum: withQDevice(2, 1), isOurs: false, manager: 'proxmox' }),
     '3 votes, 2 needed: still tolerates one failure. The QDevice will be removed, because there will be an odd number of nodes.',
   );
 });

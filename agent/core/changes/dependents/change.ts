@@ -38,7 +38,7 @@ interface Kinds {
   restart: object;
   key: object;
   engine: { readonly to: EngineKind };
-  /** `host` is null when the witness is removed. */
+  /** `host` is null when the QDevice is removed. */
   witness: { readonly host: string | null };
   /** The card of each node, by the node's name. */
   bridge: { readonly bridge: string; readonly cards: Readonly<Record<string, string>> };

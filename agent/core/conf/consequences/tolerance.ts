@@ -3,7 +3,7 @@ import {
   afterFailures,
   survivableAtOnce,
   survivableFailures,
-  witnessVotesOf,
+  qdeviceVotesOf,
   type Voter,
   type Votes,
 } from '../../quorum/failures.ts';
@@ -135,7 +135,7 @@ function applyNodeFaults(design: Design, facts: ConfFacts): Tolerance['degraded'
   // Nothing is known about a QDevice that the draft adds, repairs or replaces.
   const isSameDevice = voting.witness > 0 && old.witness > 0 && before.quorum.device?.host === conf.quorum.device?.host;
   const device = isSameDevice ? ring.quorum.witness : undefined;
-  const isDeviceDown = device !== undefined && witnessVotesOf(members, members, ring.quorum, voting.deciding) === 0;
+  const isDeviceDown = device !== undefined && qdeviceVotesOf(members, members, ring.quorum, voting.deciding) === 0;
   if (offline.length === 0 && !isDeviceDown) return null;
   const cause = [
     ...(offline.length === 0 ? [] : [`${nameNodes(offline)} ${offline.length === 1 ? 'is' : 'are'} offline`]),

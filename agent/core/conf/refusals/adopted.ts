@@ -42,7 +42,7 @@ export function describeProxmoxQDevice({ before, after, changes, facts }: Propos
   };
 }
 
-export const changesProxmoxWitness: RefusalRule = (proposal) => {
+export const changesProxmoxQDevice: RefusalRule = (proposal) => {
   const change = proposal.facts.ring === undefined ? null : describeProxmoxQDevice(proposal);
   return (
     change && {

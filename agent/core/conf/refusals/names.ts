@@ -23,8 +23,8 @@ export const hasStrangeName: RefusalRule = ({ before, after, changes, earlier, f
 export const guestsStayWords = (from: string, to: string): string =>
   `Editing the file does not move the guests of ${from} to the new node name. Use "pvecm rename-node ${from} ${to}".`;
 
-/** corosync-qnetd compares the name with the client's certificate, and the bundled witness finds its key by it. */
-export const witnessKnowsNameWords = (host: string): string =>
+/** corosync-qnetd compares the name with the client's certificate, and the bundled QDevice finds its key by it. */
+export const qdeviceKnowsNameWords = (host: string): string =>
   `The QDevice ${host} identifies the cluster by its name. Remove the QDevice ("pvecm qdevice remove"), rename the cluster, and set up the QDevice again.`;
 
 /** Without our agent nothing renews the certificate. A QDevice with "tls: off" has none. */
@@ -48,7 +48,7 @@ export const strandsDependent: RefusalRule = ({ before, changes, facts: { hasTre
       if (guests > 0) return { rule: 'guests-stay', reason, causes: [change] };
     }
     const host = renamesCluster(change) ? (deviceOf(print(before))?.host ?? restingHost(print(before))) : null;
-    if (host !== null) return { rule: 'witness-knows-name', reason: witnessKnowsNameWords(host), causes: [change] };
+    if (host !== null) return { rule: 'witness-knows-name', reason: qdeviceKnowsNameWords(host), causes: [change] };
   }
   return null;
 };

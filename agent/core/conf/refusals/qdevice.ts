@@ -13,7 +13,7 @@ const addsQDevice = ({ after, before, facts }: Proposal): boolean =>
   model(after).quorum.device !== null &&
   restingHost(print(before)) === null;
 
-/** In the apply each agent refuses the file, because it has no credentials for the QDevice (changes/witness/client.ts). */
+/** In the apply each agent refuses the file, because it has no credentials for the QDevice (changes/qdevice/client.ts). */
 export const lacksQDeviceSetup: RefusalRule = (proposal) =>
   proposal.facts.hasTree && addsQDevice(proposal)
     ? {

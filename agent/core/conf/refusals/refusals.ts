@@ -8,7 +8,7 @@ import type { Diagnostic } from '../rules/report.ts';
 import { parse, placeOfKey, print } from '../syntax.ts';
 import { checkProxmoxTimeouts } from '../watchdogs/proxmox-limits.ts';
 import { judgeSelfFencing } from '../watchdogs/self-fencing.ts';
-import { changesProxmoxWitness, locksAbsentNodeOut, renamesPacemakerNode, renamesProxmoxNode } from './adopted.ts';
+import { changesProxmoxQDevice, locksAbsentNodeOut, renamesPacemakerNode, renamesProxmoxNode } from './adopted.ts';
 import { listFileWarnings } from './file-warnings.ts';
 import { leavesMemberBehind } from './links.ts';
 import { hasStrangeName, outdatesQDeviceCertificate, strandsDependent } from './names.ts';
@@ -37,7 +37,7 @@ const OF_THE_PLAN: readonly RefusalRule[] = [
   costsQuorum,
   allowsTwoQuorums,
   locksAbsentNodeOut,
-  changesProxmoxWitness,
+  changesProxmoxQDevice,
   renamesProxmoxNode,
   renamesPacemakerNode,
   outdatesQDeviceCertificate,

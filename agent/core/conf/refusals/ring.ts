@@ -50,13 +50,13 @@ export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTre
     ...members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId),
     ...joining,
   ]);
-  const hasWitness =
+  const hasQDevice =
     quorum.witness !== undefined &&
     quorum.witness.host === device?.host &&
     quorum.witness.members.some(({ nodeId, votes }) => nodeId === localNode && votes);
   const present = nodelist
     .filter(({ nodeId }) => inRing.has(nodeId))
-    .reduce((sum, { votes }) => sum + votes, hasWitness ? device.votes : 0);
+    .reduce((sum, { votes }) => sum + votes, hasQDevice ? device.votes : 0);
   // A half with the node that breaks ties has quorum now, and keeps it.
   const isHalf = keys.autoTieBreaker && quorum.quorate && present * 2 === expected && !restarts;
   if (present >= needed || isHalf) return null;

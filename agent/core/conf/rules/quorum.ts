@@ -197,7 +197,7 @@ function checkTreeVotes(
   });
 }
 
-/** With the bundled engine a QDevice only breaks ties (quorum/witness.ts). */
+/** With the bundled engine a QDevice only breaks ties (quorum/qdevice.ts). */
 function checkBundledDevice({ document }: Subject, { algorithm, host, votes }: QuorumDevice, report: Report): void {
   const place = (section: string, name: string): Range => {
     const entry = entryAt(document, section, name) ?? entryAt(document, 'quorum.device', 'model');

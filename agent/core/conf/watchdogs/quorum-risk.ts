@@ -1,5 +1,5 @@
 /** Decides whether a change of corosync.conf may cost the quorum, even for a moment, and even if it goes wrong. Pure. */
-import { witnessVotesOf } from '../../quorum/failures.ts';
+import { qdeviceVotesOf } from '../../quorum/failures.ts';
 import { cmapOf } from '../cmap.ts';
 import { effectiveTimers } from '../defaults.ts';
 import type { KnownRing } from '../facts.ts';
@@ -45,8 +45,8 @@ export function quorumRisk(ring: Ring, { after, before, restarts }: ConfStep): s
   for (const timer of ['token', 'consensus'] as const)
     if (nextTimers[timer] < Math.min(oldTimers[timer], SAFE_TOKEN_MS))
       return `the ${timer} timeout falls below ${SAFE_TOKEN_MS} ms`;
-  const keepsWitness = !changed.some((key) => key.startsWith('quorum.device.'));
-  return lostAddress(ring, oldConf, nextConf) ?? lostVotes(ring, oldConf, nextConf, keepsWitness);
+  const keepsQDevice = !changed.some((key) => key.startsWith('quorum.device.'));
+  return lostAddress(ring, oldConf, nextConf) ?? lostVotes(ring, oldConf, nextConf, keepsQDevice);
 }
 
 const inRing = ({ members }: Ring): number[] => members.flatMap((one) => (one.state === 'member' ? [one.nodeId] : []));
@@ -64,34 +64,34 @@ function lostAddress(ring: Ring, old: CorosyncConf, next: CorosyncConf): string 
   return null;
 }
 
-/** A node that joins and a witness that changes may fail to vote. two_node does not help: sbd wants both nodes (sbd-cluster.c). */
-function lostVotes(ring: Ring, old: CorosyncConf, next: CorosyncConf, keepsWitness: boolean): string | null {
+/** A node that joins and a QDevice that changes may fail to vote. two_node does not help: sbd wants both nodes (sbd-cluster.c). */
+function lostVotes(ring: Ring, old: CorosyncConf, next: CorosyncConf, keepsQDevice: boolean): string | null {
   const votesIn = ({ nodelist, quorum }: CorosyncConf): string =>
     JSON.stringify([nodelist.map(({ nodeId, votes }) => [nodeId, votes]), quorum]);
-  if (keepsWitness && votesIn(old) === votesIn(next)) return null;
+  if (keepsQDevice && votesIn(old) === votesIn(next)) return null;
   const staying = inRing(ring).filter((id) => next.nodelist.some(({ nodeId }) => nodeId === id));
   // Nodes leave while the old file still counts.
   const leaves = staying.length < inRing(ring).length;
-  return (leaves ? lacking(ring, old, staying, true) : null) ?? lacking(ring, next, staying, keepsWitness);
+  return (leaves ? lacking(ring, old, staying, true) : null) ?? lacking(ring, next, staying, keepsQDevice);
 }
 
-function lacking(ring: Ring, conf: CorosyncConf, nodes: readonly number[], withWitness: boolean): string | null {
+function lacking(ring: Ring, conf: CorosyncConf, nodes: readonly number[], withQDevice: boolean): string | null {
   const sum = (some: CorosyncConf['nodelist']): number => some.reduce((total, { votes }) => total + votes, 0);
   const deviceVotes = conf.quorum.device?.votes ?? 0;
   const needed = Math.floor(Math.max(conf.quorum.expectedVotes ?? 0, sum(conf.nodelist) + deviceVotes) / 2) + 1;
   const sure =
     sum(conf.nodelist.filter(({ nodeId }) => nodes.includes(nodeId ?? 0))) +
-    (withWitness ? Math.min(deviceVotes, witnessVotes(ring, nodes)) : 0);
+    (withQDevice ? Math.min(deviceVotes, qdeviceVotes(ring, nodes)) : 0);
   return sure >= needed
     ? null
     : `${needed} votes are needed for quorum, but only ${sure} ${sure === 1 ? 'is' : 'are'} guaranteed`;
 }
 
-/** The votes that the witness gives to each of these nodes now. */
-function witnessVotes({ members, quorum }: Ring, nodes: readonly number[]): number {
+/** The votes that the QDevice gives to each of these nodes now. */
+function qdeviceVotes({ members, quorum }: Ring, nodes: readonly number[]): number {
   const ring = members.filter(({ state }) => state === 'member');
   const rest = ring.filter(({ nodeId }) => nodes.includes(nodeId));
-  return Math.max(0, witnessVotesOf(rest, ring, quorum, 'corosync'));
+  return Math.max(0, qdeviceVotesOf(rest, ring, quorum, 'corosync'));
 }
 
 /** The same question for a restart of Corosync on one node. */

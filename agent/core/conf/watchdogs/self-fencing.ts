@@ -107,13 +107,13 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, watchdogs: Watchdog
   const old = fencingTimes({ conf: step.before });
   const next = fencingTimes({ conf: step.after });
   const watchdog = `the watchdog timeout on ${weakest.node} (${timeoutS} s)`;
-  const witnessGrows = (next.witnessS ?? 0) > (old.witnessS ?? 0);
-  if ((witnessGrows || step.restarts) && distrustsQDevice(timeoutS, next.witnessS))
+  const qdeviceGrows = (next.witnessS ?? 0) > (old.witnessS ?? 0);
+  if ((qdeviceGrows || step.restarts) && distrustsQDevice(timeoutS, next.witnessS))
     return refused(
       `All nodes would reset themselves: sbd assumes that quorum is lost when the QDevice sync_timeout (${next.witnessS} s) is longer than ${watchdog}. ${describeLongerWatchdog(step, watchdogs)}`,
     );
   const stale = nodes.find(({ sbd }) => isArmed(sbd) && sbd?.isStale === true);
-  if (stale !== undefined && witnessGrows)
+  if (stale !== undefined && qdeviceGrows)
     return refused(
       `The sbd settings on ${stale.node} were changed after sbd started, so its watchdog timeout is unknown. ${keeper === 'agent' ? 'Run "pvecm ha add --fence watchdog" first.' : 'Restart Corosync on that node first.'}`,
     );

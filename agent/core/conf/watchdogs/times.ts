@@ -1,4 +1,4 @@
-/** Computes the timeouts of watchdog fencing, which follow from those of the ring and of the witness. Pure. */
+/** Computes the timeouts of watchdog fencing, which follow from those of the ring and of the QDevice. Pure. */
 import { effectiveTimers } from '../defaults.ts';
 import { restingHost } from '../device.ts';
 import { model, wholeNumber } from '../model.ts';
@@ -20,7 +20,7 @@ export interface TimesInput {
 export interface FencingTimes {
   /** token + consensus: the ring stands still for this long after a node has failed. */
   readonly ringS: number;
-  /** sync_timeout of the witness; null while none votes. */
+  /** sync_timeout of the QDevice; null while none votes. */
   readonly witnessS: number | null;
   /** The shortest watchdog timeout that is set up for this file. */
   readonly leastS: number;
@@ -52,7 +52,7 @@ export function fencingTimes({ askedS, conf, presentS = [], waitS: presentWaitS 
     (wholeNumber(entryAt(document, 'quorum.device', 'sync_timeout')?.value ?? null) ?? SYNC_TIMEOUT_MS) / 1000,
   );
   const witnessS = model(document).quorum.device === null ? null : syncS;
-  // A witness that rests votes again after the next join or removal.
+  // A QDevice that rests votes again after the next join or removal.
   const restingS = restingHost(conf) === null ? 0 : Number(RESTING_SYNC.exec(conf)?.[1] ?? SYNC_TIMEOUT_MS) / 1000;
   const leastS = Math.ceil(Math.max(ringS, witnessS ?? restingS)) + MARGIN_S;
   const watchdogS = askedS ?? Math.max(leastS, ...presentS);

@@ -8,7 +8,7 @@ import { bundledLinks, cmapOf, model, namesToResolve, parse } from '../../conf/i
 import { listed } from '../../conf/named-node.ts';
 
 export interface FlowEnd {
-  /** The name of the node at this end of the flow. It is null for any other host, such as the witness. */
+  /** The name of the node at this end of the flow. It is null for any other host, such as the QDevice. */
   readonly node: string | null;
   readonly address: string;
   /** The node's interface for this flow; missing where that is not known. */
@@ -69,10 +69,10 @@ function linksOf(facts: FlowFacts): { link: number; ends: NodeEnd[]; flows: Flow
   });
 }
 
-function ringAndWitness(facts: FlowFacts): Flow[] {
+function ringAndQDevice(facts: FlowFacts): Flow[] {
   const links = linksOf(facts);
   const { device } = model(parse(facts.conf)).quorum;
-  const toWitness =
+  const toQDevice =
     device === null
       ? []
       : addressOf(facts, device.host).flatMap((address) =>
@@ -84,7 +84,7 @@ function ringAndWitness(facts: FlowFacts): Flow[] {
             port: device.port,
           })),
         );
-  return [...links.flatMap(({ flows }) => flows), ...toWitness];
+  return [...links.flatMap(({ flows }) => flows), ...toQDevice];
 }
 
 /** No guest migrates by a line with a mistake, so it needs no flow. */
@@ -122,7 +122,7 @@ function insecureReplication(facts: FlowFacts, named: readonly NodeEnd[]): Flow[
 
 /** Our nodes reach each other by SSH on every link, and migrate through SSH. */
 export const ownFlows = (facts: FlowFacts, sshPorts: readonly number[]): Flow[] => [
-  ...ringAndWitness(facts),
+  ...ringAndQDevice(facts),
   ...sshPorts.flatMap((port) => [
     ...linksOf(facts).flatMap(({ ends }) => between(ends, { purpose: 'SSH', protocol: 'tcp', port })),
     ...between(migrationEnds(facts) ?? [], { purpose: 'migration', protocol: 'tcp', port }),
@@ -135,7 +135,7 @@ export function proxmoxFlows(facts: FlowFacts, named: readonly NodeEnd[]): Flow[
   const { isInsecure } = migrationOf(facts);
   const migration = { purpose: 'migration', protocol: 'tcp' } as const;
   return [
-    ...ringAndWitness(facts),
+    ...ringAndQDevice(facts),
     ...between(named, { purpose: migrating === null ? 'SSH and migration' : 'SSH', protocol: 'tcp', port: 22 }),
     ...between(migrating ?? [], { ...migration, port: 22 }),
     ...(isInsecure ? between(migrating ?? named, { ...migration, ...INSECURE_PORTS }) : []),
@@ -201,7 +201,7 @@ export function flowWords(flows: readonly Flow[]): string {
     .join('; ');
 }
 
-/** The names of nodes and of the witness, which every node resolves when its engine starts. */
+/** The names of nodes and of the QDevice, which every node resolves when its engine starts. */
 export function namesOfFlows(conf: string): string[] {
   const document = parse(conf);
   const host = model(document).quorum.device?.host;

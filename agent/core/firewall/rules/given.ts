@@ -29,8 +29,8 @@ const VOTES = 'Cluster nodes are always allowed to reach their QDevice.';
 const REMOVED = 'Allows a node that was removed while offline to check whether it is still a cluster member.';
 /** See rollout/news/exchange.ts. A question needs a key of the cluster, and changes nothing. */
 const NEWS_PORT = 5405;
-/** The port of the witness, for both engines. */
-const WITNESS_PORT = 5403;
+/** The port of the QDevice, for both engines. */
+const QDEVICE_PORT = 5403;
 
 export const IGMP = 2;
 const ICMP_TYPES = { [ICMP]: [3, 4, 11, 12], [ICMPV6]: [1, 2, 3, 4, 130, 131, 132, 143] };
@@ -131,7 +131,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
             source: addresses(around.removed),
           }),
         ]),
-    ...(around.isWitness ? [given('in', VOTES, { traffic: traffic(TCP, { toPorts: [port(WITNESS_PORT)] }) })] : []),
+    ...(around.isWitness ? [given('in', VOTES, { traffic: traffic(TCP, { toPorts: [port(QDEVICE_PORT)] }) })] : []),
     given('in', LOGGED_IN, {
       traffic: traffic(TCP, { toPorts: ssh }),
       source: addresses(around.loggedIn.map(({ from }) => from)),

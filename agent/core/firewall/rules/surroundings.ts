@@ -20,9 +20,9 @@ export interface Surroundings {
   readonly removed?: readonly string[];
   /** Addresses of machines that vote for this cluster and are no members. */
   readonly witnesses: readonly string[];
-  /** This machine is the witness of another cluster. */
+  /** This machine is the QDevice of another cluster. */
   readonly isWitness: boolean;
-  /** Ports of the ring, of Corosync, of network tests and of witnesses, with TCP and UDP. */
+  /** Ports of the ring, of Corosync, of network tests and of QDevices, with TCP and UDP. */
   readonly clusterPorts: readonly PortRange[];
   /** A link of the ring uses SCTP on these ports (knet_transport). */
   readonly usesSctp?: true;

@@ -1,4 +1,4 @@
-/** Rules for votes: quorum, absent nodes, two nodes, and the witness. */
+/** Rules for votes: quorum, absent nodes, two nodes, and the QDevice. */
 import { BUNDLED } from '../../conf/engines.ts';
 import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
@@ -71,7 +71,7 @@ const CLIENT_WORDS: Readonly<Record<string, string>> = {
   silent: 'The QDevice client is not responding to the cluster engine.',
 };
 
-const witnessWithoutVote: CheckupRule = (facts) => {
+const qdeviceWithoutVote: CheckupRule = (facts) => {
   const { witness, examined } = facts;
   const lacking = witness === null || witness.votes === 0 ? [] : witness.members.filter(({ votes }) => !votes);
   if (witness === null || lacking.length === 0) return [];
@@ -113,4 +113,4 @@ const twoQuorums: CheckupRule = ({ cluster, examined }) => {
   ];
 };
 
-export const VOTE_RULES = [twoQuorums, witnessWithoutVote, twoNodes];
+export const VOTE_RULES = [twoQuorums, qdeviceWithoutVote, twoNodes];

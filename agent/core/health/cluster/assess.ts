@@ -138,7 +138,7 @@ function clusterFacts(
     hasFiles: agent !== null || reporters.some(({ observation }) => inspectionOf(observation).manager === 'proxmox'),
     apart: pairsApart(detours, members, linksDown),
     linksDown,
-    witnessAway: isWitnessAway(quorum),
+    witnessAway: isQDeviceAway(quorum),
     // A cluster has one change at a time. The nodes may be at different stages of it.
     underWay: observations.flatMap((observation) => describeChange(observation) ?? []).slice(0, 1),
   };
@@ -154,7 +154,7 @@ function detoursIn(live: readonly LiveNode[], nodes: readonly NodeFacts[]): Repo
   return [...Map.groupBy(told, ({ from, to }) => pairOf(from, to).join()).values()].flatMap((same) => same.slice(0, 1));
 }
 
-const isWitnessAway = ({ witness }: Votes): boolean =>
+const isQDeviceAway = ({ witness }: Votes): boolean =>
   witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
 
 function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {

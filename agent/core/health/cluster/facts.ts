@@ -54,7 +54,7 @@ export interface ClusterFacts {
   readonly apart: readonly (readonly [number, number])[];
   /** The links between members that are down. */
   readonly linksDown: readonly BrokenLink[];
-  /** The witness of the cluster does not vote. */
+  /** The QDevice of the cluster does not vote. */
   readonly witnessAway: boolean;
   /** A sentence for each change of the cluster that is under way. */
   readonly underWay: readonly string[];

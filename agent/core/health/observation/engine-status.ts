@@ -69,30 +69,30 @@ export interface DetourStatus {
 export interface QuorumStatus extends CountedVotes {
   /** Corosync, with auto_tie_breaker: the node whose half goes on when all nodes were together before. */
   readonly tieNode?: NodeId;
-  /** Missing when corosync.conf names no witness. */
-  readonly witness?: WitnessStatus;
+  /** Missing when corosync.conf names no QDevice. */
+  readonly witness?: QDeviceStatus;
 }
 
 /** The quorum device of votequorum(5): a host outside of the cluster whose votes go to one part of it. */
-export interface WitnessStatus {
+export interface QDeviceStatus {
   /** Its name or address in corosync.conf. */
   readonly host: string;
   /**
    * The votes that it can give. They are in `totalVotes` while this node's part has them. 0 while it rests, because an odd number
-   * of votes needs no witness.
+   * of votes needs no QDevice.
    */
   readonly votes: number;
   /** The members of the ring, as corosync-quorumtool(8) shows them in its column Qdevice. */
-  readonly members: readonly WitnessContact[];
+  readonly members: readonly QDeviceContact[];
   /** Set for lms on a host without our agent. With two nodes, its one vote does not tell it from ffsplit. */
   readonly algorithm?: 'lms';
 }
 
-export interface WitnessContact {
+export interface QDeviceContact {
   readonly nodeId: NodeId;
-  /** `none`: the node has no client of the witness. `silent`: the client does not answer the engine. */
+  /** `none`: the node has no client of the QDevice. `silent`: the client does not answer the engine. */
   readonly client: 'none' | 'silent' | 'answers';
-  /** The witness votes for the node's part. */
+  /** The QDevice votes for the node's part. */
   readonly votes: boolean;
 }
 

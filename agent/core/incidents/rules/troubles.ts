@@ -260,7 +260,7 @@ function hungDaemons(timeline: Timeline, covered: Covered): Episode[] {
   );
 }
 
-function witnessLosses(timeline: Timeline, covered: Covered): Episode[] {
+function qdeviceLosses(timeline: Timeline, covered: Covered): Episode[] {
   const lines = timeline
     .all('witness')
     .filter(
@@ -292,6 +292,6 @@ export function otherTroubles(timeline: Timeline, rings: Rings, episodes: readon
     ...pmxcfsEnds(timeline, rings, withDisks),
     ...hungDaemons(timeline, withDisks),
     ...keptOut(timeline, rings, covered),
-    ...witnessLosses(timeline, covered),
+    ...qdeviceLosses(timeline, covered),
   ];
 }

@@ -1,5 +1,5 @@
 /** Reads the output of corosync-quorumtool(8) and corosync-cfgtool(8) of Corosync 1, 2 and 3. Pure. */
-import type { WitnessContact } from '../../engine/engine.ts';
+import type { QDeviceContact } from '../../engine/engine.ts';
 import type { QuorumFlag } from '../../quorum/quorum.ts';
 
 export interface QuorumTool {
@@ -21,7 +21,7 @@ export interface QuorumTool {
     readonly name: string;
     readonly local: boolean;
     /** Null in a cluster without a quorum device. */
-    readonly device: Omit<WitnessContact, 'nodeId'> | null;
+    readonly device: Omit<QDeviceContact, 'nodeId'> | null;
   }[];
 }
 

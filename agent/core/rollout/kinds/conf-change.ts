@@ -34,7 +34,7 @@ export const confChange = z.object({
   voteless: z.optional(z.array(z.number())),
   /** For people: a sentence for each change. */
   sentences: z.array(z.string()),
-  /** The request in words, for a change that needs them: a join, a witness, or a file that a person moved into /etc/pve. */
+  /** The request in words, for a change that needs them: a join, a QDevice, or a file that a person moved into /etc/pve. */
   asked: z.optional(z.string()),
 });
 

@@ -28,7 +28,7 @@ import { dissolve, planRemoval, removeNodes } from './removal.ts';
 import { createCluster, expectVotesOn } from './single-host.ts';
 import { changeStorage, listStorages, storageAgent } from './storages.ts';
 import { upgradeAgents } from './upgrade-agents.ts';
-import { addWitness, planWitness, removeWitness } from './witness.ts';
+import { addWitness, planWitness, removeWitness } from './qdevice.ts';
 
 function listShells(fleet: Fleet, clusterId: string): Member[] {
   const members = fleet

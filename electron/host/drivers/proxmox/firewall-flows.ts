@@ -44,7 +44,7 @@ export type ReadText = (path: string) => Promise<string>;
 
 export interface ClusterFlows {
   readonly flows: readonly Flow[];
-  /** The names of nodes, of the witness and of servers. */
+  /** The names of nodes, of the QDevice and of servers. */
   readonly names: readonly string[];
   /** The flows that these files block for certain. */
   blockedBy(read: ReadText): Promise<BlockedFlow[]>;

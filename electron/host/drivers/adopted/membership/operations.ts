@@ -2,7 +2,7 @@
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { hasOrHave } from '../../../../../agent/core/counted.ts';
 import type { JoinPreflight, OperationKind, PlanAnswers, ProcedurePlan } from '../../../api.ts';
-import type { JoinAddresses, RemovalPlan, WitnessPlan } from '../../../api.ts';
+import type { JoinAddresses, RemovalPlan, QDevicePlan } from '../../../api.ts';
 import { author } from '../../../author.ts';
 import { runReading } from '../../../command-scope.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -146,7 +146,7 @@ export const removeWith = (planRemoval: PlanRemoval): RemovalMethods => ({
 });
 
 interface QDeviceMethods {
-  readonly planWitness: Method<[hostId: string], Promise<WitnessPlan>>;
+  readonly planWitness: Method<[hostId: string], Promise<QDevicePlan>>;
   readonly addWitness: Method<[hostId: string, answers?: PlanAnswers], string>;
   readonly planQDeviceRemoval: Method<[], Promise<ProcedurePlan>>;
   readonly removeWitness: Method<[answers?: PlanAnswers], string>;
