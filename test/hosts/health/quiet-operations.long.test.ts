@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';
-import { hasLostProvider, inspectionOf } from '../../../agent/core/health/observation/inspection.ts';
+import { hasLostProvider } from '../../../agent/core/health/observation/host-state.ts';
+import { inspectionOf } from '../../../agent/core/health/observation/inspection.ts';
 import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import { isWorse } from '../../../agent/core/health/verdict.ts';
 import { until } from '../../../agent/os/wait.ts';

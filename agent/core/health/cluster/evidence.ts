@@ -1,7 +1,7 @@
 /** A cluster is healthy only with evidence. These rules say what is not known. */
 import { listed } from '../../conf/named-node.ts';
 import { finding, type Rule } from '../finding.ts';
-import { listGaps } from '../observation/inspection.ts';
+import { listGaps } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { Facts } from './facts.ts';
 import { answering } from './inspected.ts';

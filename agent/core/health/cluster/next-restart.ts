@@ -1,7 +1,8 @@
 /** Compares the corosync.conf on a node's disk with what its Corosync runs. Pure. */
 import { cmapOf, model, parse, type CorosyncConf } from '../../conf/index.ts';
 import { findDrift, recoverRunningConf } from '../../conf/running-conf.ts';
-import { hasLostProvider, type Inspection } from '../observation/inspection.ts';
+import { hasLostProvider } from '../observation/host-state.ts';
+import type { Inspection } from '../observation/inspection.ts';
 import { describeFirstError } from './conf-faults.ts';
 
 const cache = new WeakMap<Inspection, string[]>();

@@ -1,7 +1,8 @@
 /** The known values of an observation, for rules and procedures. Null is absent or unreadable: `observation` tells which. */
 import { fault, type NodeFinding } from '../node/fault.ts';
 import { NO_KEY } from '../readers/machine-questions.ts';
-import { hostnameOf, NOT_COLLECTED, statusOf, valueOf, type Observation } from './observation.ts';
+import { listGaps } from './host-state.ts';
+import { hostnameOf, statusOf, valueOf, type Observation } from './observation.ts';
 import { majorOf, managerOf, type Versions } from './versions.ts';
 
 /** The texts with their inline key, for the procedures that write them. An observation never holds these. */
@@ -80,37 +81,9 @@ export function inspectionOf(observation: Observation, secrets?: Secrets): Inspe
   return found;
 }
 
-const SUBJECTS = {
-  processes: 'its running services',
-  diskConf: '/etc/corosync/corosync.conf',
-  sharedConf: '/etc/pve/corosync.conf',
-  engine: 'its membership and votes (corosync-quorumtool)',
-  statistics: 'its statistics (corosync-cmapctl -m stats)',
-  ringFaults: 'its links (corosync-cfgtool)',
-  pacemaker: 'the status of Pacemaker (crm_mon)',
-  software: 'the versions of its packages',
-  units: 'the state of its services (systemctl)',
-  sbd: 'the settings of sbd',
-} as const;
-
-/** A sentence for each of these facts that could not be read. */
-export const listGaps = (
-  observation: Observation,
-  names = Object.keys(SUBJECTS) as readonly (keyof typeof SUBJECTS)[],
-): string[] =>
-  names.flatMap((name) => {
-    const fact = observation[name];
-    if (fact.state !== 'unreadable' || fact.reason === NOT_COLLECTED) return [];
-    return `${SUBJECTS[name]}: ${fact.reason.replace(/[.!?]?$/, '.')}`;
-  });
-
 /** Corosync is installed, or has left a file. */
 export const hasCorosync = ({ conf, running, versions }: Inspection): boolean =>
   versions.corosync !== null || versions.packages.has('corosync') || conf !== null || running.corosync;
-
-/** Corosync has reloaded a file without a quorum provider. It counts votes until its next restart, but corosync-quorumtool fails. */
-export const hasLostProvider = (cmap: Inspection['cmap']): boolean =>
-  cmap.has('runtime.votequorum.this_node_id') && !cmap.has('quorum.provider');
 
 /** A node of Proxmox VE without the cluster's /etc/pve: it votes, but neither its guests nor corosync.conf can be changed there. */
 export const lacksTree = ({ manager, running, treeConf }: Inspection): boolean =>

@@ -1,7 +1,8 @@
 /** Turns the answers of a host into its observation. An answer that did not come makes a fact unreadable, never absent. Pure. */
 import { hideInlineKey } from '../../conf/inline-key.ts';
 import { readConfiguredCluster } from '../../health/observation/configured-cluster.ts';
-import { hasLostProvider, type Secrets } from '../../health/observation/inspection.ts';
+import { hasLostProvider } from '../../health/observation/host-state.ts';
+import type { Secrets } from '../../health/observation/inspection.ts';
 import {
   absent,
   known,

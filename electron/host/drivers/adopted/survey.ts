@@ -6,7 +6,8 @@ import { recoverRunningConf } from '../../../../agent/core/conf/running-conf.ts'
 import { isOrAre } from '../../../../agent/core/counted.ts';
 import type { EngineStatus } from '../../../../agent/core/engine/engine.ts';
 import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
-import { hasLostProvider, lacksTree, type Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { hasLostProvider } from '../../../../agent/core/health/observation/host-state.ts';
+import { lacksTree, type Inspection } from '../../../../agent/core/health/observation/inspection.ts';
 import type { AdoptedManager, ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';

@@ -1,5 +1,6 @@
 /** Turns a host's answers into the evidence for a repair. An answer that did not come is a gap, never a "no". Pure. */
 import { hash } from 'node:crypto';
+import { listGaps } from '../../../../agent/core/health/observation/host-state.ts';
 import { readAddresses, readLookups } from '../../../../agent/core/health/readers/machine-questions.ts';
 import { runtimeMembers } from '../../../../agent/core/health/readers/read-cmap.ts';
 import { NO_FILE, textOf, type Answers } from '../../../../agent/core/health/readers/sections.ts';
@@ -7,7 +8,7 @@ import { UNITS } from '../../../../agent/core/repair/commands.ts';
 import { HIDDEN_KEY, hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
 import { runsDaemonOf } from '../../../../agent/core/health/baseline/from-observation.ts';
 import type { EngineStatus } from '../../../../agent/core/health/observation/engine-status.ts';
-import { listGaps, type Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../../../../agent/core/repair/evidence.ts';
 import type { NodeReport } from '../../../../agent/rpc/api.ts';

@@ -1,5 +1,6 @@
 /** Asks the nodes for the facts that a join or a removal needs besides the survey. Changes nothing. */
-import { listGaps, type Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
+import { listGaps } from '../../../../../agent/core/health/observation/host-state.ts';
+import type { Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
 import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import type { Sbd } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
 import type { ClusterTool } from '../../../api.ts';

@@ -1,0 +1,92 @@
+/** Answers common questions about a host from its observation. Null means that the observation does not tell. */
+import { valueOf, type Observation } from './observation.ts';
+import { majorOf, type AdoptedManager, type Major } from './versions.ts';
+import { NOT_COLLECTED } from './observation.ts';
+
+export const packageOf = ({ software }: Pick<Observation, 'software'>, name: string): string | null =>
+  valueOf(software)?.packages[name] ?? null;
+
+/** The major version of its Corosync. */
+export const corosyncMajorOf = (host: Pick<Observation, 'software'>): Major | null =>
+  majorOf(valueOf(host.software)?.corosync ?? packageOf(host, 'corosync'));
+
+export const hasSystemd = ({ system }: Observation): boolean => valueOf(system)?.hasSystemd === true;
+
+/** Milliseconds since 1970 by the host's own clock; 0 when it is unknown. */
+export const clockOf = ({ clock }: Observation): number => valueOf(clock)?.nowMs ?? 0;
+
+const NO_KEYS: ReadonlyMap<string, string> = new Map();
+const keyMaps = new WeakMap<object, ReadonlyMap<string, string>>();
+
+/** The keys of the running Corosync. Empty when it does not run, or has not answered. */
+export function runningKeysOf({ runningConf }: Observation): ReadonlyMap<string, string> {
+  if (runningConf.state !== 'known') return NO_KEYS;
+  const keys = keyMaps.get(runningConf.value) ?? new Map(Object.entries(runningConf.value));
+  keyMaps.set(runningConf.value, keys);
+  return keys;
+}
+
+/** `daemon` is the name of a process, such as `pacemakerd`. */
+export const runsDaemon = (host: Observation, daemon: string): boolean | null =>
+  (daemon === 'corosync' && runningKeysOf(host).size > 0) || (valueOf(host.processes)?.includes(daemon) ?? null);
+
+/** The software that manages the cluster. Proxmox VE is known by its mounted /etc/pve or its programs. */
+export function managerOfHost(host: Observation): AdoptedManager {
+  const isInstalled = Boolean(valueOf(host.software)?.proxmox) || packageOf(host, 'pve-cluster') !== null;
+  if (isInstalled || host.pmxcfs.state === 'known') return 'proxmox';
+  return runsDaemon(host, 'pacemakerd') === true || packageOf(host, 'pacemaker') !== null ? 'pacemaker' : 'plain';
+}
+
+export const isProxmox = (host: Observation): boolean => managerOfHost(host) === 'proxmox';
+
+/** Corosync is installed, or has left a file. */
+export const isCorosyncHost = (host: Observation): boolean =>
+  Boolean(valueOf(host.software)?.corosync) ||
+  packageOf(host, 'corosync') !== null ||
+  host.diskConf.state === 'known' ||
+  runsDaemon(host, 'corosync') === true;
+
+export const isQuorateHost = ({ engine }: Observation): boolean => valueOf(engine)?.quorum.quorate === true;
+
+/** The ids of the nodes that its running engine has as members. */
+export const listMemberIds = ({ engine }: Observation): number[] =>
+  (valueOf(engine)?.members ?? []).flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : []));
+
+export const engineAgeOf = ({ atMs, engineAgeS }: Observation): number | null =>
+  engineAgeS.state === 'known' ? engineAgeS.value + Math.round((atMs - engineAgeS.atMs) / 1000) : null;
+
+/** The file in which the cluster's settings are kept on this host, without an inline key. pmxcfs does not install an empty one. */
+export const clusterConfOf = (host: Observation): string | null =>
+  (isProxmox(host) && valueOf(host.sharedConf)) || valueOf(host.diskConf);
+
+/** A node of Proxmox VE without the cluster's /etc/pve: it votes, but neither its guests nor corosync.conf can be changed there. */
+export const lacksSharedConf = (host: Observation): boolean =>
+  isProxmox(host) && runsDaemon(host, 'corosync') === true && host.sharedConf.state !== 'known';
+
+const SUBJECTS = {
+  processes: 'its running services',
+  diskConf: '/etc/corosync/corosync.conf',
+  sharedConf: '/etc/pve/corosync.conf',
+  engine: 'its membership and votes (corosync-quorumtool)',
+  statistics: 'its statistics (corosync-cmapctl -m stats)',
+  ringFaults: 'its links (corosync-cfgtool)',
+  pacemaker: 'the status of Pacemaker (crm_mon)',
+  software: 'the versions of its packages',
+  units: 'the state of its services (systemctl)',
+  sbd: 'the settings of sbd',
+} as const;
+
+/** A sentence for each of these facts that could not be read. */
+export const listGaps = (
+  observation: Observation,
+  names = Object.keys(SUBJECTS) as readonly (keyof typeof SUBJECTS)[],
+): string[] =>
+  names.flatMap((name) => {
+    const fact = observation[name];
+    if (fact.state !== 'unreadable' || fact.reason === NOT_COLLECTED) return [];
+    return `${SUBJECTS[name]}: ${fact.reason.replace(/[.!?]?$/, '.')}`;
+  });
+
+/** Corosync has reloaded a file without a quorum provider. It counts votes until its next restart, but corosync-quorumtool fails. */
+export const hasLostProvider = (cmap: ReadonlyMap<string, string>): boolean =>
+  cmap.has('runtime.votequorum.this_node_id') && !cmap.has('quorum.provider');
