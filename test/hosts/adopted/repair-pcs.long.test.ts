@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { removeNode, setValue, withDevice } from '../../../agent/core/conf/index.ts';
+import { until } from '../../../agent/os/wait.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
+import { cutOff, expectOneVote } from '../../broken-states/corosync-faults.ts';
 import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
 import { appWith } from '../app-on-host.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
@@ -171,6 +173,43 @@ describe('the repair of a pcs cluster', { skip: whyNoHosts() }, () => {
     assert.match(warnings.join(), /\/etc\/hosts on hp1 maps hp2 to 10\.10\.10\.2,/);
     await checkAfterReboot(conf.text);
     assert.match(await hp3.run('corosync-cfgtool -s'), /10\.10\.10\.13/);
+  });
+
+  test('a forced quorum while no node reaches another: the printed commands start no resource twice', async () => {
+    await begin(firstConf);
+    const [hp1, hp2, hp3] = cluster.nodes;
+    // Without fencing, nothing else keeps a second partition from starting the resources.
+    await hp1.run('crm_attribute --name stonith-enabled --update false && crm_resource --wait --timeout 20');
+    await runOn(cluster.nodes, cutOff('hp1').script);
+    await hp1.run(`${expectOneVote('pcs', 'hp1').script}; true`);
+    await waitFor(hp1, 'test -e /run/Dummy-app.state');
+    await Promise.all([hp2, hp3].map((host) => waitFor(host, '! test -e /run/Dummy-app.state')));
+    const planNow = () => backend.api.planRepair(backend.snapshot().clusters[0]?.id ?? '', {});
+    const listCommands = async () => (await planNow()).causes.flatMap(({ commands = [] }) => commands);
+    const namesFirewalls = async (): Promise<boolean> =>
+      new Set((await listCommands()).flatMap(({ command, where }) => (/nft/.test(command) ? where : []))).size === 3;
+    assert.ok(await until(namesFirewalls, 60_000, 1000));
+    /** The firewall may have several faults, and a plan names only the first. */
+    const follow = async (hosts: readonly Host[]): Promise<void> => {
+      for (let round = 0; round < 3; round += 1)
+        for (const { command, where } of await listCommands())
+          await hosts.find(({ name }) => name === where)?.run(command);
+    };
+
+    await follow([hp2, hp3]);
+    const isHarmed = async (): Promise<boolean> => {
+      const harm = 'corosync-quorumtool -s | grep "^Quorate: *Yes" || test -e /run/Dummy-app.state';
+      return (await Promise.all([hp2, hp3].map((host) => host.attempt(harm)))).some(({ code }) => code === 0);
+    };
+    assert.equal(await until(isHarmed, 15_000, 1000), false, 'hp2 and hp3 have gained quorum beside hp1');
+    await follow([hp1]);
+    const plan = await planNow();
+    await app.run(plan);
+    await cluster.waitForResources();
+    assert.match(await hp3.run('corosync-quorumtool -s'), /^Expected votes: +3\n(.*\n)*Total votes: +3/m);
+    assert.deepEqual(cluster.power.fenced, []);
+    await runOn(cluster.nodes, 'nft delete table inet fault');
+    await hp1.run('crm_attribute --name stonith-enabled --delete');
   });
 
   test('the dead node of a pair: for now, then for good', async () => {

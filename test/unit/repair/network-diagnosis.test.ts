@@ -174,21 +174,6 @@ test('a clone with other addresses is not taken for a node whose address has cha
   assert.deepEqual([causes.map(({ title }) => title), steps.length], [[], 0]);
 });
 
-test('beside a forced quorum, nodes that could form a second quorum are stopped before the network is fixed', () => {
-  const cluster = new SimulatedCluster('agent', 3);
-  for (const [index, node] of cluster.nodes.entries()) node.network = index;
-  const withoutCmap = () => cluster.evidence(({ ring }) => ({ ring: ring && { ...ring, cmap: null } }));
-  const listStops = (): string[] =>
-    summarize(cluster.plan({}, withoutCmap())).flatMap(
-      (line) => /^(n\d): .* service stop engine$/.exec(line)?.[1] ?? [],
-    );
-  assert.deepEqual(listStops(), []);
-  (cluster.node(0).loaded ?? assert.fail()).expected = 1;
-  assert.deepEqual(listStops(), ['n2', 'n3']);
-  cluster.node(2).network = 1;
-  assert.deepEqual(listStops(), [], 'a majority that has quorum keeps running');
-});
-
 test('a node with changes of its own is stopped before the network is fixed', () => {
   const store = { generation: 0, counter: 99, entries: new Map([['resource own', { stamp: '', changedAt: null }]]) };
   assert.equal(summarize(planWith({ iptables: DROP_ALL }, {}, { store }))[1], 'n3: systemctl stop pacemaker corosync');
