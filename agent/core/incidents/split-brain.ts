@@ -2,13 +2,13 @@
 import type { Entry } from './log-file.ts';
 import type { RingStates } from './ring-states.ts';
 import { hasLines, listed, writersOf, type Clause, type Episode } from './rules/episode.ts';
-import { distinct, lastBefore } from './timeline/by-time.ts';
+import { distinct, firstFrom, lastBefore, within } from './timeline/by-time.ts';
 import type { Rings, View } from './timeline/splits.ts';
 import type { Timeline } from './timeline/timeline.ts';
 
 /** A node that rejoins may log its quorum just before the members of the new ring. */
 const SETTLE_MS = 200;
-/** The nodes log one merge within this time. */
+/** The nodes log one split or merge within this time. */
 const SPREAD_MS = 2_000;
 /** A node receives the files of the winning side, and compares them with its own, within this time after the merge. */
 const MERGE_MS = 60_000;
@@ -32,22 +32,43 @@ function proveQuorum(
   return last.sign.has && timeline.coverage.silence(node, 'engine', last.timeMs, atMs, ends) !== null ? [last] : null;
 }
 
+/** The node has logged the ring that has this quorum before the returned time. A merge may follow within milliseconds. */
+function findSettledMs(timeline: Timeline, { node, program, sign, timeMs }: Entry<'quorum'>): number {
+  // Quorum with the votes of the last ring comes from lowered expected votes, and not from a new ring.
+  if (sign.votes !== undefined && sign.votes === lastBefore(timeline.all('ring', node), timeMs)?.sign.votes)
+    return timeMs + 1;
+  // Corosync lists the members in its next line.
+  const members = program === 'corosync' ? timeline.find('members', node, timeMs, timeMs + SETTLE_MS) : [];
+  const next = members.find((entry) => entry.sign.of === 'quorum');
+  return next === undefined ? timeMs + SETTLE_MS : next.timeMs + 1;
+}
+
 /** One partition has gained quorum, usually by "pvecm expected", while the log of another one shows that it still had quorum. */
 export function findSplitBrain(timeline: Timeline, rings: Rings, states: RingStates, episode: Episode): Clause | null {
   const { beginMs, effect, endMs, nodes } = episode;
   if (effect !== null) return null;
   const { names } = timeline.roster;
   const namesOf = ({ members }: View): string => listed(names.filter((name) => members.includes(name)));
-  for (const gained of timeline.find('quorum', null, beginMs, endMs - SETTLE_MS)) {
+  const viewsOf = (node: string): readonly View[] => rings.views.get(node) ?? [];
+  for (const gained of timeline.find('quorum', null, beginMs, endMs)) {
     if (!gained.sign.has) continue;
-    const viewOf = (node: string): View | undefined =>
-      lastBefore(rings.views.get(node) ?? [], gained.timeMs + SETTLE_MS);
-    const own = viewOf(gained.node);
+    const settledMs = findSettledMs(timeline, gained);
+    const own = lastBefore(viewsOf(gained.node), settledMs);
     if (own === undefined) continue;
-    for (const other of names.flatMap((name) => viewOf(name) ?? [])) {
+    // The other partition may form its ring later, when the votes are lowered at once.
+    const untilMs = Math.min(endMs, firstFrom(viewsOf(gained.node), settledMs, () => true)?.timeMs ?? Infinity);
+    const candidates = [
+      ...names.flatMap((name) => lastBefore(viewsOf(name), settledMs) ?? []),
+      ...names.flatMap((name) =>
+        within(viewsOf(name), settledMs, Math.min(untilMs - SETTLE_MS, settledMs + SPREAD_MS)),
+      ),
+    ];
+    for (const other of candidates) {
       if (other.members.some((name) => own.members.includes(name))) continue;
       if (![...own.members, ...other.members].some((name) => nodes.includes(name))) continue;
-      const proof = proveQuorum(timeline, states, other, beginMs, gained.timeMs);
+      const atMs = other.timeMs < settledMs ? gained.timeMs : other.timeMs + SETTLE_MS;
+      if (other.timeMs >= settledMs && proveQuorum(timeline, states, own, beginMs, atMs) === null) continue;
+      const proof = proveQuorum(timeline, states, other, beginMs, atMs);
       if (proof === null) continue;
       const text = `there was a split brain: ${namesOf(own)} gained quorum while ${namesOf(other)} had it too`;
       return { text, evidence: [gained, ...proof], atMs: gained.timeMs };

@@ -48,6 +48,34 @@ test('it is told while it lasts, when the votes were lowered much later or just 
     assert.match((await incidentOf(logs)).summary, /split brain: pve\d gained quorum while/);
 });
 
+test('Corosync: it is told when it lasts a moment, and when the majority forms its ring after the votes were lowered', async () => {
+  const late = force(running().link(101, [1, 2], [3], 'down').ring(108, [3], 'left: 1 2'), 3, 109);
+  for (const logs of [force(cutOff(), 3, 199.95), late.ring(109.5, [1, 2], 'left: 3')])
+    assert.match((await incidentOf(logs.rejoin(200, [3]))).summary, /split brain: pve3 gained quorum while pve1 and/);
+});
+
+test('the bundled engine logs its quorum before a merge, which is a split brain only with the votes of the old ring', async () => {
+  // The lines are those of the demo.
+  const summarize = async (gained: string, at: number): Promise<string> => {
+    const logs = new Logs();
+    const say = (id: number, time: number, line: string): Logs =>
+      logs.say(id, time, 'ringmaster-agent', `engine: notice: ${line}`);
+    for (const id of logs.ids) {
+      logs.say(id, -50, 'ringmaster-agent', 'pmxcfs: notice: /etc/pve is writable');
+      say(id, -50, 'this node is in the quorate partition: 3 of 3 votes');
+      say(id, -50, 'ring 1.10: pve1, pve2, pve3; 3 of 3 votes; pve3 asked to join');
+      say(id, 101, 'ring 1.30: pve1, pve2, pve3; 3 of 3 votes; pve3 asked to join');
+    }
+    for (const id of [1, 2]) say(id, 100, 'ring 1.20: pve1, pve2; 2 of 3 votes; token lost after 3020 ms');
+    say(3, 100, 'quorum is lost: this partition has 1 vote, but needs 2');
+    say(3, 100, 'ring 3.20: pve3; 1 of 3 votes; token lost after 3020 ms');
+    say(3, at, `this node is in the quorate partition: ${gained}`);
+    return (await incidentOf(logs)).summary;
+  };
+  assert.match(await summarize('1 of 1 vote', 100.9), /split brain: pve3 gained quorum while pve1 and pve2/);
+  assert.match(await summarize('3 of 3 votes', 100.99), /kept quorum/);
+});
+
 test('a rejoin, and a forced quorum while the others are off, are no split brain', async () => {
   assert.match((await incidentOf(cutOff().rejoin(200, [3]))).summary, /The cluster kept quorum/);
   const { incidents } = await explained(force(running().lose(100, [1, 2], false), 3, 130).texts());

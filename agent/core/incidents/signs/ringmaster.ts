@@ -11,11 +11,12 @@ export const mayBeOwn = ({ 0: first }: string): boolean =>
 
 const numberIn = (pattern: RegExp, text: string): number => Number(pattern.exec(text)?.[1] ?? 0);
 
-function ring(id: string, names: string, why: string): Sign {
+function ring(id: string, names: string, votes: string, why: string): Sign {
   const again = /^the engine of (\S+) (?:restarted|started again)/.exec(why)?.slice(1) ?? [];
   const stalledMs = numberIn(/(?:stalled|stood still) for (\d+) ms/, why);
   const isTokenLost = why.startsWith('token lost');
-  return { kind: 'ring', id, members: names.split(', '), joined: again, left: again, stalledMs, isTokenLost };
+  const members = names.split(', ');
+  return { kind: 'ring', id, members, joined: again, left: again, stalledMs, isTokenLost, votes: Number(votes) };
 }
 
 function left(peer: string, why: string): Sign {
@@ -90,7 +91,7 @@ export const RINGMASTER: readonly Pattern[] = [
     / changed the firewall; (?:confirmation is pending|it waits for confirmation)$/,
     () => trigger('firewall-loaded')('an unconfirmed firewall change'),
   ],
-  [/^ring (\S+): (.+?); \d+ of \d+ votes; (.*)/, ring],
+  [/^ring (\S+): (.+?); (\d+) of \d+ votes; (.*)/, ring],
   [/^(\S+) \(node \d+\) left the (?:membership|ring): (.*)/, left],
   [/^link (\d+) to (\S+) is (up|down): (.*)/, link],
   [
@@ -108,6 +109,10 @@ export const RINGMASTER: readonly Pattern[] = [
     (number, peer, bytes) => ({ kind: 'mtu', peer, link: Number(number), bytes: Number(bytes), isOver: bytes === '' }),
   ],
   [/^quorum is lost/, { kind: 'quorum', has: false }],
+  [
+    /^this node is in the quorate partition: (\d+) of/,
+    (votes) => ({ kind: 'quorum', has: true, votes: Number(votes) }),
+  ],
   [/^this node is (?:in the quorate partition|within the part that has quorum)/, { kind: 'quorum', has: true }],
   [
     /^node (\d+) of cluster \S+ listens on/,

@@ -32,6 +32,7 @@ export type Sign =
       left: readonly Peer[];
       stalledMs?: number;
       isTokenLost?: boolean;
+      votes?: number;
     }
   /** `sync` comes before the line of its ring, `quorum` after it. `files` is the view of pmxcfs. */
   | { kind: 'members'; members: readonly Peer[]; of: 'sync' | 'quorum' | 'files'; self?: number }
@@ -44,7 +45,8 @@ export type Sign =
     }
   /** Pacemaker, or the HA of Proxmox VE, has lost a node or has it again. */
   | { kind: 'peer'; name: string; id?: number; isMember: boolean; by: 'pacemaker' | 'ha' }
-  | { kind: 'quorum'; has: boolean }
+  /** Only the bundled engine logs the `votes` of its partition, here and with a ring. */
+  | { kind: 'quorum'; has: boolean; votes?: number }
   /** One of the redundant rings of Corosync 2. */
   | { kind: 'faulty-ring'; link: number; isOver: boolean }
   /** The nodes cannot agree on a ring. */
