@@ -12,6 +12,7 @@ import {
 } from '../conf/index.ts';
 import { syntaxErrorOf, type Diagnostic, type Dialect } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
+import { remembered } from '../conf/remembered.ts';
 import { recoverRunningConf } from '../conf/running-conf.ts';
 import { fixSyntax, shortName } from '../health/observation/configured-cluster.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
@@ -30,6 +31,14 @@ const findMissingProvider = (text: string, { dialect, kind }: ClusterEvidence): 
         ({ message, rule }) => rule === 'no-quorum' || message.includes('corosync_votequorum'),
       );
 
+/** One plan validates the same few files dozens of times. */
+const rememberErrors = (dialect: Dialect) => remembered((text) => findEngineErrors(text, { dialect }), 32);
+const ENGINE_ERRORS: Readonly<Record<Dialect, (text: string) => readonly Diagnostic[]>> = {
+  bundled: rememberErrors('bundled'),
+  corosync2: rememberErrors('corosync2'),
+  corosync3: rememberErrors('corosync3'),
+};
+
 /** Some of our rules are stricter than Corosync, so a file that `corosync -t` has accepted on a node has no errors. */
 export function findErrors(text: string, evidence: ClusterEvidence): Diagnostic[] {
   const { dialect, nodes } = evidence;
@@ -37,7 +46,7 @@ export function findErrors(text: string, evidence: ClusterEvidence): Diagnostic[
     ({ diskConf, startCheck }) =>
       startCheck?.isAccepted === true && diskConf !== null && haveSameSettings(diskConf, text),
   );
-  const found = findEngineErrors(text, { dialect });
+  const found = ENGINE_ERRORS[dialect](text);
   const errors =
     isAccepted && syntaxErrorOf(found) === null
       ? []

@@ -95,7 +95,8 @@ test('the simulated shell of the demo answers the questions, and runs the steps 
     cards: ['eth0'],
     agentVersion: '1',
     files: {},
-    agent: async () => undefined,
+    // A program that does not exit would keep its question waiting for the whole time limit.
+    agent: async ({ process }) => process.exit(1),
   });
   machine.boot();
   const run = async (script: string, input = ''): Promise<string> => {

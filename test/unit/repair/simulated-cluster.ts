@@ -12,6 +12,7 @@ import {
 } from '../../../agent/core/conf/index.ts';
 import { methodOf, plannedChanges } from '../../../agent/core/conf/effects.ts';
 import { pmxcfsVersionOf } from '../../../agent/core/conf/pmxcfs-version.ts';
+import { remembered } from '../../../agent/core/conf/remembered.ts';
 import { UNLISTED_NOTE } from '../../../agent/core/repair/conf-files.ts';
 import type { ClusterEvidence, ClusterKind, NodeEvidence, ServiceName } from '../../../agent/core/repair/evidence.ts';
 import { withoutNodes } from '../../../agent/core/repair/members.ts';
@@ -48,8 +49,8 @@ interface SimulatedNode {
   store: Store;
 }
 
-const isParsable = (text: string | null): text is string =>
-  text !== null && text !== '' && syntaxErrorOf(diagnose(text)) === null;
+const hasValidSyntax = remembered((text) => syntaxErrorOf(diagnose(text)) === null, 64);
+const isParsable = (text: string | null): text is string => text !== null && text !== '' && hasValidSyntax(text);
 const versionOf = (text: string | null): number => pmxcfsVersionOf(text ?? '') ?? 0;
 const nodelistOf = (text: string) => model(parse(text)).nodelist;
 
