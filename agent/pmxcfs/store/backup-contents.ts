@@ -16,13 +16,13 @@ export interface BackupSummary {
   readonly conf: string | null;
 }
 
-interface Row {
+type Row = {
   readonly inode: number;
   readonly parent: number;
   readonly name: Uint8Array;
   readonly directory: number;
   readonly stamp: string;
-}
+};
 
 /** An entry gets a new version with each change, so its contents need not be read. */
 const ROWS = `SELECT inode, parent, name, directory,
@@ -48,7 +48,7 @@ function readBackup<T>(file: string, read: (database: DatabaseSync) => T): T | n
 }
 
 function summarize(database: DatabaseSync): BackupSummary {
-  const rows = (database.prepare(ROWS).all() as unknown as Row[]).filter(({ inode }) => inode !== ROOT_INODE);
+  const rows = (database.prepare(ROWS).all() as Row[]).filter(({ inode }) => inode !== ROOT_INODE);
   const folders = new Map(rows.flatMap((row) => (row.directory === 1 ? [[row.inode, row] as const] : [])));
   const pathOf = ({ name, parent }: Row): string => {
     const above = folders.get(parent);

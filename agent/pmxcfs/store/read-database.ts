@@ -22,7 +22,7 @@ export async function readDatabase(file: string): Promise<StoredTree> {
       let bytes = 0;
       isDone = true;
       for (const row of statement.iterate(nodes.at(-1)?.inode ?? 0)) {
-        const node = nodeOf(row as unknown as EntryRow);
+        const node = nodeOf(row as EntryRow);
         nodes.push(node);
         bytes += Math.max(ROW_BYTES, node.data.length);
         isDone = bytes < STEP_BYTES;

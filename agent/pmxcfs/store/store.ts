@@ -220,8 +220,8 @@ export class Store {
     const state = this.#database.prepare('SELECT * FROM state').get() as StateRow | undefined;
     if (state === undefined) return { ...FRESH_IMAGE, ...lost };
     const file = join(this.#directory, DATABASE);
-    const entries = this.#database.prepare('SELECT * FROM entry').all() as unknown as EntryRow[];
-    const sessions = this.#database.prepare('SELECT * FROM session ORDER BY node').all() as unknown as SessionText[];
+    const entries = this.#database.prepare('SELECT * FROM entry').all() as EntryRow[];
+    const sessions = this.#database.prepare('SELECT * FROM session ORDER BY node').all() as SessionText[];
     const provenance = this.#database.prepare('SELECT json FROM provenance').get() as { json: string } | undefined;
     try {
       return {
@@ -463,14 +463,14 @@ export interface StateRow {
   readonly next_inode: number;
 }
 
-interface SessionText {
+type SessionText = {
   readonly node: number;
   readonly session: number;
   readonly floor: number;
   readonly done: string;
-}
+};
 
-export interface EntryRow {
+export type EntryRow = {
   readonly inode: number;
   readonly parent: number;
   readonly name: Uint8Array;
@@ -480,7 +480,7 @@ export interface EntryRow {
   readonly position: number;
   readonly writer: number;
   readonly data: Uint8Array;
-}
+};
 
 export const nodeOf = (row: EntryRow): TreeNode => ({
   inode: row.inode,

@@ -1,7 +1,6 @@
 /** The health snapshot of a Proxmox VE cluster, when the app is not connected to every member and must ask pvesh for the guests. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SurveyedNode } from '../../../electron/host/drivers/adopted/survey.ts';
 import { takeSnapshot } from '../../../electron/host/drivers/adopted/trial/health.ts';
 import { conf, facts, partition, proxmox } from './recorded-cluster.ts';
 
@@ -14,7 +13,7 @@ test('the last report of an offline node, which pvesh repeats for five minutes, 
     facts: facts('db1', { ...proxmox(), quorum: partition([1, 2]) }),
     link: { ssh: { exec } },
     host: { shell: () => Promise.resolve('') },
-  } as unknown as SurveyedNode;
+  };
   const { workloads } = await takeSnapshot([node], { depth: 'glance', before: conf, after: conf, expected: null });
   assert.deepEqual(
     workloads?.map(({ id }) => id),

@@ -6,7 +6,6 @@ import { CopyPublisher } from '../../../agent/changes/set-aside/publish-copies.t
 import type { Node } from '../../../agent/node/node.ts';
 import { ownTree } from '../../../agent/node/tree/own-tree.ts';
 import { makeFoldersAbove, toBase64 } from '../../../agent/node/tree/tree-files.ts';
-import type { FileSystemStatus } from '../../../agent/core/pmxcfs/control.ts';
 import { treeCalls, type ControlPort } from '../../../agent/pmxcfs/control-server.ts';
 import { Store } from '../../../agent/pmxcfs/store/store.ts';
 import { runJobs } from '../../../agent/pmxcfs/store/store-thread.ts';
@@ -41,7 +40,15 @@ export class MergedCluster {
       hostname: `pve${id}`,
       startTimeS: 0,
       tree: () => this.#replica(id).tree,
-      status: () => this.#replica(id).status() as unknown as FileSystemStatus,
+      status: () => ({
+        ...this.#replica(id).status(),
+        mode: 'cluster',
+        pid: 0,
+        mount: { kind: 'none', reason: 'in memory' },
+        entries: 0,
+        bytes: 0,
+        limits: { entries: 0, bytes: 0 },
+      }),
       virtual: () => new Uint8Array(),
       submit,
       submitUnchecked: submit,

@@ -9,9 +9,8 @@ import { releaseAllCopies } from '../../../agent/changes/set-aside/publish-copie
 import { fitFiles, readOpenSummaries, recordFile, RECORDS } from '../../../agent/changes/set-aside/record.ts';
 import { restoreSetAside } from '../../../agent/changes/set-aside/restore.ts';
 import { setAsideCalls } from '../../../agent/changes/set-aside/review.ts';
-import type { Facts } from '../../../agent/core/health/cluster/facts.ts';
-import { setAsideFinding, setAsideRule } from '../../../agent/core/health/cluster/set-aside-rules.ts';
-import { known, type AgentFacts } from '../../../agent/core/health/observation/observation.ts';
+import { listOpenMerges, setAsideFinding } from '../../../agent/core/health/cluster/set-aside-rules.ts';
+import type { AgentFacts } from '../../../agent/core/health/observation/observation.ts';
 import { describeLostFile } from '../../../agent/core/health/set-aside.ts';
 import { namesIn, readOrNull, removeAll } from '../../../agent/node/tree/tree-files.ts';
 import { setAsideDatabases } from '../../../agent/pmxcfs/store/replaced-databases.ts';
@@ -153,10 +152,7 @@ describe('the finding', () => {
 
   test('follows the writable nodes, because an isolated one may have missed the dismissal', async () => {
     const open = await readOpenSummaries((await merged({}, { note: 'lost' })).node(5).tree);
-    const count = (...agents: Partial<AgentFacts>[]): number => {
-      const nodes = agents.map((agent) => ({ host: { isLive: true, observation: { agent: known(agent, 0) } } }));
-      return setAsideRule({ nodes } as unknown as Facts).length;
-    };
+    const count = (...agents: Partial<AgentFacts>[]): number => listOpenMerges(agents).length;
     const writable = { fileSystem: { synced: true, writability: { kind: 'writable' } } } as const;
     const isolated = { fileSystem: { synced: false, writability: { kind: 'read-only', reason: '' } } } as const;
     assert.equal(count({ ...writable, setAside: open }, { ...writable, setAside: open }), 1);

@@ -1,6 +1,7 @@
 /** Changes to /etc/pve that a merge has discarded are a finding until an administrator dismisses it. Only our agent keeps them. */
 import { listed } from '../../conf/named-node.ts';
 import { finding, type Finding, type Rule } from '../finding.ts';
+import type { AgentFacts } from '../observation/observation.ts';
 import { describeMissingCopy, describePaths, type SetAsideSummary } from '../set-aside.ts';
 import type { Facts } from './facts.ts';
 import { agentOf } from './nodes.ts';
@@ -25,9 +26,12 @@ export function setAsideFinding(summary: SetAsideSummary): Finding {
 }
 
 /** A read-only node may have missed a dismissal, so it counts only while no writable node reports. Older agents report nothing. */
-export const setAsideRule: Rule<Facts> = ({ nodes }) => {
-  const agents = nodes.flatMap((node) => agentOf(node) ?? []).filter(({ setAside }) => setAside !== undefined);
+export function listOpenMerges(reports: readonly Partial<AgentFacts>[]): SetAsideSummary[] {
+  const agents = reports.filter(({ setAside }) => setAside !== undefined);
   const writable = agents.filter(({ fileSystem }) => fileSystem?.writability.kind === 'writable');
   const summaries = (writable.length > 0 ? writable : agents).flatMap(({ setAside }) => setAside ?? []);
-  return [...new Map(summaries.map((summary) => [summary.id, summary])).values()].map(setAsideFinding);
-};
+  return [...new Map(summaries.map((summary) => [summary.id, summary])).values()];
+}
+
+export const setAsideRule: Rule<Facts> = ({ nodes }) =>
+  listOpenMerges(nodes.flatMap((node) => agentOf(node) ?? [])).map(setAsideFinding);

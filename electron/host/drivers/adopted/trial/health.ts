@@ -48,10 +48,15 @@ export interface HealthRequest {
   readonly startedS?: Readonly<Record<string, number>> | undefined;
 }
 
+interface AskedNode extends Pick<SurveyedNode, 'facts' | 'name' | 'nodeId'> {
+  readonly host: Pick<SurveyedNode['host'], 'shell'>;
+  readonly link: { readonly ssh: Member['ssh'] | null };
+}
+
 const ASK_MS = 30_000;
 
 /** `nodes` have just been inspected. One that fails to answer now is missing from the snapshot. */
-export async function takeSnapshot(nodes: readonly SurveyedNode[], request: HealthRequest): Promise<ClusterSnapshot> {
+export async function takeSnapshot(nodes: readonly AskedNode[], request: HealthRequest): Promise<ClusterSnapshot> {
   const [answers, workloads] = await runReading(() =>
     Promise.all([
       Promise.all(nodes.map((node) => askNode(node, nodes, request).catch(() => null))),
@@ -62,8 +67,8 @@ export async function takeSnapshot(nodes: readonly SurveyedNode[], request: Heal
 }
 
 async function askNode(
-  { facts, host, name }: SurveyedNode,
-  all: readonly SurveyedNode[],
+  { facts, host, name }: AskedNode,
+  all: readonly AskedNode[],
   request: HealthRequest,
 ): Promise<NodeSnapshot | null> {
   const { after, before, depth, expected, startedS } = request;
@@ -123,13 +128,13 @@ function findUnapplied(facts: Inspection, { after, before, expected }: HealthReq
 
 type Workloads = Pick<ClusterSnapshot, 'ha' | 'workloads'>;
 
-async function askWorkloads(nodes: readonly SurveyedNode[]): Promise<Workloads> {
+async function askWorkloads(nodes: readonly AskedNode[]): Promise<Workloads> {
   if (!nodes.some(({ facts }) => facts.manager === 'proxmox')) return observePacemaker(nodes);
   return { ha: observeProxmoxHa(nodes), workloads: observeGuests(nodes) ?? (await askGuests(nodes).catch(() => null)) };
 }
 
 /** pvesh takes a second of a processor, but also knows the guests of a member that the app is not connected to. */
-async function askGuests(nodes: readonly SurveyedNode[]): Promise<Workloads['workloads']> {
+async function askGuests(nodes: readonly AskedNode[]): Promise<Workloads['workloads']> {
   const members = nodes.flatMap(({ facts, link: { ssh }, name }): Member[] =>
     ssh !== null && facts.quorum?.quorate === true ? [{ name, ssh }] : [],
   );
