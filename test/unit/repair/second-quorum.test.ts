@@ -1,9 +1,9 @@
 /** Quorum is forced on n1, and no node reaches another. No order of network fixes may give the other nodes a quorum of their own. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withDevice } from '../../../agent/conf/index.ts';
-import type { ClusterKind, NodeEvidence } from '../../../agent/repair/evidence.ts';
-import type { RepairCause } from '../../../agent/repair/plan-types.ts';
+import { withDevice } from '../../../agent/core/conf/index.ts';
+import type { ClusterKind, NodeEvidence } from '../../../agent/core/repair/evidence.ts';
+import type { RepairCause } from '../../../agent/core/repair/plan-types.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 
 type Change = (node: NodeEvidence) => Partial<NodeEvidence>;

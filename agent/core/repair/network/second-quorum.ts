@@ -60,7 +60,7 @@ function advise(running: readonly Member[], unseen: readonly ListedNode[], text:
       `The HA watchdog resets ${names(armed)} about 60 s after the loss of quorum, and Corosync starts at boot: stop it again after the reset.`,
     withDlm.length > 0 && `Power off ${names(withDlm)} instead, because DLM cannot stop without quorum.`,
     canGainQuorum(unseen, text) &&
-      `Make sure that ${names(unseen)} ${isOrAre(unseen)} stopped or powered off too, which the app cannot check.`,
+      `Make sure that ${names(unseen)} ${isOrAre(nodeNames(unseen))} stopped or powered off too, which the app cannot check.`,
     'The repair then starts the nodes one by one.',
   ]
     .filter((sentence) => sentence !== false)
