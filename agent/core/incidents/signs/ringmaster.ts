@@ -110,10 +110,9 @@ export const RINGMASTER: readonly Pattern[] = [
   ],
   [/^quorum is lost/, { kind: 'quorum', has: false }],
   [
-    /^this node is in the quorate partition: (\d+) of/,
-    (votes) => ({ kind: 'quorum', has: true, votes: Number(votes) }),
+    /^this node is (?:in the quorate partition|within the part that has quorum)(?:: (\d+) of)?/,
+    (votes) => ({ kind: 'quorum', has: true, ...(votes !== '' && { votes: Number(votes) }) }),
   ],
-  [/^this node is (?:in the quorate partition|within the part that has quorum)/, { kind: 'quorum', has: true }],
   [
     /^node (\d+) of cluster \S+ listens on/,
     (id) => ({ kind: 'start', daemon: 'engine', isBundled: true, id: Number(id) }),
