@@ -143,7 +143,7 @@ export class HostApp {
         if (message !== null)
           this.#event(host, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
         const { ssh } = host;
-        if (ssh !== null && facts.trial !== null && this.#fleet.refusal(host.id) === null)
+        if (ssh !== null && facts.observation.trial.state === 'known' && this.#fleet.refusal(host.id) === null)
           void runChange({ title: 'Remove the files of a rollback' }, () => releaseEnded(this.#adopted, ssh, facts));
       },
     });

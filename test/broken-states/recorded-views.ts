@@ -1,11 +1,11 @@
 /** The app's state for the recorded real clusters, for tests of the page. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { inspectionOf } from '../../agent/core/health/observation/inspection.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { emptyClusters } from '../../electron/host/fleet/clusters.ts';
 import { hostReportOf } from '../../electron/host/fleet/host-report.ts';
 import { adoptedCluster } from '../../electron/host/inspect/adopted-cluster.ts';
+import { toReading } from '../../electron/host/inspect/host-reading.ts';
 import { withCapabilities } from '../e2e/invented-clusters.ts';
 import type { ClusterType } from './cluster.ts';
 import { loadRecordings, type Phase, type Recording } from './recording.ts';
@@ -32,7 +32,7 @@ export function viewOfPhase({ frames }: Phase): ClusterView | undefined {
       hostId,
       name: hostId,
       live: isLive,
-      facts: inspectionOf(observation),
+      facts: toReading(observation),
     }));
   return state && withCapabilities({ ...state, adopted: adoptedCluster(asked, state.members) });
 }

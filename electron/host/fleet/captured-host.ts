@@ -1,5 +1,6 @@
 /** A host of a capture. It has one observation, which never ages, and a connection that runs nothing. */
-import { hasCorosync, inspectionOf, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import { isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
+import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { Answers } from '../../../agent/core/health/readers/sections.ts';
 import { readObservation, readSecrets } from '../../../agent/core/inspect/observation/read-observation.ts';
 import { visibleText } from '../../../agent/core/visible-text.ts';
@@ -7,6 +8,7 @@ import { parseReport } from '../agent/received.ts';
 import type { ShownReport } from '../api.ts';
 import { adoptedNode } from '../inspect/adopted-cluster.ts';
 import type { NodeCapture } from '../inspect/capture-file.ts';
+import { toReading, type HostReading } from '../inspect/host-reading.ts';
 import { withoutControlCharacters } from '../inspect/host-watcher.ts';
 import { summarize } from '../inspect/summary.ts';
 import type { SshConnection } from '../ssh/connection.ts';
@@ -28,17 +30,17 @@ const NO_CONNECTION: SshConnection = {
 };
 
 /** A guest or resource runs twice only if that lasts, which takes two readings. */
-function inspectCapture(capture: NodeCapture): Inspection {
+function inspectCapture(capture: NodeCapture): HostReading {
   const withTime = (answers: Answers, atMs: number) =>
     [...answers].map(([name, answer]) => [name, { ...answer, atMs }] as const);
   const first = new Map(withTime(capture.answers('observation'), capture.startMs));
   const latest = new Map([...first, ...withTime(capture.answers('again'), capture.endMs)]);
   const observation = readObservation(latest, capture.endMs, readObservation(first, capture.startMs));
-  return inspectionOf(withoutControlCharacters(observation), readSecrets(latest));
+  return toReading(withoutControlCharacters(observation), readSecrets(latest));
 }
 
 export class CapturedHost extends RemoteHost {
-  readonly #observed: { readonly inspection: Inspection; readonly report: ShownReport } | null = null;
+  readonly #observed: { readonly reading: HostReading; readonly report: ShownReport } | null = null;
 
   /** Throws LimitExceeded for an observation that no real host gives. */
   constructor(id: string, capture: NodeCapture) {
@@ -69,22 +71,22 @@ export class CapturedHost extends RemoteHost {
         : { kind: 'login-refused', reason };
       return;
     }
-    const inspection = inspectCapture(capture);
-    const report = summarize(inspection);
-    parseReport({ ...report, engine: inspection.status });
-    this.#observed = { inspection, report };
+    const reading = inspectCapture(capture);
+    const report = summarize(reading);
+    parseReport({ ...report, engine: statusOf(reading.observation) });
+    this.#observed = { reading, report };
     this.connection = { kind: 'connected', sudo: false };
     this.agent = { kind: 'absent' };
-    this.adopted = hasCorosync(inspection) ? inspection : null;
-    this.adoptedNode = this.adopted && adoptedNode(inspection);
+    this.adopted = isCorosyncHost(reading.observation) ? reading : null;
+    this.adoptedNode = this.adopted && adoptedNode(reading.observation);
     this.reportedMs = endMs;
   }
 
   override get hostReport(): HostReport | null {
     if (this.#observed === null) return null;
-    const { inspection, report } = this.#observed;
+    const { reading, report } = this.#observed;
     const times = { reportedMs: this.reportedMs, heardMs: Date.now() };
-    return { hostId: this.id, reachable: true, ...times, report, observation: inspection.observation };
+    return { hostId: this.id, reachable: true, ...times, report, observation: reading.observation };
   }
 
   override get summary(): ShownReport | null {
@@ -103,7 +105,7 @@ export class CapturedHost extends RemoteHost {
     return false;
   }
 
-  override observe(): Promise<Inspection> {
-    return this.#observed === null ? refuse() : Promise.resolve(this.#observed.inspection);
+  override observe(): Promise<HostReading> {
+    return this.#observed === null ? refuse() : Promise.resolve(this.#observed.reading);
   }
 }

@@ -1,7 +1,6 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
 import { randomBytes } from 'node:crypto';
 import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
-import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import { messageOf } from '../../../agent/core/result.ts';
@@ -17,6 +16,7 @@ import type {
   LabView,
   SecretQuestion,
 } from '../api.ts';
+import type { HostReading } from '../inspect/host-reading.ts';
 import { TraySetting } from '../settings.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { isOld, shownReport } from './cluster-view.ts';
@@ -67,7 +67,7 @@ interface FleetEvents {
   /** A CommandListener for all hosts. */
   sent?(host: RemoteHost, command: SentCommand): ReturnType<CommandListener>;
   /** A host without an agent was inspected. */
-  inspected(host: RemoteHost, facts: Inspection): void;
+  inspected(host: RemoteHost, facts: HostReading): void;
 }
 
 /** How often the lab is checked for changes made on the command line, in milliseconds. */

@@ -1,9 +1,9 @@
 /** The options and events of a RemoteHost. */
-import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { HostAddress } from '../api.ts';
 import type { NodeCapture } from '../inspect/capture-file.ts';
+import type { HostReading } from '../inspect/host-reading.ts';
 import type { ConnectOptions, openConnection } from '../ssh/connection.ts';
 import type { Secrets } from '../ssh/credentials.ts';
 import type { CommandListener } from '../ssh/observed-connection.ts';
@@ -24,7 +24,7 @@ export interface RemoteHostEvents {
   /** The login has succeeded. */
   connected?(): void;
   /** A host without an agent was inspected. */
-  inspected(facts: Inspection): void;
+  inspected(facts: HostReading): void;
 }
 
 export interface RemoteHostOptions {

@@ -1,4 +1,5 @@
 /** The parts of a host's view that are derived from its state and from the clusters. Pure. */
+import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import type { ClusterState, ClusterView, ConnectionState, HostView } from '../api.ts';
 import { adoptedCluster } from '../inspect/adopted-cluster.ts';
 import { stoppedAnswering } from '../ssh/login-failures.ts';
@@ -25,7 +26,7 @@ export function withAdopted(view: ClusterState, members: readonly RemoteHost[]):
   const hosts = members.filter(({ id }) => !wasRemoved(id, view));
   if (hosts.some(({ client }) => client !== null)) return view;
   const asked = hosts.flatMap(({ id, adopted, adoptedLive }) =>
-    adopted === null ? [] : [{ hostId: id, name: adopted.hostname, facts: adopted, live: adoptedLive }],
+    adopted === null ? [] : [{ hostId: id, name: hostnameOf(adopted.observation), facts: adopted, live: adoptedLive }],
   );
   return { ...view, adopted: adoptedCluster(asked, view.members) };
 }

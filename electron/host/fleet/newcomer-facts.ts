@@ -1,4 +1,6 @@
 /** The name and the addresses of a host that is to join, with our agent or without it. */
+import { addressesOf } from '../../../agent/core/health/observation/host-state.ts';
+import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import type { OwnAddress } from '../../../agent/rpc/api.ts';
 import type { RemoteHost } from './remote-host.ts';
 
@@ -12,6 +14,6 @@ export async function newcomerFacts(host: RemoteHost): Promise<HostFacts> {
   if (host.reachable && host.report !== null) {
     return { name: host.report.hostname, addresses: host.report.addresses };
   }
-  const { addresses, hostname } = await host.observe();
-  return { name: hostname || host.entry.name, addresses };
+  const { observation } = await host.observe();
+  return { name: hostnameOf(observation) || host.entry.name, addresses: addressesOf(observation) };
 }

@@ -1,6 +1,7 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
-import { hasCorosync, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import { isProxmox, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
+import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { messageOf, ok } from '../../../agent/core/result.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
@@ -18,6 +19,7 @@ import { adoptedNode } from '../inspect/adopted-cluster.ts';
 import { bootstrapAgent, detectAgent, isUpgrade, readManifest, returnToAgent } from '../agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, parseReport, unlessLimitExceeded } from '../agent/received.ts';
+import type { HostReading } from '../inspect/host-reading.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
 import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
 import type { NodeCapture } from '../inspect/capture-file.ts';
@@ -70,7 +72,7 @@ export class RemoteHost {
   /** When the agent last answered at all, or Corosync without an agent. */
   heardMs = 0;
   /** The last inspection of a host without an agent; null where Corosync is not installed, or the agent runs. */
-  adopted: Inspection | null = null;
+  adopted: HostReading | null = null;
   /** Software that manages the host, such as Proxmox VE; null when there is none. */
   foreign: ForeignSoftware | null = null;
   /** The summary of `adopted` for the page. */
@@ -88,7 +90,7 @@ export class RemoteHost {
   #stopped = false;
   #watcher: HostWatcher | null = null;
   /** The last inspection, also of a host without Corosync. */
-  #observed: { readonly inspection: Inspection; readonly report: ShownReport } | null = null;
+  #observed: { readonly reading: HostReading; readonly report: ShownReport } | null = null;
   #news = '';
   #wasWorking: boolean | null = null;
 
@@ -115,14 +117,14 @@ export class RemoteHost {
 
   /** The last status of its cluster engine, with or without an agent. */
   get engine(): EngineStatus | null {
-    return this.adopted?.status ?? this.report?.engine ?? null;
+    return (this.adopted && statusOf(this.adopted.observation)) ?? this.report?.engine ?? null;
   }
 
   get hostReport(): HostReport | null {
     const heard = { hostId: this.id, reportedMs: this.reportedMs, heardMs: this.vouchedMs };
     if (this.#observed === null) return this.report && { ...heard, reachable: this.reachable, report: this.report };
-    const { inspection, report } = this.#observed;
-    return { ...heard, reachable: this.#isWatched, report, observation: inspection.observation };
+    const { reading, report } = this.#observed;
+    return { ...heard, reachable: this.#isWatched, report, observation: reading.observation };
   }
 
   /** Runs scripts that change nothing in the session that watches the host. Null with an agent, or without a connection. */
@@ -173,18 +175,19 @@ export class RemoteHost {
   /** Proxmox VE has /etc/pve without our agent, also on a host that is in no cluster. */
   get filesOverSsh(): boolean {
     const { adopted, foreign } = this;
-    const isProxmox = adopted?.manager === 'proxmox' || (foreign?.owner === 'Proxmox VE' && !foreign.remainsOnly);
-    return this.#client === null && isProxmox;
+    const hasTree =
+      (adopted !== null && isProxmox(adopted.observation)) || (foreign?.owner === 'Proxmox VE' && !foreign.remainsOnly);
+    return this.#client === null && hasTree;
   }
 
   /** Inspects a host without an agent now. Null without Corosync. Rejects when it is not connected. */
-  async inspect(): Promise<Inspection | null> {
-    const inspection = await this.observe();
-    return hasCorosync(inspection) ? inspection : null;
+  async inspect(): Promise<HostReading | null> {
+    const reading = await this.observe();
+    return isCorosyncHost(reading.observation) ? reading : null;
   }
 
   /** The same for any host. */
-  async observe(): Promise<Inspection> {
+  async observe(): Promise<HostReading> {
     if (this.#ssh === null) throw new Error(notConnected(this.entry.name));
     // A host with an agent is not watched, and keeps no session.
     const ignore = (): void => undefined;
@@ -414,7 +417,7 @@ export class RemoteHost {
   /** Watches a host without an agent. Returns when it may have got one: from the start of the lab, from this app, or from a colleague. */
   async #watch(ssh: SshConnection, lost: () => boolean): Promise<void> {
     const events = {
-      observed: (facts: Inspection) => this.#takeInspection(facts),
+      observed: (facts: HostReading) => this.#takeReading(facts),
       softwareChanged: () => this.#pause.wake(),
     };
     const watcher = this.lab ? null : (this.#watcher ??= new HostWatcher(ssh, events));
@@ -433,17 +436,17 @@ export class RemoteHost {
     this.#watcher = null;
   }
 
-  #takeInspection(inspection: Inspection): void {
-    const report = summarize(inspection);
+  #takeReading(reading: HostReading): void {
+    const report = summarize(reading);
     // The limits for an agent's report hold here too.
-    parseReport({ ...report, engine: inspection.status });
+    parseReport({ ...report, engine: statusOf(reading.observation) });
     const wasAnswering = this.#isWatched;
-    this.#observed = { inspection, report };
+    this.#observed = { reading, report };
     this.report = null;
-    this.adopted = hasCorosync(inspection) ? inspection : null;
-    this.adoptedNode = this.adopted && adoptedNode(inspection);
-    if (this.adopted !== null) this.#options.events.inspected(inspection);
-    this.#noteNews(newsInObservation(inspection.observation), wasAnswering);
+    this.adopted = isCorosyncHost(reading.observation) ? reading : null;
+    this.adoptedNode = this.adopted && adoptedNode(reading.observation);
+    if (this.adopted !== null) this.#options.events.inspected(reading);
+    this.#noteNews(newsInObservation(reading.observation), wasAnswering);
   }
 
   async #listen(ssh: SshConnection): Promise<void> {

@@ -1,10 +1,19 @@
 /** A cluster without our agent as the page shows it. Pure. */
 import { createHash } from 'node:crypto';
-import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
-import { valueOf } from '../../../agent/core/health/observation/observation.ts';
+import {
+  packageOf,
+  proxmoxVersionOf,
+  managerOfHost,
+  corosyncVersionOf,
+  runsCorosync,
+  listGaps,
+  corosyncMajorOf,
+} from '../../../agent/core/health/observation/host-state.ts';
+import { valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { AdoptedCluster, AdoptedManager, AdoptedNode, ClusterMember } from '../api.ts';
 import { chooseTool } from './cluster-tool.ts';
 import { dialectOf } from '../../../agent/core/health/observation/versions.ts';
+import { diskTextOf, sharedTextOf, type HostReading } from './host-reading.ts';
 
 /** Packages that are worth a line, under the name that people use. */
 const PROGRAMS: readonly (readonly [string, string])[] = [
@@ -15,30 +24,33 @@ const PROGRAMS: readonly (readonly [string, string])[] = [
   ['libknet1', 'knet'],
 ];
 
-export function adoptedNode(facts: Inspection): AdoptedNode {
-  const { versions } = facts;
+export function adoptedNode(host: Observation): AdoptedNode {
+  const statistics = valueOf(host.statistics);
   const programs = PROGRAMS.flatMap(([name, shown]) => {
-    const version = versions.packages.get(name);
-    return version === undefined ? [] : [{ name: shown, version }];
+    const version = packageOf(host, name);
+    return version === null ? [] : [{ name: shown, version }];
   });
-  const proxmox = versions.proxmox === null ? [] : [{ name: 'Proxmox VE', version: versions.proxmox }];
+  const release = proxmoxVersionOf(host);
+  const proxmox = release === null ? [] : [{ name: 'Proxmox VE', version: release }];
   return {
-    manager: facts.manager,
-    corosync: versions.corosync,
+    manager: managerOfHost(host),
+    corosync: corosyncVersionOf(host),
     programs: [...proxmox, ...programs],
-    running: facts.running.corosync,
-    links: facts.links.map(({ link, peer, connected, latencyUs, latencyMaxUs, mtu, downs, sendErrors }) => {
-      return { link, peer, connected, latencyUs, latencyMaxUs, mtu, downs, sendErrors };
-    }),
-    statistics: facts.statistics,
-    gaps: facts.gaps,
+    running: runsCorosync(host),
+    links: (statistics?.links ?? []).map(
+      ({ link, peer, connected, latencyUs, latencyMaxUs, mtu, downs, sendErrors }) => {
+        return { link, peer, connected, latencyUs, latencyMaxUs, mtu, downs, sendErrors };
+      },
+    ),
+    statistics: statistics?.ring ?? null,
+    gaps: listGaps(host),
   };
 }
 
 /** One host of the cluster that was asked. */
 export interface AskedNode {
   readonly name: string;
-  readonly facts: Inspection;
+  readonly facts: HostReading;
   /** True while the node answers. Otherwise the facts are the last ones that it gave. */
   readonly live: boolean;
 }
@@ -54,7 +66,9 @@ export function adoptedCluster(nodes: readonly Asked[], members: readonly Cluste
   const manager = managerOf(nodes);
   const versions = [
     ...new Set(
-      nodes.flatMap(({ facts: { versions } }) => versions.corosync ?? versions.packages.get('corosync') ?? []),
+      nodes.flatMap(
+        ({ facts: { observation } }) => corosyncVersionOf(observation) ?? packageOf(observation, 'corosync') ?? [],
+      ),
     ),
   ].sort(byVersion);
   // A host that is off may have been upgraded or removed since it last answered.
@@ -64,12 +78,14 @@ export function adoptedCluster(nodes: readonly Asked[], members: readonly Cluste
     manager,
     tool: chooseTool(
       manager,
-      current.map(({ facts }) => facts.toolSigns),
+      current.map(({ facts }) => valueOf(facts.observation.software)?.toolSigns ?? []),
     ),
     versions: versionWords(versions),
-    dialect: current.some(({ facts }) => dialectOf(facts.major) === 'corosync2') ? 'corosync2' : 'corosync3',
+    dialect: current.some(({ facts }) => dialectOf(corosyncMajorOf(facts.observation)) === 'corosync2')
+      ? 'corosync2'
+      : 'corosync3',
     confDigest: createHash('sha256')
-      .update(JSON.stringify(nodes.map(({ facts }) => [facts.conf, facts.treeConf])))
+      .update(JSON.stringify(nodes.map(({ facts }) => [diskTextOf(facts), sharedTextOf(facts)])))
       .digest('hex'),
     guestsDigest: createHash('sha256')
       .update(JSON.stringify(nodes.map(({ facts }) => valueOf(facts.observation.guests)?.running)))
@@ -84,7 +100,7 @@ export function adoptedCluster(nodes: readonly Asked[], members: readonly Cluste
 
 /** One node of Proxmox VE makes it a cluster of Proxmox VE: what belongs to pmxcfs is left to it. */
 export function managerOf(nodes: readonly AskedNode[]): AdoptedManager {
-  const all = nodes.map(({ facts }) => facts.manager);
+  const all = nodes.map(({ facts }) => managerOfHost(facts.observation));
   if (all.includes('proxmox')) return 'proxmox';
   return all.includes('pacemaker') ? 'pacemaker' : 'plain';
 }
@@ -100,7 +116,7 @@ const byVersion = (a: string, b: string): number => a.localeCompare(b, 'en', { n
 
 /** Null when changes can be made; else why not, a sentence. */
 export function whyReadOnly(nodes: readonly AskedNode[]): string | null {
-  const majors = new Set(nodes.flatMap(({ facts }) => facts.major ?? []));
+  const majors = new Set(nodes.flatMap(({ facts }) => corosyncMajorOf(facts.observation) ?? []));
   if (majors.has(1)) {
     return 'Corosync 1 cannot change its nodelist at runtime, so this cluster is read-only here.';
   }

@@ -1,5 +1,4 @@
 /** Keeps the observation of a host without our agent up to date, over one connection. agent/inspect/observation decides what to ask. */
-import { inspectionOf, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { Answers, Question } from '../../../agent/core/health/readers/sections.ts';
 import { pickQuestions, type Change } from '../../../agent/core/inspect/observation/questions.ts';
@@ -16,12 +15,13 @@ import {
 } from '../../../agent/core/inspect/observation/signs.ts';
 import { sanitized } from '../agent/received.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
+import { toReading, type HostReading } from './host-reading.ts';
 import { HOST_SILENT, ShellSession } from './shell-session.ts';
 
 const MEMBERSHIP_QUESTIONS = pickQuestions('quorum', 'cmap', 'stats');
 
 interface WatcherEvents {
-  observed(inspection: Inspection): void;
+  observed(reading: HostReading): void;
   /** A package was installed or removed. That may be our agent. */
   softwareChanged(): void;
 }
@@ -29,7 +29,7 @@ interface WatcherEvents {
 interface Contact {
   isThorough: boolean;
   readonly changes: Set<Change>;
-  readonly result: Promise<Inspection>;
+  readonly result: Promise<HostReading>;
 }
 
 export class HostWatcher {
@@ -37,7 +37,7 @@ export class HostWatcher {
   readonly #events: WatcherEvents;
   #session: Promise<ShellSession> | null = null;
   #answers: TimedAnswers = new Map();
-  #last: Inspection | null = null;
+  #last: HostReading | null = null;
   #running: Promise<unknown> = Promise.resolve();
   /** The contact that has not begun yet. All who ask meanwhile share it. */
   #next: Contact | null = null;
@@ -49,15 +49,15 @@ export class HostWatcher {
   }
 
   /** Reads what may have changed. Rejects when the host does not respond. */
-  async poll(): Promise<Inspection> {
-    const inspection = await this.#schedule(false);
+  async poll(): Promise<HostReading> {
+    const reading = await this.#schedule(false);
     // Only a poll starts the follower, so one that fails at once cannot cause a loop.
-    if (inspection.quorum !== null) (await this.#open()).followQuorum();
-    return inspection;
+    if (reading.observation.engine.state === 'known') (await this.#open()).followQuorum();
+    return reading;
   }
 
   /** Reads everything again that a procedure relies on. No answer is older than this call. */
-  inspect(): Promise<Inspection> {
+  inspect(): Promise<HostReading> {
     return this.#schedule(true);
   }
 
@@ -84,7 +84,7 @@ export class HostWatcher {
     return this.#session;
   }
 
-  #schedule(isThorough: boolean, change?: Change): Promise<Inspection> {
+  #schedule(isThorough: boolean, change?: Change): Promise<HostReading> {
     const next: Contact = this.#next ?? {
       isThorough,
       changes: new Set(),
@@ -101,7 +101,7 @@ export class HostWatcher {
   }
 
   /** Nothing is stored before all answers are in, so a sign is never used up without its questions. */
-  async #contact(isThorough: boolean, announced: ReadonlySet<Change>): Promise<Inspection> {
+  async #contact(isThorough: boolean, announced: ReadonlySet<Change>): Promise<HostReading> {
     const last = this.#last;
     const answers = new Map(this.#answers);
     const ask = async (questions: readonly Question[]): Promise<void> => {
@@ -114,8 +114,8 @@ export class HostWatcher {
       await ask(questions);
       await ask(questions.filter(({ name }) => answers.get(name)?.kind === 'late'));
     };
-    const read = (): Inspection =>
-      inspectionOf(
+    const read = (): HostReading =>
+      toReading(
         withoutControlCharacters(readObservation(answers, Date.now(), last?.observation)),
         readSecrets(answers),
       );
@@ -123,9 +123,9 @@ export class HostWatcher {
     if (announced.has('ring') && last !== null) {
       await ask(MEMBERSHIP_QUESTIONS);
       const early = read();
-      if (early.quorum !== null && !this.#isClosed) this.#events.observed(early);
+      if (early.observation.engine.state === 'known' && !this.#isClosed) this.#events.observed(early);
     }
-    const contact = { answers, last, nowMs: Date.now() };
+    const contact = { answers, last: last?.observation ?? null, nowMs: Date.now() };
     const signs = listSignQuestions(contact, isThorough || announced.size > 0);
     await askTwice(signs);
     const changes = new Set([...announced, ...findChanges(this.#answers, contact)]);
@@ -134,12 +134,12 @@ export class HostWatcher {
     for (const { name } of blocked) answers.set(name, { kind: 'late', atMs: Date.now() });
     await askTwice(due.filter((question) => !blocked.includes(question)));
 
-    const inspection = read();
-    [this.#answers, this.#last] = [answers, inspection];
-    if (this.#isClosed) return inspection;
-    this.#events.observed(inspection);
+    const reading = read();
+    [this.#answers, this.#last] = [answers, reading];
+    if (this.#isClosed) return reading;
+    this.#events.observed(reading);
     if (last !== null && changes.has('software')) this.#events.softwareChanged();
-    return inspection;
+    return reading;
   }
 }
 

@@ -43,7 +43,8 @@ const knetPaths = new WeakMap<object, LinkReading['paths']>();
 export function readingOf(host: Pick<RemoteHost, 'adopted' | 'engine'>): LinkReading | null {
   const { adopted, engine } = host;
   if (engine === null || engine.state.kind === 'down') return null;
-  const knet = new Map(adopted?.links.map((one) => [`${one.peer}/${one.link}`, one]));
+  const statistics = valueOf(adopted?.observation.statistics);
+  const knet = new Map(statistics?.links.map((one) => [`${one.peer}/${one.link}`, one]));
   const paths = engine.links.map(({ connected, latencyUs, link, peer }) => {
     const path = { peer, link, latencyUs: connected ? latencyUs : null };
     const told = knet.get(`${peer}/${link}`);
@@ -52,7 +53,7 @@ export function readingOf(host: Pick<RemoteHost, 'adopted' | 'engine'>): LinkRea
     return { ...path, counts, meanOf: told.latencySamples };
   });
   if (knet.size === 0 || !isDeepStrictEqual(knetPaths.get(host), paths)) knetPaths.set(host, paths);
-  return { retransmits: adopted?.statistics?.retransmits ?? null, paths: knetPaths.get(host) ?? paths };
+  return { retransmits: statistics?.ring?.retransmits ?? null, paths: knetPaths.get(host) ?? paths };
 }
 
 function recordedSeries({ recorder, rows }: Recorded, query: SeriesQuery): NodeSeries {

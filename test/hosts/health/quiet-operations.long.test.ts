@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';
-import { hasLostProvider } from '../../../agent/core/health/observation/host-state.ts';
-import { inspectionOf } from '../../../agent/core/health/observation/inspection.ts';
+import { hasLostProvider, runningKeysOf } from '../../../agent/core/health/observation/host-state.ts';
 import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import { isWorse } from '../../../agent/core/health/verdict.ts';
 import { until } from '../../../agent/os/wait.ts';
@@ -99,7 +98,7 @@ describe('the status of a pcs cluster', { skip: whyNoHosts() }, () => {
     const hasSeenReload = ({ name }: Host): boolean => {
       const { observation } =
         ours.app.observations().find(({ observation: own }) => hostnameOf(own) === name) ?? assert.fail();
-      return hasLostProvider(inspectionOf(observation).cmap);
+      return hasLostProvider(runningKeysOf(observation));
     };
     await waitFor(() => cluster.nodes.every(hasSeenReload));
     await waitFor(({ health }) => /hp1, hp2 and hp3 could not rejoin .* has no quorum provider/.test(health.headline));

@@ -2,16 +2,19 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { cmapOf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
-import { hasCorosync, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import { managerOfHost } from '../../../agent/core/health/observation/host-state.ts';
+import { hasCorosync } from '../../../agent/core/health/observation/inspection.ts';
+import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import { adoptedCluster } from '../../../electron/host/inspect/adopted-cluster.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { whyNotChanged, type Survey } from '../../../electron/host/drivers/adopted/survey.ts';
 import { whyNotRemoved } from '../../../electron/host/drivers/proxmox/removal-rules.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import { toReading, type HostReading } from '../../../electron/host/inspect/host-reading.ts';
 import { conf, digest, facts, NAMES, NO_SUCH_FILE, observe, recorded, reportOf, said } from './recorded-cluster.ts';
 
-function adopted(nodes: readonly { readonly name: string; readonly facts: Inspection; readonly live?: boolean }[]) {
+function adopted(nodes: readonly { readonly name: string; readonly facts: HostReading; readonly live?: boolean }[]) {
   const asked = nodes.map(({ name, facts: own, live = true }) => ({ hostId: `host-${name}`, name, facts: own, live }));
   const witnesses = asked.map(({ hostId, facts: own, live }) => reportOf(hostId, own, live));
   const view = clusterView('payroll', 'payroll', witnesses, [], null, 0);
@@ -44,7 +47,7 @@ describe('a host without an agent', () => {
   test('on udpu has a link to every other node, though Corosync prints another one’s address as its own', () => {
     const udpu = facts('db1', { stats: said(''), links: said(recorded('udpu.cfg-s')) });
     assert.deepEqual(
-      udpu.status?.links.map(({ peer }) => peer),
+      statusOf(udpu.observation)?.links.map(({ peer }) => peer),
       [2, 3],
     );
   });
@@ -53,7 +56,7 @@ describe('a host without an agent', () => {
   });
   test('with the file that Debian ships belongs to no cluster', () => {
     const shipped = conf.replaceAll(/10\.243\.114\.\d/g, '127.0.0.1');
-    assert.equal(observe({ system: 'db1', conf: shipped }).status, null);
+    assert.equal(statusOf(observe({ system: 'db1', conf: shipped }).observation), null);
   });
   test('whose Corosync has stopped says so, and knows itself by its address', () => {
     const gone = {
@@ -63,7 +66,7 @@ describe('a host without an agent', () => {
       links: null,
       running: said(''),
     };
-    const engine = facts('db1', gone).status;
+    const engine = statusOf(facts('db1', gone).observation);
     assert.deepEqual([engine?.state.kind, engine?.localNode], ['down', 1]);
     assert.match(FINDINGS([{ name: 'db1', facts: facts('db1', gone) }])[0] ?? '', /Corosync is not running on db1/);
   });
@@ -77,7 +80,7 @@ describe('a host without an agent', () => {
       [{ conf: NO_SUCH_FILE, cib }, /corosync.conf on db1 is missing/],
     ] as const) {
       const own = facts('db1', { ...stopped, ...answers });
-      const engine = own.status;
+      const engine = statusOf(own.observation);
       assert.deepEqual([engine?.clusterName, engine?.members.map(({ name }) => name)], ['payroll', NAMES]);
       assert.match(FINDINGS([{ name: 'db1', facts: own }]).join(), message);
     }
@@ -95,7 +98,7 @@ describe('a host without an agent', () => {
 describe('what is said of an adopted cluster', () => {
   test('a whole ring that keeps sending its messages again is no "All nodes are online", and one burst is', () => {
     const headlineAfter = (...counts: number[]): string => {
-      let last: Inspection | undefined;
+      let last: HostReading | undefined;
       for (const [index, count] of counts.entries()) {
         const stats = said(recorded('knet.stats').replace(/(mcast_retx \(u64\) =) 0/, `$1 ${count}`));
         last = facts('db1', { stats, now: said(`1700000000\n${1000 + 3 * index} 3\n`) }, last, 3000 * index);
@@ -115,7 +118,7 @@ describe('what is said of an adopted cluster', () => {
     const gone = { name: 'db3', facts: facts('db3'), live: false };
     assert.doesNotMatch(FINDINGS([staying, gone]).join(' '), /db3/);
   });
-  const three = (change: (name: string) => Inspection) => NAMES.map((name) => ({ name, facts: change(name) }));
+  const three = (change: (name: string) => HostReading) => NAMES.map((name) => ({ name, facts: change(name) }));
   test('nothing, when all is as it should be', () => assert.deepEqual(FINDINGS(three(facts)), []));
   test('files that differ at one version', () => {
     const other = said(setValue(conf, 'totem', 'token', '9000'));
@@ -175,14 +178,20 @@ describe('what is said of an adopted cluster', () => {
       assert.match(cluster.readOnly ?? '', /runs Corosync 2, so it is read-only.* Use pcs or crmsh/);
       assert.equal(cluster.dialect, 'corosync2');
       // An apply, a join and a removal all begin with this.
-      const survey = { view, manager: own.manager, status: own.status, nodes: [{ name: 'db1', facts: own }] };
+      const survey = {
+        view,
+        manager: managerOfHost(own.observation),
+        status: statusOf(own.observation),
+        nodes: [{ name: 'db1', facts: own }],
+      };
       assert.equal(whyNotChanged(survey as unknown as Survey), cluster.readOnly);
     }
   });
   test('a change is refused after a reload without the quorum provider, and the refusal leads to the repair', () => {
     const refusalWith = (cmap: string): string | null => {
       const nodes = NAMES.map((name) => ({ name, facts: facts(name, name === 'db2' ? { cmap: said(cmap) } : {}) }));
-      const { manager, status } = facts('db1');
+      const manager = 'plain' as const;
+      const status = statusOf(facts('db1').observation);
       const survey = { manager, status, nodes: nodes.map((node, index) => ({ ...node, nodeId: index + 1 })) };
       return whyNotChanged(survey as unknown as Survey);
     };
@@ -242,15 +251,15 @@ describe('a node of Proxmox VE', () => {
 });
 
 describe('a change of an adopted cluster', () => {
-  const survey = (own: Inspection, present = conf) => {
-    const status = own.status;
+  const survey = (own: HostReading, present = conf) => {
+    const status = statusOf(own.observation);
     assert.ok(status !== null);
     const nodes = NAMES.map((name, index) => ({
       name,
       nodeId: index + 1,
-      facts: { ...own, addresses: facts(name).addresses },
+      facts: toReading({ ...own.observation, addresses: facts(name).observation.addresses }),
     }));
-    return { manager: own.manager, nodes, status, present };
+    return { manager: managerOfHost(own.observation), nodes, status, present };
   };
   const wanted = (text: string) => ({ text, baseDigest: digest(conf), editedMs: null });
   test('is planned by the rules of the agent: version raised, effect named', () => {
@@ -291,12 +300,9 @@ describe('a change of an adopted cluster', () => {
   });
   test('is refused where it gives a node an address that the node does not have', () => {
     const own = facts('db1');
-    const nodes = NAMES.map((name, index) => {
-      const addresses = [{ interface: 'eth0', address: `10.243.114.${index + 1}`, prefix: 24 }];
-      return { name, nodeId: index + 1, facts: { ...own, addresses } };
-    });
+
     const moved = conf.replace('ring0_addr: 10.243.114.2', 'ring0_addr: 10.243.114.22');
-    const plan = planAdopted({ ...survey(own), nodes }, wanted(moved), [], digest);
+    const plan = planAdopted(survey(own), wanted(moved), [], digest);
     assert.match(
       plan.ok ? '' : plan.error,
       /ring0_addr 10\.243\.114\.22 is not assigned to any interface of db2\. db2 has 10\.243\.114\.2 \(line \d+\)/,
@@ -399,13 +405,13 @@ describe('a node of Proxmox VE that is off', () => {
 
   test('keeps another node from being removed', () => {
     const refusal = (absent: string, nodeIds = [3]): string | null => {
-      const status = facts('db1', { ...proxmox(conf), quorum: without(absent) }).status ?? assert.fail();
+      const status = statusOf(facts('db1', { ...proxmox(conf), quorum: without(absent) }).observation) ?? assert.fail();
       return whyNotRemoved({ nodes: [], status, present: conf }, nodeIds);
     };
     assert.equal(refusal('3'), null);
     assert.match(refusal('23') ?? '', /^db2 is offline too.*remove the others together\.$/);
     assert.equal(refusal('23', [2, 3]), null);
-    const status = facts('db1', { ...proxmox(conf), quorum: without('23') }).status ?? assert.fail();
+    const status = statusOf(facts('db1', { ...proxmox(conf), quorum: without('23') }).observation) ?? assert.fail();
     const whileOn = whyNotRemoved({ nodes: [{ nodeId: 2 }], status, present: conf }, [3]);
     assert.match(whileOn ?? '', /Some nodes are still running: [^:]*$/);
   });

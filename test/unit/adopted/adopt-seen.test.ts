@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { nodeNamed } from '../../../agent/core/conf/named-node.ts';
+import { knownOrAbsent, known } from '../../../agent/core/health/observation/observation.ts';
 import { HA_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { forgetCommand } from '../../../electron/host/drivers/pacemaker/membership/removal-guards.ts';
 import { whyStillThere } from '../../../electron/host/drivers/proxmox/pvecm-steps.ts';
@@ -11,7 +12,11 @@ import { confOf } from '../ha/sbd-cluster.ts';
 
 void test('a node of Proxmox VE is removed when a member runs the file without it', () => {
   const look = (treeConf: string | null, runs: number) =>
-    whyStillThere('pve1', { treeConf, cmap: new Map([['totem.config_version', String(runs)]]) }, 'pve3');
+    whyStillThere(
+      'pve1',
+      { sharedConf: knownOrAbsent(treeConf, 0), runningConf: known({ 'totem.config_version': String(runs) }, 0) },
+      'pve3',
+    );
   const before = setConfigVersion(confOf(3), 4);
   const after = setConfigVersion(confOf(2), 5);
   for (const unread of [null, '']) assert.match(look(unread, 4) ?? '', /cannot be read on pve1/);

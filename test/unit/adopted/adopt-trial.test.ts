@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { newConf, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
-import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import { isFinished } from '../../../agent/core/health/observation/trial-state.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/pacemaker/fencing.ts';
+import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { NODE_SHELL, TIMER_SERVICE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts';
@@ -47,7 +47,7 @@ const sh = (name: string, ...args: readonly string[]): string =>
     { encoding: 'utf8' },
   ).trim();
 
-const factsWith = (text: string, trial = ''): Inspection =>
+const factsWith = (text: string, trial = ''): HostReading =>
   observe({
     conf: text,
     running: 'corosync\n',

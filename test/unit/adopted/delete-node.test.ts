@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import { configVersionOf, removeNode, setConfigVersion } from '../../../agent/core/conf/index.ts';
+import { known } from '../../../agent/core/health/observation/observation.ts';
 import { deleteNode, type Member } from '../../../electron/host/drivers/proxmox/pvecm-steps.ts';
+import { toReading } from '../../../electron/host/inspect/host-reading.ts';
 import { conf, facts, NAMES } from './recorded-cluster.ts';
 
 const [FIRST = '', SECOND = '', REMOVED = ''] = NAMES;
@@ -26,11 +28,11 @@ async function startRemoval(onDisk: string) {
       return '';
     };
     const inspect = async () => {
-      const recorded = facts(name);
-      const cmap = new Map([...recorded.cmap, ['totem.config_version', String(configVersionOf(running))]]);
-      return { ...recorded, cmap, conf: onDisk, treeConf: onDisk };
+      const runningConf = known({ 'totem.config_version': String(configVersionOf(running)) }, 0);
+      const file = known(onDisk, 0);
+      return toReading({ ...facts(name).observation, runningConf, diskConf: file, sharedConf: file });
     };
-    return { name, host: { name, shell }, link: { inspect } } as unknown as Member;
+    return { name, host: { name, shell }, link: { inspect, observe: inspect } } as unknown as Member;
   };
   const first = memberOf(FIRST);
   const deletion = deleteNode(first, [first, memberOf(SECOND)], REMOVED, (line) => lines.push(line));

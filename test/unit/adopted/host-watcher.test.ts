@@ -7,9 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
+import { runsPacemaker, isQuorateHost } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { NO_FILE } from '../../../agent/core/health/readers/sections.ts';
 import { until } from '../../../agent/os/wait.ts';
+import { diskTextOf } from '../../../electron/host/inspect/host-reading.ts';
 import { HostWatcher } from '../../../electron/host/inspect/host-watcher.ts';
 import { ShellSession } from '../../../electron/host/inspect/shell-session.ts';
 import type { OpenedCommand } from '../../../electron/host/ssh/command.ts';
@@ -62,7 +64,7 @@ test('an idle host is only checked for signs of a change, in one session', async
   t.after(() => watcher.close());
   for (const _ of [1, 2]) await watcher.poll();
   host.asked.length = 0;
-  assert.equal((await watcher.poll()).quorum?.quorate, true);
+  assert.equal(isQuorateHost((await watcher.poll()).observation), true);
   assert.deepEqual(
     [host.sessions, host.asked.filter((name) => !name.endsWith('-signs'))],
     [1, ['uptime', 'load', 'ha-node', 'trial-timer']],
@@ -74,7 +76,7 @@ test('a file that was missing is read as soon as it appears', async (t) => {
   t.after(() => watcher.close());
   assert.equal((await watcher.poll()).observation.diskConf.state, 'absent');
   Object.assign(host.answers, { conf, 'file-signs': '/etc/corosync/corosync.conf 7 1 500 2027-01-01' });
-  assert.equal((await watcher.poll()).conf, conf);
+  assert.equal(diskTextOf(await watcher.poll()), conf);
 });
 
 test('HA that was armed again is seen with the next sign of /etc/pve', async (t) => {
@@ -84,10 +86,10 @@ test('HA that was armed again is seen with the next sign of /etc/pve', async (t)
   t.after(() => watcher.close());
   t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
   await watcher.poll();
-  assert.equal((await watcher.poll()).ha?.manager?.disarm, 'disarmed');
+  assert.equal(valueOf((await watcher.poll()).observation.proxmoxHa)?.manager?.disarm, 'disarmed');
   Object.assign(host.answers, status('{}'));
   t.mock.timers.tick(6000);
-  assert.equal((await watcher.poll()).ha?.manager?.disarm, null);
+  assert.equal(valueOf((await watcher.poll()).observation.proxmoxHa)?.manager?.disarm, null);
 });
 
 test('a failed service that was reset gives no sign, and is seen by a procedure at once and by a poll within a minute', async (t) => {
@@ -120,8 +122,8 @@ test('a question that times out is repeated once, and its fact is unreadable aft
   const slow = watchedHost({ ...member(), running: [TIMED_OUT, 'corosync pacemakerd'] });
   const hung = watchedHost({ ...member(), running: TIMED_OUT });
   t.after(() => [slow, hung].forEach(({ watcher }) => watcher.close()));
-  assert.equal((await slow.watcher.poll()).running.pacemaker, true);
-  assert.equal((await hung.watcher.poll()).isRunningUnknown, true);
+  assert.equal(runsPacemaker((await slow.watcher.poll()).observation), true);
+  assert.equal((await hung.watcher.poll()).observation.processes.state, 'unreadable');
   assert.equal(hung.host.asked.filter((name) => name === 'running').length, 2);
 });
 

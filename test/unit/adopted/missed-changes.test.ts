@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
+import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import { findMissedChanges, noteVersions } from '../../../electron/host/drivers/adopted/missed-changes.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { conf, digest, facts, NAMES, recorded, said } from './recorded-cluster.ts';
 
 test('the plan says how to bring an offline node back, and a finding says so until it is back, also after restarts', (t) => {
-  const status = facts('db1').status ?? assert.fail();
+  const status = statusOf(facts('db1').observation) ?? assert.fail();
   const nodes = NAMES.map((name, index) => ({ name, nodeId: index + 1, facts: facts(name) }));
   const own = { manager: 'plain' as const, nodes, status, present: conf };
   const members = own.status.members.map((member) =>

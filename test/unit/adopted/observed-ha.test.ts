@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { valueOf } from '../../../agent/core/health/observation/observation.ts';
+import { valueOf, statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import { pickQuestions } from '../../../agent/core/inspect/observation/questions.ts';
 import { READ_CIB, summarizeCib } from '../../../agent/core/pacemaker/read-cib.ts';
@@ -102,8 +102,11 @@ test('a damaged tag of the CIB shows no password, and the CIB still counts as da
 test('the CIB on the disk does not tell the standby, but still names the cluster of a host without corosync.conf', (t) => {
   const cib = hostWith(t, withPacemaker('exit 102')).run(commandOf('cib'));
   const host = observe({ ...pacemaker(), cib, key: '0123456789ab' });
-  assert.deepEqual([host.observation.standby.state, host.status?.clusterName], ['unreadable', 'payroll']);
-  assert.equal(observe({ cib, key: 'missing' }).status, null);
+  assert.deepEqual(
+    [host.observation.standby.state, statusOf(host.observation)?.clusterName],
+    ['unreadable', 'payroll'],
+  );
+  assert.equal(statusOf(observe({ cib, key: 'missing' }).observation), null);
 });
 
 test('Proxmox VE has the requests for maintenance in the status of its manager', () => {

@@ -7,6 +7,7 @@ import { cmapOf } from '../../../agent/core/conf/index.ts';
 import { checkProxmoxTimeouts } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
 import { FROZEN_GUESTS } from '../../../agent/core/health/cluster/ha-rules.ts';
 import { findManager, isHaDisarmed } from '../../../agent/core/health/cluster/proxmox-ha.ts';
+import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import { planDisarm } from '../../../electron/host/drivers/proxmox/disarm.ts';
 import { disarmMethodOf, isHaArmed, whyNotArmed } from '../../../electron/host/drivers/proxmox/fencing.ts';
 import { recoveryProgress } from '../../../electron/host/drivers/proxmox/recover-guests.ts';
@@ -63,7 +64,7 @@ function nodeOf(id: number, ha: Ha): SurveyedNode {
 const nodesOf = (ha: Ha, ids = [1, 2, 3]): SurveyedNode[] => ids.map((id) => nodeOf(id, ha));
 const surveyOf = (ha: Ha, ids?: number[]): Pick<Survey, 'nodes' | 'status'> => ({
   nodes: nodesOf(ha, ids),
-  status: nodeOf(1, ha).facts.status ?? assert.fail(),
+  status: statusOf(nodeOf(1, ha).facts.observation) ?? assert.fail(),
 });
 
 const RUNNING = { 'vm:100': on(2, 'started', { running: 1 }) };

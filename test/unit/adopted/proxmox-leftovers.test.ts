@@ -1,6 +1,7 @@
 /** Tests what is found of a node that was removed from Proxmox VE, and what the app would do about it. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { knownOrAbsent, absent, unreadable } from '../../../agent/core/health/observation/observation.ts';
 import { hasConfOf, nodesNamedIn, proxmoxMembers } from '../../../electron/host/drivers/proxmox/former-nodes.ts';
 import { KEYS, KNOWN_HOSTS, leftoversOf } from '../../../electron/host/drivers/proxmox/leftovers.ts';
 import type { FormerNode } from '../../../electron/host/drivers/proxmox/leftovers.ts';
@@ -150,10 +151,11 @@ const PVE1 = 'name: pve1\nring0_addr: 10.0.0.1';
 const PVE4 = 'name: pve4\nring0_addr: 10.0.0.4';
 
 test('a separated node is told from one with the old file, and is neither masked nor reinstalled', () => {
-  const has = (conf: string | null, ...gaps: string[]) => hasConfOf(confOf('c', PVE1), { conf, treeConf: null, gaps });
+  const has = (conf: string | null, diskConf = knownOrAbsent(conf, 0)) =>
+    hasConfOf(confOf('c', PVE1), { diskConf, sharedConf: absent(0) });
   assert.equal(has(confOf('c', PVE1, PVE4)), true);
   for (const own of [null, confOf('c', PVE4), confOf('new', PVE1, PVE4)]) assert.equal(has(own), false);
-  assert.equal(has(null, '/etc/corosync/corosync.conf did not come in time.'), null);
+  assert.equal(has(null, unreadable('timed out', 0)), null);
   const { command, text = '' } = found('corosync', { corosync: 'separated' }) ?? {};
   assert.equal(command, null);
   assert.doesNotMatch(text, /reinstall|old corosync/i);

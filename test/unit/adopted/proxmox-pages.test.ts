@@ -1,10 +1,11 @@
 /** The pages Guests and High availability on Proxmox VE agree with the observations, and call pvesh only after a change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import type { ObservedFleet } from '../../../electron/host/drivers/adopted/members.ts';
 import { readGuestsPage, readHaPage } from '../../../electron/host/drivers/proxmox/pages.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
 import { withCapabilities } from '../../e2e/invented-clusters.ts';
 import { facts, NAMES, proxmox, reportOf } from './recorded-cluster.ts';
 import { listedGuest } from './recorded-proxmox.ts';
@@ -24,7 +25,7 @@ function watchedCluster() {
     const stdout = isPvesh ? listed : `\fchecksums\n${state.checksum} 9 .vmlist\n\f.rrd\n${state.rrd}\farp\n`;
     return Promise.resolve({ code: 0, stdout, stderr: '' });
   };
-  const observe = (): Inspection[] =>
+  const observe = (): HostReading[] =>
     NAMES.slice(0, 2).map((name) => facts(name, proxmox({ ...state.scene, ...(name !== 'db1' && { guests: '' }) })));
   const fleet: ObservedFleet = {
     cluster: () =>
@@ -32,7 +33,7 @@ function watchedCluster() {
         clusterView(
           'c',
           'c',
-          observe().map((host) => reportOf(host.hostname, host)),
+          observe().map((host) => reportOf(hostnameOf(host.observation), host)),
           [],
           null,
           0,
@@ -40,8 +41,8 @@ function watchedCluster() {
       ),
     adoptedMembers: () =>
       observe().map((adopted) => ({
-        id: adopted.hostname,
-        entry: { name: adopted.hostname },
+        id: hostnameOf(adopted.observation),
+        entry: { name: hostnameOf(adopted.observation) },
         adopted,
         ssh: { exec },
         watcher: null,

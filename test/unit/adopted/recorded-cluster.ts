@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { newConf, setValue } from '../../../agent/core/conf/index.ts';
-import { inspectionOf, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import { NO_FILE, type Answer } from '../../../agent/core/health/readers/sections.ts';
 import { readObservation, readSecrets } from '../../../agent/core/inspect/observation/read-observation.ts';
 import { hostReportOf, type HostReport } from '../../../electron/host/fleet/host-report.ts';
+import { toReading, type HostReading } from '../../../electron/host/inspect/host-reading.ts';
 
 export const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
@@ -25,9 +25,9 @@ export const NO_SUCH_FILE = said('', NO_FILE);
 /** A question that is not among `answers` has the answer of a host that lacks its subject. Null leaves it without an answer. */
 export function observe(
   answers: Readonly<Record<string, Answer | string | null>>,
-  previous?: Inspection,
+  previous?: HostReading,
   nowMs = 0,
-): Inspection {
+): HostReading {
   const all = {
     now: '1700000000\n1000.5 3\n',
     running: '',
@@ -42,19 +42,19 @@ export function observe(
       answer === null ? [] : [[name, typeof answer === 'string' ? said(answer) : answer]],
     ),
   );
-  return inspectionOf(readObservation(told, nowMs, previous?.observation), readSecrets(told));
+  return toReading(readObservation(told, nowMs, previous?.observation), readSecrets(told));
 }
 
-export const reportOf = (hostId: string, { observation }: Inspection, isLive = true): HostReport =>
+export const reportOf = (hostId: string, { observation }: HostReading, isLive = true): HostReport =>
   hostReportOf(hostId, observation, isLive);
 
 /** The answers of db1 as recorded; `more` puts others in their place. */
 export function facts(
   name: string,
   more: Readonly<Record<string, Answer | null>> = {},
-  previous?: Inspection,
+  previous?: HostReading,
   nowMs = 0,
-): Inspection {
+): HostReading {
   const id = NAMES.indexOf(name) + 1;
   // This node would have reported it like this.
   const own = (text: string): string =>

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
-import { valueOf } from '../../../agent/core/health/observation/observation.ts';
+import { valueOf, statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { Fleet } from '../../../electron/host/fleet/fleet.ts';
+import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
 import { LinkHistories, readingOf } from '../../../electron/host/network/link-history.ts';
 import { observe } from '../adopted/recorded-cluster.ts';
 
@@ -14,7 +14,7 @@ const recorded = (name: string): string =>
 
 function hostWith(texts: Readonly<Record<string, string>>) {
   const adopted = observe(texts);
-  return { adopted, engine: adopted.status };
+  return { adopted, engine: statusOf(adopted.observation) };
 }
 
 const RUNNING = { running: 'corosync', cmap: recorded('cmap'), stats: recorded('stats'), quorum: recorded('quorum-s') };
@@ -34,12 +34,12 @@ test('an older agent tells only round trips, and a stopped Corosync nothing', ()
 
 test('the load of a host without an agent comes from two inspections, but not across a boot', () => {
   // The lines have the form that proc_stat(5) and proc_meminfo(5) give.
-  const inspected = (ticks: string, previous?: Inspection): Inspection =>
+  const inspected = (ticks: string, previous?: HostReading): HostReading =>
     observe(
       { load: `cpu  ${ticks} 0 0 0 0 0\nMemTotal:  1000 kB\nMemFree:  100 kB\nMemAvailable:  750 kB\n` },
       previous,
     );
-  const loadOf = ({ observation }: Inspection) => valueOf(observation.load);
+  const loadOf = ({ observation }: HostReading) => valueOf(observation.load);
   const first = inspected('100 0 50 800 50');
   const second = inspected('130 0 70 930 70', first);
   assert.deepEqual(loadOf(second), { cpu: 0.25, memoryUsed: 256_000, memoryTotal: 1_024_000 });

@@ -4,12 +4,14 @@ import { test } from 'node:test';
 import { protect } from '../../../agent/core/conf/encryption.ts';
 import { removeNode, setValue } from '../../../agent/core/conf/index.ts';
 import { finding } from '../../../agent/core/health/finding.ts';
-import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import { runningKeysOf, listMemberIds } from '../../../agent/core/health/observation/host-state.ts';
+import { statusOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import { isRepairable } from '../../../agent/core/health/ways-out.ts';
 import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import { diskTextOf, type HostReading } from '../../../electron/host/inspect/host-reading.ts';
 import {
   conf,
   facts,
@@ -27,13 +29,15 @@ import { FAULTS, SimulatedCluster } from '../repair/simulated-cluster.ts';
 
 type Answers = Record<string, Answer | null>;
 
-function assess(hosts: readonly Inspection[]): ClusterState {
+function assess(hosts: readonly HostReading[]): ClusterState {
   const reports = (isMember: boolean) =>
-    hosts.flatMap((host) => ((host.status !== null) === isMember ? reportOf(host.hostname, host) : []));
+    hosts.flatMap((host) =>
+      (statusOf(host.observation) !== null) === isMember ? reportOf(hostnameOf(host.observation), host) : [],
+    );
   return clusterView('payroll', 'payroll', reports(true), [], null, 0, { others: reports(false) }) ?? assert.fail();
 }
 
-const all = (answers: Answers): Inspection[] => NAMES.map((name) => facts(name, answers));
+const all = (answers: Answers): HostReading[] => NAMES.map((name) => facts(name, answers));
 const idsOf = ({ findings }: ClusterState): string[] =>
   findings.flatMap(({ id, severity }) => (severity === 'info' ? [] : id));
 
@@ -144,7 +148,11 @@ test('the running addresses are shown, and a file with others is a risk for the 
 test('a host stays in its cluster whichever character is missing from the structure of its file', () => {
   for (const { index } of conf.matchAll(/[{}]/g)) {
     const damaged = conf.slice(0, index) + conf.slice(index + 1);
-    assert.equal(facts('db1', { ...STOPPED, conf: said(damaged) }).status?.clusterName, 'payroll', damaged);
+    assert.equal(
+      statusOf(facts('db1', { ...STOPPED, conf: said(damaged) }).observation)?.clusterName,
+      'payroll',
+      damaged,
+    );
   }
 });
 
@@ -179,7 +187,7 @@ test('an observation is plain JSON without the key, and a fact that was not answ
     cmap: said(`${recorded('knet.cmap')}totem.key (str) = ${secret}\n`),
   });
   const json = JSON.stringify(keyed.observation);
-  assert.ok(keyed.conf?.includes(secret) && !json.includes(secret));
+  assert.ok(diskTextOf(keyed)?.includes(secret) && !json.includes(secret));
   assert.deepEqual(JSON.parse(json), keyed.observation);
   const { diskConf } = facts('db1', { conf: { kind: 'late' } }, keyed, 5000).observation;
   assert.deepEqual(diskConf, { state: 'unreadable', reason: 'timed out', atMs: 5000 });
@@ -187,10 +195,7 @@ test('an observation is plain JSON without the key, and a fact that was not answ
 
 test('a member without a name is online', () => {
   const quorum = said(recorded('knet.quorum-s').replace(/db[12]/g, ''));
-  assert.deepEqual(
-    facts('db1', { quorum }).quorum?.members.map(({ nodeId }) => nodeId),
-    [1, 2, 3],
-  );
+  assert.deepEqual(listMemberIds(facts('db1', { quorum }).observation), [1, 2, 3]);
 });
 
 test('a node that has cut its nodelist down does not hide the others, although they have no quorum', () => {
@@ -210,7 +215,7 @@ test('a repair with steps for another fault still says how to stop a guest that 
   assert.equal(withAssessedCauses(plan, [twice], cluster.evidence()).causes[0]?.advice, 'Stop one copy.');
 });
 
-const onProxmox = (more: Answers = {}, scene: Parameters<typeof proxmox>[0] = {}): Inspection[] =>
+const onProxmox = (more: Answers = {}, scene: Parameters<typeof proxmox>[0] = {}): HostReading[] =>
   NAMES.map((name) => facts(name, { ...proxmox({ guests: name === 'db1' ? 'vm:100' : '', ...scene }), ...more }));
 
 test('Proxmox VE names a guest that HA has given up, and a stopped pve-ha-lrm', () => {
@@ -247,7 +252,7 @@ test('a guest runs twice when it still runs on a host that was deleted from the 
 
 test('a broken /etc/pve/corosync.conf is not blamed on the files of the nodes', () => {
   const typo = said(conf.replace('}\n', ''));
-  const messagesOf = (hosts: Inspection[]): string[] =>
+  const messagesOf = (hosts: HostReading[]): string[] =>
     assess(hosts).findings.flatMap(({ id, message }) => (id === 'invalid-conf' ? message.split(' has a ', 1) : []));
   const shared = onProxmox({ 'tree-conf': typo });
   const both = onProxmox({ 'tree-conf': typo, conf: typo });
@@ -270,8 +275,8 @@ test('a link that is down does not hide that HA is disarmed', () => {
 /** hosts/health/quiet-operations has this state on a real Corosync. */
 test('after a reload without a quorum section Corosync still has quorum, but would not get it again', () => {
   const text = said(conf.replace(/quorum \{[^}]*\}\n/, ''));
-  const reloaded = (name: string): Inspection => {
-    const { cmap } = facts(name);
+  const reloaded = (name: string): HostReading => {
+    const cmap = runningKeysOf(facts(name).observation);
     const keys = [...cmap].flatMap(([key, value]) => (key.startsWith('quorum.') ? [] : `${key} (str) = ${value}\n`));
     const files = { conf: text, 'tree-conf': text };
     return facts(name, {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
+import { statusOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import { isWorse } from '../../../agent/core/health/verdict.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
@@ -34,7 +35,7 @@ function assess(moment: Moment, changing: string | null): ClusterState {
   }));
   const reports = (isMember: boolean) =>
     hosts.flatMap(({ host, isLive, name }) =>
-      (host.status !== null) === isMember ? reportOf(name, host, isLive) : [],
+      (statusOf(host.observation) !== null) === isMember ? reportOf(name, host, isLive) : [],
     );
   const known = hosts.map(({ isLive, name }) => ({
     id: name,
@@ -106,7 +107,7 @@ test('no alarm after a join, although the host had no corosync.conf a moment ago
   const view = clusterView(
     'payroll',
     'payroll',
-    hosts.map((host) => reportOf(host.hostname, host)),
+    hosts.map((host) => reportOf(hostnameOf(host.observation), host)),
     [],
     null,
     0,

@@ -8,11 +8,12 @@ import { splitManualSteps } from '../../../agent/core/conf/repair-advice.ts';
 import { refusalErrors } from '../../../agent/core/conf/refusals/refusals.ts';
 import { checkUp } from '../../../agent/core/health/checkup/checkup.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
-import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import { questionsFor } from '../../../agent/core/inspect/checkup/questions.ts';
 import { readExamination } from '../../../agent/core/inspect/checkup/read-answers.ts';
 import { NO_QUORUM_FOR_TREE } from '../../../electron/host/drivers/adopted/survey.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
 import { observe, reportOf, said } from '../adopted/recorded-cluster.ts';
 
 const recorded = (name: string): string =>
@@ -56,7 +57,7 @@ interface NodeState {
   readonly key?: string;
 }
 
-function inspect(type: ClusterType, id: number, { members, conf = CONF, address, key }: NodeState): Inspection {
+function inspect(type: ClusterType, id: number, { members, conf = CONF, address, key }: NodeState): HostReading {
   const isRunning = members.length > 0;
   const quorum = recorded('knet.quorum-s')
     .replace(/Node ID: +1/, `Node ID: ${id}`)
@@ -120,7 +121,7 @@ function findAdvice(type: ClusterType, state: keyof typeof STATES, id: string): 
 }
 
 function listRefusals(type: ClusterType, draft: string, members: readonly number[]): string[] {
-  const ring = inspect(type, 1, { members }).status ?? assert.fail();
+  const ring = statusOf(inspect(type, 1, { members }).observation) ?? assert.fail();
   const facts = { running: CONF, dialect: 'corosync3', hasTree: false, proxmox: type === 'proxmox', ring } as const;
   return refusalErrors(CONF, draft, facts).map(({ message, why }) => `${message} ${why}`);
 }

@@ -1,4 +1,5 @@
 /** Answers common questions about a host from its observation. Null means that the observation does not tell. */
+import type { InterfaceAddress } from '../readers/machine-questions.ts';
 import { valueOf, type Observation } from './observation.ts';
 import { majorOf, type AdoptedManager, type Major } from './versions.ts';
 import { NOT_COLLECTED } from './observation.ts';
@@ -19,7 +20,7 @@ const NO_KEYS: ReadonlyMap<string, string> = new Map();
 const keyMaps = new WeakMap<object, ReadonlyMap<string, string>>();
 
 /** The keys of the running Corosync. Empty when it does not run, or has not answered. */
-export function runningKeysOf({ runningConf }: Observation): ReadonlyMap<string, string> {
+export function runningKeysOf({ runningConf }: Pick<Observation, 'runningConf'>): ReadonlyMap<string, string> {
   if (runningConf.state !== 'known') return NO_KEYS;
   const keys = keyMaps.get(runningConf.value) ?? new Map(Object.entries(runningConf.value));
   keyMaps.set(runningConf.value, keys);
@@ -29,6 +30,23 @@ export function runningKeysOf({ runningConf }: Observation): ReadonlyMap<string,
 /** `daemon` is the name of a process, such as `pacemakerd`. */
 export const runsDaemon = (host: Observation, daemon: string): boolean | null =>
   (daemon === 'corosync' && runningKeysOf(host).size > 0) || (valueOf(host.processes)?.includes(daemon) ?? null);
+
+/** False also when that is unknown. Use `runsDaemon` where the difference matters. */
+export const runsCorosync = (host: Observation): boolean => runsDaemon(host, 'corosync') === true;
+
+export const runsPacemaker = (host: Observation): boolean => runsDaemon(host, 'pacemakerd') === true;
+
+/** The version that the program reports itself. */
+export const corosyncVersionOf = ({ software }: Observation): string | null => valueOf(software)?.corosync ?? null;
+
+export const proxmoxVersionOf = ({ software }: Observation): string | null => valueOf(software)?.proxmox ?? null;
+
+export const listMissingTools = ({ software }: Observation): readonly string[] => valueOf(software)?.missingTools ?? [];
+
+export const addressesOf = ({ addresses }: Observation): readonly InterfaceAddress[] => valueOf(addresses) ?? [];
+
+/** Requests to /etc/pve time out. */
+export const hasHungMount = ({ pmxcfs }: Observation): boolean => valueOf(pmxcfs)?.hangs === true;
 
 /** The software that manages the cluster. Proxmox VE is known by its mounted /etc/pve or its programs. */
 export function managerOfHost(host: Observation): AdoptedManager {

@@ -3,8 +3,16 @@
  * signs of a change, and a question is asked again when its sign has changed. Pure.
  */
 import { findDrift } from '../../conf/running-conf.ts';
-import type { Inspection } from '../../health/observation/inspection.ts';
-import { valueOf } from '../../health/observation/observation.ts';
+import {
+  runsCorosync,
+  isProxmox,
+  hasSystemd,
+  hasHungMount,
+  corosyncMajorOf,
+  runsPacemaker,
+  runningKeysOf,
+} from '../../health/observation/host-state.ts';
+import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import type { Answer, Question } from '../../health/readers/sections.ts';
 import { SBD_FILES } from '../../pacemaker/fencing/sbd.ts';
@@ -61,9 +69,11 @@ const PMXCFS_SIGNS: Question = {
 const RING_SIGNS = 'ring-signs';
 const COUNTERS = ['operational_entered', 'mcast_retx', 'mcast_rx', 'mcast_tx'].map((name) => `stats.srp.${name}`);
 
+const listKnetLinks = ({ statistics }: Observation) => valueOf(statistics)?.links ?? [];
+
 // shellcheck allow SC2154 limit: The preamble of the session sets it.
-function ringSigns({ links }: Inspection): Question {
-  const connected = links.map(({ link, peer }) => `stats.knet.node${peer}.link${link}.connected`);
+function ringSigns(last: Observation): Question {
+  const connected = listKnetLinks(last).map(({ link, peer }) => `stats.knet.node${peer}.link${link}.connected`);
   const keys = [...COUNTERS, ...connected].join(' ');
   return { name: RING_SIGNS, isInline: true, command: `$limit corosync-cmapctl -m stats -g ${keys}` };
 }
@@ -78,7 +88,7 @@ const EARLY_MS = 500;
 export interface Contact {
   readonly answers: TimedAnswers;
   /** Null at the first contact. */
-  readonly last: Inspection | null;
+  readonly last: Observation | null;
   readonly nowMs: number;
 }
 
@@ -90,13 +100,14 @@ export function listSignQuestions(contact: Contact, isThorough: boolean): Questi
   const { last } = contact;
   const isDue = (name: string, seconds: number): boolean =>
     isThorough || contact.answers.get(name)?.kind === 'late' || isOlder(contact, name, seconds);
-  const hasOneLink = last !== null && last.links.length > 0 && last.links.every(({ link }) => link === 0);
+  const links = last === null ? [] : listKnetLinks(last);
+  const hasOneLink = links.length > 0 && links.every(({ link }) => link === 0);
   const checksRing = isDue(RING_SIGNS, hasOneLink ? SINGLE_LINK_SIGNS_EVERY_S : SIGNS_EVERY_S);
   return [
     ...CLOCK_QUESTIONS,
     FILE_SIGNS,
-    ...(last?.running.corosync === true && checksRing ? [ringSigns(last)] : []),
-    ...(last?.manager === 'proxmox' && isDue(PMXCFS_SIGNS.name, SIGNS_EVERY_S) ? [PMXCFS_SIGNS] : []),
+    ...(last !== null && runsCorosync(last) && checksRing ? [ringSigns(last)] : []),
+    ...(last !== null && isProxmox(last) && isDue(PMXCFS_SIGNS.name, SIGNS_EVERY_S) ? [PMXCFS_SIGNS] : []),
   ];
 }
 
@@ -137,46 +148,48 @@ export function findChanges(before: TimedAnswers, { answers, last }: Contact): S
 }
 
 /** These states can end without a sign. */
-function listUnsettled({ observation, systemd, treeHangs }: Inspection): Change[] {
+function listUnsettled(observation: Observation): Change[] {
   const { diskConf, engine, pacemaker, processes, sharedConf, units } = observation;
   const isStarting = Object.values(valueOf(units) ?? {}).some(({ state }) => state.endsWith('ing'));
   const holds = {
-    services: !systemd || isStarting || processes.state === 'unreadable',
+    services: !hasSystemd(observation) || isStarting || processes.state === 'unreadable',
     files: diskConf.state === 'unreadable',
     ring: engine.state === 'unreadable',
     pacemaker: pacemaker.state === 'unreadable',
-    pmxcfs: treeHangs || sharedConf.state === 'unreadable',
+    pmxcfs: hasHungMount(observation) || sharedConf.state === 'unreadable',
   };
   return (Object.keys(holds) as (keyof typeof holds)[]).filter((change) => holds[change]);
 }
 
-function isUseless({ name, needs }: ObservationQuestion, last: Inspection, changes: ReadonlySet<Change>): boolean {
+function isUseless({ name, needs }: ObservationQuestion, last: Observation, changes: ReadonlySet<Change>): boolean {
   if (changes.has('software')) return false;
   const mayHaveStarted = changes.has('services') || changes.has('ring');
-  if (name === 'objects' && last.major !== 1) return true;
-  if (name === 'links' && last.links.length > 0) return true;
-  if (name === 'cib' && last.manager === 'proxmox') return true;
-  if (needs === 'corosync') return !last.running.corosync && !mayHaveStarted;
-  if (needs === 'pacemaker') return last.manager === 'proxmox' || (!last.running.pacemaker && !mayHaveStarted);
-  return needs !== undefined && last.manager !== 'proxmox';
+  if (name === 'objects' && corosyncMajorOf(last) !== 1) return true;
+  if (name === 'links' && listKnetLinks(last).length > 0) return true;
+  if (name === 'cib' && isProxmox(last)) return true;
+  if (needs === 'corosync') return !runsCorosync(last) && !mayHaveStarted;
+  if (needs === 'pacemaker') return isProxmox(last) || (!runsPacemaker(last) && !mayHaveStarted);
+  return needs !== undefined && !isProxmox(last);
 }
 
 /** True if a question must be repeated because its answer can change unnoticed: after a reload, a QDevice vote or `systemctl reset-failed`. */
-function isAwaited(
-  { name }: Question,
-  contact: Contact,
-  { cmap, conf, observation: { guests, standby, units }, running, status }: Inspection,
-  isThorough: boolean,
-): boolean {
+function isAwaited({ name }: Question, contact: Contact, last: Observation, isThorough: boolean): boolean {
+  const { diskConf, engine, guests, standby, units } = last;
   const hasFailedUnit = Object.values(valueOf(units) ?? {}).some(({ state }) => state === 'failed');
   if (name === 'units') return hasFailedUnit && (isThorough || isOlder(contact, name, 60));
   // A guest runs twice only if two readings overlap in time, so a new list is soon confirmed.
   if (name === 'guests')
     return guests.state === 'known' && guests.value.running.length > 0 && guests.atMs - guests.sinceMs < 10_000;
   if (name === 'cib')
-    return running.pacemaker && standby.state === 'unreadable' && isOlder(contact, name, SIGNS_EVERY_S);
-  if (name === 'cmap') return conf !== null && cmap.size > 0 && findDrift(conf, cmap).length > 0;
-  const device = status?.quorum.witness;
+    return runsPacemaker(last) && standby.state === 'unreadable' && isOlder(contact, name, SIGNS_EVERY_S);
+  if (name === 'cmap') {
+    const keys = runningKeysOf(last);
+    // The observation has no inline key to compare.
+    return (
+      diskConf.state === 'known' && keys.size > 0 && findDrift(diskConf.value, keys).some((key) => key !== 'totem.key')
+    );
+  }
+  const device = valueOf(engine)?.quorum.witness;
   if (name !== 'quorum' || device === undefined) return false;
   return isOlder(contact, name, device.members.every(({ votes }) => votes) ? 15 : 3);
 }

@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { whyNotAnnounced } from '../../../../agent/core/changes/edit-conf/plan.ts';
 import { model, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
 import { versionOf } from '../../../../agent/core/conf/read-model.ts';
+import { runsCorosync, isProxmox } from '../../../../agent/core/health/observation/host-state.ts';
 import { Procedure } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { ApplyConfRequest, ApplyPlan, ConfFile, NodeConf, OpenedConf } from '../../api.ts';
@@ -10,6 +11,7 @@ import { runReading } from '../../command-scope.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import type { TrialBaseline, TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
+import { sharedTextOf, diskTextOf } from '../../inspect/host-reading.ts';
 import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
@@ -38,7 +40,7 @@ const ASK_MS = 20_000;
 
 /** Rejects while another change is on trial on a node. Resolves to a warning for each trial that has lost its rollback timer. */
 async function askOtherTrials({ nodes }: Pick<Survey, 'nodes'>): Promise<string[]> {
-  const running = nodes.filter(({ facts }) => facts.running.corosync);
+  const running = nodes.filter(({ facts }) => runsCorosync(facts.observation));
   const answers = await Promise.all(running.map(({ host }) => host.shell(OTHER_TRIAL_CHECK, ASK_MS)));
   return running.flatMap(({ name }, at) =>
     answers[at]?.endsWith('left') === true
@@ -58,12 +60,13 @@ export async function openAdopted(context: DriverContext, clusterId: string): Pr
   const nodes = survey.view.members.map((member): NodeConf => {
     const facts = survey.nodes.find(({ nodeId }) => nodeId === member.nodeId)?.facts ?? null;
     const { name: nodeName, hostId, runningVersion } = member;
-    const tree = facts === null ? null : facts.manager === 'proxmox' ? facts.treeConf : survey.present;
+    const local = facts && diskTextOf(facts);
+    const tree = facts === null ? null : isProxmox(facts.observation) ? sharedTextOf(facts) : survey.present;
     return {
       nodeName,
       hostId,
       tree: tree === null ? null : { digest: digestOf(tree), configVersion: versionOf(tree) },
-      local: facts === null || facts.conf === null ? null : fileOf(facts.conf),
+      local: local === null ? null : fileOf(local),
       runningVersion,
     };
   });

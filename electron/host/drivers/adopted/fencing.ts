@@ -3,6 +3,7 @@
  * costs the ring. Asks its nodes, and adds what a plan says of sbd.
  */
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/core/conf/watchdogs/self-fencing.ts';
+import { runsPacemaker } from '../../../../agent/core/health/observation/host-state.ts';
 import type { Fencing } from './active-ha.ts';
 import { onAnyNode } from './on-nodes.ts';
 import { fencingOfPacemaker } from '../pacemaker/fencing.ts';
@@ -12,7 +13,7 @@ import { unconnectedOf, type Survey, type SurveyedNode } from './survey.ts';
 type Asked = Pick<Survey, 'manager' | 'nodes'>;
 
 export const nodesWithHa = ({ manager, nodes }: Asked): SurveyedNode[] =>
-  nodes.filter(({ facts }) => manager === 'proxmox' || facts.running.pacemaker);
+  nodes.filter(({ facts }) => manager === 'proxmox' || runsPacemaker(facts.observation));
 
 /** Tries one node with HA after the other, until the work succeeds. Null without such a node. Rejects with every failure. */
 export const onNodeWithHa = <T>(asked: Asked, work: (node: SurveyedNode) => Promise<T>): Promise<T | null> =>

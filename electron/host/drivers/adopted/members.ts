@@ -1,8 +1,9 @@
 /** The members of a cluster without our agent that can be asked, and those that cannot. */
-import { lacksTree, type Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { isQuorateHost, lacksSharedConf } from '../../../../agent/core/health/observation/host-state.ts';
 import type { ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Member } from '../../inspect/ask-members.ts';
+import type { HostReading } from '../../inspect/host-reading.ts';
 
 /** The part of the fleet that a question to the members needs. */
 export interface ObservedFleet {
@@ -10,7 +11,7 @@ export interface ObservedFleet {
   adoptedMembers(clusterId: string): readonly {
     readonly id: string;
     readonly entry: { readonly name: string };
-    readonly adopted: Inspection | null;
+    readonly adopted: HostReading | null;
     readonly ssh: Member['ssh'] | null;
     readonly watcher: Member['ssh'] | null;
   }[];
@@ -21,7 +22,8 @@ export interface ObservedFleet {
  * `isPoll`: the script changes nothing and is repeated, so it runs in the session that is open already.
  */
 export function membersOf(fleet: ObservedFleet, clusterId: string, isPoll = false): Member[] {
-  const isInformed = (facts: Inspection | null): number => Number(facts?.quorum?.quorate === true && !lacksTree(facts));
+  const isInformed = (facts: HostReading | null): number =>
+    Number(facts !== null && isQuorateHost(facts.observation) && !lacksSharedConf(facts.observation));
   const members = fleet
     .adoptedMembers(clusterId)
     .toSorted((a, b) => isInformed(b.adopted) - isInformed(a.adopted))

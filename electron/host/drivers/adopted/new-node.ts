@@ -3,12 +3,14 @@ import type { LinkAddress } from '../../../../agent/core/changes/join/new-node.t
 import { machineScript, model, parse, readMachine, type ConfNode } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { checkPlainName } from '../../../../agent/core/conf/valid-names.ts';
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
+import { corosyncVersionOf, packageOf, corosyncMajorOf } from '../../../../agent/core/health/observation/host-state.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Check, JoinAddresses, JoinPreflight } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
+import type { HostReading } from '../../inspect/host-reading.ts';
 import {
   chooseLinkAddresses,
   findUnresolved,
@@ -29,7 +31,7 @@ export interface NewNode {
   /** For corosync.conf: host names where the members have names, and every node resolves the new one. */
   readonly addresses: readonly LinkAddress[];
   readonly numericAddresses: readonly LinkAddress[];
-  readonly facts: Inspection | null;
+  readonly facts: HostReading | null;
 }
 
 export interface NewNodes {
@@ -170,9 +172,12 @@ function membersCheck(survey: Survey, why: string | null): Check {
     : { ...check, state: 'fail', detail: why };
 }
 
-function corosyncCheck({ nodes, manager }: Survey, facts: Inspection | null, name: string): Check {
+function corosyncCheck({ nodes, manager }: Survey, facts: HostReading | null, name: string): Check {
   const check = { id: 'corosync', title: 'Corosync is installed on the host' };
-  if (facts === null || (facts.versions.corosync === null && !facts.versions.packages.has('corosync'))) {
+  if (
+    facts === null ||
+    (corosyncVersionOf(facts.observation) === null && packageOf(facts.observation, 'corosync') === null)
+  ) {
     const what = manager === 'pacemaker' ? 'corosync pacemaker' : 'corosync';
     return {
       ...check,
@@ -181,22 +186,23 @@ function corosyncCheck({ nodes, manager }: Survey, facts: Inspection | null, nam
     };
   }
   const here = nodes[0]?.facts;
-  const versions = `${facts.versions.corosync ?? 'unknown'} on the host, ${here?.versions.corosync ?? 'unknown'} in the cluster`;
-  if (here !== undefined && here.major !== facts.major) {
+  const versions = `${corosyncVersionOf(facts.observation) ?? 'unknown'} on the host, ${(here && corosyncVersionOf(here.observation)) ?? 'unknown'} in the cluster`;
+  if (here !== undefined && corosyncMajorOf(here.observation) !== corosyncMajorOf(facts.observation)) {
     return { ...check, state: 'fail', detail: `These releases are incompatible: Corosync ${versions}.` };
   }
-  return facts.versions.corosync !== null && facts.versions.corosync === here?.versions.corosync
+  return corosyncVersionOf(facts.observation) !== null &&
+    corosyncVersionOf(facts.observation) === (here && corosyncVersionOf(here.observation))
     ? {
         ...check,
         state: 'pass',
-        detail: `The host has Corosync ${facts.versions.corosync}, the same version as the cluster.`,
+        detail: `The host has Corosync ${corosyncVersionOf(facts.observation)}, the same version as the cluster.`,
       }
     : { ...check, state: 'warn', detail: `Corosync ${versions}: upgrade to matching versions soon.` };
 }
 
-function freeCheck(facts: Inspection | null, name: string): Check {
+function freeCheck(facts: HostReading | null, name: string): Check {
   const check = { id: 'free', title: 'The host does not belong to another cluster' };
-  return facts !== null && facts.status !== null
+  return facts !== null && statusOf(facts.observation) !== null
     ? {
         ...check,
         state: 'fail',

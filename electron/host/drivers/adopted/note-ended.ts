@@ -1,7 +1,7 @@
 /** Learns from the nodes how applies ended that this app did not end itself. */
-import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { valueOf, statusOf, hostnameOf } from '../../../../agent/core/health/observation/observation.ts';
 import { isFinished } from '../../../../agent/core/health/observation/trial-state.ts';
+import { clusterTextOf, type HostReading } from '../../inspect/host-reading.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import { sameSettings } from './trial/file-state.ts';
@@ -11,18 +11,18 @@ import { TrialHost } from './trial/trial-host.ts';
 const SETTLED_MS = 10 * 60_000;
 
 /** Has a node remove the files of a trial whose end this app has recorded. */
-export async function releaseEnded(history: AdoptedHistory, ssh: SshConnection, facts: Inspection): Promise<void> {
-  const { trial, hostname } = facts;
+export async function releaseEnded(history: AdoptedHistory, ssh: SshConnection, facts: HostReading): Promise<void> {
+  const trial = valueOf(facts.observation.trial);
   if (trial?.decided !== 'reverted' || !isFinished(trial)) return;
-  const cluster = facts.status?.clusterName ?? '';
+  const cluster = statusOf(facts.observation)?.clusterName ?? '';
   if (!history.of(cluster).some(({ id }) => id === trial.meta.id)) return;
   // The next look at the host tries again.
-  await new TrialHost(hostname, 0, ssh).release(trial.meta.id).catch(() => undefined);
+  await new TrialHost(hostnameOf(facts.observation), 0, ssh).release(trial.meta.id).catch(() => undefined);
 }
 
 /** Records what a node's rollback timer has ended, and what ended unseen. Resolves to a node's word that is new. */
-export function noteEnded(history: AdoptedHistory, nodeName: string, facts: Inspection, nowMs: number): string | null {
-  const { trial } = facts;
+export function noteEnded(history: AdoptedHistory, nodeName: string, facts: HostReading, nowMs: number): string | null {
+  const trial = valueOf(facts.observation.trial);
   let news: string | null = null;
   for (const { cluster, begun } of history.open()) {
     const { baseline, confirmWithinMs, ...what } = begun;
@@ -30,8 +30,11 @@ export function noteEnded(history: AdoptedHistory, nodeName: string, facts: Insp
       if (trial.decided !== 'reverted' || !isFinished(trial)) continue;
       news = trial.outcome;
       history.add(cluster, { ...what, endedMs: nowMs, outcome: 'reverted', reason: trial.outcome, by: nodeName });
-    } else if (nowMs - begun.startedMs > confirmWithinMs + SETTLED_MS && facts.status?.clusterName === cluster) {
-      const present = clusterConf(facts) ?? '';
+    } else if (
+      nowMs - begun.startedMs > confirmWithinMs + SETTLED_MS &&
+      statusOf(facts.observation)?.clusterName === cluster
+    ) {
+      const present = clusterTextOf(facts) ?? '';
       const stayed = sameSettings(present, begun.after);
       const isKnown =
         stayed || [begun.before, baseline?.before ?? begun.before].some((text) => sameSettings(present, text));
@@ -49,6 +52,10 @@ export function noteEnded(history: AdoptedHistory, nodeName: string, facts: Insp
     }
   }
   if (trial?.incomplete !== undefined)
-    history.markIncomplete(facts.status?.clusterName ?? '', trial.meta.id, `${nodeName}: ${trial.incomplete}`);
+    history.markIncomplete(
+      statusOf(facts.observation)?.clusterName ?? '',
+      trial.meta.id,
+      `${nodeName}: ${trial.incomplete}`,
+    );
   return news;
 }

@@ -2,11 +2,12 @@
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { compareHealth, whyNotKept, type ApplyHealth } from '../../../../agent/core/health/baseline/compare.ts';
 import { NO_PROMISES } from '../../../../agent/core/health/baseline/promises.ts';
-import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { isQuorateHost } from '../../../../agent/core/health/observation/host-state.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { hasStoppedTimer } from '../../../../agent/core/health/observation/stopped-timer.ts';
 import type { EndedApply } from '../../api.ts';
 import type { TrialMeta } from '../../../../agent/core/health/observation/trial-state.ts';
+import { clusterTextOf, type HostReading } from '../../inspect/host-reading.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
 import { checkGate } from '../check-gate.ts';
 import type { DriverContext } from '../driver.ts';
@@ -35,16 +36,18 @@ interface OpenTrial extends EndingTrial {
   readonly ended: (outcome: EndedApply['outcome'], reason: string, by: string) => void;
 }
 
-const isOnTrial = (facts: Inspection | null): boolean =>
-  facts?.trial?.decided === 'open' && facts.trial.meta.firewall === undefined;
+function isOnTrial(facts: HostReading | null): boolean {
+  const trial = valueOf(facts?.observation.trial);
+  return trial?.decided === 'open' && trial.meta.firewall === undefined;
+}
 
 /** Reads the trial that waits on the nodes. Null when there is none. */
 async function findOpenTrial({ fleet, history }: Context, clusterId: string): Promise<OpenTrial | null> {
   const survey = await surveyCluster(fleet, clusterId);
   const first = survey.nodes.find(({ facts }) => isOnTrial(facts));
-  const meta = first?.facts.trial?.meta;
+  const meta = valueOf(first?.facts.observation.trial)?.meta;
   if (first === undefined || meta === undefined) return null;
-  const nodes = survey.nodes.filter(({ facts }) => facts.trial?.meta.id === meta.id);
+  const nodes = survey.nodes.filter(({ facts }) => valueOf(facts.observation.trial)?.meta.id === meta.id);
   const begun = history.open().find((entry) => entry.begun.id === meta.id)?.begun;
   const baseline = begun === undefined ? await first.host.baseline(meta.id) : (begun.baseline ?? null);
   const { before, after } = begun ?? baseline ?? { before: await first.host.oldFile(), after: survey.present };
@@ -83,7 +86,7 @@ export async function readApplyHealth(context: Context, clusterId: string): Prom
   const links = fleet.adoptedMembers(clusterId);
   const known = links.flatMap(({ adopted }) => adopted ?? []);
   if (known.some(isOnTrial)) {
-    const isWaiting = known.some((facts) => isOnTrial(facts) && facts.trial?.phase === 'confirm');
+    const isWaiting = known.some((facts) => isOnTrial(facts) && valueOf(facts.observation.trial)?.phase === 'confirm');
     const trial = isWaiting ? await findOpenTrial(context, clusterId) : null;
     if (trial === null || trial.baseline === null) return null;
     const comparison = await compareWithBaseline(trial.survey.nodes, trial.baseline, 'trial', 'glance');
@@ -94,18 +97,20 @@ export async function readApplyHealth(context: Context, clusterId: string): Prom
   if (begun?.baseline === undefined || Date.now() - begun.startedMs > begun.confirmWithinMs + ROLLBACK_CHECK_MS)
     return null;
   const { after, baseline, id, version } = begun;
-  const isReverted = known.some(({ trial }) => trial?.meta.id === id && trial.decided === 'reverted');
+  const isReverted = known
+    .map(({ observation }) => valueOf(observation.trial))
+    .some((trial) => trial?.meta.id === id && trial.decided === 'reverted');
   // The trial may have ended unseen, or the nodes may not have been inspected since it was armed.
   const isGone =
     known.length > 0 &&
-    known.every((facts) => clusterConf(facts) !== after) &&
+    known.every((facts) => clusterTextOf(facts) !== after) &&
     Date.now() > begun.startedMs + begun.confirmWithinMs;
   if (ended === null && !isReverted && !isGone) return null;
   // The cluster was changed after the rollback, for example by the removal of a node that died in the trial.
-  const isLater = (facts: Inspection): boolean =>
-    facts.trial?.incomplete === undefined &&
-    ![baseline.before, begun.before, after].some((text) => sameSettings(clusterConf(facts) ?? text, text));
-  const quorate = known.filter(({ quorum }) => quorum?.quorate === true);
+  const isLater = (facts: HostReading): boolean =>
+    valueOf(facts.observation.trial)?.incomplete === undefined &&
+    ![baseline.before, begun.before, after].some((text) => sameSettings(clusterTextOf(facts) ?? text, text));
+  const quorate = known.filter(({ observation }) => isQuorateHost(observation));
   if (quorate.length > 0 && quorate.every(isLater)) {
     history.markVerified(name, id);
     return null;
@@ -129,7 +134,7 @@ export async function confirmAdopted(
     return finishStoppedTrial(context.fleet, clusterId, by);
   // Verification can take a minute on a busy cluster, so the countdown is held before anything is read.
   const timers = context.fleet.adoptedMembers(clusterId).flatMap(({ adopted, entry, ssh }) => {
-    const id = isOnTrial(adopted) ? adopted?.trial?.meta.id : undefined;
+    const id = isOnTrial(adopted) ? valueOf(adopted?.observation.trial)?.meta.id : undefined;
     return id === undefined || ssh === null ? [] : { id, host: new TrialHost(entry.name, 0, ssh) };
   });
   const postpone = ({ host, id }: (typeof timers)[number]): Promise<void> => host.postpone(id, LEASE_S);
@@ -168,13 +173,15 @@ async function verifyAndConfirm(
 }
 
 function whyNotConfirmable({ meta, nodes, survey, texts }: Omit<EndingTrial, 'baseline'>): string | null {
-  const loading = nodes.filter(({ facts }) => facts.trial?.phase === 'effect');
+  const loading = nodes.filter(({ facts }) => valueOf(facts.observation.trial)?.phase === 'effect');
   if (loading.some(({ facts }) => hasStoppedTimer(facts.observation)))
     return 'The apply was interrupted before every node ran the new file. Roll it back.';
   if (loading.length > 0) return NOT_YET_ON_EVERY_NODE;
   // A timer that has received the confirmation removes its files.
   const hasChange = ({ facts }: Survey['nodes'][number]): boolean =>
-    facts.trial?.meta.id === meta.id ? facts.trial.decided !== 'reverted' : clusterConf(facts) === texts.after;
+    valueOf(facts.observation.trial)?.meta.id === meta.id
+      ? valueOf(facts.observation.trial)?.decided !== 'reverted'
+      : clusterTextOf(facts) === texts.after;
   const back = survey.nodes.filter((node) => meta.nodes.includes(node.nodeId) && !hasChange(node));
   if (back.length > 0)
     return `The change has already been rolled back on ${listed(sortedNodeNames(back))}. Roll it back on the other nodes too.`;

@@ -1,5 +1,6 @@
 /** The procedures on an adopted cluster, as operations with live steps where they take time. */
 import { quorumRisk } from '../../../../agent/core/conf/watchdogs/quorum-risk.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { ApplyConfRequest, ConfPlan, PlannedCommands } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver, DriverContext } from '../driver.ts';
@@ -71,7 +72,7 @@ export const expectVotesThrough =
     if (node === undefined) throw new Error('This node is unreachable.');
     await node.host.shell(`limited 10 ${command} ${votes} 2>&1`, 20_000);
     await until(5_000, async () => {
-      const expected = (await node.link.inspect())?.quorum?.votes?.expected;
+      const expected = valueOf((await node.link.inspect())?.observation.engine)?.quorum.expectedVotes;
       if (expected === undefined) return `${node.name} is not responding`;
       return expected === votes
         ? null

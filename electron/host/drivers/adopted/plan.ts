@@ -8,8 +8,16 @@ import {
 } from '../../../../agent/core/changes/edit-conf/plan.ts';
 import { waitingEdits, whyNoReload } from '../../../../agent/core/changes/edit-conf/waiting-edits.ts';
 import { versionOf } from '../../../../agent/core/conf/read-model.ts';
-import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
 import { warnOfOfflineNodes } from '../../../../agent/core/health/cluster/missed-change.ts';
+import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
+import {
+  addressesOf,
+  runsCorosync,
+  packageOf,
+  runningKeysOf,
+  isProxmox,
+  runsPacemaker,
+} from '../../../../agent/core/health/observation/host-state.ts';
 import type { NodeFacts } from '../../../../agent/core/rollout/record.ts';
 import { model, parse, type Machine } from '../../../../agent/core/conf/index.ts';
 import { listed, nameOrId } from '../../../../agent/core/conf/named-node.ts';
@@ -18,13 +26,13 @@ import type { EngineStatus } from '../../../../agent/core/engine/engine.ts';
 import { whyLastLinkLost } from '../../../../agent/core/rollout/links.ts';
 import { findDrift } from '../../../../agent/core/conf/running-conf.ts';
 import { pmxcfsVersionOf } from '../../../../agent/core/conf/pmxcfs-version.ts';
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
 import { err, ok, type Result } from '../../../../agent/core/result.ts';
 import type { AdoptedManager, ApplyPlan, ClusterState } from '../../api.ts';
+import { runningKeysWithSecret, clusterTextOf, diskTextOf, type HostReading } from '../../inspect/host-reading.ts';
 
 export interface PlanSurvey {
   readonly manager: AdoptedManager;
-  readonly nodes: readonly { readonly name: string; readonly nodeId: number; readonly facts: Inspection }[];
+  readonly nodes: readonly { readonly name: string; readonly nodeId: number; readonly facts: HostReading }[];
   readonly status: EngineStatus;
   readonly present: string;
   /** The configuration that runs, where that is not `present`. */
@@ -67,11 +75,16 @@ export function planAdopted(
     dialect: 'corosync3',
     machines:
       survey.machines ??
-      nodes.map(({ nodeId, name, facts: { addresses } }) => ({ nodeId, name, addresses, isCurrent: true })),
+      nodes.map(({ nodeId, name, facts }) => ({
+        nodeId,
+        name,
+        addresses: addressesOf(facts.observation),
+        isCurrent: true,
+      })),
   });
   if (!planned.ok) return planned;
   const { method, text } = planned.value;
-  const statuses = nodes.flatMap((node) => node.facts.status ?? []);
+  const statuses = nodes.flatMap((node) => statusOf(node.facts.observation) ?? []);
   const refusal = method === 'reload' ? whyLastLinkLost(running, text, statuses) : whyNotRestarted(survey);
   if (refusal !== null) return err(refusal);
   const warnings = [
@@ -98,14 +111,14 @@ export function describeOfflineNodes(
   const kept = model(parse(conf)).nodelist.map(({ nodeId }) => nodeId);
   const names = status.members.filter(({ nodeId, state }) => state === 'absent' && kept.includes(nodeId)).map(nameOrId);
   const online = nodes
-    .filter(({ facts }) => facts.running.corosync)
-    .map(({ facts, nodeId }) => ({ nodeId, corosyncPackage: facts.versions.packages.get('corosync') ?? null }));
+    .filter(({ facts }) => runsCorosync(facts.observation))
+    .map(({ facts, nodeId }) => ({ nodeId, corosyncPackage: packageOf(facts.observation, 'corosync') }));
   return warnOfOfflineNodes(names, versionOf(running) ?? 0, { isProxmox: manager === 'proxmox', conf, online });
 }
 
 /** The warning for a file on disk that Corosync does not run. */
 function describeFileOnDisk({ nodes, present, status }: PlanSurvey, facts: ReadonlyMap<number, NodeFacts>): string {
-  const drift = findDrift(present, nodes[0]?.facts.cmap ?? new Map<string, string>());
+  const drift = nodes[0] === undefined ? [] : findDrift(present, runningKeysWithSecret(nodes[0].facts));
   const keys = drift.length > NAMED_KEYS ? [...drift.slice(0, NAMED_KEYS), `${drift.length - NAMED_KEYS} more`] : drift;
   const waiting = waitingEdits(present, status.members, facts).nodes;
   return [
@@ -145,17 +158,19 @@ const factsOf = (nodes: PlanSurvey['nodes'], digest: (text: string) => string): 
   new Map(nodes.map((node) => [node.nodeId, nodeFacts(node, digest)]));
 
 function nodeFacts({ nodeId, name, facts }: PlanSurvey['nodes'][number], digest: (text: string) => string): NodeFacts {
-  const text = clusterConf(facts);
-  const running = Number(facts.cmap.get('totem.config_version') ?? 'NaN');
+  const text = clusterTextOf(facts);
+  const running = Number(runningKeysOf(facts.observation).get('totem.config_version') ?? 'NaN');
   // pmxcfs keeps a local file whose number is higher than that of the new one.
-  const local = facts.manager === 'proxmox' ? pmxcfsVersionOf(facts.conf ?? '') : null;
+  const local = isProxmox(facts.observation) ? pmxcfsVersionOf(diskTextOf(facts) ?? '') : null;
   const version = local === null ? versionOf(text) : Math.max(local, versionOf(text) ?? 0);
   return {
     nodeId,
     name,
     disk: text === null ? null : { version, digest: digest(text) },
     running: Number.isSafeInteger(running) ? running : null,
-    ...(facts.cmap.size > 0 && { kept: startupSettings((key) => facts.cmap.get(key) ?? null) }),
+    ...(runningKeysOf(facts.observation).size > 0 && {
+      kept: startupSettings((key) => runningKeysWithSecret(facts).get(key) ?? null),
+    }),
   };
 }
 
@@ -165,6 +180,6 @@ function ofManager(manager: AdoptedManager, { method }: ApplyPlan, nodes: PlanSu
       'A rollback writes to /etc/pve, which needs quorum. If the new file causes loss of quorum, each node restores the old settings in its local file, and /etc/pve is updated afterwards.',
     ];
   }
-  if (method === 'reload' || !nodes.some(({ facts }) => facts.running.pacemaker)) return [];
+  if (method === 'reload' || !nodes.some(({ facts }) => runsPacemaker(facts.observation))) return [];
   return ['Pacemaker restarts with Corosync. Unless maintenance mode is on, this stops the resources on the node.'];
 }

@@ -5,21 +5,28 @@ import { describeQuorumRecovery, USE_REPAIR } from '../../../../agent/core/conf/
 import { recoverRunningConf } from '../../../../agent/core/conf/running-conf.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
 import type { EngineStatus } from '../../../../agent/core/engine/engine.ts';
-import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
-import { hasLostProvider } from '../../../../agent/core/health/observation/host-state.ts';
-import { lacksTree, type Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import {
+  hasLostProvider,
+  runsCorosync,
+  isQuorateHost,
+  listMissingTools,
+  runningKeysOf,
+  lacksSharedConf,
+} from '../../../../agent/core/health/observation/host-state.ts';
+import { statusOf, hostnameOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { AdoptedManager, ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { managerOf, whyReadOnly } from '../../inspect/adopted-cluster.ts';
+import { runningKeysWithSecret, diskTextOf, clusterTextOf, type HostReading } from '../../inspect/host-reading.ts';
 import { TrialHost } from './trial/trial-host.ts';
 
 export interface SurveyedNode {
   readonly name: string;
   readonly nodeId: number;
   readonly link: RemoteHost;
-  readonly facts: Inspection;
+  readonly facts: HostReading;
   readonly host: TrialHost;
   /** Only in a rehearsal (trial/rehearsal.ts), where no change takes place that a wait could see. */
   readonly rehearseWait?: () => Promise<null>;
@@ -45,10 +52,10 @@ export async function inspectNodes(links: readonly RemoteHost[]): Promise<Survey
   const looked = await Promise.all(
     links.map(async (link): Promise<SurveyedNode | null> => {
       const facts = await link.inspect().catch(() => null);
-      const status = facts?.status ?? null;
+      const status = facts && statusOf(facts.observation);
       if (facts === null || status === null || link.ssh === null) return null;
       const member = status.members.find(({ local }) => local);
-      const name = member?.name ?? facts.hostname;
+      const name = member?.name ?? hostnameOf(facts.observation);
       return { name, nodeId: status.localNode, link, facts, host: new TrialHost(name, status.localNode, link.ssh) };
     }),
   );
@@ -57,19 +64,20 @@ export async function inspectNodes(links: readonly RemoteHost[]): Promise<Survey
     .filter((node) => node !== null)
     .filter(
       ({ facts, nodeId }, _, all) =>
-        facts.running.corosync ||
-        !all.some((other) => other.facts.running.corosync && (other.nodeId === nodeId || !isListed(facts))),
+        runsCorosync(facts.observation) ||
+        !all.some((other) => runsCorosync(other.facts.observation) && (other.nodeId === nodeId || !isListed(facts))),
     )
     .sort((a, b) => knows(b) - knows(a));
 }
 
-const isListed = ({ status }: Inspection): boolean => status?.members.some(({ local }) => local) === true;
+const isListed = ({ observation }: HostReading): boolean =>
+  statusOf(observation)?.members.some(({ local }) => local) === true;
 
 /** `drafts`: further texts whose comments and layout the running configuration may take when the files on disk are broken. */
 function findRunningConf(nodes: readonly SurveyedNode[], present: string, drafts: readonly string[]): string {
-  const cmap = nodes[0]?.facts.cmap;
+  const cmap = nodes[0] && runningKeysWithSecret(nodes[0].facts);
   if (cmap?.has('totem.version') !== true) return present;
-  const files = new Set([present, ...nodes.flatMap(({ facts }) => facts.conf ?? []), ...drafts]);
+  const files = new Set([present, ...nodes.flatMap(({ facts }) => diskTextOf(facts) ?? []), ...drafts]);
   return recoverRunningConf(cmap, [...files]);
 }
 
@@ -78,8 +86,8 @@ export async function surveyCluster(fleet: Fleet, clusterId: string, drafts: rea
   const view = fleet.cluster(clusterId);
   const nodes = await inspectNodes(fleet.adoptedMembers(clusterId));
   const [first] = nodes;
-  const status = first?.facts.status ?? null;
-  const present = first === undefined ? null : clusterConf(first.facts);
+  const status = first === undefined ? null : statusOf(first.facts.observation);
+  const present = first === undefined ? null : clusterTextOf(first.facts);
   if (first === undefined || status === null) throw new Error(noMemberReachable(view.name));
   if (present === null) throw new Error(`${first.name} has no corosync.conf.`);
   return {
@@ -94,7 +102,7 @@ export async function surveyCluster(fleet: Fleet, clusterId: string, drafts: rea
 
 /** A node that is stopped has its file to tell of, and nothing of the ring. */
 const knows = ({ facts }: SurveyedNode): number =>
-  facts.quorum?.quorate === true ? 2 : facts.running.corosync ? 1 : 0;
+  isQuorateHost(facts.observation) ? 2 : runsCorosync(facts.observation) ? 1 : 0;
 
 const asked = (nodes: readonly SurveyedNode[]) => nodes.map(({ name, facts }) => ({ name, facts, live: true }));
 
@@ -125,18 +133,18 @@ export const START_PVE_CLUSTER =
 export function whyNotChanged({ nodes, status, manager }: Survey): string | null {
   const readOnly = whyReadOnly(asked(nodes));
   if (readOnly !== null) return readOnly;
-  const lacking = nodes.find(({ facts }) => facts.toolsMissing.length > 0);
+  const lacking = nodes.find(({ facts }) => listMissingTools(facts.observation).length > 0);
   if (lacking !== undefined) {
-    return `${lacking.name} is missing ${lacking.facts.toolsMissing.join(', ')}, which the automatic rollback needs.`;
+    return `${lacking.name} is missing ${listMissingTools(lacking.facts.observation).join(', ')}, which the automatic rollback needs.`;
   }
-  const slow = nodes.find(({ facts }) => facts.isRunningUnknown);
+  const slow = nodes.find(({ facts }) => facts.observation.processes.state !== 'known');
   if (slow !== undefined)
     return `${slow.name} did not report its running services in time. It may be overloaded: try again.`;
   if (status.state.kind === 'down') return `Corosync is not responding: ${status.state.reason}. ${USE_REPAIR}`;
-  const blind = nodes.find(({ facts }) => hasLostProvider(facts.cmap));
+  const blind = nodes.find(({ facts }) => hasLostProvider(runningKeysOf(facts.observation)));
   if (blind !== undefined)
     return `Corosync on ${blind.name} has reloaded a file without a quorum provider, so the automatic rollback could not see the membership. ${USE_REPAIR}`;
-  const withoutTree = nodes.find(({ facts }) => lacksTree(facts));
+  const withoutTree = nodes.find(({ facts }) => lacksSharedConf(facts.observation));
   if (withoutTree !== undefined) return `${treeNotMounted(withoutTree.name)} ${START_PVE_CLUSTER}`;
   if (manager === 'proxmox' && !status.quorum.quorate) {
     return NO_QUORUM_FOR_TREE;

@@ -1,9 +1,11 @@
 /** Looks at the nodes of an adopted cluster until something is as it should be. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineStatus } from '../../../../agent/core/engine/engine.ts';
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { listMemberIds, isQuorateHost } from '../../../../agent/core/health/observation/host-state.ts';
+import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
 import { until as poll } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
+import type { HostReading } from '../../inspect/host-reading.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { SurveyedNode } from './survey.ts';
 
@@ -15,13 +17,13 @@ export const pollDelayMs = (waitedMs: number): number => Math.min(5000, Math.max
 /** Looks at all nodes at once; null, or the first thing that is missing. */
 export async function firstMissing<Node extends Pick<SurveyedNode, 'link' | 'name' | 'rehearseWait'>>(
   nodes: readonly Node[],
-  missing: (node: Node, facts: Inspection, status: EngineStatus) => string | null,
+  missing: (node: Node, facts: HostReading, status: EngineStatus) => string | null,
 ): Promise<string | null> {
   const found = await Promise.all(
     nodes.map(async (node) => {
       if (node.rehearseWait !== undefined) return node.rehearseWait();
       const facts = await node.link.inspect();
-      const status = facts?.status ?? null;
+      const status = facts && statusOf(facts.observation);
       return facts === null || status === null ? `${node.name} is not responding` : missing(node, facts, status);
     }),
   );
@@ -34,9 +36,9 @@ export const notSeen = (
   nodeId: number,
   name: string,
 ): Promise<string | null> =>
-  firstMissing(nodes, (node, { quorum }) => {
-    if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return `${node.name} does not see ${name}`;
-    return quorum.quorate ? null : `${node.name} has no quorum`;
+  firstMissing(nodes, (node, { observation }) => {
+    if (!listMemberIds(observation).includes(nodeId)) return `${node.name} does not see ${name}`;
+    return isQuorateHost(observation) ? null : `${node.name} has no quorum`;
   });
 
 /** The awaited state cannot come any more. */

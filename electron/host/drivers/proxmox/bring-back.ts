@@ -1,11 +1,13 @@
 /** Gives a stranded node of Proxmox VE the cluster's corosync.conf, and starts its Corosync. pmxcfs then brings /etc/pve up to date. */
 import { strangeAddresses } from '../../../../agent/core/health/cluster/own-addresses.ts';
 import { strandedOf } from '../../../../agent/core/health/cluster/stranded.ts';
+import { isQuorateHost, listMemberIds } from '../../../../agent/core/health/observation/host-state.ts';
 import { Procedure } from '../../../../agent/core/procedure.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { LOCAL_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
 import { COUNTER_QUERY, OPEN_DATABASE_COPY } from '../../../../agent/core/repair/pve-database.ts';
+import { diskTextOf, sharedTextOf } from '../../inspect/host-reading.ts';
 import type { DriverContext } from '../driver.ts';
 import { digestOf, surveyCluster, type SurveyedNode } from '../adopted/survey.ts';
 import { firstMissing, until, type Watch } from '../adopted/wait.ts';
@@ -71,11 +73,11 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
         );
     });
     await procedure.step('install', async (say) => {
-      await host.shell(installScript(digestOf(node.facts.conf ?? ''), digestOf(text), kept), 30_000, text);
+      await host.shell(installScript(digestOf(diskTextOf(node.facts) ?? ''), digestOf(text), kept), 30_000, text);
       say(`The old file is kept as ${kept}.`);
     });
     await procedure.step('restart', () => host.shell(`${STACK_SHELL}\nrestart_stack 2>&1`, 120_000));
-    const ring = [node, ...survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true)];
+    const ring = [node, ...survey.nodes.filter(({ facts }) => isQuorateHost(facts.observation))];
     await procedure.step('verify', () => until(SEEN_MS, () => notBack(ring, nodeId, name, text)));
   } finally {
     procedure.end();
@@ -97,8 +99,10 @@ cp -p ${LOCAL_CONF} $new && cat > $new || exit 74
 cp -p ${LOCAL_CONF} ${kept} && durable $new ${kept} && mv -f $new ${LOCAL_CONF}`;
 
 const notBack = (ring: readonly SurveyedNode[], nodeId: number, name: string, text: string): Promise<string | null> =>
-  firstMissing(ring, (asked, { quorum, treeConf }) => {
-    if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return `${asked.name} does not see ${name}`;
-    if (!quorum.quorate) return `${asked.name} has no quorum`;
-    return treeConf === text ? null : `corosync.conf in /etc/pve on ${asked.name} differs from the cluster's version`;
+  firstMissing(ring, (asked, facts) => {
+    if (!listMemberIds(facts.observation).includes(nodeId)) return `${asked.name} does not see ${name}`;
+    if (!isQuorateHost(facts.observation)) return `${asked.name} has no quorum`;
+    return sharedTextOf(facts) === text
+      ? null
+      : `corosync.conf in /etc/pve on ${asked.name} differs from the cluster's version`;
   });

@@ -1,5 +1,6 @@
 /** Asks a cluster of Proxmox VE what is left of its former nodes, and cleans up what a person has chosen. */
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { hostnameOf, valueOf } from '../../../../agent/core/health/observation/observation.ts';
+import { isQuorateHost, runsCorosync } from '../../../../agent/core/health/observation/host-state.ts';
 import { Procedure } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
@@ -8,6 +9,7 @@ import type { Leftover, RemovedNode } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected } from '../../fleet/remote-host.ts';
 import { runOn } from '../../inspect/ask-members.ts';
+import type { HostReading } from '../../inspect/host-reading.ts';
 import type { DriverContext } from '../driver.ts';
 import { digestOf, NO_QUORUM_FOR_TREE, surveyCluster, treeUnread, type SurveyedNode } from '../adopted/survey.ts';
 import type { Watch } from '../adopted/wait.ts';
@@ -39,12 +41,16 @@ async function findLeftovers(fleet: Fleet, clusterId: string): Promise<Found[]> 
   const { nodes } = await surveyCluster(fleet, clusterId);
   const removed = new Set(fleet.hosts().flatMap(({ id, leftCluster }) => (leftCluster ? [id] : [])));
   const staying = nodes.filter(({ link }) => !removed.has(link.id));
-  const member = staying.find(({ facts }) => facts.quorum?.quorate === true);
+  const member = staying.find(({ facts }) => isQuorateHost(facts.observation));
   if (member === undefined) throw new Error(NO_QUORUM_FOR_TREE);
   const hostId = member.link.id;
   const conf = await readText(fleet, hostId, 'corosync.conf');
   const folders = await namesIn(fleet, hostId, 'nodes');
-  const members = proxmoxMembers(conf, folders, new Map(staying.map(({ facts, nodeId }) => [nodeId, facts.hostname])));
+  const members = proxmoxMembers(
+    conf,
+    folders,
+    new Map(staying.map(({ facts, nodeId }) => [nodeId, hostnameOf(facts.observation)])),
+  );
   if (!members.some(({ nodeId }) => nodeId === member.nodeId)) throw new Error(treeUnread(member.name));
   const files = new Map(
     await Promise.all(NAMING_FILES.map(async (path) => [path, await readText(fleet, hostId, path)] as const)),
@@ -82,7 +88,7 @@ async function findLeftovers(fleet: Fleet, clusterId: string): Promise<Found[]> 
   );
 }
 
-const hostOf = ({ facts }: SurveyedNode): string => withoutDomain(facts.hostname);
+const hostOf = ({ facts }: SurveyedNode): string => withoutDomain(hostnameOf(facts.observation));
 
 async function folderOf({ host }: SurveyedNode, name: string): Promise<FormerNode['folder']> {
   // A snapshot's section follows the guest's own options, and is not needed.
@@ -107,7 +113,11 @@ async function machineOf(
   const hosts = fleet
     .hosts()
     .map(({ id }) => fleet.host(id))
-    .filter((host) => (own === undefined ? withoutDomain(host.adopted?.hostname ?? '') === name : host === own.link));
+    .filter((host) =>
+      own === undefined
+        ? withoutDomain(valueOf(host.adopted?.observation.system)?.hostname ?? '') === name
+        : host === own.link,
+    );
   let isOn = false;
   for (const host of hosts) {
     const { ssh } = host;
@@ -124,13 +134,13 @@ async function machineOf(
 
 async function corosyncOn(
   conf: string,
-  facts: Inspection,
+  facts: HostReading,
   ask: (script: string) => Promise<string>,
 ): Promise<FormerNode['corosync']> {
-  const hasConf = hasConfOf(conf, facts);
+  const hasConf = hasConfOf(conf, facts.observation);
   if (hasConf !== true) return hasConf === null ? 'unknown' : 'separated';
-  const { quorum, running } = facts;
-  if (running.corosync) return quorum === null ? 'unknown' : quorum.quorate ? 'quorate' : 'runs';
+  const quorum = valueOf(facts.observation.engine)?.quorum;
+  if (runsCorosync(facts.observation)) return quorum === undefined ? 'unknown' : quorum.quorate ? 'quorate' : 'runs';
   const unit = (await ask('limited 10 systemctl is-enabled corosync 2>/dev/null; exit 0')).trim();
   return unit === '' ? 'unknown' : unit === 'masked' ? 'masked' : 'starts-at-boot';
 }

@@ -1,11 +1,18 @@
 /** Creates a cluster on a standalone Proxmox VE host with "pvecm create". */
 import { familyOf } from '../../../../agent/core/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/core/conf/index.ts';
+import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
+import {
+  runningKeysOf,
+  isQuorateHost,
+  proxmoxVersionOf,
+} from '../../../../agent/core/health/observation/host-state.ts';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { sharedTextOf } from '../../inspect/host-reading.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
 import type { Features } from '../driver.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
@@ -60,9 +67,11 @@ function undoCreation(link: RemoteHost, backup: Backup): HostAction {
 async function waitForCluster(link: RemoteHost, clusterName: string): Promise<void> {
   await until(QUORUM_MS, async () => {
     const facts = await link.inspect();
-    if (model(parse(facts?.treeConf ?? '')).totem.clusterName !== clusterName) return `${TREE_CONF} cannot be read`;
-    if (facts?.cmap.get('totem.cluster_name') !== clusterName) return 'Corosync is not running the new corosync.conf';
-    if (facts.quorum?.quorate !== true) return 'The new cluster has no quorum';
+    if (facts === null || model(parse(sharedTextOf(facts) ?? '')).totem.clusterName !== clusterName)
+      return `${TREE_CONF} cannot be read`;
+    if (runningKeysOf(facts.observation).get('totem.cluster_name') !== clusterName)
+      return 'Corosync is not running the new corosync.conf';
+    if (!isQuorateHost(facts.observation)) return 'The new cluster has no quorum';
     const script = `${HEALTH_SHELL}\n! limited 5 grep -q '"quorate": 1' /etc/pve/.members || print_writable`;
     return (await connectTo(link).shell(script, ASK_MS)) === 'writable yes' ? null : '/etc/pve is read-only';
   });
@@ -107,9 +116,10 @@ async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequ
   const checks = checkCreation(
     {
       name: host.name,
-      version: link.adopted?.versions.proxmox ?? null,
+      version: link.adopted && proxmoxVersionOf(link.adopted.observation),
       isMounted: lines.includes('mounted'),
-      isInCluster: lines.includes('in-cluster') || (link.adopted !== null && link.adopted.status !== null),
+      isInCluster:
+        lines.includes('in-cluster') || (link.adopted !== null && statusOf(link.adopted.observation) !== null),
       addresses: valuesOf('address').flat(),
       resolved: new Map(names.map((name) => [name, resolve(name)])),
       clusterNames: fleet.clusters().map(({ name }) => name),

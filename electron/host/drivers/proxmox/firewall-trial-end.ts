@@ -1,5 +1,6 @@
 /** The end of a trial of the firewall on Proxmox VE: the rules stay, or every node rolls back. */
 import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { type Survey, type SurveyedNode, surveyCluster } from '../adopted/survey.ts';
@@ -42,7 +43,7 @@ export async function rollBackTrial(id: string, reason: string, nodes: readonly 
       continue;
     }
     // The report begins with the reason, which the caller knows.
-    const why = (await link.inspect().catch(() => null))?.trial?.why ?? '';
+    const why = valueOf((await link.inspect().catch(() => null))?.observation.trial)?.why ?? '';
     const report = result.value.replace(reason.startsWith(why) ? why : '', '').trim();
     byReport.set(report, [...(byReport.get(report) ?? []), name]);
   }
@@ -56,11 +57,15 @@ async function openTrial(
   clusterId: string,
 ): Promise<{ survey: Survey; trial: TrialState; nodes: SurveyedNode[] }> {
   const survey = await surveyCluster(fleet, clusterId);
-  const trials = survey.nodes.flatMap(({ facts }) => facts.trial ?? []);
+  const trials = survey.nodes.flatMap(({ facts }) => valueOf(facts.observation.trial) ?? []);
   const trial = trials.find(({ decided, meta }) => decided === 'open' && meta.firewall !== undefined);
   if (trial === undefined)
     throw new Error('No rules are waiting for confirmation: they have already been kept or rolled back.');
-  return { survey, trial, nodes: survey.nodes.filter(({ facts }) => facts.trial?.meta.id === trial.meta.id) };
+  return {
+    survey,
+    trial,
+    nodes: survey.nodes.filter(({ facts }) => valueOf(facts.observation.trial)?.meta.id === trial.meta.id),
+  };
 }
 
 /** Keeps the rules, if every node of the trial still has them and lets this computer in anew. */
@@ -90,7 +95,9 @@ export function endOfTrial(
   id: string,
 ): { readonly outcome: 'gone' } | { readonly outcome: 'reverted'; readonly report: string } | null {
   const hosts = fleet.adoptedMembers(clusterId);
-  const trials = hosts.flatMap(({ adopted }) => (adopted?.trial?.meta.id === id ? [adopted.trial] : []));
+  const trials = hosts
+    .flatMap(({ adopted }) => valueOf(adopted?.observation.trial) ?? [])
+    .filter(({ meta }) => meta.id === id);
   const report = trials.find(({ outcome }) => outcome !== '' && !outcome.startsWith('waits '))?.outcome;
   if (report !== undefined) return { outcome: 'reverted', report };
   return hosts.length > 0 && trials.every(({ decided }) => decided === 'confirmed') ? { outcome: 'gone' } : null;

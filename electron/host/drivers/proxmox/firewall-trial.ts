@@ -8,6 +8,8 @@ import { model, parse } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { guestOfFile } from '../../../../agent/core/firewall/conf/index.ts';
 import { blockedWords } from '../../../../agent/core/firewall/rules/judge-files.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
+import { isQuorateHost } from '../../../../agent/core/health/observation/host-state.ts';
 import { fullSentence, Procedure, type Say } from '../../../../agent/core/procedure.ts';
 import type { FirewallChange } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -66,11 +68,14 @@ export async function tryFirewall(
   watch: Watch,
 ): Promise<TrialMeta> {
   const survey = await surveyCluster(fleet, clusterId);
-  const nodes = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true).sort((a, b) => a.nodeId - b.nodeId);
+  const nodes = survey.nodes
+    .filter(({ facts }) => isQuorateHost(facts.observation))
+    .sort((a, b) => a.nodeId - b.nodeId);
   const [first] = nodes;
   const why = whyNotChanged(survey);
   if (why !== null || first === undefined) throw new Error(why ?? NO_QUORUM_FOR_TREE);
-  if (nodes.some(({ facts }) => facts.trial?.decided === 'open')) throw new Error(ANOTHER_TRIAL_IS_OPEN);
+  if (nodes.some(({ facts }) => valueOf(facts.observation.trial)?.decided === 'open'))
+    throw new Error(ANOTHER_TRIAL_IS_OPEN);
   const ofNodes = change.files.some(({ path }) => guestOfFile(path) === null);
   const procedure = new Procedure(
     [

@@ -2,7 +2,7 @@
 import { model, parse } from '../../../../agent/core/conf/index.ts';
 import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
 import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { valueOf, type Observation } from '../../../../agent/core/health/observation/observation.ts';
 
 /** A node's folder has the name of its host without the domain (nodename in PVE/INotify.pm). */
 export const withoutDomain = (host: string): string => host.split('.')[0] ?? '';
@@ -72,7 +72,7 @@ export const hostKeysOf = (name: string, knownHosts: string, ownFile: string): s
 /** Whether a host still has a corosync.conf of this cluster; null when it has not told. */
 export function hasConfOf(
   cluster: string,
-  { conf, gaps, treeConf }: Pick<Inspection, 'conf' | 'gaps' | 'treeConf'>,
+  { diskConf, sharedConf }: Pick<Observation, 'diskConf' | 'sharedConf'>,
 ): boolean | null {
   const ours = model(parse(cluster));
   const names = ours.nodelist.map(proxmoxName);
@@ -84,6 +84,6 @@ export function hasConfOf(
     );
     return hasMember && totem.clusterName === ours.totem.clusterName;
   };
-  if (isOurs(conf) || isOurs(treeConf)) return true;
-  return gaps.some((gap) => gap.includes('corosync.conf')) ? null : false;
+  if (isOurs(valueOf(diskConf)) || isOurs(valueOf(sharedConf))) return true;
+  return diskConf.state === 'unreadable' || sharedConf.state === 'unreadable' ? null : false;
 }

@@ -1,6 +1,7 @@
 /** Reads the guests and the high availability (HA) of Proxmox VE from the first member that answers, and controls HA. */
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { findManager, isHaDisarmed } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { isQuorateHost } from '../../../../agent/core/health/observation/host-state.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers, runOn } from '../../inspect/ask-members.ts';
@@ -37,7 +38,7 @@ const askProxmoxHa = (fleet: Fleet, clusterId: string): Promise<HaAnswer> =>
 
 export const pauseHa: Answers<'pauseHa'> = async ({ fleet }, clusterId, isDisarmed) => {
   const survey = await surveyCluster(fleet, clusterId);
-  const nodes = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
+  const nodes = survey.nodes.filter(({ facts }) => isQuorateHost(facts.observation));
   const manager = findManager(nodes);
   if (manager === null) throw new Error(nodes.length === 0 ? NO_QUORUM_FOR_TREE : NO_HA_RUNS);
   const armsBy = manager.disarm === null && isHaDisarmed(nodes) ? 'proxmox-services' : disarmMethodOf(nodes);

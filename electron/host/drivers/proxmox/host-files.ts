@@ -39,7 +39,7 @@ function nodeOfGuest(fleet: Fleet, hostId: string, path: string): proxmox.Proxmo
   if (lock.kind !== 'node' || clusterId === null) return null;
   const owner = fleet.cluster(clusterId).members.find(({ name, state }) => name === lock.node && state === 'member');
   const host = fleet.adoptedMembers(clusterId).find(({ id }) => id === owner?.hostId);
-  return host === undefined || host.adopted?.treeConf === null ? null : proxmoxNode(host);
+  return host === undefined || host.adopted?.observation.sharedConf.state !== 'known' ? null : proxmoxNode(host);
 }
 
 const proxmoxNode = ({ entry, filesOverSsh, ssh }: RemoteHost): proxmox.ProxmoxNode | null =>

@@ -2,6 +2,7 @@
 import type { LinkAddress } from '../../../../agent/core/changes/join/new-node.ts';
 import { model, parse } from '../../../../agent/core/conf/index.ts';
 import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { hintAtBan } from '../../../../agent/os/ssh-ban.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
@@ -77,9 +78,9 @@ function unlistStep(
         return log(`The cluster does not list ${name}.`);
       try {
         // The new entry costs a cluster of one node its quorum. With all former votes present, no other part can have one.
-        const quorum = (await member.link.inspect())?.quorum;
+        const quorum = valueOf((await member.link.inspect())?.observation.engine)?.quorum;
         const votes = votesBefore();
-        if (quorum?.quorate === false && votes !== null && quorum.votes?.total === votes) {
+        if (quorum?.quorate === false && votes !== null && quorum.totalVotes === votes) {
           log(`Restoring quorum: pvecm expected ${votes}`);
           await member.host.shell(`limited 15 pvecm expected ${votes} 2>&1`, ASK_MS);
         }
@@ -108,8 +109,8 @@ function waitStep(join: HostJoin): HostStep {
     command: 'pvecm status',
     async run() {
       await waitForWritable(member.host);
-      const counted = (await member.link.inspect())?.quorum?.votes;
-      votes = counted?.total === counted?.expected ? (counted?.total ?? null) : null;
+      const counted = valueOf((await member.link.inspect())?.observation.engine)?.quorum;
+      votes = counted?.totalVotes === counted?.expectedVotes ? (counted?.totalVotes ?? null) : null;
     },
     undo: unlistStep(join, () => votes),
   };

@@ -2,6 +2,8 @@
 import { model, parse } from '../../../../agent/core/conf/index.ts';
 import { listed, proxmoxName } from '../../../../agent/core/conf/named-node.ts';
 import { couldNotReturn } from '../../../../agent/core/conf/refusals/adopted.ts';
+import { runsCorosync } from '../../../../agent/core/health/observation/host-state.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { Check } from '../../api.ts';
 import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
@@ -127,7 +129,7 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
       host,
       nodeId,
       addresses,
-      version: facts?.versions.proxmox ?? null,
+      version: valueOf(facts?.observation.software)?.proxmox ?? null,
       isCorosyncMasked: state.isCorosyncMasked,
       hasFolder: isRejoin,
       member,
@@ -155,8 +157,8 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
         ...state,
         guests,
         name,
-        version: facts?.versions.proxmox ?? null,
-        runsCorosync: facts?.running.corosync ?? false,
+        version: valueOf(facts?.observation.software)?.proxmox ?? null,
+        runsCorosync: facts !== null && runsCorosync(facts.observation),
       };
       return labelChecks(
         [...checkJoiningHost(present, host), ...checkStaleHa(name, state, contents)],

@@ -2,10 +2,10 @@
  * The data of the pages Guests and High availability. A call of pvesh takes a second of a processor, so its answer is used again
  * until the observations or a few files in /etc/pve show a change. Whether a guest runs comes from the observation of its node.
  */
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { ClusterView, GuestView, HaView } from '../../api.ts';
 import { askMembers } from '../../inspect/ask-members.ts';
+import type { HostReading } from '../../inspect/host-reading.ts';
 import { membersOf, silentNodes, type ObservedFleet } from '../adopted/members.ts';
 import { filesIn, LIST_CARDS, LIST_GUESTS, readResources, withAddresses } from './guests.ts';
 import { proxmoxHaView } from './ha-view.ts';
@@ -45,10 +45,10 @@ const readUsage = (rrd: string) =>
     ),
   );
 
-function listObserved(fleet: ObservedFleet, { id, members }: ClusterView): ReadonlyMap<string, Inspection> {
+function listObserved(fleet: ObservedFleet, { id, members }: ClusterView): ReadonlyMap<string, HostReading> {
   const hosts = fleet.adoptedMembers(id);
   return new Map(
-    members.flatMap(({ hostId, name }): [string, Inspection][] => {
+    members.flatMap(({ hostId, name }): [string, HostReading][] => {
       const facts = hosts.find((host) => host.id === hostId)?.adopted;
       return facts ? [[name, facts]] : [];
     }),
@@ -73,7 +73,7 @@ async function askWhenChanged<T>(
     [
       checksums,
       [...reported].map(([vmid, { status }]) => `${vmid} ${status}`).sort(),
-      [...observed.values()].map(({ ha, observation }) => [ha, valueOf(observation.guests)]),
+      [...observed.values()].map(({ observation }) => [valueOf(observation.proxmoxHa), valueOf(observation.guests)]),
       [cluster.ringId, cluster.quorum.quorate, ...silentNodes(cluster), ...cluster.findings.map(({ id }) => id)],
     ],
     (key, value: unknown) => (key === 'timestamp' ? undefined : value),
@@ -96,7 +96,7 @@ async function askWhenChanged<T>(
 }
 
 /** pvestatd reports up to 10 s late, and not at all from a node that has lost its cluster. */
-function withProcess(guest: GuestView, node: Inspection | undefined): GuestView {
+function withProcess(guest: GuestView, node: HostReading | undefined): GuestView {
   const running = node && valueOf(node.observation.guests)?.running;
   if (running === undefined) return guest;
   const hasProcess = running.includes(`${guest.kind === 'vm' ? 'vm' : 'ct'}:${guest.vmid}`);

@@ -2,7 +2,8 @@
 import { model, parse } from '../../../../agent/core/conf/index.ts';
 import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
 import { versionOf } from '../../../../agent/core/conf/read-model.ts';
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
+import { runningKeysOf } from '../../../../agent/core/health/observation/host-state.ts';
+import { valueOf, type Observation } from '../../../../agent/core/health/observation/observation.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
@@ -33,12 +34,13 @@ export const waitForWritable = (host: TrialHost): Promise<void> =>
 /** Null once the member `asked` runs a corosync.conf without the node. Until then its vote is still expected. */
 export function whyStillThere(
   asked: string,
-  { cmap, treeConf }: Pick<Inspection, 'cmap' | 'treeConf'>,
+  observation: Pick<Observation, 'runningConf' | 'sharedConf'>,
   name: string,
 ): string | null {
+  const treeConf = valueOf(observation.sharedConf);
   if (treeConf === null || treeConf === '') return treeUnread(asked);
   if (model(parse(treeConf)).nodelist.map(proxmoxName).includes(name)) return `the cluster still lists ${name}`;
-  return Number(cmap.get('totem.config_version')) === versionOf(treeConf)
+  return Number(runningKeysOf(observation).get('totem.config_version')) === versionOf(treeConf)
     ? null
     : `Corosync on ${asked} is not running the new corosync.conf`;
 }
@@ -50,9 +52,10 @@ export const deleteNodeCommand = (name: string): string => `pvecm delnode ${quot
  * dies first, the others still expect the removed vote, and may lose quorum until their watchdogs reset them.
  */
 async function reloadIfBehind({ host, link }: Member, name: string): Promise<void> {
-  const { cmap, conf = null } = (await link.inspect()) ?? {};
-  if (conf === null || cmap === undefined || model(parse(conf)).nodelist.map(proxmoxName).includes(name)) return;
-  if (Number(cmap.get('totem.config_version')) !== versionOf(conf))
+  const { observation } = await link.observe();
+  const conf = valueOf(observation.diskConf);
+  if (conf === null || model(parse(conf)).nodelist.map(proxmoxName).includes(name)) return;
+  if (Number(runningKeysOf(observation).get('totem.config_version')) !== versionOf(conf))
     await host.shell('limited 10 corosync-cfgtool -R 2>&1', 15_000);
 }
 
@@ -66,7 +69,7 @@ export async function deleteNode(
   await waitForWritable(member.host);
   const others = members.filter((other) => other.name !== member.name);
   const findUnfinished = (nodes: readonly Member[]): Promise<string | null> =>
-    firstMissing(nodes, (node, facts) => whyStillThere(node.name, facts, name));
+    firstMissing(nodes, (node, facts) => whyStillThere(node.name, facts.observation, name));
   const endReloads = renewLease(others, (other) => reloadIfBehind(other, name));
   try {
     const command = `limited ${PVECM_S} ${deleteNodeCommand(name)} </dev/null 2>&1`;

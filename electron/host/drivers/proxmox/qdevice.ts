@@ -2,6 +2,7 @@
 import { deviceOf, model, parse, withDevice, withoutDevice } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isLoopback } from '../../../../agent/core/conf/valid-names.ts';
+import { addressesOf } from '../../../../agent/core/health/observation/host-state.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
@@ -39,7 +40,7 @@ function whyNotServer({ nodes, present }: Survey, server: RemoteHost, address: s
   if (address === null) return `The nodes cannot resolve ${entry.address}. Add that host by its IP address.`;
   const taken = [
     ...model(parse(present)).nodelist.flatMap(({ addresses }) => addresses),
-    ...nodes.flatMap(({ facts }) => facts.addresses),
+    ...nodes.flatMap(({ facts }) => addressesOf(facts.observation)),
   ];
   if (isLoopback(address))
     return `${entry.name} has the loopback address ${address}. Add the host with an address that the nodes can reach.`;

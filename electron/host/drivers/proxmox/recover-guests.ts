@@ -6,6 +6,8 @@
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
 import { findManager } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
+import { isQuorateHost } from '../../../../agent/core/health/observation/host-state.ts';
 import { frozenOn, type HaManager } from '../../../../agent/core/health/readers/proxmox-ha.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -46,7 +48,7 @@ const stillRunning = (sign: string): Error =>
 
 async function planRecovery(fleet: Fleet, clusterId: string, nodeId: number, name: string): Promise<PreparedProcedure> {
   const { nodes, present, status } = await surveyCluster(fleet, clusterId);
-  const members = nodes.filter(({ facts }) => facts.quorum?.quorate === true);
+  const members = nodes.filter(({ facts }) => isQuorateHost(facts.observation));
   const [member] = members;
   const manager = findManager(members);
   if (member === undefined) throw new Error(NO_QUORUM_FOR_TREE);
@@ -58,7 +60,13 @@ async function planRecovery(fleet: Fleet, clusterId: string, nodeId: number, nam
   if (replying.length > 0) throw stillRunning(`${name} replies to ping at ${listed(replying)}`);
   const guests = frozenOn(manager, name);
   if (guests.length === 0) throw new Error(`HA has no frozen guest on ${name}. Nothing was changed.`);
-  if (manager.disarm !== null && !members.some(({ facts }) => facts.ha?.hasTimer === true || facts.ha?.isArmPending))
+  if (
+    manager.disarm !== null &&
+    !members.some(
+      ({ facts }) =>
+        valueOf(facts.observation.proxmoxHa)?.hasTimer === true || valueOf(facts.observation.proxmoxHa)?.isArmPending,
+    )
+  )
     throw new Error('HA is disarmed and recovers no guest. Arm it on the High availability page first.');
 
   const file = quote(`/etc/pve/nodes/${name}/lrm_status`);

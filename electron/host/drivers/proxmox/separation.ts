@@ -1,10 +1,13 @@
 /** Plans "Separate a Node Without Reinstalling" of pvecm(1): one script on the node, and then "pvecm delnode" on another. */
 import { configVersionOf, model, parse, removeNode } from '../../../../agent/core/conf/index.ts';
 import { proxmoxName } from '../../../../agent/core/conf/named-node.ts';
+import { hostnameOf } from '../../../../agent/core/health/observation/observation.ts';
+import { listMemberIds } from '../../../../agent/core/health/observation/host-state.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import type { ProcedurePlan } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { LOCAL_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import { diskTextOf } from '../../inspect/host-reading.ts';
 import { noSuchNode, type Features } from '../driver.ts';
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
@@ -30,7 +33,7 @@ const ASK_MS = 30_000;
 const SETTLE_MS = 90_000;
 
 function separateStep({ facts, link, name }: SurveyedNode, { present }: Survey): HostStep {
-  const isOutdated = (configVersionOf(facts.conf ?? '') ?? 0) < (configVersionOf(present) ?? 0);
+  const isOutdated = (configVersionOf(diskTextOf(facts) ?? '') ?? 0) < (configVersionOf(present) ?? 0);
   return {
     id: 'separate',
     title: 'Back up the node and make it standalone, with automatic rollback on failure',
@@ -59,8 +62,8 @@ function deletionSteps(
       command: 'pvecm nodes',
       run: () =>
         until(SETTLE_MS, () =>
-          firstMissing(staying, ({ name }, { quorum }) =>
-            quorum?.members.every(({ nodeId }) => nodeId !== leaving.nodeId) === true
+          firstMissing(staying, ({ name }, { observation }) =>
+            observation.engine.state === 'known' && !listMemberIds(observation).includes(leaving.nodeId)
               ? null
               : `${name} still sees ${leaving.name}`,
           ),
@@ -100,7 +103,7 @@ async function askNode(
     ask(node),
     ask(informed),
   ]);
-  const name = withoutDomain(node.facts.hostname);
+  const name = withoutDomain(hostnameOf(node.facts.observation));
   const facts = { ...own, others, name, clusterGuests, haResourcesCfg, replicationCfg };
   return {
     checks: rules.checkSeparation(facts),

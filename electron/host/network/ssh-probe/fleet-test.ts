@@ -1,11 +1,11 @@
 /** Finds the hosts, the addresses and the ports for a test that the user starts on hosts without the agent. */
 import { namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
-import { clusterConf } from '../../../../agent/core/health/cluster/inspected.ts';
 import { enginePorts } from '../../../../agent/core/probe/plan.ts';
 import type { NetworkTestRequest } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
+import { clusterTextOf } from '../../inspect/host-reading.ts';
 import { clusterParticipants, freeParticipants, type Host, type Participant } from '../participants.ts';
 import type { SshHost, SshTest } from './measure-over-ssh.ts';
 import type { PathKey } from './paths.ts';
@@ -26,7 +26,7 @@ export const needsSsh = (fleet: Fleet, request: Request): boolean =>
 async function readConf(fleet: Fleet, clusterId: string): Promise<string> {
   const adopted = fleet.adoptedMembers(clusterId)[0]?.adopted ?? null;
   const files = await fleet.reachableMembers(clusterId)[0]?.client?.readConf();
-  const text = adopted === null ? (files?.local?.text ?? files?.tree?.text ?? null) : clusterConf(adopted);
+  const text = adopted === null ? (files?.local?.text ?? files?.tree?.text ?? null) : clusterTextOf(adopted);
   if (text === null) throw new Error(`No connected node of ${fleet.cluster(clusterId).name} has a corosync.conf.`);
   return text;
 }

@@ -1,5 +1,6 @@
 /** The checks of a join or a removal for listed nodes whose host was reinstalled, wiped or separated. */
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import type { Check, ClusterMember } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 
@@ -19,7 +20,7 @@ export const checkListedHosts = (fleet: Fleet, clusterId: string, hostIds: reado
 
 export const checkCopiedHa = (fleet: Fleet, clusterId: string, nodeIds: readonly number[]): Check[] =>
   listStrays(fleet, clusterId).flatMap(({ hostId, name, nodeId }): Check | [] => {
-    const requested = hostId === null ? null : fleet.host(hostId).adopted?.ha?.requested;
+    const requested = hostId === null ? null : valueOf(fleet.host(hostId).adopted?.observation.proxmoxHa)?.requested;
     const ids = Object.keys(requested ?? {});
     if (!nodeIds.includes(nodeId) || ids.length === 0) return [];
     return {

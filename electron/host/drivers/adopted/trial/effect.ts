@@ -2,11 +2,13 @@
 import { readBackCorosync } from '../../../../../agent/core/engine/read-back.ts';
 import { changesQDevice } from '../../../../../agent/core/health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
+import { runsPacemaker } from '../../../../../agent/core/health/observation/host-state.ts';
 import type { Say } from '../../../../../agent/core/procedure.ts';
 import { effectiveTimers, model, parse } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
-import type { Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
 import { runReading } from '../../../command-scope.ts';
+import { runningKeysWithSecret, type HostReading } from '../../../inspect/host-reading.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { SurveyedNode } from '../survey.ts';
 import { firstMissing, RolledBack, until } from '../wait.ts';
@@ -76,7 +78,7 @@ async function restartTogether(trial: RunningTrial, say: Say): Promise<void> {
 
 /** The DC stops last, because an election among stopping nodes can stall for two minutes (election-timeout). */
 async function stopPacemaker({ meta, nodes }: RunningTrial, say: Say): Promise<void> {
-  const running = nodes.filter(({ facts }) => facts.running.pacemaker);
+  const running = nodes.filter(({ facts }) => runsPacemaker(facts.observation));
   const answers = await runReading(() => Promise.all(running.map(({ host }) => host.shell(DC_SCRIPT, ASK_MS))));
   const dcs = running.filter((_, index) => answers[index] === 'dc');
   const others = nodes.filter((node) => !dcs.includes(node));
@@ -88,7 +90,7 @@ async function stopPacemaker({ meta, nodes }: RunningTrial, say: Say): Promise<v
 }
 
 async function startPacemaker({ meta }: RunningTrial, { facts, host, name }: SurveyedNode, say: Say): Promise<void> {
-  if (facts.running.pacemaker) say(`${name}: waiting for Pacemaker to start`);
+  if (runsPacemaker(facts.observation)) say(`${name}: waiting for Pacemaker to start`);
   await host.start(meta.id, 'pacemaker');
 }
 
@@ -98,7 +100,7 @@ async function restartInTurn(trial: RunningTrial, say: Say, signal: AbortSignal)
     if (signal.aborted) throw new Error('Canceled.');
     const { host, name } = node;
     await host.checkStart(meta.id);
-    if (node.facts.running.pacemaker) say(`${name}: waiting for Pacemaker to stop`);
+    if (runsPacemaker(node.facts.observation)) say(`${name}: waiting for Pacemaker to stop`);
     await host.stop(meta.id, 'pacemaker');
     await host.markLoaded(meta.id);
     await host.stop(meta.id, 'corosync-qdevice', 'corosync');
@@ -118,7 +120,8 @@ export async function readBackTrial(trial: RunningTrial, say: Say): Promise<void
   say(`${trial.nodes.map(({ name }) => name).join(', ')}: running version ${trial.meta.version}`);
 }
 
-export function throwIfRolledBack({ meta }: RunningTrial, name: string, { trial }: Inspection): void {
+export function throwIfRolledBack({ meta }: RunningTrial, name: string, { observation }: HostReading): void {
+  const trial = valueOf(observation.trial);
   if (trial?.meta.id === meta.id && trial.decided === 'reverted')
     throw new RolledBack(`${name} rolled back: ${trial.why}`);
 }
@@ -129,7 +132,11 @@ const checkSettings =
   (trial: RunningTrial): Check =>
   ({ name }, facts, status) => {
     throwIfRolledBack(trial, name, facts);
-    const found = readBackCorosync(trial.baseline.after, status, (key) => facts.cmap.get(key) ?? null);
+    const found = readBackCorosync(
+      trial.baseline.after,
+      status,
+      (key) => runningKeysWithSecret(facts).get(key) ?? null,
+    );
     return found.length === 0 ? null : `${name}: ${found.slice(0, 3).join('; ')}`;
   };
 

@@ -2,13 +2,13 @@
 import { setConfigVersion } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { hasOrHave, isOrAre } from '../../../../../agent/core/counted.ts';
-import { clusterConf } from '../../../../../agent/core/health/cluster/inspected.ts';
-import type { Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
+import { isQuorateHost, runsCorosync } from '../../../../../agent/core/health/observation/host-state.ts';
+import { clusterTextOf, type HostReading } from '../../../inspect/host-reading.ts';
 
 export interface SeenNode {
   readonly name: string;
   /** Null: it could not be asked. */
-  readonly facts: Inspection | null;
+  readonly facts: HostReading | null;
 }
 
 export interface TrialTexts {
@@ -20,8 +20,8 @@ export interface TrialTexts {
 export const sameSettings = (one: string, other: string): boolean =>
   setConfigVersion(one, 0).trim() === setConfigVersion(other, 0).trim();
 
-const has = (facts: Inspection | null, text: string): boolean => {
-  const own = facts === null ? null : clusterConf(facts);
+const has = (facts: HostReading | null, text: string): boolean => {
+  const own = facts === null ? null : clusterTextOf(facts);
   return own !== null && sameSettings(own, text);
 };
 
@@ -31,18 +31,18 @@ export const sortedNodeNames = (nodes: readonly { readonly name: string }[]): st
 
 /** Tells whether every node was seen with the old file and with quorum. */
 export const isRolledBack = (nodes: readonly SeenNode[], { before }: TrialTexts): boolean =>
-  nodes.every(({ facts }) => has(facts, before) && facts?.quorum?.quorate === true);
+  nodes.every(({ facts }) => facts !== null && has(facts, before) && isQuorateHost(facts.observation));
 
 /** Sentences, one for each thing that is to be said. */
 export function fileState(nodes: readonly SeenNode[], { before, after }: TrialTexts): string {
-  const of = (which: (facts: Inspection | null) => boolean): string[] =>
+  const of = (which: (facts: HostReading | null) => boolean): string[] =>
     sortedNodeNames(nodes.filter(({ facts }) => which(facts)));
   const back = of((facts) => has(facts, before));
   const ahead = of((facts) => !has(facts, before) && has(facts, after));
   const other = of((facts) => facts !== null && !has(facts, before) && !has(facts, after));
   const silent = of((facts) => facts === null);
-  const down = of((facts) => facts !== null && !facts.running.corosync);
-  const apart = of((facts) => facts !== null && facts.running.corosync && facts.quorum?.quorate !== true);
+  const down = of((facts) => facts !== null && !runsCorosync(facts.observation));
+  const apart = of((facts) => facts !== null && runsCorosync(facts.observation) && !isQuorateHost(facts.observation));
   return [
     back.length > 0 ? `${listed(back)} ${hasOrHave(back)} the old file again.` : null,
     ahead.length > 0 ? `${listed(ahead)} still ${hasOrHave(ahead)} the new file.` : null,

@@ -20,12 +20,19 @@ import {
 } from '../../../../../agent/core/health/baseline/snapshot.ts';
 import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
 import { listWorkloads } from '../../../../../agent/core/health/baseline/workloads.ts';
-import { clusterConf } from '../../../../../agent/core/health/cluster/inspected.ts';
-import { lacksTree, type Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
+import {
+  runsCorosync,
+  isProxmox,
+  hasHungMount,
+  lacksSharedConf,
+  isQuorateHost,
+} from '../../../../../agent/core/health/observation/host-state.ts';
+import { statusOf, valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import { guestName } from '../../../../../agent/core/rolling/facts.ts';
 import { askMembers, type Member } from '../../../inspect/ask-members.ts';
 import { isFinished } from '../../../../../agent/core/health/observation/trial-state.ts';
 import { runReading } from '../../../command-scope.ts';
+import { runningKeysWithSecret, clusterTextOf, diskTextOf, type HostReading } from '../../../inspect/host-reading.ts';
 import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { LIST_GUESTS, readResources } from '../../proxmox/guests.ts';
 import type { SurveyedNode } from '../survey.ts';
@@ -72,7 +79,8 @@ async function askNode(
   request: HealthRequest,
 ): Promise<NodeSnapshot | null> {
   const { after, before, depth, expected, startedS } = request;
-  const status = facts.status;
+  const { observation } = facts;
+  const status = statusOf(observation);
   if (status === null) return null;
   const membership = readMembership(status);
   const { tokenMs } = evidenceTimeouts(before, after);
@@ -80,36 +88,38 @@ async function askNode(
   const asksAll = membership.members.every((id) => all.some(({ nodeId }) => nodeId === id));
   const waitScript = `wait_for_token ${Math.ceil(tokenMs / 1000)} ${asksAll ? '' : 'rotation'}`;
   const tokenScript = { baseline: '', proof: waitScript, glance: `print_overdue_token ${3 * holdMs + 3000}` }[depth];
-  const isProxmox = facts.manager === 'proxmox';
+  const isMounted = observation.pmxcfs.state === 'known';
   const since = expected === 'after' && mayBeRejected(before, after) ? startedS?.[status.localNode] : undefined;
   const script = `${STACK_SHELL}${HEALTH_SHELL}
-${facts.running.corosync ? tokenScript : ''}
-${isProxmox && depth !== 'glance' && facts.treeMounted ? 'print_writable' : ''}
+${runsCorosync(observation) ? tokenScript : ''}
+${isMounted && depth !== 'glance' ? 'print_writable' : ''}
 printf '\\f'
 ${since === undefined ? '' : corosyncLogScript(since)}`;
-  const isNeeded = depth !== 'baseline' || isProxmox || since !== undefined;
+  const isNeeded = depth !== 'baseline' || isProxmox(observation) || since !== undefined;
   const [printed = '', log = ''] = (isNeeded ? await host.shell(script, tokenMs + ASK_MS) : '').split('\f');
   const answerTo = (question: string): boolean | null =>
     new RegExp(`^${question} (yes|no)$`, 'm').exec(printed)?.[1]?.startsWith('y') ?? null;
-  const looksWritable = facts.treeMounted && !facts.treeHangs && !lacksTree(facts) && membership.quorate;
+  const looksWritable = isMounted && !hasHungMount(observation) && !lacksSharedConf(observation) && membership.quorate;
   return {
     ...membership,
     name,
     services: listServices(facts),
-    writable: isProxmox ? (answerTo('writable') ?? looksWritable) : null,
+    writable: isProxmox(observation) ? (answerTo('writable') ?? looksWritable) : null,
     tokenSeen: answerTo('token'),
     rejected: [...findUnapplied(facts, request), ...findRejections(log, before, after)],
   };
 }
 
 /** Says in which way a node does not have the expected configuration. */
-function findUnapplied(facts: Inspection, { after, before, expected }: HealthRequest): string[] {
-  const status = facts.status;
+function findUnapplied(facts: HostReading, { after, before, expected }: HealthRequest): string[] {
+  const status = statusOf(facts.observation);
   if (expected === null || status === null) return [];
-  const { cmap, running, trial } = facts;
-  const onDisk = clusterConf(facts) ?? '';
+  const cmap = runningKeysWithSecret(facts);
+  const isRunning = runsCorosync(facts.observation);
+  const trial = valueOf(facts.observation.trial);
+  const onDisk = clusterTextOf(facts) ?? '';
   if (expected === 'after') {
-    const unread = running.corosync ? readBackCorosync(after, status, (key) => cmap.get(key) ?? null) : [];
+    const unread = isRunning ? readBackCorosync(after, status, (key) => cmap.get(key) ?? null) : [];
     return [
       ...(onDisk === after ? [] : ['corosync.conf has been replaced since this change was applied']),
       ...unread.slice(0, 3),
@@ -118,8 +128,8 @@ function findUnapplied(facts: Inspection, { after, before, expected }: HealthReq
   if (trial?.decided === 'reverted' && !isFinished(trial)) return ['the rollback is still in progress'];
   if (trial?.incomplete !== undefined) return [trial.incomplete];
   // On Proxmox VE the old settings return under a new config_version.
-  const drift = running.corosync ? findDrift(before, cmap).filter((key) => key !== 'totem.config_version') : [];
-  const hasNewFile = [onDisk, facts.conf].includes(after) && !sameSettings(before, after);
+  const drift = isRunning ? findDrift(before, cmap).filter((key) => key !== 'totem.config_version') : [];
+  const hasNewFile = [onDisk, diskTextOf(facts)].includes(after) && !sameSettings(before, after);
   return [
     ...(hasNewFile ? ['the new corosync.conf is still installed'] : []),
     ...drift.slice(0, 3).map((key) => `${key} differs from its value before the change`),
@@ -129,17 +139,17 @@ function findUnapplied(facts: Inspection, { after, before, expected }: HealthReq
 type Workloads = Pick<ClusterSnapshot, 'ha' | 'workloads'>;
 
 async function askWorkloads(nodes: readonly AskedNode[]): Promise<Workloads> {
-  if (!nodes.some(({ facts }) => facts.manager === 'proxmox')) return observePacemaker(nodes);
+  if (!nodes.some(({ facts }) => isProxmox(facts.observation))) return observePacemaker(nodes);
   return { ha: observeProxmoxHa(nodes), workloads: observeGuests(nodes) ?? (await askGuests(nodes).catch(() => null)) };
 }
 
 /** pvesh takes a second of a processor, but also knows the guests of a member that the app is not connected to. */
 async function askGuests(nodes: readonly AskedNode[]): Promise<Workloads['workloads']> {
   const members = nodes.flatMap(({ facts, link: { ssh }, name }): Member[] =>
-    ssh !== null && facts.quorum?.quorate === true ? [{ name, ssh }] : [],
+    ssh !== null && isQuorateHost(facts.observation) ? [{ name, ssh }] : [],
   );
   // pvesh repeats the last report of an offline node for five minutes. Its end would look like a stop of those guests.
-  const ring = nodes.find(({ name }) => name === members[0]?.name)?.facts.status?.members ?? [];
+  const ring = valueOf(nodes.find(({ name }) => name === members[0]?.name)?.facts.observation.engine)?.members ?? [];
   const offline = new Set(ring.flatMap(({ name, state }) => (state === 'member' ? [] : (name ?? []))));
   const guests = await askMembers(members, LIST_GUESTS, (printed) => readResources(printed, offline));
   const running = guests.filter(({ state }) => state === 'running' || state === 'paused');

@@ -8,19 +8,23 @@ import {
   runPreflight,
   type PreflightFacts,
 } from '../../../../../agent/core/health/baseline/preflight.ts';
+import { runsCorosync } from '../../../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
+import { NO_KEY } from '../../../../../agent/core/health/readers/machine-questions.ts';
 import type { Result } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
+import { diskTextOf, runningKeysWithSecret } from '../../../inspect/host-reading.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
 
 const ASK_MS = 60_000;
 
 /** The file that a rollback restores on a node. It has the running configuration, whatever is on the disk. */
-export function rollbackFileOf(survey: Survey, { facts: { conf } }: SurveyedNode, { version }: ApplyPlan): string {
+export function rollbackFileOf(survey: Survey, { facts }: SurveyedNode, { version }: ApplyPlan): string {
   // pmxcfs does not install a lower config_version.
   if (survey.manager === 'proxmox') return setConfigVersion(neutralizeVersionComments(survey.running), version + 1);
-  const cmap = survey.nodes[0]?.facts.cmap;
+  const conf = diskTextOf(facts);
+  const cmap = survey.nodes[0] && runningKeysWithSecret(survey.nodes[0].facts);
   return conf !== null && cmap !== undefined && isRunningConf(conf, cmap) ? conf : survey.running;
 }
 
@@ -36,12 +40,13 @@ async function askNode(node: SurveyedNode, files: Readonly<Record<'new' | 'old',
   const printed = await node.host.shell(PREFLIGHT_SCRIPT, ASK_MS, stdin.join(''));
   const lineOf = (name: string): string | null => new RegExp(`^${name} (.*)$`, 'm').exec(printed)?.[1] ?? null;
   const [delayS = 0, timeoutS = 0] = (lineOf('sbd-start') ?? '').split(' ').map(Number);
+  const { keyDigest } = node.facts.observation;
   const units = valueOf(node.facts.observation.units);
   return {
     sbdStart: { delayS, timeoutS },
     newFileFault: lineOf('new'),
     rollbackFault: lineOf('old'),
-    keyDigest: node.facts.keyDigest,
+    keyDigest: keyDigest.state === 'absent' ? NO_KEY : valueOf(keyDigest),
     maskedServices: listServices(node.facts).flatMap(({ name, running }) =>
       running === true && units?.[name]?.boot.startsWith('masked') && name !== 'pve-cluster' ? name : [],
     ),
@@ -55,7 +60,9 @@ export async function preflightTrial(
   plan: ApplyPlan,
   without: readonly number[] = [],
 ): Promise<Result<string[], string>> {
-  const taking = survey.nodes.filter(({ facts, nodeId }) => facts.running.corosync && !without.includes(nodeId));
+  const taking = survey.nodes.filter(
+    ({ facts, nodeId }) => runsCorosync(facts.observation) && !without.includes(nodeId),
+  );
   const nodes = await Promise.all(
     taking.map(async (node) => ({
       name: node.name,

@@ -3,6 +3,7 @@
  * connection that could send them.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { runsCorosync } from '../../../../../agent/core/health/observation/host-state.ts';
 import { Procedure, type Say } from '../../../../../agent/core/procedure.ts';
 import { currentChange, runChange } from '../../../command-scope.ts';
 import { NODE_SHELL } from '../../../node-scripts/scripts.ts';
@@ -118,7 +119,9 @@ class RehearsedProcedure extends Procedure {
 /** Reads the health of the real nodes, because the rollback timers get it. Changes nothing. */
 export async function rehearseTrial(survey: Survey, request: TrialRequest): Promise<Rehearsal> {
   const { disarm = null, plan, without = [] } = request;
-  const taking = survey.nodes.filter(({ facts, nodeId }) => facts.running.corosync && !without.includes(nodeId));
+  const taking = survey.nodes.filter(
+    ({ facts, nodeId }) => runsCorosync(facts.observation) && !without.includes(nodeId),
+  );
   const baseline = await takeBaseline(survey, taking, plan, disarm !== null);
   const recorder = new Recorder();
   const memberIds = taking.map(({ nodeId }) => nodeId);

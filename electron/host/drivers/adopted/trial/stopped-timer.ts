@@ -1,5 +1,6 @@
 /** Restarts the rollback timers that have stopped, so that their trial can end. */
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import { hasStoppedTimer } from '../../../../../agent/core/health/observation/stopped-timer.ts';
 import { isFinished } from '../../../../../agent/core/health/observation/trial-state.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -14,7 +15,9 @@ const FINISH_MS = 300_000;
 /** An open trial is rolled back by that. Resolves to the nodes whose timer had stopped. */
 export async function restartStoppedTimers(nodes: readonly SurveyedNode[], by: string): Promise<SurveyedNode[]> {
   const stopped = nodes.filter(({ facts }) => hasStoppedTimer(facts.observation));
-  await onAll(stopped, ({ facts, host }) => host.restartTimer(facts.trial?.meta.id ?? '', `${by} rolled it back.`));
+  await onAll(stopped, ({ facts, host }) =>
+    host.restartTimer(valueOf(facts.observation.trial)?.meta.id ?? '', `${by} rolled it back.`),
+  );
   return stopped;
 }
 
@@ -22,15 +25,28 @@ export async function restartStoppedTimers(nodes: readonly SurveyedNode[], by: s
 export async function finishStoppedTrial(fleet: Fleet, clusterId: string, by: string): Promise<string> {
   const nodes = await inspectNodes(fleet.adoptedMembers(clusterId));
   const stopped = await restartStoppedTimers(
-    nodes.filter(({ facts }) => facts.trial?.decided !== 'open'),
+    nodes.filter(({ facts }) => valueOf(facts.observation.trial)?.decided !== 'open'),
     by,
   );
   if (stopped.length === 0) throw new Error('No rollback timer is stopped any more.');
   let reports: string[] = [];
   await until(FINISH_MS, async () => {
     const seen = await inspectNodes(stopped.map(({ link }) => link));
-    reports = seen.flatMap(({ facts, name }) => (facts.trial === null ? [] : `${name}: ${facts.trial.outcome}`));
-    const busy = seen.filter(({ facts }) => facts.trial !== null && !isFinished(facts.trial));
+    reports = seen.flatMap(
+      ({
+        facts: {
+          observation: { trial },
+        },
+        name,
+      }) => (trial.state === 'known' ? `${name}: ${trial.value.outcome}` : []),
+    );
+    const busy = seen.filter(
+      ({
+        facts: {
+          observation: { trial },
+        },
+      }) => trial.state === 'known' && !isFinished(trial.value),
+    );
     return busy.length === 0
       ? null
       : `The rollback timer was restarted, but has not finished on ${listed(sortedNodeNames(busy))}`;

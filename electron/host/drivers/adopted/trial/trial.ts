@@ -10,10 +10,12 @@ import { describeLosses } from '../../../../../agent/core/health/baseline/compar
 import { hasSafeRollback } from '../../../../../agent/core/health/baseline/preflight.ts';
 import { changesQDevice } from '../../../../../agent/core/health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
+import { runsCorosync, runsPacemaker, clockOf } from '../../../../../agent/core/health/observation/host-state.ts';
 import type { Procedure, Say } from '../../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import type { TrialBaseline, TrialMeta } from '../../../../../agent/core/health/observation/trial-state.ts';
+import { sharedTextOf, diskTextOf } from '../../../inspect/host-reading.ts';
 import type { Disarmed } from '../active-ha.ts';
 import { DISARM_COMMANDS, disarmHa, HA_STEP_MS } from '../disarm.ts';
 import { nodesWithHa } from '../fencing.ts';
@@ -107,7 +109,9 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
   const { plan, confirmWithinMs, without = [], quorumComesLater = false, disarm = null } = request;
   const proxmox = survey.manager === 'proxmox';
   // A node that is not in the ring keeps its old file, as the plan says.
-  const nodes = survey.nodes.filter(({ nodeId, facts }) => !without.includes(nodeId) && facts.running.corosync);
+  const nodes = survey.nodes.filter(
+    ({ nodeId, facts }) => !without.includes(nodeId) && runsCorosync(facts.observation),
+  );
   const meta: TrialMeta = {
     id: randomUUID(),
     author: request.author,
@@ -135,7 +139,7 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
         id: meta.id,
         proxmox,
         method: plan.method,
-        original: digestOf((proxmox ? facts.treeConf : facts.conf) ?? ''),
+        original: digestOf((proxmox ? sharedTextOf(facts) : diskTextOf(facts)) ?? ''),
         after: digestOf(plan.text),
         version: plan.version,
         backVersion: versionOf(backText) ?? 0,
@@ -148,7 +152,7 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
         // A failed join or removal must take its node list back in any case.
         hasSafeRollback: request.comparesHealth !== true || hasSafeRollback(plan),
         // A node without Pacemaker could never arm it again.
-        disarmed: proxmox || facts.running.pacemaker ? disarm : null,
+        disarmed: proxmox || runsPacemaker(facts.observation) ? disarm : null,
         timers: request.timers?.get(nodeId),
       };
       settings.set(nodeId, own);
@@ -178,7 +182,9 @@ export async function takeBaseline(
   const snapshot = await takeSnapshot(nodes, { depth: 'baseline', before, after, expected: null });
   const silent = nodes.filter(({ nodeId }) => !snapshot.nodes.some((node) => node.nodeId === nodeId));
   if (silent.length > 0) throw new Error(`The health of ${listed(silent.map(({ name }) => name))} could not be read.`);
-  const startedS = Object.fromEntries(nodes.map(({ facts, nodeId }) => [nodeId, Math.floor(facts.clockMs / 1000)]));
+  const startedS = Object.fromEntries(
+    nodes.map(({ facts, nodeId }) => [nodeId, Math.floor(clockOf(facts.observation) / 1000)]),
+  );
   return { snapshot, before, after, pausesHa, startedS };
 }
 

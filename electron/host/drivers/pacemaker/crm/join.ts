@@ -1,5 +1,7 @@
 /** Plans the join of hosts to a cluster that crmsh manages. They join one after the other, and a failure takes all of them back. */
 import { model, parse } from '../../../../../agent/core/conf/index.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
+import { runsPacemaker } from '../../../../../agent/core/health/observation/host-state.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
 import type { PlanJoin } from '../../adopted/membership/operations.ts';
 import { mergeInstallations, planInstallation, type Requirement } from '../../adopted/membership/packages.ts';
@@ -35,14 +37,14 @@ export const planCrmJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
   const { after, nodes, startTimeoutMs, steps, survey } = guards;
   const conf = survey.present;
   const names = [...survey.nodes, ...nodes].map(({ name }) => name);
-  const running = survey.nodes.filter(({ facts }) => facts.running.pacemaker);
+  const running = survey.nodes.filter(({ facts }) => runsPacemaker(facts.observation));
   const [members, joining] = await Promise.all([
     Promise.all(running.map(({ host }) => inspectCrmHost(host, names))),
     Promise.all(
       nodes.map(async ({ facts, host, numericAddresses }) => ({
         ...(await inspectCrmHost(host, names)),
         linkAddresses: numericAddresses.map(({ address }) => address),
-        interfaces: facts?.addresses ?? [],
+        interfaces: valueOf(facts?.observation.addresses) ?? [],
       })),
     ),
   ]);

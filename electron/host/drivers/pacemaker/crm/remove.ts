@@ -1,5 +1,6 @@
 /** Plans the removal of nodes from a cluster that crmsh manages. Where crmsh cannot do it, the app's own removal takes its place. */
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { runsPacemaker } from '../../../../../agent/core/health/observation/host-state.ts';
 import { allIn, readXml, valueOf } from '../../../../../agent/core/pacemaker/xml.ts';
 import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -53,7 +54,7 @@ const DELETED_PATHS = [
 export const planCrmRemoval: PlanRemoval = async (fleet, clusterId, nodeIds) => {
   const guards = await prepareRemovalGuards(fleet, clusterId, nodeIds, 'crm');
   const { survey } = guards;
-  const running = survey.nodes.filter(({ facts }) => facts.running.pacemaker);
+  const running = survey.nodes.filter(({ facts }) => runsPacemaker(facts.observation));
   const names = running.map(({ name }) => name);
   const hosts = await Promise.all(running.map(({ host }) => inspectCrmHost(host, names)));
   const leaving = hosts.filter(({ host }) => nodeIds.includes(host.nodeId));

@@ -1,4 +1,10 @@
 /** The checks and steps that every join to a Pacemaker or plain Corosync cluster has, whichever tool adds the node. */
+import {
+  runsPacemaker,
+  packageOf,
+  hasSystemd,
+  isProxmox,
+} from '../../../../../agent/core/health/observation/host-state.ts';
 import { readConfiguration, watchdogWaitOf } from '../../../../../agent/core/pacemaker/configuration.ts';
 import type { Check, ProcedurePlan, JoinAddresses } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -48,7 +54,7 @@ export async function prepareJoinGuards(
   const described = await describeNewNodes(fleet, clusterId, hosts, { reusesIds: tool !== null, chosen });
   const { nodes, survey } = described;
   const members = await Promise.all(survey.nodes.map(askStack));
-  const [first, ...others] = survey.nodes.flatMap(({ facts, host }) => (facts.running.pacemaker ? host : []));
+  const [first, ...others] = survey.nodes.flatMap(({ facts, host }) => (runsPacemaker(facts.observation) ? host : []));
   const pacemaker: PacemakerMembers | null = first === undefined ? null : [first, ...others];
   const cib = pacemaker === null ? null : await queryCib(pacemaker[0]);
   const predicted = predictJoin(survey.present, nodes, { setsTwoNode: tool !== null || pacemaker !== null });
@@ -60,7 +66,8 @@ export async function prepareJoinGuards(
   const clusterSbd = findClusterSbd(members.map(({ sbd }) => sbd));
   const waitS = cib === null ? 0 : watchdogWaitOf(readConfiguration(cib));
   const withPacemaker = nodes.filter(
-    ({ facts }) => pacemaker !== null && (tool !== null || facts?.versions.packages.has('pacemaker') === true),
+    ({ facts }) =>
+      pacemaker !== null && (tool !== null || (facts !== null && packageOf(facts.observation, 'pacemaker') !== null)),
   );
 
   const perHost = await Promise.all(
@@ -130,7 +137,9 @@ export async function prepareJoinGuards(
       clear: perHost.flatMap(({ stack }) => clearHostSteps(stack.host, stack.enabled)),
       hold: pacemaker === null ? [] : held.map((host) => holdStep(pacemaker, host)),
       authkey: keyOwner === undefined ? [] : held.map((host) => copyPacemakerKeyStep(keyOwner, host)),
-      boot: nodes.filter(({ facts }) => facts?.systemd !== false).map(({ host }) => setBootStep(host, bootUnits)),
+      boot: nodes
+        .filter(({ facts }) => facts === null || hasSystemd(facts.observation))
+        .map(({ host }) => setBootStep(host, bootUnits)),
       release:
         pacemaker === null || held.length === 0
           ? []
@@ -151,7 +160,7 @@ function checkManager({ facts, name }: NewNode, isRemoteNode: boolean, lacksPace
     const detail = `Pacemaker Remote is running on ${name}. Remove the host as a remote node first, then run there: systemctl disable --now pacemaker_remote`;
     return [{ id: 'foreign', title: 'The host is not a remote node', state: 'fail', detail }];
   }
-  if (facts?.manager === 'proxmox') {
+  if (facts !== null && isProxmox(facts.observation)) {
     const detail = `${name} is a Proxmox VE host and can join only Proxmox VE clusters.`;
     return [{ id: 'foreign', title: 'The host is not managed by other software', state: 'fail', detail }];
   }

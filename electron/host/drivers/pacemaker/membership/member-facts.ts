@@ -1,9 +1,9 @@
 /** Asks the nodes for the facts that a join or a removal needs besides the survey. Changes nothing. */
 import { listGaps } from '../../../../../agent/core/health/observation/host-state.ts';
-import type { Inspection } from '../../../../../agent/core/health/observation/inspection.ts';
 import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import type { Sbd } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
 import type { ClusterTool } from '../../../api.ts';
+import type { HostReading } from '../../../inspect/host-reading.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { HAS_PACEMAKER_KEY, STACK_UNITS } from './host-steps.ts';
 
@@ -25,7 +25,7 @@ export async function askStack({
   host,
 }: {
   readonly host: TrialHost;
-  readonly facts: Inspection | null;
+  readonly facts: HostReading | null;
 }): Promise<StackFacts> {
   const [gap] = facts === null ? [] : listGaps(facts.observation, ['units', 'sbd']);
   if (gap !== undefined) throw new Error(`${host.name} has not reported ${gap}`);
@@ -34,7 +34,7 @@ export async function askStack({
   return {
     host,
     enabled: STACK_UNITS.filter((unit) => units?.[unit]?.boot === 'enabled'),
-    sbd: facts?.sbd ?? null,
+    sbd: valueOf(facts?.observation.sbd),
     sbdDelayS: (await host.sbdStartDelayMs()) / 1000,
     hasPacemakerKey: output.split('\n').includes('pacemaker-key'),
     runsPacemakerRemote: output.split('\n').includes('remote'),

@@ -1,5 +1,7 @@
 /** The checks and steps that every removal from a Pacemaker or plain Corosync cluster has, whichever tool removes the node. */
 import { model, parse } from '../../../../../agent/core/conf/index.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
+import { runsPacemaker } from '../../../../../agent/core/health/observation/host-state.ts';
 import { removalWord } from '../../../../../agent/core/pacemaker/configuration.ts';
 import { describeNodeReferences } from '../../../../../agent/core/pacemaker/node-references.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
@@ -74,17 +76,17 @@ export async function prepareRemovalGuards(
   const predicted = predictRemoval(survey.present, ids);
   if (!predicted.ok) throw new Error(predicted.error);
   const after = predicted.value;
-  const pacemaker = survey.nodes.find(({ facts }) => facts.running.pacemaker)?.host ?? null;
+  const pacemaker = survey.nodes.find(({ facts }) => runsPacemaker(facts.observation))?.host ?? null;
   const cib = pacemaker === null ? null : await queryCib(pacemaker);
   const forecast = await pacemaker
     ?.shell(`${MEMBERSHIP_SHELL}\nsimulate_without ${ids.join(' ')} 2>/dev/null`, SIMULATE_MS)
     .then((output) => forecastResources(output, leaving))
     .catch((error: unknown) => unknownForecast(messageOf(error).slice(0, 200), leaving));
-  const clusterSbd = findClusterSbd(survey.nodes.map(({ facts }) => facts.sbd ?? null));
+  const clusterSbd = findClusterSbd(survey.nodes.map(({ facts }) => valueOf(facts.observation.sbd)));
   // Dropping a dead node from the list makes the cluster no more fragile than it is, but pcs refuses that too.
   const needsTieBreaker = tool === 'pcs' || leaving.some(({ state }) => state === 'member');
   const reachable = leaving.flatMap(({ node }) => node ?? []);
-  const hasPacemaker = staying.some(({ facts }) => facts.running.pacemaker);
+  const hasPacemaker = staying.some(({ facts }) => runsPacemaker(facts.observation));
   const delaysMs = await Promise.all(reachable.map(({ host }) => host.sbdStartDelayMs()));
   const removal = describeRemoval(survey, ids, after);
   const twoNode = checkTwoNode(survey.running, after, cib);
@@ -169,7 +171,7 @@ function forgetStep(staying: readonly SurveyedNode[], conf: string, { name, node
   return {
     id: `forget-${nodeId}`,
     title: `Remove ${name} from Pacemaker`,
-    where: staying.find(({ facts }) => facts.running.pacemaker)?.name ?? '',
+    where: staying.find(({ facts }) => runsPacemaker(facts.observation))?.name ?? '',
     command,
     outcome: () => outcome,
     async run({ log }) {

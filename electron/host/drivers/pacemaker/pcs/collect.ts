@@ -1,5 +1,6 @@
 /** Collects the facts that the planners for pcs need. Changes nothing. */
 import { model, parse } from '../../../../../agent/core/conf/index.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import { quote, quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { noMemberReachable } from '../../../fleet/clusters.ts';
@@ -58,7 +59,8 @@ export async function findServer(fleet: Fleet, node: TrialHost, address: string)
   const resolved = await node.shell(`limited 20 getent ahosts ${quote(address)} | cut -d ' ' -f 1`, 30_000);
   const wanted = new Set([address, ...resolved.split('\n')]);
   const hasAddress = ({ adopted, entry }: RemoteHost): boolean =>
-    wanted.has(entry.address) || (adopted?.addresses.some((own) => wanted.has(own.address)) ?? false);
+    wanted.has(entry.address) ||
+    (valueOf(adopted?.observation.addresses)?.some((own) => wanted.has(own.address)) ?? false);
   const connected = fleet.hosts().flatMap(({ id }) => (fleet.host(id).ssh === null ? [] : fleet.host(id)));
   return connected.find(hasAddress) ?? null;
 }

@@ -1,5 +1,7 @@
 /** The steps of a join with pcs, in order. */
 import { deviceOf, model, parse } from '../../../../../agent/core/conf/index.ts';
+import { runsCorosync } from '../../../../../agent/core/health/observation/host-state.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
 import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import { SBD_FILES } from '../../../../../agent/core/pacemaker/fencing/sbd.ts';
@@ -103,7 +105,8 @@ function addNode({ flags, guards, members }: Join, joining: JoiningHost, earlier
         [...members, ...earlier].map((member) => member.host),
         before,
       );
-      if (guards.usesSbd && node.facts?.sbd?.isEnabled !== true) await host.shell('systemctl disable sbd 2>&1', 60_000);
+      if (guards.usesSbd && valueOf(node.facts?.observation.sbd)?.isEnabled !== true)
+        await host.shell('systemctl disable sbd 2>&1', 60_000);
     },
   };
   return {
@@ -127,7 +130,7 @@ function startCorosync({ guards: { startTimeoutMs, survey } }: Join, { host, nam
       }),
       `See "journalctl -u ${unit}" on ${name}.`,
     );
-  const running = survey.nodes.filter(({ facts }) => facts.running.corosync);
+  const running = survey.nodes.filter(({ facts }) => runsCorosync(facts.observation));
   const seen: HostAction = {
     id: `seen-${name}`,
     title: `Wait until ${name} is visible to every member`,

@@ -1,5 +1,6 @@
 /** Plans the join of hosts with `pcs cluster node add`. */
 import { deviceOf } from '../../../../../agent/core/conf/index.ts';
+import { corosyncVersionOf, packageOf } from '../../../../../agent/core/health/observation/host-state.ts';
 import type { PlanJoin } from '../../adopted/membership/operations.ts';
 import { mergeInstallations } from '../../adopted/membership/packages.ts';
 import { prepareProcedure } from '../../adopted/membership/procedure.ts';
@@ -19,7 +20,8 @@ const STACK_PACKAGES = [
 const SBD_PACKAGE = { program: 'sbd', package: 'sbd' };
 
 const lacksCorosync = ({ facts }: NewNode): boolean =>
-  facts === null || (facts.versions.corosync === null && !facts.versions.packages.has('corosync'));
+  facts === null ||
+  (corosyncVersionOf(facts.observation) === null && packageOf(facts.observation, 'corosync') === null);
 
 export const planPcsJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => {
   const guards = await prepareJoinGuards(fleet, clusterId, hosts, 'pcs', chosen);

@@ -1,6 +1,7 @@
 /** Plans `pcs quorum device add` and `pcs quorum device remove`. Neither ever deletes the setup of corosync-qnetd. */
 import { deviceOf, withDevice } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
 import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
@@ -151,7 +152,7 @@ const remove: QDevicePlanners['remove'] = async (fleet, clusterId) => {
     checks: [
       ...checkDeviceRemoval(present, offline),
       // pcs finds this out only after it has stopped the clients and deleted their certificates.
-      ...checkTieBreaker(findClusterSbd(nodes.map(({ facts }) => facts.sbd ?? null)), after, 'fail'),
+      ...checkTieBreaker(findClusterSbd(nodes.map(({ facts }) => valueOf(facts.observation.sbd))), after, 'fail'),
       ...(await checkCluster(survey, members, after)),
       ...installation.checks,
       ...trust.checks,

@@ -1,5 +1,6 @@
 /** Plans the removal of nodes with `pcs cluster node remove`. */
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { runsPacemaker } from '../../../../../agent/core/health/observation/host-state.ts';
 import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { PlanRemoval } from '../../adopted/membership/operations.ts';
 import { commandStep, prepareProcedure, type HostStep } from '../../adopted/membership/procedure.ts';
@@ -56,7 +57,9 @@ export const planPcsRemoval: PlanRemoval = async (fleet, clusterId, nodeIds) => 
         ...installation.steps,
         ...trust.steps,
         ...guards.steps.backup,
-        ...reachable.filter(({ facts }) => facts.running.pacemaker).map(({ host }) => stopPacemaker(host, guards)),
+        ...reachable
+          .filter(({ facts }) => runsPacemaker(facts.observation))
+          .map(({ host }) => stopPacemaker(host, guards)),
         { ...remove, commits: true },
         ...[...others.map(checkDestroyed), ...guards.steps.forget].map((step) => ({ ...step, ignoresCancel: true })),
       ],
