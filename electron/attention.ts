@@ -1,7 +1,7 @@
 /** When the system should tell the user about a cluster while the window is not in front, the mark on the app's icon, and the tray. Pure. */
 import { counted } from '../agent/core/counted.ts';
+import { isWorse } from '../agent/core/health/checks/membership.ts';
 import { hasUrgentFault, isExplainedByTrial, type ShownCluster } from '../agent/core/health/trial-scope.ts';
-import { isWorse } from '../agent/core/health/verdict.ts';
 import { isUnderWay } from '../agent/core/rolling/run.ts';
 import { restWords } from '../agent/core/rolling/words.ts';
 import { visibleLine } from '../agent/core/visible-text.ts';

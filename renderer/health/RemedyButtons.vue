@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import type { Action, Finding } from '../../agent/core/health/finding.ts';
-import { isRepairable } from '../../agent/core/health/ways-out.ts';
+import { isRepairable, type Action, type Finding } from '../../agent/core/health/finding.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { reviewSetAside } from '../routing/set-aside-link.ts';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { isWorse } from '../../agent/core/health/verdict.ts';
+import { isWorse } from '../../agent/core/health/checks/membership.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ScreenFrame from '../ui/ScreenFrame.vue';
 import { count } from '../words/time.ts';

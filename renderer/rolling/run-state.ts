@@ -1,6 +1,6 @@
 /** Tells which run of a cluster the page shows, and whether that explains the cluster's state. */
 import { ref } from 'vue';
-import { isWorse } from '../../agent/core/health/verdict.ts';
+import { isWorse } from '../../agent/core/health/checks/membership.ts';
 import { isUnderWay } from '../../agent/core/rolling/run.ts';
 import type { ClusterView, RollingView } from '../../electron/host/api.ts';
 

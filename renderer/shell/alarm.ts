@@ -1,6 +1,6 @@
 /** Tells outside of the page's contents how the clusters are: toasts, notifications, the window's title and its icon. */
 import { computed, watch, watchEffect } from 'vue';
-import { isWorse } from '../../agent/core/health/verdict.ts';
+import { isWorse } from '../../agent/core/health/checks/membership.ts';
 import { isUnderWay } from '../../agent/core/rolling/run.ts';
 import { restWords } from '../../agent/core/rolling/words.ts';
 import type { ClusterHealth, ClusterView } from '../../electron/host/api.ts';

@@ -1,5 +1,5 @@
 /** Decides whether a running operation may explain the state of a cluster. Its progress then says enough. Pure. */
-import { isWorse } from '../../agent/core/health/verdict.ts';
+import { isWorse } from '../../agent/core/health/checks/membership.ts';
 import type { ClusterView, OperationView } from '../../electron/host/api.ts';
 import { hasUrgentFault } from '../../agent/core/health/trial-scope.ts';
 

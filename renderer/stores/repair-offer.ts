@@ -1,5 +1,5 @@
 /** Decides where the page offers the repair of a cluster. */
-import { isRepairable } from '../../agent/core/health/ways-out.ts';
+import { isRepairable } from '../../agent/core/health/finding.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import { captureOf } from '../routing/address.ts';

@@ -2,7 +2,7 @@
 import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
 import { counted } from '../../core/counted.ts';
 import { Argument, type Command } from 'commander';
-import { allFindings } from '../../core/health/cluster/rules.ts';
+import { allFindings } from '../../core/health/checks/run-checks.ts';
 import { authorOf } from '../../node/node.ts';
 import { answerLines } from '../../core/changes/dependents/answer-words.ts';
 import { moveEngine, planMove } from '../../changes/move-engine/move.ts';

@@ -6,7 +6,7 @@ import { describeRecord, findRecord, setAsideCalls, type SetAsideChanges } from 
 import { unifiedDiff } from '../../core/conf/change-report/unified-diff.ts';
 import { listed } from '../../core/conf/named-node.ts';
 import { counted } from '../../core/counted.ts';
-import { setAsideFinding } from '../../core/health/cluster/set-aside-rules.ts';
+import { describeSetAside } from '../../core/health/faults/set-aside.ts';
 import { describeLostFile, type SetAsideSummary } from '../../core/health/set-aside.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { unless } from '../../node/tree/tree-files.ts';
@@ -88,7 +88,7 @@ export function addSetAsideCommands(program: Command, { node }: PvecmContext): v
 /** The lines for `pvecm status`. */
 export const formatSetAside = (summaries: readonly SetAsideSummary[]): string =>
   summaries
-    .map((summary) => `${visibleLine(setAsideFinding(summary).message)} See "pvecm set-aside list ${summary.id}".\n`)
+    .map((summary) => `${visibleLine(describeSetAside(summary).message)} See "pvecm set-aside list ${summary.id}".\n`)
     .join('');
 
 function formatMerges(merges: readonly SetAsideChanges[]): string {

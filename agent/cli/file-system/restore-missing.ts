@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { restoreEmptiedTree } from '../../changes/edit-files/restore-emptied.ts';
 import { counted } from '../../core/counted.ts';
-import { ACCEPT_EMPTY, AFTER_ACCEPTING } from '../../core/health/cluster/emptied-tree.ts';
+import { ACCEPT_EMPTY, AFTER_ACCEPTING } from '../../core/health/faults/emptied-tree.ts';
 import type { EmptiedTree } from '../../core/health/observation/observation.ts';
 import { readCopiedKeys } from '../../node/ssh/own-ssh.ts';
 import { ownTaskLog } from '../../node/task-log/record-task.ts';

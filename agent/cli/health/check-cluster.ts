@@ -2,12 +2,12 @@
 import { haState } from '../../changes/ha/state.ts';
 import type { LinkStatus } from '../../core/engine/engine.ts';
 import { listedNodes, localNode } from '../../core/engine/settings.ts';
+import { allFindings } from '../../core/health/checks/run-checks.ts';
 import { checkUp, examinationFindings, withFindings, type Checkup } from '../../core/health/checkup/checkup.ts';
 import type { CheckupFacts, Examination } from '../../core/health/checkup/facts.ts';
 import { haFindings } from '../../core/health/checkup/ha-rules.ts';
 import type { Finding } from '../../core/health/finding.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
-import { allFindings } from '../../core/health/cluster/rules.ts';
 import { textOf } from '../../core/health/readers/sections.ts';
 import { askNode, type OpenScript } from '../../os/ask-node.ts';
 import { keepCheckup } from '../../inspect/checkup/last-checkup.ts';

@@ -1,11 +1,11 @@
 /** The facts of the cluster as a command has them: from the report of one node, where the app has those of all. */
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
 import { describeLosses } from '../../core/health/baseline/compare.ts';
+import { runChecks } from '../../core/health/checks/run-checks.ts';
 import { loginsRefused } from '../../core/health/checkup/ssh-rules.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
-import { emptiedTreeRule } from '../../core/health/cluster/emptied-tree.ts';
+import { TREE_EMPTIED } from '../../core/health/faults/emptied-tree.ts';
 import type { Facts } from '../../core/health/cluster/facts.ts';
-import { clusterFindings } from '../../core/health/cluster/rules.ts';
 import type { Finding } from '../../core/health/finding.ts';
 import { verdictOf, type Verdict } from '../../core/health/verdict.ts';
 import { lastCheckup, type LastCheckup } from '../../inspect/checkup/last-checkup.ts';
@@ -92,8 +92,10 @@ export async function ownVerdict(
     .filter((name) => name !== node.hostname && state.status.members.some((one) => one.name === name))
     .filter((name) => !examined.some(({ id, nodes }) => id === 'ssh-refused' && nodes.includes(name)))
     .map(loginsRefused);
-  const verdict = verdictOf(facts.cluster, [...clusterFindings(facts), ...refusing], [...harm, ...examined]);
-  return { verdict, checkup, refusing: [...emptiedTreeRule(facts), ...refusing, ...harm] };
+  const { checks, findings } = runChecks(facts);
+  const verdict = verdictOf(facts.cluster, checks, [...findings, ...refusing, ...harm, ...examined]);
+  const emptied = findings.filter(({ id }) => id === TREE_EMPTIED.id);
+  return { verdict, checkup, refusing: [...emptied, ...refusing, ...harm] };
 }
 
 const ON_TRIAL = 'A cluster change is waiting for confirmation. Wait until it is confirmed or rolled back.';

@@ -26,6 +26,20 @@ interface Remedy {
   readonly command?: string;
 }
 
+/** The six checks that decide the status of a cluster, in the order in which they are shown. */
+export const CHECK_IDS = ['quorum', 'configuration', 'workloads', 'recovery', 'management', 'reboot'] as const;
+export type CheckId = (typeof CHECK_IDS)[number];
+
+/** What a failed check costs, the worst first: data is at risk, a node will be reset, a service is down, or redundancy is lost. */
+export const HARMS = ['data', 'reset', 'service', 'redundancy'] as const;
+export type Harm = (typeof HARMS)[number];
+
+/** What a fault means for its check: it fails with this harm, has no answer, or is switched off. With `advice` it still passes. */
+export type Impact = Harm | 'unknown' | 'off' | 'advice';
+
+/** `repair`: Repair has steps, or names the network fault. `commands`: Repair prints commands. `remedy`: the finding itself says what to do. */
+export type Fix = 'repair' | 'commands' | 'remedy';
+
 export interface Finding {
   /** The kind of finding. Programs may rely on it. Several findings may have the same one. */
   readonly id: string;
@@ -39,7 +53,22 @@ export interface Finding {
   readonly evidence: readonly Evidence[];
   /** Null when nothing needs to be done, or no remedy is known. */
   readonly remedy: Remedy | null;
+  /** The workloads or links that it is about. */
+  readonly subjects?: readonly string[];
+  /** The findings that this one has caused. They are not listed by themselves. */
+  readonly effects?: readonly Finding[];
+  /** These come from its entry in faults/catalogue.ts. Findings that are not about the health of a cluster have none. */
+  readonly fault?: string;
+  readonly check?: CheckId;
+  readonly impact?: Impact;
+  readonly fix?: Fix;
+  /** No change causes it on purpose, so it is an alarm at any time. */
+  readonly isUrgent?: true;
 }
+
+/** Maintenance mode may be on purpose, so only errors lead to the commands. A finding with a button of its own needs none. */
+export const isRepairable = ({ fix, remedy, severity }: Finding): boolean =>
+  fix === 'repair' || (fix === 'commands' && severity === 'error' && remedy?.action === undefined);
 
 /** A pure function. A rule whose facts are unknown finds nothing. */
 export type Rule<Facts, Found extends Finding = Finding> = (facts: Facts) => readonly Found[];
@@ -71,3 +100,5 @@ export const applyRules = <Facts, Found extends Finding>(rules: readonly Rule<Fa
 /** The message and the remedy, for one line of text. */
 export const findingText = ({ message, remedy }: Finding): string =>
   remedy === null ? message : `${message} ${remedy.text}`;
+
+export const firstSentence = ({ message }: Finding): string => message.split(/(?<=\.) /)[0] ?? '';

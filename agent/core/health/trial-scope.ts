@@ -15,12 +15,10 @@ export interface ShownCluster {
   readonly trial?: { readonly phase: string; readonly method: string; readonly before: { readonly isSound: boolean } };
 }
 
-const NEVER_EXPECTED = new Set(['running-twice', 'ha-failed', 'timer-stopped']);
-
 /** No change causes these on purpose, so they are an alarm at any time. */
 export const hasUrgentFault = ({ findings, health, members }: Omit<ShownCluster, 'reportedBy'>): boolean =>
   health.level === 'split-brain' ||
-  findings.some(({ id }) => NEVER_EXPECTED.has(id)) ||
+  findings.some(({ isUrgent }) => isUrgent) ||
   members.some((member) => member.findings?.some(isFileSystemHang) === true);
 
 /** The bar of the trial reports these itself. */

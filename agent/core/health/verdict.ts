@@ -1,292 +1,143 @@
 /**
- * The verdict on a cluster. The sidebar, the strip, the tray, the HA page, "Survives losing", may-stop and `pvecm status` all
- * derive from it, so that they cannot disagree. Pure.
+ * The verdict on a cluster, from its six checks. The sidebar, the strip, the tray, the HA page, the failure tolerance, may-stop and
+ * `pvecm status` all derive from it, so that they cannot disagree. Pure.
  */
-import { BUNDLED } from '../conf/engines.ts';
-import { listed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
-import { survivableFailures } from '../quorum/failures.ts';
-import { partAfter } from '../quorum/part-after.ts';
-import type { NodeFacts, ReportedFacts } from './cluster/facts.ts';
-import { FROZEN_GUESTS } from './cluster/ha-rules.ts';
-import { listStoreFaults } from './cluster/store-faults.ts';
-import { worstFirst, type Finding } from './finding.ts';
-import { explainStoreFaults } from './node/store-fault.ts';
+import { buildChecks, listFindings, type Check } from './checks/check.ts';
+import { rateMembership, isWorse, type Membership } from './checks/membership.ts';
+import type { ReportedFacts } from './cluster/facts.ts';
+import { withEntry, entryOf } from './faults/catalogue.ts';
+import { HARMS, worstFirst, firstSentence, type Finding, type CheckId } from './finding.ts';
 
-/**
- * From the best to the worst. `notice`: a node or a link is down and more failures can be survived, the absent nodes are away on
- * purpose, or there are warnings. `at-risk`: there is an error, although the ring may be whole. `degraded`: a node has failed, and
- * one more failure stops writes.
- */
-const LEVELS = ['good', 'notice', 'at-risk', 'degraded', 'read-only', 'split-brain', 'unreachable'] as const;
-export type Level = (typeof LEVELS)[number];
-
-export const isWorse = (level: Level, than: Level): boolean => LEVELS.indexOf(level) > LEVELS.indexOf(than);
-
-export interface Verdict {
-  readonly level: Level;
-  /** A few words: `Healthy`, `1 of 5 nodes down`, `At risk`. */
-  readonly label: string;
-  /** One line without a time: `Degraded: one more failure makes the cluster read-only.` */
-  readonly headline: string;
-  /** There is evidence that all nodes, links and resources work, and there is no error. There may be warnings. */
+export interface Verdict extends Omit<Membership, 'fault'> {
+  readonly checks: readonly Check[];
+  /** No check has failed, and no fault keeps one from being answered. There may be warnings. */
   readonly isSound: boolean;
-  /** How many more members may fail, one after the other in the worst order, until the quorum is lost. */
-  readonly survives: number;
   /** The sentence of the headline about nodes that their watchdogs will reset; null when there are none. */
   readonly reset: string | null;
-  /** The errors that the state of the ring does not explain. */
+  /** The errors that the state of the nodes does not explain, the most harmful first. */
   readonly risks: readonly Finding[];
   /** The errors and warnings by which HA may not recover what a failed node ran. */
   readonly haGaps: readonly Finding[];
 }
 
-type RingVerdict = Pick<Verdict, 'headline' | 'label' | 'level' | 'survives'> & {
-  /** The fault without its consequences, as a clause; missing when the headline is more urgent than any finding. */
-  readonly fault?: string;
+const LABELS: Readonly<Record<CheckId, string>> = {
+  quorum: 'Membership problem',
+  configuration: 'Configuration problem',
+  workloads: 'Service down',
+  recovery: 'HA is impaired',
+  management: 'Nodes cannot manage each other',
+  reboot: 'Not safe to reboot',
 };
 
-const HA_GAPS = new Set([
-  'no-fencing',
-  'pacemaker-stopped',
-  'ha-stopped',
-  'ha-paused',
-  'ha-lacks',
-  'no-dc',
-  'no-ha-manager',
-  FROZEN_GUESTS,
-]);
+const rankOf = ({ impact }: Finding): number => {
+  const rank = HARMS.findIndex((harm) => harm === impact);
+  return rank < 0 ? HARMS.length : rank;
+};
 
-const HA_OFF = new Set(['no-fencing', 'ha-paused', 'no-ha-manager']);
-
-/** With one of these live warnings, the cluster is not known to do its work. Its summary becomes the label. */
-const UNSOUND = new Set([
-  'no-quorum-provider',
-  'forced-quorum',
-  'no-dc',
-  'no-ha-manager',
-  'no-fencing',
-  'ha-paused',
-  'ha-stopped',
-  'ha-not-running',
-  'unverified',
-  'changing',
-  FROZEN_GUESTS,
-]);
-
-/** `live`: the findings of the rules for clusters. `examined`: those that the last check-up has added, also when it is old. */
-export function verdictOf(cluster: ReportedFacts, live: readonly Finding[], examined: readonly Finding[]): Verdict {
-  const { nodes, reporter } = cluster;
-  const isOut = (name: string): boolean =>
-    nodes.some((one) => one.name === name && (one.state === 'away' || one.fault === 'files'));
-  // These say why a node is out, and the verdict on the ring already weighs that. It does not weigh faults that outlast the node's return.
-  const unexplained = live.filter(
-    (one) => [FROZEN_GUESTS, 'not-a-member'].includes(one.id) || one.nodes.length === 0 || !one.nodes.every(isOut),
+/** `findings`: those of the assessment, of the last health check and of a change. One that the checks lack is added to them. */
+export function verdictOf(cluster: ReportedFacts, known: readonly Check[], findings: readonly Finding[]): Verdict {
+  const all = findings.map(withEntry);
+  const checks = buildChecks(
+    known.flatMap(({ results }) => results),
+    all,
   );
-  const found = worstFirst([...examined, ...unexplained]).filter(({ severity }) => severity !== 'info');
-  const risks = found.filter(({ severity }) => severity === 'error');
-  const haGaps = found.filter(({ id }) => HA_GAPS.has(id));
-  const { fault, ...ring } = ringVerdict(cluster, live, haGaps.length > 0);
-  const reset = reporter.isLive ? resetWords(nodes) : null;
-  const verdict = { ...ring, isSound: false, reset, risks, haGaps };
-  if (!reporter.isLive) return verdict;
+  const answered = worstFirst(listFindings(checks, 'no', 'unknown', 'off')).filter(
+    ({ severity }) => severity !== 'info',
+  );
+  const faults = answered.filter((found) => !isInMembership(found, cluster)).sort((a, b) => rankOf(a) - rankOf(b));
+  const risks = faults.filter(({ severity }) => severity === 'error');
+  const haGaps = faults.filter(({ check }) => check === 'recovery');
+  const has = (id: string): Finding[] => answered.filter((found) => found.id === id).slice(0, 1);
+  const { fault, ...membership } = rateMembership(cluster, has('retransmits').length > 0, haGaps.length > 0);
+  const resets = answered.filter(({ impact }) => impact === 'reset').map(firstSentence);
+  const reset = cluster.reporter.isLive ? resets.join(' ') || null : null;
+  const verdict = { ...membership, checks, isSound: false, reset, risks, haGaps };
+  if (!cluster.reporter.isLive) return verdict;
 
-  const sentenceOf = (id: string): string[] =>
-    live.flatMap((one) => (one.id === id ? firstSentence(one) : [])).slice(0, 1);
-  const [split] = sentenceOf('split-brain');
-  if (split !== undefined) {
-    const headline = [split, ...sentenceOf('running-twice'), ...sentenceOf('forced-quorum')].join(' ');
+  const join = (...parts: readonly (string | readonly string[])[]): string => [...new Set(parts.flat())].join(' ');
+  const atRisk = faults.filter(({ impact }) => impact === 'data');
+  const forced = has('forced-quorum').map(firstSentence);
+  if (has('split-brain').length > 0) {
+    const headline = join(atRisk.slice(0, 2).map(firstSentence), resets, forced);
     return { ...verdict, level: 'split-brain', label: 'Split brain', survives: 0, headline };
   }
-  const [unknown] = sentenceOf('state-unknown');
+  const down = faults.filter(({ impact }) => impact === 'service').slice(0, 1);
+  const leading = [...atRisk.slice(0, 1), ...down];
+  const lead = [
+    ...atRisk.slice(0, 1).map(firstSentence),
+    ...resets,
+    ...down.flatMap((found) => describeWithCause(found, checks)),
+  ];
+  const [unknown] = has('state-unknown');
   if (unknown !== undefined)
-    return { ...verdict, level: 'at-risk', label: 'Unknown', headline: [unknown, reset ?? []].flat().join(' ') };
+    return { ...verdict, level: 'at-risk', label: 'Unknown', headline: join(lead, firstSentence(unknown)) };
 
-  const told = ring.level === 'read-only' ? sentenceOf('running-twice') : (riskWords(risks) ?? []);
-  const urgent = [reset ?? [], told].flat();
+  // The most harmful faults leave no room for the others, and neither does a lost quorum.
+  const others = lead.length > 0 || membership.level === 'read-only' ? [] : describeRisks(risks);
   // A fault of the ring weighs more while nothing would recover from it.
-  const haOff = live.filter(({ id, severity }) => HA_OFF.has(id) && severity === 'warning').slice(0, 1);
-  const caveats = [...sentenceOf('forced-quorum'), ...haOff.map(firstSentence)];
-  if (isWorse(ring.level, 'notice')) return { ...verdict, headline: [ring.headline, ...urgent, ...caveats].join(' ') };
-  if (urgent.length > 0) {
-    const headline = ['At risk.', ...urgent, ...(fault === undefined ? [] : [`${fault}.`])].join(' ');
+  const haOff = haGaps.filter(({ nodes, severity }) => nodes.length === 0 && severity === 'warning').slice(0, 1);
+  const caveats = [...forced, ...haOff.map(firstSentence)];
+  const isDown = down.some(({ severity }) => severity === 'error') && atRisk.length === 0 && resets.length === 0;
+  if (isWorse(membership.level, 'notice')) {
+    const label =
+      isDown && membership.level === 'degraded' ? `${LABELS.workloads}. ${membership.label}` : membership.label;
+    return { ...verdict, label, headline: join(lead, membership.headline, others, caveats) };
+  }
+  if (risks.length > 0 || reset !== null) {
+    const state = isDown ? LABELS.workloads : 'At risk';
+    const more =
+      lead.length > 0
+        ? describeRisks(
+            risks.filter(
+              (risk) => !leading.includes(risk) && risk.impact !== 'reset' && !lead.includes(firstSentence(risk)),
+            ),
+          )
+        : others;
+    const headline = join(isDown ? [] : 'At risk.', lead, more, fault === undefined ? [] : `${fault}.`);
     return {
       ...verdict,
       level: 'at-risk',
-      label: fault === undefined ? 'At risk' : `At risk. ${ring.label}`,
+      label: fault === undefined ? state : `${state}. ${membership.label}`,
       headline,
     };
   }
-  if (ring.level === 'notice') return { ...verdict, headline: [ring.headline, ...caveats].join(' ') };
-  const doubt = live.find(({ id, severity }) => UNSOUND.has(id) && severity !== 'info');
-  if (doubt !== undefined)
-    return { ...verdict, level: 'notice', label: doubt.summary ?? 'HA is impaired', headline: firstSentence(doubt) };
-  if (found.length === 0) return { ...verdict, isSound: true };
-  const label = counted(found.length, 'warning');
-  const headline = ring.headline.replace('.', `, with ${label}.`);
-  return { ...verdict, isSound: true, level: 'notice', label, headline };
+  if (membership.level === 'notice') return { ...verdict, headline: join(lead, membership.headline, caveats) };
+  const [doubt] = faults;
+  if (doubt !== undefined) {
+    const label = doubt.summary ?? LABELS[doubt.check ?? 'recovery'];
+    return { ...verdict, level: 'notice', label, headline: join(describeWithCause(doubt, checks)) };
+  }
+  const warnings = all.filter((found) => found.severity !== 'info' && !isInMembership(found, cluster));
+  if (warnings.length === 0) return { ...verdict, isSound: true };
+  const label = counted(warnings.length, 'warning');
+  return {
+    ...verdict,
+    isSound: true,
+    level: 'notice',
+    label,
+    headline: membership.headline.replace('.', `, with ${label}.`),
+  };
 }
 
-const firstSentence = ({ message }: Finding): string => message.split(/(?<=\.) /)[0] ?? '';
+/** The membership already weighs a node that is out, and so the faults that only say why it is out. */
+function isInMembership(found: Finding, { nodes }: ReportedFacts): boolean {
+  const { isInHeadline = false, isLasting = false } = entryOf(found);
+  const isOut = (name: string): boolean =>
+    nodes.some((node) => node.name === name && (node.state === 'away' || node.fault === 'files'));
+  const isHarmless = rankOf(found) >= HARMS.indexOf('redundancy');
+  return isInHeadline || (isHarmless && !isLasting && found.nodes.length > 0 && found.nodes.every(isOut));
+}
 
-function riskWords([first, ...others]: readonly Finding[]): string | null {
-  if (first === undefined) return null;
+function describeWithCause(found: Finding, checks: readonly Check[]): string[] {
+  const { cause } = checks.flatMap(({ results }) => results).find(({ finding }) => finding === found) ?? {};
+  return [firstSentence(found), ...(cause === undefined ? [] : [cause])];
+}
+
+function describeRisks([first, ...others]: readonly Finding[]): string[] {
+  if (first === undefined) return [];
   const sentence = firstSentence(first);
-  return others.length === 0
-    ? sentence
-    : `${sentence.replace(/\.$/, '')} (and ${counted(others.length, 'more error')}).`;
-}
-
-function resetWords(nodes: readonly NodeFacts[]): string | null {
-  const names = nodes.filter(({ resetsAtMs }) => resetsAtMs !== undefined).map(({ name }) => name);
-  if (names.length === 0) return null;
-  return names.length === 1
-    ? `${listed(names)} has no quorum, so its watchdog will reset it.`
-    : `${listed(names)} have no quorum, so their watchdogs will reset them.`;
-}
-
-function ringVerdict(cluster: ReportedFacts, live: readonly Finding[], hasHaGaps: boolean): RingVerdict {
-  const { hasFiles, nodes, reporter } = cluster;
-  if (!reporter.isLive)
-    return { level: 'unreachable', label: 'Unreachable', survives: 0, headline: 'Unreachable: no node is responding.' };
-  const away = nodes.filter(({ state }) => state === 'away');
-  const failed = away.filter(({ inStandby, isChanging }) => inStandby !== true && isChanging !== true).length;
-  const withDown = (word: string): string => (failed === 0 ? word : `${word}. ${counted(failed, 'node')} down`);
-  const why = whyHalted(cluster);
-  if (why !== null) {
-    const headline = `${hasFiles ? 'Read-only' : 'Services that need quorum are paused'}${why}.`;
-    return { level: 'read-only', label: withDown(hasFiles ? 'Read-only' : 'No quorum'), survives: 0, headline };
-  }
-
-  const cut = cutWords(cluster);
-  const survives = survivable(cluster, cut?.lost ?? []);
-  const halts = hasFiles ? 'makes the cluster read-only' : 'pauses services that need quorum';
-  if (cut !== null) {
-    // The ring has yet to decide who stays in it, so nothing is promised.
-    if (survives > 0)
-      return { level: 'notice', label: cut.words, fault: cut.words, survives, headline: `${cut.words}.` };
-    return { level: 'degraded', label: withDown('Degraded'), survives, headline: `Degraded. ${cut.words}.` };
-  }
-  const stores = listStoreFaults(nodes);
-  const causes = stores.length === 0 ? '' : ` ${explainStoreFaults(stores)}`;
-  const isUnplanned = nodes.some(({ isChanging, storeFault }) => storeFault !== undefined && isChanging !== true);
-  if ((failed > 0 || isUnplanned) && survives === 0)
-    return {
-      level: 'degraded',
-      label: withDown('Degraded'),
-      survives,
-      headline: `Degraded: one more failure ${halts}.${causes}`,
-    };
-  const fault = failed > 0 ? `${counted(failed, 'node')} down` : faultWords(cluster, away, live);
-  if (fault === null) {
-    const headline =
-      survives === 0 && nodes.length > 1 ? `All nodes are online. One failure ${halts}.` : 'All nodes are online.';
-    return { level: 'good', label: 'Healthy', survives, headline };
-  }
-  // When only a link is down, say "node failure": the count is of nodes, and the loss of the last link is not tolerated.
-  const failure = failed > 0 ? 'more failure' : 'node failure';
-  const more = survives === 1 ? `one ${failure}` : `${survives} ${failure}s`;
-  const outlook =
-    survives === 0 ? `one failure ${halts}` : `the ${hasHaGaps ? 'quorum' : 'cluster'} can tolerate ${more}`;
-  const label = failed > 0 ? `${failed} of ${counted(nodes.length, 'node')} down` : fault;
-  return { level: 'notice', label, fault, survives, headline: `${fault}: ${outlook}.${causes}` };
-}
-
-/** `lost`: members that count as failed already. */
-function survivable({ apart, deciding, nodes, quorum }: ReportedFacts, lost: readonly NodeFacts[]): number {
-  const ring = nodes.filter((one) => one.state !== 'away' && !lost.includes(one));
-  const left = { ...quorum, totalVotes: lost.reduce((sum, { votes }) => sum - votes, quorum.totalVotes) };
-  const isJoined = (a: number, b: number): boolean => !apart.some((pair) => pair.includes(a) && pair.includes(b));
-  // The failing member may be the one that connects the others.
-  const canSplit =
-    apart.length > 0 &&
-    ring.some(({ nodeId }) => !partAfter(ring, left, deciding, { gone: [nodeId], isJoined }).quorate);
-  return canSplit ? 0 : survivableFailures(ring, left, deciding);
-}
-
-/**
- * Names the members between which no link and no detour works; null when there are none. The links of a dead node go down some
- * seconds before the ring drops it.
- */
-function cutWords({ apart, detours, nodes }: ReportedFacts): { words: string; lost: NodeFacts[] } | null {
-  const pairs = apart
-    .filter((pair) => !detours.some(({ from, to }) => pair.includes(from) && pair.includes(to)))
-    .map((pair) => nodes.filter(({ nodeId }) => pair.includes(nodeId)));
-  const [first] = pairs;
-  if (first === undefined) return null;
-  const common = first.filter((node) => pairs.every((pair) => pair.includes(node)));
-  const names = listed(common.map(({ name }) => name));
-  if (common.length === 1)
-    return { words: `No link works between ${names} and ${pairs.length} other nodes`, lost: common };
-  const lost = [...new Set(pairs.flatMap((pair) => pair.find(({ hasReported }) => !hasReported) ?? pair.slice(-1)))];
-  return { words: `No link works between ${common.length === 2 ? names : `${pairs.length} pairs of nodes`}`, lost };
-}
-
-/** The most important fault of a ring in which no node has failed; null when it has none. */
-function faultWords(cluster: ReportedFacts, away: readonly NodeFacts[], live: readonly Finding[]): string | null {
-  const { detours, linksDown, nodes, witnessAway } = cluster;
-  const changing = away.filter(({ isChanging }) => isChanging).length;
-  const faulty = (part: NodeFacts['fault']): number => nodes.filter(({ fault }) => fault === part).length;
-  const nameOf = (id: number): string => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
-  const [detour] = detours;
-  if (changing > 0) return `${counted(changing, 'node')} being changed`;
-  if (away.length > 0) return `${counted(away.length, 'node')} in standby`;
-  if (faulty('files') > 0) return `/etc/pve is not working on ${counted(faulty('files'), 'node')}`;
-  if (detours.length > 1) return `${detours.length} pairs of nodes can reach each other only through other nodes`;
-  if (detour !== undefined)
-    return `${nameOf(detour.from)} and ${nameOf(detour.to)} reach each other only through ${nameOf(detour.through)}`;
-  if (live.some(({ id }) => id === 'retransmits')) return 'Cluster messages are being lost';
-  if (linksDown.length > 0) return 'A link is down';
-  if (witnessAway) return 'The QDevice is not voting';
-  if (faulty('machine') === 0) return null;
-  return `There is a host name, address or disk problem on ${counted(faulty('machine'), 'node')}`;
-}
-
-/** Continues the sentence "Read-only"; null while the cluster takes writes. */
-function whyHalted({ deciding, nodes, quorum, reporter, writeFault }: ReportedFacts): string | null {
-  const { engine, name, readOnly } = reporter;
-  // A node cannot see that an absent one runs, so it advises to expect fewer votes. Then both parts would write.
-  const isAbsentOn = nodes.some(({ isOn, state }) => state === 'away' && isOn === true);
-  if (engine === 'down') return `: no reachable node is a cluster member, and the cluster engine on ${name} is down`;
-  if (engine === 'outdated') return ` until ${name} has the new corosync.conf`;
-  if (writeFault?.scope === 'cluster') return `. ${writeFault.text.replace(/\.$/, '')}`;
-  if (quorum.quorate) {
-    if (readOnly === null || writeFault !== undefined) return null;
-    if (readOnly.reason === null) return ' while /etc/pve is synchronizing';
-    const repair =
-      'Some of the missing nodes are still running: repair the network between the nodes, or check their cluster engines';
-    const reason = isAbsentOn
-      ? readOnly.reason.replace(/If (?:you are sure that the missing|the absent) nodes are (?:really )?off.*/, repair)
-      : readOnly.reason;
-    return `: ${reason.replace(/\.$/, '')}`;
-  }
-  if (engine === 'operational' && quorum.quorum === 0) return ': Corosync runs without a quorum provider';
-  if (engine === 'forming') return ' until the cluster membership has formed';
-  if (quorum.totalVotes < quorum.quorum) {
-    const missing = nodesMissing(nodes, quorum);
-    if (missing === null) return ' until enough nodes return';
-    return missing === 1 ? ' until one more node returns' : ` until ${missing} more nodes return`;
-  }
-  if (nodes.some((one) => one.name === name && one.fault === 'files'))
-    return ` on ${name}, whose /etc/pve is not working`;
-  if (quorum.flags.includes('2Node') && deciding === BUNDLED) {
-    return isAbsentOn
-      ? ', because the other node may be running on its own. That node is powered on: repair the network between the two nodes, or check its cluster engine'
-      : ', because the other node may be running on its own. If it is powered off, run "pvecm expected 1"';
-  }
-  return quorum.flags.includes('WaitForAll')
-    ? ' until all nodes have been online at the same time (wait_for_all)'
-    : ' until the cluster engine reports quorum';
-}
-
-/** The fewest absent nodes that restore quorum when they return; null when all of them are not enough. */
-function nodesMissing(nodes: readonly NodeFacts[], quorum: ReportedFacts['quorum']): number | null {
-  const votes = nodes.filter(({ state }) => state === 'away').map((one) => one.votes);
-  votes.sort((a, b) => b - a);
-  let sum = quorum.totalVotes;
-  for (const [index, vote] of votes.entries()) {
-    sum += vote;
-    if (sum >= quorum.quorum) return index + 1;
-  }
-  return null;
+  return [
+    others.length === 0 ? sentence : `${sentence.replace(/\.$/, '')} (and ${counted(others.length, 'more error')}).`,
+  ];
 }

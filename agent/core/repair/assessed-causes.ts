@@ -1,9 +1,8 @@
 /** Keeps the causes of a plan and the findings of the assessment in agreement, and has the commands for findings without steps. */
 import { listed } from '../conf/named-node.ts';
 import { USE_REPAIR } from '../conf/repair-advice.ts';
-import { finding as createFinding, type Finding } from '../health/finding.ts';
+import { finding as createFinding, isRepairable, type Finding } from '../health/finding.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
-import { isRepairable, type IdWithCommands } from '../health/ways-out.ts';
 import { quote } from '../shell-word.ts';
 import { UNITS } from './commands.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
@@ -97,7 +96,7 @@ const COMMANDS: ReadonlyMap<string, Commands> = new Map(
     'no-tree': startPveCluster,
     'ring-faulty': ({ nodes }) => nodes.map((where) => ({ where, command: 'corosync-cfgtool -r' })),
     'running-twice': stopSecondCopies,
-  } satisfies Record<IdWithCommands, Commands>),
+  } satisfies Record<string, Commands>),
 );
 
 /** The planner sees only the symptoms of these. */
@@ -158,6 +157,6 @@ export function listUnassessedCauses(
   return causes.flatMap(({ details, kind, nodes, title }) => {
     const evidence = details.map((text) => ({ node: listed(nodes), text }));
     const found = createFinding('repair-cause', 'warning', `${title}.`, { nodes, evidence, remedy: USE_REPAIR });
-    return kind === 'finding' ? [] : found;
+    return kind === 'finding' ? [] : { ...found, fix: 'repair' };
   });
 }

@@ -1,6 +1,6 @@
 /** Restores an /etc/pve of our agent that has lost all its files, from the newest backup of the reachable nodes. */
 import { counted } from '../counted.ts';
-import { ACCEPT_EMPTY, AFTER_ACCEPTING, RESTORE_MISSING } from '../health/cluster/emptied-tree.ts';
+import { ACCEPT_EMPTY, AFTER_ACCEPTING, RESTORE_MISSING } from '../health/faults/emptied-tree.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
 import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';

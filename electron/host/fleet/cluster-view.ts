@@ -1,11 +1,11 @@
 /** Turns the assessment of a cluster into the view that the page gets. Pure. */
+import { ownFindings } from '../../../agent/core/health/faults/reported-by-nodes.ts';
 import { clusterFencingOf } from '../../../agent/core/health/observation/fencing.ts';
 import { counted } from '../../../agent/core/counted.ts';
 import type { Departure, EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { assessCluster, type Assessment, type ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import type { Reporter } from '../../../agent/core/health/cluster/identify.ts';
 import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/core/health/cluster/nodes.ts';
-import { ownFindings } from '../../../agent/core/health/cluster/rules.ts';
 import { listPlacements } from '../../../agent/core/health/cluster/workloads.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
@@ -56,7 +56,11 @@ const ABOUT_VOTES = new Set(['no-witness', 'witness-no-vote', 'two-quorums']);
 /** The same cluster with its check-up, and with the verdict that follows from both. */
 export function withCheckup<State extends ClusterState>(cluster: State, checkup: CheckupState): State {
   const news = (checkup.last?.news ?? []).filter(({ id }) => !(checkup.isOld && ABOUT_VOTES.has(id)));
-  return { ...cluster, checkup, health: verdictOf(cluster.facts, cluster.findings, news) };
+  return {
+    ...cluster,
+    checkup,
+    health: verdictOf(cluster.facts, cluster.health.checks, [...cluster.findings, ...news]),
+  };
 }
 
 interface Surroundings extends ClusterOperation {

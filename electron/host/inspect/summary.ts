@@ -2,8 +2,9 @@
 import { versionOf } from '../../../agent/core/conf/read-model.ts';
 import { PROXMOX_WATCHDOG } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
 import { watchdogOfSbd } from '../../../agent/core/conf/watchdogs/self-fencing.ts';
+import { faultsOf } from '../../../agent/core/health/cluster/nodes.ts';
 import { healthProblemOf } from '../../../agent/core/health/node/reported.ts';
-import { faultsOf, type Inspection } from '../../../agent/core/health/observation/inspection.ts';
+import type { Inspection } from '../../../agent/core/health/observation/inspection.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { isFinished } from '../../../agent/core/health/observation/trial-state.ts';
 import type { OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';

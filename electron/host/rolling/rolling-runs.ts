@@ -1,5 +1,5 @@
 /** Adds its rolling update or reboot to each cluster, whoever leads it. */
-import { isWorse } from '../../../agent/core/health/verdict.ts';
+import { isWorse } from '../../../agent/core/health/checks/membership.ts';
 import type { Ledger } from '../../../agent/core/rolling/ledger.ts';
 import { repair } from '../../../agent/core/rolling/repairs.ts';
 import { expectedAway } from '../../../agent/core/rolling/run.ts';

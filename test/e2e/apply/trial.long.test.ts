@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
-import { stoppedTimer } from '../../../agent/core/health/cluster/stopped-trial.ts';
+import { TIMER_STOPPED_FAULT, describeStoppedTrial } from '../../../agent/core/health/cluster/stopped-trial.ts';
+import { reportFault } from '../../../agent/core/health/faults/fault.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { whyNoCorosyncLab } from '../../node/lab-nodes.ts';
 import { accessibilityProblems } from '../accessibility.ts';
@@ -64,7 +65,7 @@ test('a stopped rollback timer has one alarm, with buttons that end its trial', 
   const cluster = snapshot.clusters[0] ?? assert.fail();
   const stoppedTrial = { version: 8, nodes: ['pve3'], decided: 'open', canKeep: true } as const;
   const facts = { ...cluster.facts, stoppedTrial };
-  const findings = stoppedTimer({ cluster: facts });
+  const findings = [reportFault(TIMER_STOPPED_FAULT, describeStoppedTrial(stoppedTrial))];
   const served = await serveInvented({ ...snapshot, clusters: [{ ...cluster, facts, findings }] });
   const calls: string[] = [];
   for (const name of ['confirmConf', 'revertConf'] as const) served.api[name] = async () => String(calls.push(name));

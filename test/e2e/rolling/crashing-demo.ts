@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { after, before, test } from 'node:test';
-import { isWorse } from '../../../agent/core/health/verdict.ts';
+import { isWorse } from '../../../agent/core/health/checks/membership.ts';
 import type { Run } from '../../../agent/core/rolling/run.ts';
 import { runText } from '../../../agent/core/rolling/words.ts';
 import { REQUEST } from '../../sim/rolling/runs.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';
+import { isWorse } from '../../../agent/core/health/checks/membership.ts';
 import { hasLostProvider, runningKeysOf } from '../../../agent/core/health/observation/host-state.ts';
 import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
-import { isWorse } from '../../../agent/core/health/verdict.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';

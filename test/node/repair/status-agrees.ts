@@ -1,5 +1,5 @@
 /** Checks that the status of a cluster and the plan of its repair do not contradict each other. */
-import { isRepairable } from '../../../agent/core/health/ways-out.ts';
+import { isRepairable } from '../../../agent/core/health/finding.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ReviewedRepair } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';

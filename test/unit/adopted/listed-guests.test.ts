@@ -14,7 +14,12 @@ test('the last report of an offline node, which pvesh repeats for five minutes, 
     link: { ssh: { exec } },
     host: { shell: () => Promise.resolve('') },
   };
-  const { workloads } = await takeSnapshot([node], { depth: 'glance', before: conf, after: conf, expected: null });
+  const { workloads } = await takeSnapshot([{ ...node, observation: node.facts.observation }], {
+    depth: 'glance',
+    before: conf,
+    after: conf,
+    expected: null,
+  });
   assert.deepEqual(
     workloads?.map(({ id }) => id),
     ['101', '102'],

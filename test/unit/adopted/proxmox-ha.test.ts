@@ -5,7 +5,6 @@ import { diagnose, setValue } from '../../../agent/core/conf/index.ts';
 import { applyEdits } from '../../../agent/core/conf/edits.ts';
 import { cmapOf } from '../../../agent/core/conf/index.ts';
 import { checkProxmoxTimeouts } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
-import { FROZEN_GUESTS } from '../../../agent/core/health/cluster/ha-rules.ts';
 import { findManager, isHaDisarmed } from '../../../agent/core/health/cluster/proxmox-ha.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import { planDisarm } from '../../../electron/host/drivers/proxmox/disarm.ts';
@@ -58,7 +57,7 @@ function nodeOf(id: number, ha: Ha): SurveyedNode {
     'ha-node': `watchdog ${armed.includes(id) ? 'armed' : 'closed'}\n${stopped.includes(id) ? '' : 'lrm running'}\n${ha.hasTimer ? 'timer pending' : ''}`,
   };
   const facts = observe({ ...said, ...(ha.isLate && { 'ha-node': { kind: 'late' } }) });
-  return { name: `pve${id}`, nodeId: id, facts } as SurveyedNode;
+  return { name: `pve${id}`, nodeId: id, facts, observation: facts.observation } as SurveyedNode;
 }
 
 const nodesOf = (ha: Ha, ids = [1, 2, 3]): SurveyedNode[] => ids.map((id) => nodeOf(id, ha));
@@ -198,7 +197,7 @@ describe('frozen guests', () => {
     const off = ha.away ?? [];
     const reports = nodesOf(ha).map(({ facts, name, nodeId }) => reportOf(name, facts, !off.includes(nodeId)));
     const { findings, health } = clusterView('prod', 'prod', reports, [], null, 0) ?? assert.fail();
-    return { findings: findings.filter(({ id }) => id === FROZEN_GUESTS), headline: health.headline };
+    return { findings: findings.filter(({ id }) => id === 'ha-frozen'), headline: health.headline };
   }
 
   test('of an offline node are each named in the alarm, which offers their recovery', () => {

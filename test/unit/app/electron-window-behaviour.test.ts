@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import type { Level } from '../../../agent/core/health/verdict.ts';
+import type { Level } from '../../../agent/core/health/checks/membership.ts';
 import { look, trayView, withoutMarkup } from '../../../electron/attention.ts';
 import type { SeenClusters } from '../../../electron/attention.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';

@@ -9,7 +9,8 @@ import { releaseAllCopies } from '../../../agent/changes/set-aside/publish-copie
 import { fitFiles, readOpenSummaries, recordFile, RECORDS } from '../../../agent/changes/set-aside/record.ts';
 import { restoreSetAside } from '../../../agent/changes/set-aside/restore.ts';
 import { setAsideCalls } from '../../../agent/changes/set-aside/review.ts';
-import { listOpenMerges, setAsideFinding } from '../../../agent/core/health/cluster/set-aside-rules.ts';
+import { reportFault } from '../../../agent/core/health/faults/fault.ts';
+import { listOpenMerges, describeSetAside, SET_ASIDE } from '../../../agent/core/health/faults/set-aside.ts';
 import type { AgentFacts } from '../../../agent/core/health/observation/observation.ts';
 import { describeLostFile } from '../../../agent/core/health/set-aside.ts';
 import { namesIn, readOrNull, removeAll } from '../../../agent/node/tree/tree-files.ts';
@@ -40,7 +41,7 @@ async function merged(...files: Parameters<typeof diverged>): Promise<MergedClus
 
 /** As a node of the winning side sees them. */
 const findings = async (cluster: MergedCluster): Promise<string[]> =>
-  (await readOpenSummaries(cluster.node(5).tree)).map((summary) => setAsideFinding(summary).message);
+  (await readOpenSummaries(cluster.node(5).tree)).map((summary) => describeSetAside(summary).message);
 const newest = async (cluster: MergedCluster) =>
   (await setAsideCalls(cluster.node(5)).setAsideChanges())[0] ?? assert.fail('nothing was set aside');
 const listing = async (cluster: MergedCluster): Promise<string[]> =>
@@ -268,7 +269,7 @@ describe('the limit of five copies', () => {
     await cluster.publish();
     assert.match(cluster.logged.at(-1) ?? '', /was deleted before its changes were reviewed/);
     const [summary = assert.fail('no finding')] = await readOpenSummaries(cluster.node(5).tree);
-    assert.match(setAsideFinding(summary).remedy?.text ?? '', /can no longer be restored/);
+    assert.match(reportFault(SET_ASIDE, describeSetAside(summary)).remedy?.text ?? '', /can no longer be restored/);
     await assert.rejects(restore(cluster, 'note'), /can no longer be restored/);
   });
 });

@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { protect } from '../../../agent/core/conf/encryption.ts';
 import { removeNode, setValue } from '../../../agent/core/conf/index.ts';
-import { finding } from '../../../agent/core/health/finding.ts';
+import { finding, isRepairable } from '../../../agent/core/health/finding.ts';
 import { runningKeysOf, listMemberIds } from '../../../agent/core/health/observation/host-state.ts';
 import { statusOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
-import { isRepairable } from '../../../agent/core/health/ways-out.ts';
 import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
@@ -220,7 +219,7 @@ const onProxmox = (more: Answers = {}, scene: Parameters<typeof proxmox>[0] = {}
 
 test('Proxmox VE names a guest that HA has given up, and a stopped pve-ha-lrm', () => {
   assert.equal(assess(onProxmox()).health.label, 'Healthy');
-  assert.equal(assess(onProxmox({}, { state: 'error' })).health.headline, 'At risk. HA resource vm:100 has failed.');
+  assert.equal(assess(onProxmox({}, { state: 'error' })).health.headline, 'HA resource vm:100 has failed.');
   const stopped = onProxmox({ system: said('db1 systemd'), 'ha-node': said('watchdog closed') }).slice(0, 1);
   assert.match(assess([...stopped, ...onProxmox().slice(1)]).health.headline, /pve-ha-lrm is not responding on db1,/);
 });

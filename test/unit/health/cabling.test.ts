@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readCabling } from '../../../agent/core/health/readers/read-cabling.ts';
-import { findCablingFaults } from '../../../agent/core/health/topology/cabling-rules.ts';
+import { findCablingFaults } from '../../../agent/core/health/faults/cabling.ts';
 import type { Cabling } from '../../../agent/core/health/topology/cabling.ts';
 import { layOutCabling } from '../../../renderer/topology/cabling-layout.ts';
 import { NO_FAILURE, outcomeOf, survivals } from '../../../renderer/topology/outcome.ts';

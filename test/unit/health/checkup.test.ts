@@ -229,11 +229,7 @@ test('a link flaps only as often as no restart and no pause explains', () => {
     ...more,
   });
   const found = (...ends: LinkEnd[]): string[] =>
-    flappingLinks(
-      ends,
-      (id) => `db${id}`,
-      () => false,
-    ).map(({ severity }) => severity);
+    flappingLinks(ends, (id) => `db${id}`).map(({ severity }) => severity);
   const pauses = [1, 2, 3].map((atMs) => ({ atMs, ms: 10_000 }));
   assert.deepEqual(found(end(1, 3), end(2, 3)), ['warning']);
   assert.deepEqual(found(end(1, 9), end(2, 0)), []);

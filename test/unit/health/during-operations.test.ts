@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
+import { isWorse } from '../../../agent/core/health/checks/membership.ts';
 import { statusOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
-import { isWorse } from '../../../agent/core/health/verdict.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';

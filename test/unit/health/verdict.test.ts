@@ -115,7 +115,7 @@ test('a node that loses quorum beside an armed watchdog has a countdown, and one
       ...(apart.includes(self) && { watchdog }),
     }));
   const lost = viewOf(reports([3]), viewOf(reports([])), 1_000);
-  assert.match(lost.health.headline, /^Degraded: .* pve3 has no quorum, so its watchdog will reset it\.$/);
+  assert.match(lost.health.headline, /^pve3 has no quorum, so its watchdog will reset it\. Degraded: /);
   const later = viewOf(reports([3]), lost, 19_000);
   assert.equal(countdownWords(later, [], 19_000), 'About 42 s left.');
   assert.equal(countdownWords(viewOf(reports([]), later, 20_000), [], 20_000), '');

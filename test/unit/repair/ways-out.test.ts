@@ -1,31 +1,9 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { FROZEN_GUESTS } from '../../../agent/core/health/cluster/ha-rules.ts';
 import { finding } from '../../../agent/core/health/finding.ts';
-import { findWayOut } from '../../../agent/core/health/ways-out.ts';
 import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { NodeEvidence } from '../../../agent/core/repair/evidence.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
-
-const RULES = join(import.meta.dirname, '../../../agent/core/health/cluster');
-
-test('every error that the assessment can report has a way out', () => {
-  const ids = readdirSync(RULES).flatMap((name) =>
-    [...readFileSync(join(RULES, name), 'utf8').matchAll(/\bfinding\(\s*('[\w-]+'|[A-Z_]+),\s*([^,]+),/g)].flatMap(
-      ([, id = '', severity = '']) =>
-        /'(warning|info)'/.test(severity) && !severity.includes("'error'")
-          ? []
-          : id.replace('FROZEN_GUESTS', FROZEN_GUESTS).replaceAll("'", ''),
-    ),
-  );
-  assert.ok(ids.includes('split-brain') && ids.includes('no-quorum-provider'), 'the search finds the rules');
-  assert.deepEqual(
-    ids.filter((id) => findWayOut(id) === undefined),
-    [],
-  );
-});
 
 function commandsFor(
   kind: 'proxmox' | 'pacemaker',

@@ -1,8 +1,8 @@
 /** Takes the services, the HA state and the workloads of a snapshot from the observations of the hosts. Pure. */
-import { findLrmReports, isHaDisarmed, quorateOf } from '../cluster/proxmox-ha.ts';
+import { findLrmReports, isHaDisarmed, quorateOf, haOf } from '../cluster/proxmox-ha.ts';
 import { findPacemakerStatus } from '../cluster/workloads.ts';
-import type { Inspection } from '../observation/inspection.ts';
-import { valueOf } from '../observation/observation.ts';
+import { hasSystemd, clockOf, listMemberIds } from '../observation/host-state.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
 import type { ClusterSnapshot, ServiceState, Workload } from './snapshot.ts';
 import { isResourceUp, listWorkloads, readHaState } from './workloads.ts';
 
@@ -14,17 +14,17 @@ const DAEMONS: Readonly<Record<string, string>> = {
 };
 
 /** Null when the host has not reported its processes. */
-export const runsDaemonOf = ({ observation }: Inspection, unit: string): boolean | null =>
+export const runsDaemonOf = (observation: Observation, unit: string): boolean | null =>
   valueOf(observation.processes)?.includes(DAEMONS[unit] ?? unit) ?? null;
 
-export function listServices(facts: Inspection): ServiceState[] {
-  const units = valueOf(facts.observation.units);
+export function listServices(observation: Observation): ServiceState[] {
+  const units = valueOf(observation.units);
   return SERVICES.map((name) => {
     const { boot = '', state = '' } = units?.[name] ?? {};
     const isActive = units === null ? null : state === 'active' || state === 'reloading';
     return {
       name,
-      running: facts.systemd ? isActive : runsDaemonOf(facts, name),
+      running: hasSystemd(observation) ? isActive : runsDaemonOf(observation, name),
       enabled: boot === '' ? null : boot === 'enabled',
     };
   });
@@ -33,15 +33,11 @@ export function listServices(facts: Inspection): ServiceState[] {
 interface ObservedNode {
   readonly name: string;
   readonly nodeId: number;
-  readonly facts: Inspection;
+  readonly observation: Observation;
 }
 
-/** Only a quorate node knows the state of the cluster. */
-const quorateNodes = (nodes: readonly ObservedNode[]): ObservedNode[] =>
-  nodes.filter(({ facts }) => facts.quorum?.quorate === true);
-
 export function observePacemaker(nodes: readonly ObservedNode[]): Pick<ClusterSnapshot, 'ha' | 'workloads'> {
-  const status = findPacemakerStatus({ reporters: quorateNodes(nodes).map(({ facts }) => facts) })?.value;
+  const status = findPacemakerStatus({ reporters: quorateOf(nodes) })?.value;
   if (status === undefined) return { ha: null, workloads: null };
   // Without our agent nobody lists the guests, so a VM counts as the resource that it is.
   const resources = status.resources
@@ -54,13 +50,13 @@ export function observePacemaker(nodes: readonly ObservedNode[]): Pick<ClusterSn
 const LRM_DEAD_S = 30;
 
 export function observeProxmoxHa(nodes: readonly ObservedNode[]): ClusterSnapshot['ha'] {
-  const source = quorateNodes(nodes).find(({ facts }) => facts.ha?.manager && facts.ha.requested)?.facts;
-  if (!source?.ha || Object.keys(source.ha.requested ?? {}).length === 0) return null;
+  const source = quorateOf(nodes).find((node) => haOf(node)?.manager && haOf(node)?.requested);
+  if (source === undefined || Object.keys(haOf(source)?.requested ?? {}).length === 0) return null;
   const maintenance = isHaDisarmed(nodes);
   // Proxmox VE 8 is disarmed by stopping the LRMs.
-  if (maintenance && source.ha.manager?.disarm === null)
+  if (maintenance && haOf(source)?.manager?.disarm === null)
     return { maintenance, online: quorateOf(nodes).map(({ name }) => name) };
-  const nowS = source.clockMs / 1000;
+  const nowS = clockOf(source.observation) / 1000;
   return {
     maintenance,
     online: [...findLrmReports(nodes)].flatMap(([name, atS]) => (nowS - atS <= LRM_DEAD_S ? name : [])).sort(),
@@ -69,11 +65,11 @@ export function observeProxmoxHa(nodes: readonly ObservedNode[]): ClusterSnapsho
 
 /** Null unless every member has reported its own guests. */
 export function observeGuests(nodes: readonly ObservedNode[]): Workload[] | null {
-  const members = quorateNodes(nodes).filter(({ facts }) => facts.observation.guests.state === 'known');
-  const expected = members[0]?.facts.quorum?.members;
-  if (expected?.every((member) => members.some(({ nodeId }) => nodeId === member.nodeId)) !== true) return null;
-  const guests = members.flatMap(({ facts, name: node }) => {
-    const { leaving = [], running = [] } = valueOf(facts.observation.guests) ?? {};
+  const members = quorateOf(nodes).filter(({ observation }) => observation.guests.state === 'known');
+  const expected = members[0] && listMemberIds(members[0].observation);
+  if (expected?.every((id) => members.some(({ nodeId }) => nodeId === id)) !== true) return null;
+  const guests = members.flatMap(({ name: node, observation }) => {
+    const { leaving = [], running = [] } = valueOf(observation.guests) ?? {};
     return running.map((sid) => ({ sid, node, isLeaving: leaving.includes(sid) }));
   });
   // A guest that is migrating has a process on two nodes.

@@ -5,7 +5,7 @@ import { listed } from '../../conf/named-node.ts';
 import { describeStartTimeout } from '../../conf/watchdogs/timer-advice.ts';
 import { computeStartTimeoutS, outlastsStartTimeout } from '../../conf/watchdogs/timer-limits.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { groupsBy } from '../cluster/inspected.ts';
+import { groupsBy } from '../cluster/hosts.ts';
 import { changesQDevice } from './promises.ts';
 
 /** The preflight results of one node. A missing field was not observed. */
@@ -37,7 +37,7 @@ export interface Preflight {
 type Rule = (preflight: Preflight) => string | null;
 
 const describeFaults = ({ nodes }: Preflight, field: 'newFileFault' | 'rollbackFault'): string | null =>
-  groupsBy(nodes, (facts) => facts[field] ?? null)
+  groupsBy(nodes, ({ facts }) => facts[field] ?? null)
     .map(([fault, names]) => `${listed(names)}: ${fault.replace(/\.?$/, '.')}`)
     .join(' ') || null;
 
@@ -48,7 +48,7 @@ const refuseDifferentKeys: Rule = ({ after, nodes }) => {
   const { totem } = model(parse(after));
   const { cipher, hash } = encryptionOf(totem);
   const usesAuthkey = (cipher !== 'none' || hash !== 'none') && totem.key === null && totem.keyFile === null;
-  const [most, ...others] = groupsBy(nodes, ({ keyDigest }) => keyDigest ?? null);
+  const [most, ...others] = groupsBy(nodes, ({ facts }) => facts.keyDigest ?? null);
   if (!usesAuthkey || most === undefined || others.length === 0) return null;
   return `/etc/corosync/authkey on ${listed(others.flatMap(([, names]) => names))} differs from the one on ${listed(most[1])}. Loading different keys would split the cluster. Copy the same key to all nodes first.`;
 };

@@ -1,5 +1,6 @@
 /** A check-up: the findings of the live view, and those for which every node has to be examined. */
 import { listed } from '../../conf/named-node.ts';
+import { withEntry } from '../faults/catalogue.ts';
 import { applyRules, worstFirst, type Finding } from '../finding.ts';
 import type { CheckupFacts, SilentNode, Unchecked } from './facts.ts';
 import { FENCING_RULES } from './fencing-rules.ts';
@@ -43,11 +44,16 @@ const RULES = [
 ];
 
 /** The findings that the live view does not have. */
-export const examinationFindings = (facts: CheckupFacts): Finding[] => applyRules(RULES, facts).map(withNode);
+export const examinationFindings = (facts: CheckupFacts): Finding[] =>
+  applyRules(RULES, facts).map(withNode).map(withEntry);
 
 export function checkUp(facts: CheckupFacts): Checkup {
   const { examined, live, silent } = facts;
-  const findings = worstFirst([...live.map(withNode), ...examinationFindings(facts), ...memberFindings(facts)]);
+  const findings = worstFirst([
+    ...live.map(withNode),
+    ...examinationFindings(facts),
+    ...memberFindings(facts).map(withEntry),
+  ]);
   const worst = findings[0]?.severity ?? 'info';
   return {
     verdict: worst !== 'info' ? worst : silent.length > 0 ? 'incomplete' : 'healthy',

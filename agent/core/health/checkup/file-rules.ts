@@ -1,8 +1,8 @@
 /** Rules for corosync.conf, the key and the files of /etc/pve. The live view compares those of hosts without our agent by itself. */
 import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
-import { differingFiles, firstLineNotIn } from '../cluster/conf-rules.ts';
-import { checkKeys } from '../cluster/keys.ts';
+import { differingFiles, firstLineNotIn } from '../faults/conf-files.ts';
+import { checkKeys } from '../faults/keys.ts';
 import { finding } from '../finding.ts';
 import { isKnown, verbFor, type CheckupFacts, type CheckupRule, type Examination } from './facts.ts';
 

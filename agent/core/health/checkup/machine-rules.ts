@@ -1,8 +1,8 @@
 /** Rules for the machines under the nodes: /etc/pve, disks, Ceph and clocks. */
 import { quote } from '../../shell-word.ts';
-import { groupsBy } from '../cluster/inspected.ts';
-import { ownFindings } from '../cluster/rules.ts';
-import { mixedVersions, mixedWithinRelease } from '../cluster/version-rules.ts';
+import { groupsBy } from '../cluster/hosts.ts';
+import { ownFindings } from '../faults/reported-by-nodes.ts';
+import { mixedVersions, mixedWithinRelease } from '../faults/versions.ts';
 import { finding } from '../finding.ts';
 import { clocks } from '../network/rules.ts';
 import { unwritableDisks } from '../node/machine.ts';
@@ -101,8 +101,7 @@ const differingClocks: CheckupRule = ({ examined }) => {
 };
 
 const differingVersions: CheckupRule = ({ examined, live }) => {
-  const nodes = examined.map(({ name, versions }) => ({ name, facts: versions }));
-  const groups = (program: keyof Examination['versions']) => groupsBy(nodes, (versions) => versions[program]);
+  const groups = (program: keyof Examination['versions']) => groupsBy(examined, ({ versions }) => versions[program]);
   // The live view compares Corosync on hosts without our agent.
   const isTold = live.some(({ id }) => id === 'mixed-corosync' || id === 'mixed-majors');
   return [

@@ -108,7 +108,6 @@ const flaps: CheckupRule = (facts) =>
       .filter(({ hasAgent }) => hasAgent)
       .map((node) => ({ ...node, pauses: pausesSinceStart(node), returnsOf: () => null })),
     (id) => nameIn(facts, id),
-    () => false,
   );
 
 interface Use {

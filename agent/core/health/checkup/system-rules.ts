@@ -2,7 +2,7 @@
 import { plainAddress, specialOf } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
 import { ADOPT_NODE_ADDRESS } from '../../conf/repair-advice.ts';
-import { groupsBy } from '../cluster/inspected.ts';
+import { groupsBy } from '../cluster/hosts.ts';
 import { hasGhostMemberBug } from '../cluster/missed-change.ts';
 import { finding, type Finding, type Severity } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -17,10 +17,7 @@ type Reading = (node: Examination, facts: CheckupFacts) => string | null;
 const mixed =
   (id: string, subject: string, read: Reading, remedy: string): CheckupRule =>
   (facts) => {
-    const groups = groupsBy(
-      facts.examined.map((node) => ({ name: node.name, facts: node })),
-      (node) => read(node, facts),
-    );
+    const groups = groupsBy(facts.examined, (node) => read(node, facts));
     if (groups.length < 2) return [];
     const values = listed(groups.map(([value, names]) => `${value} on ${listed(names)}`));
     const evidence = groups.map(([value, [node = '']]) => ({ node, text: `It reports ${value}.` }));

@@ -2,21 +2,20 @@
  * The one assessment of a cluster: its partitions, nodes, findings and verdict, from the observations of its hosts. The app gives it
  * those of all hosts, and `pvecm` that of its own node. Nothing else derives these facts, so they cannot contradict each other. Pure.
  */
-import { versionOf } from '../../conf/read-model.ts';
 import { decidingOn, type Votes } from '../../quorum/failures.ts';
+import { runChecks } from '../checks/run-checks.ts';
 import type { Finding } from '../finding.ts';
 import type { EngineStatus } from '../observation/engine-status.ts';
 import { describeApply, describeFirewallChange, observeAgent, type AgentReport } from '../observation/from-agent.ts';
-import { faultsOf, inspectionOf } from '../observation/inspection.ts';
+import { isProxmox } from '../observation/host-state.ts';
 import { hostnameOf, valueOf, type Observation } from '../observation/observation.ts';
 import { hasStoppedTimer, TIMER_STOPPED } from '../observation/stopped-timer.ts';
 import { isFinished } from '../observation/trial-state.ts';
 import { verdictOf, type Verdict } from '../verdict.ts';
 import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
 import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
-import { agentOf, assessNodes, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
+import { agentOf, assessNodes, faultsOf, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
-import { clusterFindings } from './rules.ts';
 import { ALL_EFFECTS, listReportedChanges } from './running-changes.ts';
 import { findStoppedTrial } from './stopped-trial.ts';
 import { withStoreFaults } from './store-faults.ts';
@@ -85,8 +84,9 @@ export function assessCluster<Host extends ObservedHost>(
     ],
     shownBefore,
   };
-  const findings = clusterFindings(facts);
-  return { primary, reporters, partitions, nodes, facts, findings, verdict: verdictOf(facts.cluster, findings, []) };
+  const { checks, findings } = runChecks(facts);
+  const verdict = verdictOf(facts.cluster, checks, findings);
+  return { primary, reporters, partitions, nodes, facts, findings, verdict };
 }
 
 /** For the commands of our agent, which have the reports of one or more nodes. */
@@ -135,7 +135,7 @@ function clusterFacts(
     detours,
     ...withStoreFaults(votes, nodes, primary),
     deciding: decidingOn(engine, agent !== null),
-    hasFiles: agent !== null || reporters.some(({ observation }) => inspectionOf(observation).manager === 'proxmox'),
+    hasFiles: agent !== null || reporters.some(({ observation }) => isProxmox(observation)),
     apart: pairsApart(detours, members, linksDown),
     linksDown,
     witnessAway: isQDeviceAway(quorum),
@@ -237,16 +237,10 @@ function describeChange(observation: Observation): string | null {
   return state.decided === 'open' ? describeApply(state.meta) : null;
 }
 
-function hostFacts({ isLive, observation, status }: Reporter, nodeId: number | null): HostFacts {
-  const inspection = observation.source === 'shell' ? inspectionOf(observation) : null;
-  const hasVersion = status.state.kind !== 'down' && inspection?.cmap.has('totem.config_version') !== false;
-  return {
-    name: hostnameOf(observation),
-    nodeId,
-    isLive,
-    runningVersion: hasVersion ? status.configVersion : null,
-    diskVersion: inspection === null ? (valueOf(observation.agent)?.diskVersion ?? null) : versionOf(inspection.conf),
-    findings: isLive ? faultsOf(observation) : [],
-    inspection,
-  };
-}
+const hostFacts = ({ isLive, observation }: Reporter, nodeId: number | null): HostFacts => ({
+  name: hostnameOf(observation),
+  nodeId,
+  isLive,
+  observation,
+  findings: isLive ? faultsOf(observation) : [],
+});

@@ -5,9 +5,10 @@ import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
 import { REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
 import { quote } from '../../shell-word.ts';
-import type { Inspection } from '../observation/inspection.ts';
-import type { Facts } from './facts.ts';
-import { answering, type InspectedHost } from './inspected.ts';
+import { corosyncMajorOf, isProxmox, isQuorateHost, listMemberIds, runsDaemon } from '../observation/host-state.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
+import type { Facts, HostFacts } from './facts.ts';
+import { listAnswering, isProxmoxCluster } from './hosts.ts';
 
 const LOCAL_CONF = '/etc/corosync/corosync.conf';
 export const SHARED_CONF = '/etc/pve/corosync.conf';
@@ -25,35 +26,33 @@ export const describeFirstError = remembered((text): string | null => {
   return error === undefined ? null : `line ${error.line}: ${error.message}`;
 });
 
-export function listInvalidCopies({
-  conf,
-  major,
-  observation,
-  treeConf,
-}: Inspection): { path: string; fault: string }[] {
-  if (major === 3 && observation.diskConf.state === 'absent') return [{ path: LOCAL_CONF, fault: 'is missing.' }];
+export function listInvalidCopies(host: Observation): { path: string; fault: string }[] {
+  const major = corosyncMajorOf(host);
+  if (major === 3 && host.diskConf.state === 'absent') return [{ path: LOCAL_CONF, fault: 'is missing.' }];
+  const copies = { [LOCAL_CONF]: valueOf(host.diskConf), [SHARED_CONF]: valueOf(host.sharedConf) };
   // Corosync 2 has a more tolerant parser.
-  return Object.entries(major === 3 ? { [LOCAL_CONF]: conf, [SHARED_CONF]: treeConf } : {}).flatMap(([path, text]) => {
+  return Object.entries(major === 3 ? copies : {}).flatMap(([path, text]) => {
     const fault = typeof text === 'string' ? describeSyntaxError(text) : null;
     return fault === null ? [] : { path, fault };
   });
 }
 
-export const hasInvalidCopy = (host: Inspection): boolean => listInvalidCopies(host).length > 0;
+export const hasInvalidCopy = (host: Observation): boolean => listInvalidCopies(host).length > 0;
 
 /** pcs copies files through pcsd, and crmsh through SSH. Neither works on a cluster that it has not set up. */
-function findCopyCommand({ toolSigns }: Inspection, targets: readonly string[]): string | null {
+function findCopyCommand({ software }: Observation, targets: readonly string[]): string | null {
+  const { toolSigns = [] } = valueOf(software) ?? {};
   if (toolSigns.includes('pcs') && toolSigns.includes('pcs-known-hosts')) return 'pcs cluster sync';
   const usesCrm = toolSigns.includes('crm') && toolSigns.some((sign) => sign.startsWith('crm-'));
   return usesCrm ? ['crm corosync push', ...targets.map(quote)].join(' ') : null;
 }
 
 /** The remedy for hosts whose file Corosync cannot load, or may not. */
-export function describeCorrection(facts: Facts, { facts: host, name }: InspectedHost): string {
+export function describeCorrection(facts: Facts, { name, observation: host }: HostFacts): string {
   const outdated = findOutdatedNodes(facts);
   if (outdated?.names.includes(name) === true) return outdated.remedy;
   const byHand = `${USE_REPAIR} By hand:`;
-  if (host.manager !== 'proxmox') {
+  if (!isProxmox(host)) {
     const command = findCopyCommand(host, []);
     return `${byHand} correct ${LOCAL_CONF}, check it with "corosync -t", and copy it to the other nodes${command === null ? '' : ` with "${command}"`}. Then start Corosync where it is not running.`;
   }
@@ -69,32 +68,32 @@ interface OutdatedNodes {
 
 /** Outside Proxmox VE, the offline nodes that lack the file of the quorate nodes. An apply reaches only the online ones. */
 export function findOutdatedNodes(facts: Facts): OutdatedNodes | null {
-  const hosts = answering(facts).filter((host) => host.facts.manager !== 'proxmox' && host.facts.conf !== null);
-  const quorate = hosts.filter((host) => host.facts.running.corosync && host.facts.quorum?.quorate === true);
+  const confOf = ({ observation }: HostFacts): string | null => valueOf(observation.diskConf);
+  const hosts = listAnswering(facts).filter((host) => !isProxmox(host.observation) && confOf(host) !== null);
+  const quorate = hosts.filter(({ observation }) => isQuorateHost(observation));
   const [source] = quorate;
-  if (source === undefined || hasInvalidCopy(source.facts)) return null;
-  const { conf, quorum } = source.facts;
-  if (quorate.some((host) => host.facts.conf !== conf)) return null;
+  if (source === undefined || hasInvalidCopy(source.observation)) return null;
+  const conf = confOf(source);
+  if (quorate.some((host) => confOf(host) !== conf)) return null;
   const names = hosts
-    .filter(({ nodeId }) => nodeId !== null && quorum?.members.some((member) => member.nodeId === nodeId) !== true)
+    .filter(({ nodeId }) => nodeId !== null && !listMemberIds(source.observation).includes(nodeId))
     // A removed node must not come back, and a newer file may be the right one.
     .filter(({ nodeId }) => facts.cluster.nodes.some((node) => node.nodeId === nodeId))
-    .filter((host) => host.facts.conf !== conf && (versionOf(host.facts.conf) ?? 0) <= (versionOf(conf) ?? 0))
+    .filter((host) => confOf(host) !== conf && (versionOf(confOf(host)) ?? 0) <= (versionOf(conf) ?? 0))
     .map(({ name }) => name);
   if (names.length === 0) return null;
-  const command = findCopyCommand(source.facts, names);
+  const command = findCopyCommand(source.observation, names);
   const copy =
     command === null
       ? `copy ${LOCAL_CONF} from ${source.name} to ${listed(names)}`
       : `run "${command}" on ${source.name}`;
-  const services = source.facts.running.pacemaker ? 'Corosync and Pacemaker' : 'Corosync';
-  const repair = source.facts.major === 3 ? `${USE_REPAIR} By hand:` : 'To fix this,';
+  const services = runsDaemon(source.observation, 'pacemakerd') ? 'Corosync and Pacemaker' : 'Corosync';
+  const repair = corosyncMajorOf(source.observation) === 3 ? `${USE_REPAIR} By hand:` : 'To fix this,';
   return { names, remedy: `${repair} ${copy}, and then restart ${services} on ${listed(names)}.` };
 }
 
 /** An apply needs quorum, and on Proxmox VE all nodes. */
 export function canApply(facts: Facts): boolean {
   const { nodes, quorum } = facts.cluster;
-  const isProxmox = answering(facts).some((host) => host.facts.manager === 'proxmox');
-  return quorum.quorate && !(isProxmox && nodes.some(({ state }) => state === 'away'));
+  return quorum.quorate && !(isProxmoxCluster(facts) && nodes.some(({ state }) => state === 'away'));
 }

@@ -4,7 +4,6 @@ import type { EngineStateFacts } from '../node/facts.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import type { StoreFault } from '../node/store-fault.ts';
-import type { Inspection } from '../observation/inspection.ts';
 import type { Observation } from '../observation/observation.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
@@ -95,13 +94,9 @@ export interface HostFacts {
   readonly nodeId: number | null;
   /** It answers now; otherwise these are the last facts that it gave. */
   readonly isLive: boolean;
-  /** The config_version that its engine runs, and that of the file on its disk. Null when unknown. */
-  readonly runningVersion: number | null;
-  readonly diskVersion: number | null;
+  readonly observation: Observation;
   /** The findings of the node itself. */
   readonly findings: readonly NodeFinding[];
-  /** Null on a node with our agent. */
-  readonly inspection: Inspection | null;
 }
 
 export interface Facts {
@@ -119,8 +114,12 @@ export interface Facts {
   readonly shownBefore: readonly Pick<Finding, 'id' | 'nodes'>[];
 }
 
-/** running-changes.ts lists the findings that each effect explains. */
-export type ChangeEffect = 'files' | 'membership' | 'ha' | 'restart';
+/**
+ * What a change does for a while. `files`: the copies of corosync.conf differ. `membership`: the nodelist, the votes or the QDevice
+ * change. `ha`: HA is disarmed, which on Proxmox VE 8 stops its services. `restart`: the cluster services restart. `host`: a join or a
+ * removal writes and deletes the files of its host.
+ */
+export type ChangeEffect = 'files' | 'membership' | 'ha' | 'restart' | 'host';
 
 export interface RunningChange {
   /** Null for a change of a single host, which the node itself shows. */

@@ -45,18 +45,14 @@ function unexplained(own: LinkEnd, other: LinkEnd | undefined, peer: number, lin
   return Math.min(downs, downsOf(other, own.nodeId, link)) - pausesOf(own) - pausesOf(other);
 }
 
-/** One finding for each link. `isNamed`: another finding names the cause. */
-export function flappingLinks(
-  ends: readonly LinkEnd[],
-  nameOf: (nodeId: number) => string,
-  isNamed: (link: number, pair: readonly number[]) => boolean,
-): Finding[] {
+/** One finding for each link. */
+export function flappingLinks(ends: readonly LinkEnd[], nameOf: (nodeId: number) => string): Finding[] {
   const byId = new Map(ends.map((end) => [end.nodeId, end]));
   const flaps = ends.flatMap((own) =>
     own.links.flatMap(({ downs, link, peer }): Flap[] => {
       const other = byId.get(peer);
       const pair = [own.nodeId, peer] as const;
-      if (downs < MANY_DOWNS || (other !== undefined && peer < own.nodeId) || isNamed(link, pair)) return [];
+      if (downs < MANY_DOWNS || (other !== undefined && peer < own.nodeId)) return [];
       const times = unexplained(own, other, peer, link);
       return times < MANY_DOWNS ? [] : [{ link, ends: [own, other], pair, times }];
     }),
@@ -69,7 +65,7 @@ export function flappingLinks(
         : `${common.length === 1 ? 'of' : 'between'} ${listed(common)}`;
     const times = Math.max(...some.map((one) => one.times));
     const message = `Link ${link} ${where} has gone down ${times} times, although no node restart or pause was recorded.`;
-    return finding('link-flaps', some.every(isRare) ? 'info' : 'warning', message, {
+    const found = finding('link-flaps', some.every(isRare) ? 'info' : 'warning', message, {
       nodes: common,
       evidence: some.slice(0, MAX_EVIDENCE).map(({ ends: [own], pair: [, peer] }) => ({
         node: own.name,
@@ -77,6 +73,7 @@ export function flappingLinks(
       })),
       remedy: 'Check the cable, the switch and the load on that network.',
     });
+    return { ...found, subjects: [`link ${link}`] };
   });
 }
 

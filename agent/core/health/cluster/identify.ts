@@ -2,7 +2,7 @@
 import { isMajority } from '../../quorum/majority.ts';
 import { shortName } from '../observation/configured-cluster.ts';
 import type { EngineStatus, MemberStatus } from '../observation/engine-status.ts';
-import { inspectionOf } from '../observation/inspection.ts';
+import { isProxmox } from '../observation/host-state.ts';
 import { hostnameOf, statusOf, valueOf, type Observation } from '../observation/observation.ts';
 
 export interface ObservedHost {
@@ -81,8 +81,7 @@ export function roleOf({ observation }: ObservedHost): StrayRole | null {
   if (statusOf(observation) !== null) return 'other-cluster';
   if (observation.source === 'agent') return 'standalone';
   if (observation.configured.state !== 'absent') return null;
-  const { conf, manager } = inspectionOf(observation);
-  return manager === 'proxmox' || conf !== null ? 'standalone' : 'wiped';
+  return isProxmox(observation) || observation.diskConf.state === 'known' ? 'standalone' : 'wiped';
 }
 
 /** A node that was forked keeps these nodes in its CIB or HA status, although its own nodelist has lost them. */

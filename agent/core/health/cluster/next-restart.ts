@@ -1,17 +1,17 @@
 /** Compares the corosync.conf on a node's disk with what its Corosync runs. Pure. */
 import { cmapOf, model, parse, type CorosyncConf } from '../../conf/index.ts';
 import { findDrift, recoverRunningConf } from '../../conf/running-conf.ts';
-import { hasLostProvider } from '../observation/host-state.ts';
-import type { Inspection } from '../observation/inspection.ts';
+import { hasLostProvider, corosyncMajorOf, runningKeysOf } from '../observation/host-state.ts';
+import { valueOf, statusOf, type Observation } from '../observation/observation.ts';
 import { describeFirstError } from './conf-faults.ts';
 
-const cache = new WeakMap<Inspection, string[]>();
+const cache = new WeakMap<Observation, string[]>();
 
 /** Empty where the two cannot be compared. Corosync 2 has other keys. */
-export function listUnloadedKeys(host: Inspection): string[] {
-  const { cmap, conf, major, observation } = host;
-  if (major !== 3 || conf === null || observation.engine.state !== 'known') return [];
-  const keys = cache.get(host) ?? findDrift(conf, cmap);
+export function listUnloadedKeys(host: Observation): string[] {
+  const conf = valueOf(host.diskConf);
+  if (corosyncMajorOf(host) !== 3 || conf === null || host.engine.state !== 'known') return [];
+  const keys = cache.get(host) ?? findDrift(conf, runningKeysOf(host));
   cache.set(host, keys);
   return keys;
 }
@@ -26,8 +26,10 @@ const DEFAULTS: Readonly<Record<string, string>> = {
 };
 
 /** Continues the sentence "corosync.conf …" with the reason why the node would be isolated after a restart. Null if nothing says so. */
-export function whyRestartFails(host: Inspection): string | null {
-  const { cmap, conf, status } = host;
+export function whyRestartFails(host: Observation): string | null {
+  const cmap = runningKeysOf(host);
+  const conf = valueOf(host.diskConf);
+  const status = statusOf(host);
   const keys = listUnloadedKeys(host);
   if (conf === null || status === null) return null;
   // Some of our rules are stricter than Corosync, so an error counts only in a file that is not the one which it has loaded.

@@ -2,8 +2,8 @@
 import { fault, type NodeFinding } from '../node/fault.ts';
 import { storeFinding, type StoreFault } from '../node/store-fault.ts';
 import type { MemberStatus } from '../observation/engine-status.ts';
-import { faultsOf } from '../observation/inspection.ts';
-import { valueOf, type NodeStandby } from '../observation/observation.ts';
+import { lacksSharedConf } from '../observation/host-state.ts';
+import { valueOf, statusOf, type NodeStandby, type Observation } from '../observation/observation.ts';
 import { findStoreFault } from './find-store-fault.ts';
 import { findHostOf, findStray, roleOf, type ObservedHost, type Reporter, type StrayRole } from './identify.ts';
 import type { Partition } from './partitions.ts';
@@ -61,6 +61,23 @@ export function listConfirming<R extends Reporter>({
   if (state.kind !== 'operational' || !quorum.quorate || !primary.isLive) return live;
   const ring = new Set(members.flatMap((node) => (node.state === 'member' ? node.nodeId : [])));
   return [primary, ...live.filter((host) => host !== primary && ring.has(host.status.localNode))];
+}
+
+/** The faults that keep a node from taking part, an outage first. An engine that has not answered is not known to have one. */
+export function faultsOf(host: Observation): readonly NodeFinding[] {
+  const { agent, engine, pmxcfs, sharedConf } = host;
+  if (agent.state === 'known') return agent.value.findings;
+  if (valueOf(pmxcfs)?.hangs === true)
+    return [fault('files', 'tree-hangs', 'requests to /etc/pve time out: see "journalctl -u pve-cluster"')];
+  const status = statusOf(host);
+  if (status?.state.kind === 'down' && engine.state !== 'unreadable')
+    return [fault('engine', 'failed', status.state.reason)];
+  if (status === null || !lacksSharedConf(host)) return [];
+  if (pmxcfs.state === 'absent')
+    return [fault('files', 'trouble', 'pve-cluster is not running: systemctl start pve-cluster')];
+  return sharedConf.state === 'absent'
+    ? [fault('files', 'trouble', '/etc/pve has no corosync.conf, so pmxcfs runs as on a standalone host')]
+    : [];
 }
 
 export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonly ListedMember[]): AssessedNode<R>[] {

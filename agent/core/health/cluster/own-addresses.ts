@@ -1,7 +1,7 @@
 /** Finds addresses in corosync.conf that their nodes do not have. Such a link fails although the network works. */
 import { familyOf } from '../../conf/address.ts';
 import { model, parse, plainAddress } from '../../conf/index.ts';
-import type { Inspection } from '../observation/inspection.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
 
 export interface StrangeAddress {
   readonly nodeId: number;
@@ -14,11 +14,11 @@ export interface StrangeAddress {
 
 export function strangeAddresses(
   conf: string,
-  nodes: readonly { readonly nodeId: number; readonly name: string; readonly facts: Pick<Inspection, 'addresses'> }[],
+  nodes: readonly { readonly nodeId: number; readonly name: string; readonly observation: Observation }[],
 ): StrangeAddress[] {
   const { nodelist } = model(parse(conf));
-  return nodes.flatMap(({ nodeId, name, facts }) => {
-    const own = facts.addresses.map(({ address }) => address);
+  return nodes.flatMap(({ nodeId, name, observation }) => {
+    const own = (valueOf(observation.addresses) ?? []).map(({ address }) => address);
     const has = new Set(own.map(plainAddress));
     const listed = nodelist.find((node) => node.nodeId === nodeId)?.addresses ?? [];
     return listed.flatMap(({ link, address }) =>

@@ -1,33 +1,13 @@
 /**
- * A running change explains the findings that it can cause, on the nodes that it touches, and only while something drives it: an
- * operation of the app, or a rollback timer that works. Every other finding keeps its severity. Pure.
+ * Lists the changes that are running, and only while something drives them: an operation of the app, or a rollback timer that works.
+ * Each explains the faults that its effects can cause, on the nodes that it touches. Pure.
  */
-import { finding, worstFirst, type Finding } from '../finding.ts';
+import type { Finding } from '../finding.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { hasStoppedTimer } from '../observation/stopped-timer.ts';
 import { isFinished, type TrialState } from '../observation/trial-state.ts';
 import type { ChangeEffect, Facts, RunningChange } from './facts.ts';
 import type { AssessedNode } from './nodes.ts';
-
-/** The findings that each effect of a change can cause. */
-const CAUSED_BY = {
-  /** Copies of corosync.conf differ for a while. */
-  files: ['address', 'drift', 'tree-drift', 'stale', 'restart-risk', 'keys-differ', 'key-invalid', 'forked-nodelist'],
-  /** The nodelist, the votes or the QDevice are changing. */
-  membership: ['forced-quorum', 'not-a-member', 'masked', 'qdevice-leftover'],
-  /** HA is disarmed, which on Proxmox VE 8 stops its services. */
-  ha: ['ha-paused', 'no-fencing', 'no-ha-manager', 'ha-stopped'],
-  restart: [
-    'stopped',
-    'pacemaker-stopped',
-    'no-tree',
-    'no-dc',
-    'no-ha-manager',
-    'ha-stopped',
-    'ha-not-running',
-    'unverified',
-  ],
-} as const satisfies Record<ChangeEffect, readonly string[]>;
 
 export const ALL_EFFECTS: readonly ChangeEffect[] = ['files', 'membership', 'ha', 'restart'];
 
@@ -39,7 +19,9 @@ export function listReportedChanges(nodes: readonly AssessedNode[]): RunningChan
       ? [...ofAgent(host.observation), ...ofTrial(host.observation, nodes), ...ofProxmoxHa(host.observation, name)]
       : [],
   );
-  return changing.length === 0 ? reported : [...reported, { title: null, effects: ALL_EFFECTS, nodes: changing }];
+  return changing.length === 0
+    ? reported
+    : [...reported, { title: null, effects: [...ALL_EFFECTS, 'host'], nodes: changing }];
 }
 
 function ofAgent({ agent }: Observation): RunningChange[] {
@@ -85,36 +67,18 @@ function ofProxmoxHa({ atMs, clock, proxmoxHa, trial }: Observation, name: strin
   return ha.hasTimer && !isOverdue ? [{ title, effects: ['ha'], nodes: [name] }] : [];
 }
 
-/** With these the cluster is not healthy, although that is no alarm during a change. */
-const OUTAGES = new Set<string>(CAUSED_BY.restart);
-
-/** Leaves out the findings that the running changes explain. */
-export function withoutExpected(findings: readonly Finding[], { changes, shownBefore }: Facts): Finding[] {
-  const findCauses = ({ id }: Finding): RunningChange[] =>
-    changes.filter(({ effects, nodes, title }) =>
-      // A join or a removal writes and deletes the file of its host.
-      id === 'invalid-conf'
-        ? title === null && nodes !== null
-        : effects.some((effect) => CAUSED_BY[effect].some((caused) => caused === id)),
-    );
+/** `during`: the effects of a change that can cause this finding. */
+export function isExpected(found: Finding, during: readonly ChangeEffect[], { changes, shownBefore }: Facts): boolean {
+  const causes = changes.filter(({ effects }) => effects.some((effect) => during.includes(effect)));
+  const isTouched = (name: string): boolean => causes.some(({ nodes }) => nodes?.includes(name) ?? true);
+  const hasCause =
+    found.nodes.length > 0
+      ? found.nodes.every(isTouched)
+      : causes.length > 0 && changes.some(({ nodes, title }) => title !== null || nodes === null);
   // An expected finding is never shown. So one that was shown a moment ago is older than the change, or has another cause.
-  const wasShown = ({ id, nodes }: Finding): boolean =>
-    shownBefore.some(
-      (shown) => shown.id === id && (nodes.length === 0 || nodes.some((name) => shown.nodes.includes(name))),
-    );
-  const isExpected = (found: Finding): boolean => {
-    const causes = findCauses(found);
-    const isTouched = (name: string): boolean => causes.some(({ nodes }) => nodes?.includes(name) ?? true);
-    const hasCause =
-      found.nodes.length > 0
-        ? found.nodes.every(isTouched)
-        : causes.length > 0 && changes.some(({ nodes, title }) => title !== null || nodes === null);
-    return hasCause && !wasShown(found);
-  };
-  const outage = findings.find((found) => OUTAGES.has(found.id) && isExpected(found));
-  const rest = findings.filter((found) => !isExpected(found));
-  if (outage === undefined) return rest;
-  const title = changes.find((change) => change.title !== null)?.title ?? null;
-  const message = `A change is in progress${title === null ? '' : ` (${title})`}: ${outage.message}`;
-  return worstFirst([...rest, finding('changing', 'warning', message, { summary: 'Changing' })]);
+  const wasShown = shownBefore.some(
+    ({ id, nodes }) =>
+      id === found.id && (found.nodes.length === 0 || found.nodes.some((name) => nodes.includes(name))),
+  );
+  return hasCause && !wasShown;
 }

@@ -1,10 +1,10 @@
 /** Finds a trial that no rollback timer will end, and raises the alarm for it. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { finding, type Rule } from '../finding.ts';
+import type { Fault, Occurrence } from '../faults/fault.ts';
 import { statusOf, valueOf, type Observation } from '../observation/observation.ts';
 import { hasStoppedTimer } from '../observation/stopped-timer.ts';
 import type { TrialState } from '../observation/trial-state.ts';
-import type { Facts, StoppedTrial } from './facts.ts';
+import type { StoppedTrial } from './facts.ts';
 import type { AssessedNode } from './nodes.ts';
 
 export function findStoppedTrial(nodes: readonly AssessedNode[]): StoppedTrial | null {
@@ -61,17 +61,27 @@ const UNDONE: Readonly<Record<TrialState['decided'], (subject: string) => readon
     ],
   };
 
-export const stoppedTimer: Rule<Pick<Facts, 'cluster'>> = ({ cluster: { stoppedTrial } }) => {
-  if (stoppedTrial === undefined) return [];
-  const { decided, nodes, version } = stoppedTrial;
+export function describeStoppedTrial({ decided, nodes, version }: StoppedTrial): Occurrence {
   const subject = version === null ? 'The firewall change' : `Version ${version} of corosync.conf`;
   const [effect, remedy] = UNDONE[decided](subject);
-  // It names no nodes, because the verdict would take it for the reason why they are offline.
-  return [
-    finding('timer-stopped', 'error', `The rollback timer has stopped on ${listed(nodes)}. ${effect}`, {
-      summary: 'The rollback timer has stopped',
-      evidence: nodes.map((node) => ({ node, text: 'The timer is not running, or has missed its deadline.' })),
-      remedy,
-    }),
-  ];
+  return {
+    message: `The rollback timer has stopped on ${listed(nodes)}. ${effect}`,
+    summary: 'The rollback timer has stopped',
+    evidence: nodes.map((node) => ({ node, text: 'The timer is not running, or has missed its deadline.' })),
+    remedy,
+  };
+}
+
+export const TIMER_STOPPED_FAULT: Fault = {
+  id: 'timer-stopped',
+  check: 'configuration',
+  needs: [],
+  severity: 'error',
+  impact: 'redundancy',
+  during: 'never',
+  explains: ['node-timer-stopped'],
+  explanation: 'A change is on trial, and the timer that would roll it back is not running.',
+  fix: 'remedy',
+  find: (_hosts, { cluster: { stoppedTrial } }) =>
+    stoppedTrial === undefined ? [] : describeStoppedTrial(stoppedTrial),
 };

@@ -1,10 +1,9 @@
 /** The members of a cluster with our agent that cannot store writes, and what that means for its votes. Pure. */
 import type { Votes } from '../../quorum/failures.ts';
 import { hasEnoughStores, hasFrozenMember } from '../../quorum/storing.ts';
-import { finding, type Rule } from '../finding.ts';
-import { adviseOnStoreFaults, describeStoreFaults, explainStoreFaults, type StoreFault } from '../node/store-fault.ts';
+import { explainStoreFaults, type StoreFault } from '../node/store-fault.ts';
 import { valueOf } from '../observation/observation.ts';
-import type { ClusterFacts, Facts, NodeFacts } from './facts.ts';
+import type { ClusterFacts, NodeFacts } from './facts.ts';
 import type { Reporter } from './identify.ts';
 
 export const listStoreFaults = (nodes: readonly NodeFacts[]): StoreFault[] =>
@@ -37,14 +36,3 @@ export function withStoreFaults(
   const quorate = files?.stores !== undefined;
   return { quorum: { ...votes, quorate }, writeFault: { scope: 'reporter', text: explainStoreFaults(own) } };
 }
-
-/** A node that reports the fault itself has a finding of its own. */
-export const storeFaultRule: Rule<Facts> = ({ cluster, hosts }) =>
-  listStoreFaults(cluster.nodes)
-    .filter(({ nodeId }) => !hosts.some((host) => host.nodeId === nodeId && host.findings[0]?.part === 'files'))
-    .map((fault) =>
-      finding('store-failed', 'error', describeStoreFaults([fault]), {
-        nodes: [fault.name],
-        remedy: adviseOnStoreFaults([fault]),
-      }),
-    );

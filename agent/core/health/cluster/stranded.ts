@@ -5,11 +5,12 @@
 import { model, parse } from '../../conf/index.ts';
 import { proxmoxName } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
+import { isProxmox, isQuorateHost, listMemberIds } from '../observation/host-state.ts';
+import { valueOf, hostnameOf, type Observation } from '../observation/observation.ts';
 import { listInvalidCopies } from './conf-faults.ts';
-import type { Inspection } from '../observation/inspection.ts';
 
 interface Sighting {
-  readonly facts: Inspection;
+  readonly observation: Observation;
 }
 
 export interface Stranded<T extends Sighting> {
@@ -27,23 +28,24 @@ export interface Stranded<T extends Sighting> {
 
 /** `nodes` are those that answer now. */
 export function strandedOf<T extends Sighting>(nodes: readonly T[]): Stranded<T>[] {
-  const versionIn = ({ facts }: T): number => versionOf(facts.treeConf) ?? 0;
+  const versionIn = ({ observation }: T): number => versionOf(valueOf(observation.sharedConf)) ?? 0;
   const [source] = nodes
-    .filter(({ facts }) => facts.manager === 'proxmox' && facts.quorum?.quorate === true)
+    .filter(({ observation }) => isProxmox(observation) && isQuorateHost(observation))
     .sort((a, b) => versionIn(b) - versionIn(a));
-  const text = source?.facts.treeConf ?? null;
+  const text = valueOf(source?.observation.sharedConf);
   // A file on trial may not stay.
   if (source === undefined || text === null || nodes.some(isInConfTrial)) return [];
   // Bringing a node back would give it a file with which it cannot start.
-  if (listInvalidCopies(source.facts).some(({ path }) => path.startsWith('/etc/pve/'))) return [];
+  if (listInvalidCopies(source.observation).some(({ path }) => path.startsWith('/etc/pve/'))) return [];
   const { nodelist, totem } = model(parse(text));
   const clusterVersion = versionIn(source);
   return nodes.flatMap((node) => {
-    const { conf, hostname, manager, quorum } = node.facts;
+    const host = node.observation;
+    const conf = valueOf(host.diskConf);
     // A node with a quorum of its own may have written to its /etc/pve: a person has to choose between the two.
-    if (manager !== 'proxmox' || conf === null || quorum?.quorate === true) return [];
+    if (!isProxmox(host) || conf === null || isQuorateHost(host)) return [];
     const own = model(parse(conf));
-    const name = hostname.split('.')[0];
+    const name = hostnameOf(host).split('.')[0];
     const nodeId = nodelist.find((one) => proxmoxName(one) === name)?.nodeId ?? null;
     const version = own.totem.configVersion ?? 0;
     const isSameNode =
@@ -51,7 +53,7 @@ export function strandedOf<T extends Sighting>(nodes: readonly T[]): Stranded<T>
       own.nodelist.some((one) => proxmoxName(one) === name && one.nodeId === nodeId);
     // A removed node must never come back (pvecm(1), "Remove a Cluster Node").
     if (nodeId === null || !isSameNode || version >= clusterVersion) return [];
-    if (source.facts.quorum?.members.some((one) => one.nodeId === nodeId) === true) return [];
+    if (listMemberIds(source.observation).includes(nodeId)) return [];
     const [old = [], next = []] = [own.nodelist, nodelist].map(
       (list) => list.find((entry) => entry.nodeId === nodeId)?.addresses ?? [],
     );
@@ -62,5 +64,5 @@ export function strandedOf<T extends Sighting>(nodes: readonly T[]): Stranded<T>
   });
 }
 
-const isInConfTrial = ({ facts: { trial } }: Sighting): boolean =>
-  trial?.decided === 'open' && trial.meta.firewall === undefined;
+const isInConfTrial = ({ observation: { trial } }: Sighting): boolean =>
+  trial.state === 'known' && trial.value.decided === 'open' && trial.value.meta.firewall === undefined;

@@ -1,5 +1,4 @@
 /** The known values of an observation, for rules and procedures. Null is absent or unreadable: `observation` tells which. */
-import { fault, type NodeFinding } from '../node/fault.ts';
 import { NO_KEY } from '../readers/machine-questions.ts';
 import { listGaps } from './host-state.ts';
 import { hostnameOf, statusOf, valueOf, type Observation } from './observation.ts';
@@ -89,19 +88,6 @@ export const hasCorosync = ({ conf, running, versions }: Inspection): boolean =>
 export const lacksTree = ({ manager, running, treeConf }: Inspection): boolean =>
   manager === 'proxmox' && running.corosync && treeConf === null;
 
-/** The faults that keep a node from taking part, an outage first. An engine that has not answered is not known to have one. */
-export function faultsOf(observation: Observation): readonly NodeFinding[] {
-  const { agent, engine, pmxcfs, sharedConf } = observation;
-  if (agent.state === 'known') return agent.value.findings;
-  const facts = inspectionOf(observation);
-  if (facts.treeHangs)
-    return [fault('files', 'tree-hangs', 'requests to /etc/pve time out: see "journalctl -u pve-cluster"')];
-  if (facts.status?.state.kind === 'down' && engine.state !== 'unreadable')
-    return [fault('engine', 'failed', facts.status.state.reason)];
-  if (facts.status === null || !lacksTree(facts)) return [];
-  if (pmxcfs.state === 'absent')
-    return [fault('files', 'trouble', 'pve-cluster is not running: systemctl start pve-cluster')];
-  return sharedConf.state === 'absent'
-    ? [fault('files', 'trouble', '/etc/pve has no corosync.conf, so pmxcfs runs as on a standalone host')]
-    : [];
-}
+/** The file that the cluster's settings are kept in on this host. pmxcfs does not install an empty one. */
+export const clusterConf = ({ conf, manager, treeConf }: Inspection): string | null =>
+  manager === 'proxmox' ? (treeConf === '' ? conf : (treeConf ?? conf)) : conf;

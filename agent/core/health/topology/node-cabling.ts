@@ -1,7 +1,7 @@
 /** Finds the physical path under each link of a node. Pure. */
 import { familyOf, plainAddress } from '../../conf/address.ts';
 import type { AssessedNode } from '../cluster/nodes.ts';
-import { inspectionOf } from '../observation/inspection.ts';
+import { runningKeysOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { runtimeMembers } from '../readers/read-cmap.ts';
 import type { Device, NodeCabling } from './cabling.ts';
@@ -28,7 +28,7 @@ export function findCabling(
   if (cabling === null || host === undefined) return null;
   // Corosync knows the address behind a host name.
   const resolve = (link: number): string | undefined =>
-    runtimeMembers(inspectionOf(host.observation).cmap)
+    runtimeMembers(runningKeysOf(host.observation))
       .find((member) => member.nodeId === nodeId)
       ?.addresses.find((entry) => entry.link === link)?.address;
   const names = all.map(({ name }) => name);

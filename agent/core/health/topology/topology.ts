@@ -5,7 +5,7 @@ import { readLinkPolicy, type LinkPolicy } from '../../conf/link-policy.ts';
 import { recoverRunningConf } from '../../conf/running-conf.ts';
 import type { Assessment } from '../cluster/assess.ts';
 import type { Reporter } from '../cluster/identify.ts';
-import { inspectionOf } from '../observation/inspection.ts';
+import { runningKeysOf, corosyncMajorOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { dialectOf } from '../observation/versions.ts';
 import type { NodeCabling } from './cabling.ts';
@@ -35,8 +35,12 @@ const policies = new WeakMap<object, LinkPolicy>();
 function findPolicy({ observation, status }: Reporter): LinkPolicy | null {
   const keys = valueOf(observation.runningConf);
   if (keys !== null) {
-    const { cmap, major } = inspectionOf(observation);
-    const policy = policies.get(keys) ?? readLinkPolicy(parse(recoverRunningConf(cmap, [])), dialectOf(major));
+    const policy =
+      policies.get(keys) ??
+      readLinkPolicy(
+        parse(recoverRunningConf(runningKeysOf(observation), [])),
+        dialectOf(corosyncMajorOf(observation)),
+      );
     policies.set(keys, policy);
     return policy;
   }

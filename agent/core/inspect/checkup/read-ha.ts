@@ -36,7 +36,7 @@ export function readProxmox(facts: Inspection, tree: readonly string[]): Proxmox
   const networks = [...front.networks, ...cluster.networks];
   return {
     haResources: Object.keys(facts.ha?.requested ?? {}).length,
-    hasWatchdog: runsDaemonOf(facts, 'watchdog-mux') !== false,
+    hasWatchdog: runsDaemonOf(facts.observation, 'watchdog-mux') !== false,
     storages: [...serversIn(storage), ...networks.map((address) => ({ name: 'Ceph', address }))],
   };
 }

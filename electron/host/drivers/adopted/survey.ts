@@ -13,7 +13,7 @@ import {
   runningKeysOf,
   lacksSharedConf,
 } from '../../../../agent/core/health/observation/host-state.ts';
-import { statusOf, hostnameOf } from '../../../../agent/core/health/observation/observation.ts';
+import { statusOf, hostnameOf, type Observation } from '../../../../agent/core/health/observation/observation.ts';
 import type { AdoptedManager, ClusterView } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -27,6 +27,7 @@ export interface SurveyedNode {
   readonly nodeId: number;
   readonly link: RemoteHost;
   readonly facts: HostReading;
+  readonly observation: Observation;
   readonly host: TrialHost;
   /** Only in a rehearsal (trial/rehearsal.ts), where no change takes place that a wait could see. */
   readonly rehearseWait?: () => Promise<null>;
@@ -56,7 +57,14 @@ export async function inspectNodes(links: readonly RemoteHost[]): Promise<Survey
       if (facts === null || status === null || link.ssh === null) return null;
       const member = status.members.find(({ local }) => local);
       const name = member?.name ?? hostnameOf(facts.observation);
-      return { name, nodeId: status.localNode, link, facts, host: new TrialHost(name, status.localNode, link.ssh) };
+      return {
+        name,
+        nodeId: status.localNode,
+        link,
+        facts,
+        observation: facts.observation,
+        host: new TrialHost(name, status.localNode, link.ssh),
+      };
     }),
   );
   // A removed host may keep a corosync.conf that no longer lists it.

@@ -24,13 +24,10 @@ interface HeldNode {
 /** If the manager's node has died, the next manager waits 120 s for its lock. */
 const ARM_MS = 180_000;
 
-/** A standalone host runs no Corosync, and its pmxcfs tells HA that it has quorum. */
-const STANDALONE = { quorate: true, localNode: 0, members: [], votes: { expected: 1, total: 1 } };
-
 async function inspectHa(links: readonly RemoteHost[]): Promise<HaNodeFacts[]> {
   const facts = links.length === 1 ? await links[0]?.inspect() : null;
   if (facts?.treeMounted !== true || facts.status !== null) return inspectNodes(links);
-  return [{ name: facts.hostname.replace(/\..*/, ''), facts: { ...facts, quorum: STANDALONE } }];
+  return [{ name: facts.hostname.replace(/\..*/, ''), observation: facts.observation }];
 }
 
 export const waitUntilArmed = (links: readonly RemoteHost[], withinMs = ARM_MS): Promise<void> =>
@@ -128,7 +125,7 @@ export function planDisarmForCreation(link: RemoteHost): { checks: Check[]; step
     adopted: facts,
     entry: { name },
   } = link;
-  if (facts !== null && !isHaArmed([{ name, facts }])) return { checks: [], steps: [] };
+  if (facts !== null && !isHaArmed([{ name, observation: facts.observation }])) return { checks: [], steps: [] };
   const detail = `HA would reset ${name} after 60 s if Corosync failed to start. Its guests keep running while HA is disarmed, but are not restarted if they fail.`;
   return {
     checks: [{ ...DISARM_CHECK, state: 'warn', detail }],

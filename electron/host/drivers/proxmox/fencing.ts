@@ -1,7 +1,8 @@
 /** Decides from each node's own facts whether HA of Proxmox VE would fence a node that loses quorum. Pure. */
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
-import { findManager, quorateOf, type HaNodeFacts } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { findManager, quorateOf, haOf, type HaNodeFacts } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { packageOf } from '../../../../agent/core/health/observation/host-state.ts';
 import { frozenOn } from '../../../../agent/core/health/readers/proxmox-ha.ts';
 import type { Fencing, ProxmoxDisarming } from '../adopted/active-ha.ts';
 
@@ -10,13 +11,13 @@ import type { Fencing, ProxmoxDisarming } from '../adopted/active-ha.ts';
  * `hasUnconnected`: a member is online, and missing from `nodes`.
  */
 export function isHaArmed(nodes: readonly HaNodeFacts[], hasUnconnected = false): boolean {
-  if (nodes.some(({ facts: { ha } }) => !ha || ha.isWatchdogArmed)) return true;
+  if (nodes.some((node) => haOf(node)?.isWatchdogArmed !== false)) return true;
   // Without quorum the stored status is old, but HA acts on it as soon as quorum returns.
-  const manager = findManager(nodes) ?? nodes[0]?.facts.ha?.manager ?? null;
-  const runsLrm = hasUnconnected || nodes.some(({ facts }) => facts.ha?.runsLrm);
+  const manager = findManager(nodes) ?? (nodes[0] && haOf(nodes[0]))?.manager ?? null;
+  const runsLrm = hasUnconnected || nodes.some((node) => haOf(node)?.runsLrm);
   if (manager === null) return runsLrm;
   if (manager.services.length === 0) return false;
-  const isArming = nodes.some(({ facts }) => facts.ha?.isArmPending);
+  const isArming = nodes.some((node) => haOf(node)?.isArmPending);
   return runsLrm && (manager.disarm !== 'disarmed' || isArming);
 }
 
@@ -29,16 +30,16 @@ export function whyNotArmed(nodes: readonly HaNodeFacts[]): string | null {
   const frozen = members.flatMap(({ name }) => frozenOn(manager, name));
   if (frozen.length > 0) return `${listed(frozen)} ${isOrAre(frozen)} still frozen`;
   const open = members.find(
-    ({ facts, name }) =>
-      facts.ha?.isWatchdogArmed !== true &&
-      manager.services.some(({ node, state }) => node === name && state === 'started'),
+    (member) =>
+      haOf(member)?.isWatchdogArmed !== true &&
+      manager.services.some(({ node, state }) => node === member.name && state === 'started'),
   );
   return open === undefined ? null : `The watchdog on ${open.name} is not armed yet`;
 }
 
 /** A manager that is older than 5.1.3 would drop the request, and an older LRM would keep its watchdog. */
-export const disarmMethodOf = (nodes: readonly Pick<HaNodeFacts, 'facts'>[]): ProxmoxDisarming =>
-  nodes.every(({ facts }) => isAtLeast(facts.versions.packages.get('pve-ha-manager') ?? '', [5, 1, 3]))
+export const disarmMethodOf = (nodes: readonly Pick<HaNodeFacts, 'observation'>[]): ProxmoxDisarming =>
+  nodes.every(({ observation }) => isAtLeast(packageOf(observation, 'pve-ha-manager') ?? '', [5, 1, 3]))
     ? 'proxmox'
     : 'proxmox-services';
 

@@ -20,7 +20,9 @@ export function readClusterState(fleet: ObservedFleet, clusterId: string, printe
   const state = readState(printed, silentNodes(fleet.cluster(clusterId)));
   const nodes = fleet
     .adoptedMembers(clusterId)
-    .flatMap(({ adopted: facts, entry: { name }, ssh }) => (facts === null || ssh === null ? [] : { name, facts }));
+    .flatMap(({ adopted: facts, entry: { name }, ssh }) =>
+      facts === null || ssh === null ? [] : { name, observation: facts.observation },
+    );
   const isStopped = findManager(nodes)?.disarm === null && isHaDisarmed(nodes);
   return isStopped ? { ...state, ha: { ...state.ha, isDisarmed: true } } : state;
 }

@@ -189,7 +189,7 @@ async function askState(host: RemoteHost, questions: readonly Question[], hasAge
 }
 
 function describeDisarming(hosts: readonly RemoteHost[]): ClusterEvidence['disarming'] {
-  const by = disarmMethodOf(hosts.flatMap(({ adopted }) => (adopted === null ? [] : { facts: adopted })));
+  const by = disarmMethodOf(hosts.flatMap(({ adopted }) => (adopted === null ? [] : adopted)));
   return { ...DISARM_COMMANDS[by], isPerNode: by === 'proxmox-services', warning: WHILE_DISARMED };
 }
 

@@ -44,7 +44,7 @@ export function findService(facts: Inspection, unit: string): ServiceEvidence | 
   if (isHa && !facts.systemd) return undefined;
   const isRunning = isHa
     ? activity !== 'inactive' && activity !== 'failed' && activity !== undefined
-    : runsDaemonOf(facts, unit) === true;
+    : runsDaemonOf(facts.observation, unit) === true;
   if (!isRunning && state === undefined) return undefined;
   const boot = state?.startsWith('masked') ? 'masked' : state === 'enabled' || state === 'disabled' ? state : null;
   return { isRunning, boot: facts.systemd ? boot : null, hasFailed: activity === 'failed' };
@@ -84,7 +84,7 @@ function readState(facts: Inspection, answers: Answers, cmap: ReadonlyMap<string
   });
   return {
     hasSystemd: facts.systemd,
-    hasDlm: runsDaemonOf(facts, 'dlm') === true,
+    hasDlm: runsDaemonOf(facts.observation, 'dlm') === true,
     services: Object.fromEntries(services),
     ring: toRing(valueOf(facts.observation.engine), cmap),
     addresses: linesOf(outputOf(answers, 'all-addresses'))

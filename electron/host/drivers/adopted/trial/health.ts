@@ -55,7 +55,7 @@ export interface HealthRequest {
   readonly startedS?: Readonly<Record<string, number>> | undefined;
 }
 
-interface AskedNode extends Pick<SurveyedNode, 'facts' | 'name' | 'nodeId'> {
+interface AskedNode extends Pick<SurveyedNode, 'facts' | 'name' | 'nodeId' | 'observation'> {
   readonly host: Pick<SurveyedNode['host'], 'shell'>;
   readonly link: { readonly ssh: Member['ssh'] | null };
 }
@@ -103,7 +103,7 @@ ${since === undefined ? '' : corosyncLogScript(since)}`;
   return {
     ...membership,
     name,
-    services: listServices(facts),
+    services: listServices(facts.observation),
     writable: isProxmox(observation) ? (answerTo('writable') ?? looksWritable) : null,
     tokenSeen: answerTo('token'),
     rejected: [...findUnapplied(facts, request), ...findRejections(log, before, after)],

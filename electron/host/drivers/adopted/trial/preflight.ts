@@ -47,10 +47,10 @@ async function askNode(node: SurveyedNode, files: Readonly<Record<'new' | 'old',
     newFileFault: lineOf('new'),
     rollbackFault: lineOf('old'),
     keyDigest: keyDigest.state === 'absent' ? NO_KEY : valueOf(keyDigest),
-    maskedServices: listServices(node.facts).flatMap(({ name, running }) =>
+    maskedServices: listServices(node.observation).flatMap(({ name, running }) =>
       running === true && units?.[name]?.boot.startsWith('masked') && name !== 'pve-cluster' ? name : [],
     ),
-    runsDlm: runsDaemonOf(node.facts, 'dlm') === true,
+    runsDlm: runsDaemonOf(node.observation, 'dlm') === true,
   };
 }
 

@@ -1,12 +1,11 @@
 /** Changes to /etc/pve that a merge has discarded are a finding until an administrator dismisses it. Only our agent keeps them. */
 import { listed } from '../../conf/named-node.ts';
-import { finding, type Finding, type Rule } from '../finding.ts';
 import type { AgentFacts } from '../observation/observation.ts';
 import { describeMissingCopy, describePaths, type SetAsideSummary } from '../set-aside.ts';
-import type { Facts } from './facts.ts';
-import { agentOf } from './nodes.ts';
+import { agentOf } from '../cluster/nodes.ts';
+import type { Occurrence, Fault } from './fault.ts';
 
-export function setAsideFinding(summary: SetAsideSummary): Finding {
+export function describeSetAside(summary: SetAsideSummary): Occurrence {
   const { copies, id, isCertain } = summary;
   const losers = listed([...new Set(copies.map(({ node }) => node))]);
   const cause = isCertain
@@ -15,14 +14,14 @@ export function setAsideFinding(summary: SetAsideSummary): Finding {
   const advice = copies.every(({ isGone }) => isGone)
     ? `${describeMissingCopy(copies)} Repeat the changes that you need, then dismiss this warning.`
     : 'Compare the files, restore those that you need, then dismiss this warning.';
-  // It names no nodes, because it would otherwise count as explained while they are offline.
-  return finding('set-aside', 'warning', `${cause}: ${describePaths(summary)}.`, {
+  return {
+    message: `${cause}: ${describePaths(summary)}.`,
     evidence: copies.map(({ file, isGone, node }) => ({
       node,
       text: isGone ? `${file} has been deleted.` : `The previous database is saved as ${file}.`,
     })),
     remedy: { text: advice, action: { kind: 'review-set-aside', id }, command: `pvecm set-aside list ${id}` },
-  });
+  };
 }
 
 /** A read-only node may have missed a dismissal, so it counts only while no writable node reports. Older agents report nothing. */
@@ -33,5 +32,13 @@ export function listOpenMerges(reports: readonly Partial<AgentFacts>[]): SetAsid
   return [...new Map(summaries.map((summary) => [summary.id, summary])).values()];
 }
 
-export const setAsideRule: Rule<Facts> = ({ nodes }) =>
-  listOpenMerges(nodes.flatMap((node) => agentOf(node) ?? [])).map(setAsideFinding);
+export const SET_ASIDE: Fault = {
+  id: 'set-aside',
+  check: 'configuration',
+  needs: ['agent'],
+  severity: 'warning',
+  impact: 'advice',
+  explanation: 'Two partitions have both changed /etc/pve, and the merge has kept the changes of only one.',
+  fix: 'remedy',
+  find: (_hosts, { nodes }) => listOpenMerges(nodes.flatMap((node) => agentOf(node) ?? [])).map(describeSetAside),
+};

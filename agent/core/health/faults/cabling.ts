@@ -4,7 +4,7 @@
  */
 import { listed } from '../../conf/named-node.ts';
 import type { Facts } from '../cluster/facts.ts';
-import { applyRules, finding, type Evidence, type Finding, type Rule, type Severity } from '../finding.ts';
+import type { Evidence, Finding, Severity } from '../finding.ts';
 import {
   flattenDevices,
   isCutBy,
@@ -13,8 +13,9 @@ import {
   switchKey,
   type Device,
   type NodeCabling,
-} from './cabling.ts';
-import { findCabling } from './node-cabling.ts';
+} from '../topology/cabling.ts';
+import { findCabling } from '../topology/node-cabling.ts';
+import { reportFault, type Occurrence } from './fault.ts';
 
 export interface CabledNode extends NodeCabling {
   readonly nodeId: number;
@@ -23,22 +24,16 @@ export interface CabledNode extends NodeCabling {
   readonly linkCount: number;
 }
 
-type CablingRule = Rule<readonly CabledNode[]>;
+type CablingRule = (nodes: readonly CabledNode[]) => Occurrence[];
 
 const MAX_LISTED = 6;
 
 /** One finding for all nodes on which something was seen. */
-function report(
-  id: string,
-  severity: Severity,
-  seen: readonly Evidence[],
-  describe: (nodes: string) => string,
-  remedy: string,
-): Finding[] {
+function onCabledNodes(seen: readonly Evidence[], describe: (nodes: string) => string, remedy: string): Occurrence[] {
   const nodes = [...new Set(seen.map(({ node }) => node))];
   if (nodes.length === 0) return [];
   const message = describe(nodes.length > MAX_LISTED ? `${nodes.length} nodes` : listed(nodes));
-  return [finding(id, severity, message, { nodes, evidence: seen.slice(0, MAX_LISTED), remedy })];
+  return [{ message, nodes, evidence: seen.slice(0, MAX_LISTED), remedy }];
 }
 
 /** `describe` returns what is wrong with a bond, or null. */
@@ -53,9 +48,7 @@ const inspectBonds = (nodes: readonly CabledNode[], describe: (bond: Device) => 
   );
 
 const balancingBonds: CablingRule = (nodes) =>
-  report(
-    'bond-mode',
-    'warning',
+  onCabledNodes(
     inspectBonds(nodes, ({ bond }) => (bond?.mode.startsWith('balance-') ? `has mode ${bond.mode}` : null)),
     (names) =>
       `A link uses a load-balancing bond on ${names}. If one member stops passing packets, only some nodes lose contact, and the whole cluster may be fenced.`,
@@ -63,9 +56,7 @@ const balancingBonds: CablingRule = (nodes) =>
   );
 
 const slowLacp: CablingRule = (nodes) =>
-  report(
-    'bond-lacp-slow',
-    'warning',
+  onCabledNodes(
     inspectBonds(nodes, ({ bond }) => (bond?.lacpRate === 'slow' ? 'has lacp_rate slow' : null)),
     (names) =>
       `A link uses an LACP bond with the slow rate on ${names}. The bond needs 90 s to drop a silent member, and nodes may be fenced before that.`,
@@ -73,9 +64,7 @@ const slowLacp: CablingRule = (nodes) =>
   );
 
 const thinBonds: CablingRule = (nodes) =>
-  report(
-    'bond-members',
-    'warning',
+  onCabledNodes(
     inspectBonds(nodes, ({ below }) => {
       const dead = below.filter(({ hasCarrier }) => !hasCarrier).map(({ name }) => name);
       if (below.length - dead.length >= 2) return null;
@@ -88,9 +77,7 @@ const thinBonds: CablingRule = (nodes) =>
   );
 
 const bondInsteadOfLink: CablingRule = (nodes) =>
-  report(
-    'bond-only-link',
-    'info',
+  onCabledNodes(
     inspectBonds(
       nodes.filter(({ linkCount }) => linkCount === 1),
       () => 'is its only path',
@@ -101,9 +88,7 @@ const bondInsteadOfLink: CablingRule = (nodes) =>
   );
 
 const dynamicAddresses: CablingRule = (nodes) =>
-  report(
-    'address-dynamic',
-    'warning',
+  onCabledNodes(
     nodes.flatMap(({ links, name: node }) =>
       links.flatMap(({ device, isDynamic, link }) =>
         isDynamic ? { node, text: `The address of link ${link} on ${device.name} has a limited lifetime.` } : [],
@@ -115,9 +100,7 @@ const dynamicAddresses: CablingRule = (nodes) =>
 
 const sharedSwitches: CablingRule = (nodes) =>
   listSwitches(nodes.flatMap(({ links }) => links.map(({ device }) => device))).flatMap((shared) =>
-    report(
-      'shared-switch',
-      'warning',
+    onCabledNodes(
       nodes
         .filter(({ linkCount, links }) => linkCount > 1 && links.length === linkCount)
         .filter(({ links, nodeId }) => links.every(({ device }) => isCutBy([switchKey(shared)], nodeId, device)))
@@ -151,9 +134,7 @@ const swappedCables: CablingRule = (nodes) => {
     const countWith = (first: string, second: string): number =>
       wired.filter((other) => other.first.id === first && other.second.id === second).length;
     const odd = wired.filter(({ first, second }) => countWith(second.id, first.id) >= countWith(first.id, second.id));
-    return report(
-      'swapped-cables',
-      'warning',
+    return onCabledNodes(
       odd.map(({ first, node, second }) => ({
         node,
         text: `Link ${a} is on ${first.name} port ${first.port}, and link ${b} on ${second.name} port ${second.port}.`,
@@ -168,9 +149,7 @@ const swappedCables: CablingRule = (nodes) => {
 };
 
 const qdeviceOnLink: CablingRule = (nodes) =>
-  report(
-    'qdevice-route',
-    'info',
+  onCabledNodes(
     nodes.flatMap(({ links, name: node, qdevice }) => {
       const nics = qdevice === null ? [] : listNics(qdevice.device).map(({ name }) => name);
       const shared = links.find(
@@ -189,26 +168,46 @@ const qdeviceOnLink: CablingRule = (nodes) =>
     'Reach the QDevice through a NIC that no link uses.',
   );
 
-const RULES = [
-  swappedCables,
-  sharedSwitches,
-  balancingBonds,
-  slowLacp,
-  thinBonds,
-  dynamicAddresses,
-  bondInsteadOfLink,
-  qdeviceOnLink,
-];
-
-export const findCablingFaults = (nodes: readonly CabledNode[]): Finding[] => applyRules(RULES, nodes);
+const cabledNodes = new WeakMap<Facts, CabledNode[]>();
 
 /** The links of a single node carry no traffic. */
-export const cablingRule: Rule<Facts> = ({ nodes }) =>
-  findCablingFaults(
+function listCabledNodes(facts: Facts): CabledNode[] {
+  const { nodes } = facts;
+  const cabled =
+    cabledNodes.get(facts) ??
     nodes.flatMap((node) => {
       const cabling = nodes.length > 1 ? findCabling(node, nodes) : null;
       return cabling === null
         ? []
         : { ...cabling, nodeId: node.nodeId, name: node.name, linkCount: node.addresses.length };
-    }),
-  );
+    });
+  cabledNodes.set(facts, cabled);
+  return cabled;
+}
+
+const entry = (id: string, severity: Severity, rule: CablingRule, explanation: string) =>
+  ({
+    id,
+    check: 'quorum',
+    needs: ['cabling'],
+    severity,
+    impact: 'advice',
+    explanation,
+    fix: 'remedy',
+    rule,
+    find: (_hosts: unknown, facts: Facts) => rule(listCabledNodes(facts)),
+  }) as const;
+
+export const CABLING_FAULTS = [
+  entry('swapped-cables', 'warning', swappedCables, 'Two links of a node are on each other’s switches.'),
+  entry('shared-switch', 'warning', sharedSwitches, 'All links of a node depend on one switch.'),
+  entry('bond-mode', 'warning', balancingBonds, 'A link uses a load-balancing bond.'),
+  entry('bond-lacp-slow', 'warning', slowLacp, 'A link uses an LACP bond with the slow rate.'),
+  entry('bond-members', 'warning', thinBonds, 'A bond under a link has fewer than two working members.'),
+  entry('address-dynamic', 'warning', dynamicAddresses, 'The address of a link comes from DHCP or SLAAC.'),
+  entry('bond-only-link', 'info', bondInsteadOfLink, 'A bond is used in place of a second link.'),
+  entry('qdevice-route', 'info', qdeviceOnLink, 'The route to the QDevice shares an interface with a link.'),
+];
+
+export const findCablingFaults = (nodes: readonly CabledNode[]): Finding[] =>
+  CABLING_FAULTS.flatMap((fault) => fault.rule(nodes).map((found) => reportFault(fault, found)));

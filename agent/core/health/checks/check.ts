@@ -1,0 +1,84 @@
+/** The answers of the six checks. A check asks the cluster's own tools whether the cluster does its job. */
+import type { Facts } from '../cluster/facts.ts';
+import { firstSentence, CHECK_IDS, type CheckId, type Finding } from '../finding.ts';
+
+export const CHECK_TITLES: Readonly<Record<CheckId, string>> = {
+  quorum: 'One partition has quorum, with all its nodes and links',
+  configuration: 'The shared configuration works on each node',
+  workloads: 'Each workload that should run, runs exactly once',
+  recovery: 'Each workload would recover if its node failed',
+  management: 'The nodes can manage each other',
+  reboot: 'Each node would come back after a reboot',
+};
+
+/** The worst first. `off`: an administrator has switched it off, or it does not apply. */
+const ANSWERS = ['no', 'unknown', 'yes', 'off'] as const;
+export type Answer = (typeof ANSWERS)[number];
+
+export interface CheckResult {
+  readonly check: CheckId;
+  readonly answer: Answer;
+  /** The names of nodes, workloads or links. Empty for the whole cluster. */
+  readonly subjects: readonly string[];
+  /** A sentence, such as the reason why a workload is off, or the node that would take it over. */
+  readonly message?: string;
+  /** Every "no" has one. */
+  readonly finding?: Finding;
+  /** The first sentence of the finding that explains this one. */
+  readonly cause?: string;
+}
+
+export interface Check {
+  readonly id: CheckId;
+  /** The worst answer of its results. */
+  readonly answer: Answer;
+  readonly results: readonly CheckResult[];
+}
+
+/** Answers "no" with the finding of a symptom, in the words of the tool. The catalogue may then find its cause. */
+export type Probe = (facts: Facts) => readonly (CheckResult | Finding)[];
+
+/** No result without subjects, so that callers need not test for that. */
+export const answerFor = (
+  check: CheckId,
+  answer: Exclude<Answer, 'no'>,
+  subjects: readonly string[],
+  message?: string,
+): CheckResult[] => (subjects.length === 0 ? [] : [{ check, answer, subjects, ...(message && { message }) }]);
+
+function listResults(found: Finding, cause?: Finding): CheckResult[] {
+  const { check, effects = [], impact = 'advice', message, nodes, subjects = nodes } = found;
+  const below = effects.flatMap((effect) => listResults(effect, found));
+  if (check === undefined || impact === 'advice') return below;
+  const answer = impact === 'unknown' || impact === 'off' ? impact : 'no';
+  return [
+    { check, answer, subjects, message, finding: found, ...(cause && { cause: firstSentence(cause) }) },
+    ...below,
+  ];
+}
+
+/** Adds the findings that the results do not have yet. Nothing counts as passed where a finding says otherwise. */
+export function buildChecks(known: readonly CheckResult[], findings: readonly Finding[]): Check[] {
+  const isKnown = ({ finding, message }: CheckResult): boolean =>
+    known.some((result) => result.finding?.id === finding?.id && result.message === message);
+  const all = [...known, ...findings.flatMap((found) => listResults(found)).filter((result) => !isKnown(result))];
+  return CHECK_IDS.map((id) => {
+    const own = all.filter(({ check }) => check === id);
+    const faults = own.filter(({ finding }) => finding !== undefined);
+    const named = new Set(faults.flatMap(({ subjects }) => subjects));
+    const isOfAll = faults.some(({ subjects }) => subjects.length === 0);
+    const rest = own.flatMap((result) => {
+      if (result.finding !== undefined || (isOfAll && result.answer === 'yes')) return [];
+      const subjects = result.subjects.filter((subject) => !named.has(subject));
+      return subjects.length === 0 && result.subjects.length > 0 ? [] : { ...result, subjects };
+    });
+    const results = [...faults, ...rest].sort((a, b) => ANSWERS.indexOf(a.answer) - ANSWERS.indexOf(b.answer));
+    return { id, answer: results[0]?.answer ?? 'unknown', results };
+  });
+}
+
+/** The findings of the results that have this answer. */
+export const listFindings = (checks: readonly Check[], ...answers: readonly Answer[]): Finding[] =>
+  checks.flatMap(({ results }) =>
+    results.flatMap(({ answer, finding }) => (answers.includes(answer) && finding) || []),
+  );

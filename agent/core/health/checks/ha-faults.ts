@@ -1,0 +1,103 @@
+/** The symptoms that the checks of workloads and recovery report, for Pacemaker and for the HA of Proxmox VE. */
+import type { Fault } from '../faults/fault.ts';
+
+export const RUNNING_TWICE: Fault = {
+  id: 'running-twice',
+  check: 'workloads',
+  needs: [],
+  severity: 'error',
+  impact: 'data',
+  during: 'never',
+  explanation: 'A guest or resource runs on two nodes at once, which can corrupt its data.',
+  fix: 'commands',
+};
+
+export const HA_FAILED: Fault = {
+  id: 'ha-failed',
+  check: 'workloads',
+  needs: [],
+  severity: 'error',
+  impact: 'service',
+  during: 'never',
+  explanation: 'HA could not start or stop a guest or resource, and has given up.',
+  fix: 'commands',
+};
+
+export const HA_NOT_RUNNING: Fault = {
+  id: 'ha-not-running',
+  check: 'workloads',
+  needs: [],
+  severity: 'warning',
+  impact: 'service',
+  during: ['restart'],
+  explanation: 'A guest or resource should be running, but no online node runs it.',
+  fix: 'commands',
+};
+
+const RECOVERY = { check: 'recovery', needs: [], severity: 'warning', impact: 'redundancy', fix: 'commands' } as const;
+
+export const HA_FROZEN: Fault = {
+  ...RECOVERY,
+  id: 'ha-frozen',
+  isLasting: true,
+  explanation: 'The HA of Proxmox VE has frozen guests. It neither starts nor recovers them.',
+};
+
+export const NO_DC: Fault = {
+  ...RECOVERY,
+  id: 'no-dc',
+  during: ['restart'],
+  explanation: 'Pacemaker has no quorum or no designated controller, so it does not start or recover resources.',
+  fix: 'remedy',
+};
+
+export const NO_HA_MANAGER: Fault = {
+  ...RECOVERY,
+  id: 'no-ha-manager',
+  during: ['ha', 'restart'],
+  explanation: 'No pve-ha-crm is acting as the HA manager.',
+};
+
+export const HA_STOPPED: Fault = {
+  ...RECOVERY,
+  id: 'ha-stopped',
+  during: ['ha', 'restart'],
+  explanation: 'A node is a cluster member, but its HA service is not responding.',
+};
+
+export const HA_PAUSED: Fault = {
+  ...RECOVERY,
+  id: 'ha-paused',
+  impact: 'off',
+  during: ['ha'],
+  explanation: 'Pacemaker is in maintenance mode, and does not recover resources.',
+};
+
+export const HA_DISARMED: Fault = {
+  ...RECOVERY,
+  id: 'ha-disarmed',
+  releasedId: 'no-fencing',
+  impact: 'off',
+  during: ['ha'],
+  explanation: 'The HA of Proxmox VE is disarmed. It neither fences nodes nor recovers guests.',
+};
+
+export const HA_FAULTS: readonly Fault[] = [
+  RUNNING_TWICE,
+  HA_FROZEN,
+  NO_DC,
+  NO_HA_MANAGER,
+  HA_STOPPED,
+  HA_FAILED,
+  HA_NOT_RUNNING,
+  HA_PAUSED,
+  HA_DISARMED,
+  {
+    ...RECOVERY,
+    id: 'no-fencing',
+    isLasting: true,
+    explanation: 'HA cannot fence a node, so it either does not recover its workloads or starts them twice.',
+    fix: 'remedy',
+  },
+  { ...RECOVERY, id: 'ha-lacks', explanation: 'A part of the HA setup is missing on a node.', fix: 'remedy' },
+];

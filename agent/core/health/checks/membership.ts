@@ -1,0 +1,177 @@
+/** Sums up the first check: the state of the nodes and their votes in words, and how many more nodes may fail. Pure. */
+import { BUNDLED } from '../../conf/engines.ts';
+import { listed } from '../../conf/named-node.ts';
+import { counted } from '../../counted.ts';
+import { survivableFailures } from '../../quorum/failures.ts';
+import { partAfter } from '../../quorum/part-after.ts';
+import type { NodeFacts, ReportedFacts } from '../cluster/facts.ts';
+import { listStoreFaults } from '../cluster/store-faults.ts';
+import { explainStoreFaults } from '../node/store-fault.ts';
+
+/**
+ * From the best to the worst. `notice`: a node or a link is down and more failures can be survived, the absent nodes are away on
+ * purpose, or there are warnings. `at-risk`: there is an error, although the ring may be whole. `degraded`: a node has failed, and
+ * one more failure stops writes.
+ */
+const LEVELS = ['good', 'notice', 'at-risk', 'degraded', 'read-only', 'split-brain', 'unreachable'] as const;
+export type Level = (typeof LEVELS)[number];
+
+export const isWorse = (level: Level, than: Level): boolean => LEVELS.indexOf(level) > LEVELS.indexOf(than);
+
+export interface Membership {
+  readonly level: Level;
+  /** A few words: `Healthy`, `1 of 5 nodes down`, `At risk`. */
+  readonly label: string;
+  /** One line without a time: `Degraded: one more failure makes the cluster read-only.` */
+  readonly headline: string;
+  /** How many more members may fail, one after the other in the worst order, until the quorum is lost. */
+  readonly survives: number;
+  /** The fault without its consequences, as a clause; missing when the headline is more urgent than any finding. */
+  readonly fault?: string;
+}
+
+export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, hasHaGaps: boolean): Membership {
+  const { hasFiles, nodes, reporter } = cluster;
+  if (!reporter.isLive)
+    return { level: 'unreachable', label: 'Unreachable', survives: 0, headline: 'Unreachable: no node is responding.' };
+  const away = nodes.filter(({ state }) => state === 'away');
+  const failed = away.filter(({ inStandby, isChanging }) => inStandby !== true && isChanging !== true).length;
+  const withDown = (word: string): string => (failed === 0 ? word : `${word}. ${counted(failed, 'node')} down`);
+  const why = whyHalted(cluster);
+  if (why !== null) {
+    const headline = `${hasFiles ? 'Read-only' : 'Services that need quorum are paused'}${why}.`;
+    return { level: 'read-only', label: withDown(hasFiles ? 'Read-only' : 'No quorum'), survives: 0, headline };
+  }
+
+  const cut = cutWords(cluster);
+  const survives = survivable(cluster, cut?.lost ?? []);
+  const halts = hasFiles ? 'makes the cluster read-only' : 'pauses services that need quorum';
+  if (cut !== null) {
+    // The ring has yet to decide who stays in it, so nothing is promised.
+    if (survives > 0)
+      return { level: 'notice', label: cut.words, fault: cut.words, survives, headline: `${cut.words}.` };
+    return { level: 'degraded', label: withDown('Degraded'), survives, headline: `Degraded. ${cut.words}.` };
+  }
+  const stores = listStoreFaults(nodes);
+  const causes = stores.length === 0 ? '' : ` ${explainStoreFaults(stores)}`;
+  const isUnplanned = nodes.some(({ isChanging, storeFault }) => storeFault !== undefined && isChanging !== true);
+  if ((failed > 0 || isUnplanned) && survives === 0)
+    return {
+      level: 'degraded',
+      label: withDown('Degraded'),
+      survives,
+      headline: `Degraded: one more failure ${halts}.${causes}`,
+    };
+  const fault = failed > 0 ? `${counted(failed, 'node')} down` : faultWords(cluster, away, losesMessages);
+  if (fault === null) {
+    const headline =
+      survives === 0 && nodes.length > 1 ? `All nodes are online. One failure ${halts}.` : 'All nodes are online.';
+    return { level: 'good', label: 'Healthy', survives, headline };
+  }
+  // When only a link is down, say "node failure": the count is of nodes, and the loss of the last link is not tolerated.
+  const failure = failed > 0 ? 'more failure' : 'node failure';
+  const more = survives === 1 ? `one ${failure}` : `${survives} ${failure}s`;
+  const outlook =
+    survives === 0 ? `one failure ${halts}` : `the ${hasHaGaps ? 'quorum' : 'cluster'} can tolerate ${more}`;
+  const label = failed > 0 ? `${failed} of ${counted(nodes.length, 'node')} down` : fault;
+  return { level: 'notice', label, fault, survives, headline: `${fault}: ${outlook}.${causes}` };
+}
+
+/** `lost`: members that count as failed already. */
+function survivable({ apart, deciding, nodes, quorum }: ReportedFacts, lost: readonly NodeFacts[]): number {
+  const ring = nodes.filter((one) => one.state !== 'away' && !lost.includes(one));
+  const left = { ...quorum, totalVotes: lost.reduce((sum, { votes }) => sum - votes, quorum.totalVotes) };
+  const isJoined = (a: number, b: number): boolean => !apart.some((pair) => pair.includes(a) && pair.includes(b));
+  // The failing member may be the one that connects the others.
+  const canSplit =
+    apart.length > 0 &&
+    ring.some(({ nodeId }) => !partAfter(ring, left, deciding, { gone: [nodeId], isJoined }).quorate);
+  return canSplit ? 0 : survivableFailures(ring, left, deciding);
+}
+
+/**
+ * Names the members between which no link and no detour works; null when there are none. The links of a dead node go down some
+ * seconds before the ring drops it.
+ */
+function cutWords({ apart, detours, nodes }: ReportedFacts): { words: string; lost: NodeFacts[] } | null {
+  const pairs = apart
+    .filter((pair) => !detours.some(({ from, to }) => pair.includes(from) && pair.includes(to)))
+    .map((pair) => nodes.filter(({ nodeId }) => pair.includes(nodeId)));
+  const [first] = pairs;
+  if (first === undefined) return null;
+  const common = first.filter((node) => pairs.every((pair) => pair.includes(node)));
+  const names = listed(common.map(({ name }) => name));
+  if (common.length === 1)
+    return { words: `No link works between ${names} and ${pairs.length} other nodes`, lost: common };
+  const lost = [...new Set(pairs.flatMap((pair) => pair.find(({ hasReported }) => !hasReported) ?? pair.slice(-1)))];
+  return { words: `No link works between ${common.length === 2 ? names : `${pairs.length} pairs of nodes`}`, lost };
+}
+
+/** The most important fault of a ring in which no node has failed; null when it has none. */
+function faultWords(cluster: ReportedFacts, away: readonly NodeFacts[], losesMessages: boolean): string | null {
+  const { detours, linksDown, nodes, witnessAway } = cluster;
+  const changing = away.filter(({ isChanging }) => isChanging).length;
+  const faulty = (part: NodeFacts['fault']): number => nodes.filter(({ fault }) => fault === part).length;
+  const nameOf = (id: number): string => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
+  const [detour] = detours;
+  if (changing > 0) return `${counted(changing, 'node')} being changed`;
+  if (away.length > 0) return `${counted(away.length, 'node')} in standby`;
+  if (faulty('files') > 0) return `/etc/pve is not working on ${counted(faulty('files'), 'node')}`;
+  if (detours.length > 1) return `${detours.length} pairs of nodes can reach each other only through other nodes`;
+  if (detour !== undefined)
+    return `${nameOf(detour.from)} and ${nameOf(detour.to)} reach each other only through ${nameOf(detour.through)}`;
+  if (losesMessages) return 'Cluster messages are being lost';
+  if (linksDown.length > 0) return 'A link is down';
+  if (witnessAway) return 'The QDevice is not voting';
+  if (faulty('machine') === 0) return null;
+  return `There is a host name, address or disk problem on ${counted(faulty('machine'), 'node')}`;
+}
+
+/** Continues the sentence "Read-only"; null while the cluster takes writes. */
+function whyHalted({ deciding, nodes, quorum, reporter, writeFault }: ReportedFacts): string | null {
+  const { engine, name, readOnly } = reporter;
+  // A node cannot see that an absent one runs, so it advises to expect fewer votes. Then both parts would write.
+  const isAbsentOn = nodes.some(({ isOn, state }) => state === 'away' && isOn === true);
+  if (engine === 'down') return `: no reachable node is a cluster member, and the cluster engine on ${name} is down`;
+  if (engine === 'outdated') return ` until ${name} has the new corosync.conf`;
+  if (writeFault?.scope === 'cluster') return `. ${writeFault.text.replace(/\.$/, '')}`;
+  if (quorum.quorate) {
+    if (readOnly === null || writeFault !== undefined) return null;
+    if (readOnly.reason === null) return ' while /etc/pve is synchronizing';
+    const repair =
+      'Some of the missing nodes are still running: repair the network between the nodes, or check their cluster engines';
+    const reason = isAbsentOn
+      ? readOnly.reason.replace(/If (?:you are sure that the missing|the absent) nodes are (?:really )?off.*/, repair)
+      : readOnly.reason;
+    return `: ${reason.replace(/\.$/, '')}`;
+  }
+  if (engine === 'operational' && quorum.quorum === 0) return ': Corosync runs without a quorum provider';
+  if (engine === 'forming') return ' until the cluster membership has formed';
+  if (quorum.totalVotes < quorum.quorum) {
+    const missing = nodesMissing(nodes, quorum);
+    if (missing === null) return ' until enough nodes return';
+    return missing === 1 ? ' until one more node returns' : ` until ${missing} more nodes return`;
+  }
+  if (nodes.some((one) => one.name === name && one.fault === 'files'))
+    return ` on ${name}, whose /etc/pve is not working`;
+  if (quorum.flags.includes('2Node') && deciding === BUNDLED) {
+    return isAbsentOn
+      ? ', because the other node may be running on its own. That node is powered on: repair the network between the two nodes, or check its cluster engine'
+      : ', because the other node may be running on its own. If it is powered off, run "pvecm expected 1"';
+  }
+  return quorum.flags.includes('WaitForAll')
+    ? ' until all nodes have been online at the same time (wait_for_all)'
+    : ' until the cluster engine reports quorum';
+}
+
+/** The fewest absent nodes that restore quorum when they return; null when all of them are not enough. */
+function nodesMissing(nodes: readonly NodeFacts[], quorum: ReportedFacts['quorum']): number | null {
+  const votes = nodes.filter(({ state }) => state === 'away').map((one) => one.votes);
+  votes.sort((a, b) => b - a);
+  let sum = quorum.totalVotes;
+  for (const [index, vote] of votes.entries()) {
+    sum += vote;
+    if (sum >= quorum.quorum) return index + 1;
+  }
+  return null;
+}

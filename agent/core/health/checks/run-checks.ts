@@ -1,0 +1,88 @@
+/** Runs the six checks, and lets the catalogue explain those that fail. Pure. */
+import type { Facts, ChangeEffect } from '../cluster/facts.ts';
+import { CHANGING } from '../faults/changes.ts';
+import { reportFault } from '../faults/fault.ts';
+import { isExpected } from '../cluster/running-changes.ts';
+import { ownFindings, NODE_FAULTS } from '../faults/reported-by-nodes.ts';
+import { withEntry, findFaults, CATALOGUE, entryOf } from '../faults/catalogue.ts';
+import { worstFirst, type Finding } from '../finding.ts';
+import { probeReboot } from './reboot.ts';
+import { probeManagement } from './management.ts';
+import { probeProxmoxHa } from './proxmox-ha.ts';
+import { probePacemaker } from './pacemaker.ts';
+import { probeDoubleStarts } from './double-starts.ts';
+import { probeConfiguration } from './configuration.ts';
+import { probeQuorum } from './quorum.ts';
+import { buildChecks, type Probe, type Check } from './check.ts';
+
+const PROBES: readonly Probe[] = [
+  probeQuorum,
+  probeConfiguration,
+  probeDoubleStarts,
+  probePacemaker,
+  probeProxmoxHa,
+  probeManagement,
+  probeReboot,
+];
+
+interface CheckedCluster {
+  readonly checks: readonly Check[];
+  /** The worst first, each with its effects. Those that a node reports of itself are only in the checks. */
+  readonly findings: readonly Finding[];
+}
+
+export function runChecks(facts: Facts): CheckedCluster {
+  const probed = facts.cluster.reporter.isLive ? PROBES.flatMap((probe) => probe(facts)) : [];
+  const answers = probed.filter((result) => 'answer' in result);
+  const symptoms = probed.filter((result) => 'severity' in result).map(withEntry);
+  const ofNodes = facts.hosts.flatMap(ownFindings);
+  const found = withoutExpected([...symptoms, ...findFaults(facts)], facts).sort(
+    (a, b) => CATALOGUE.indexOf(entryOf(a)) - CATALOGUE.indexOf(entryOf(b)),
+  );
+  const explained = nestEffects([...found, ...ofNodes]);
+  const isListed = (candidate: Finding): boolean =>
+    !NODE_FAULTS.includes(entryOf(candidate)) && (!entryOf(candidate).isInHeadline || candidate.effects !== undefined);
+  return { checks: buildChecks(answers, explained), findings: worstFirst(explained.filter(isListed)) };
+}
+
+/** Leaves out the findings that the running changes explain. A service that is down on purpose still keeps the cluster from being healthy. */
+function withoutExpected(findings: readonly Finding[], facts: Facts): Finding[] {
+  const causesOf = (found: Finding): readonly ChangeEffect[] => {
+    const { during = [] } = entryOf(found);
+    return during === 'never' ? [] : during;
+  };
+  const expected = findings.filter((found) => isExpected(found, causesOf(found), facts));
+  const rest = findings.filter((found) => !expected.includes(found));
+  const [outage] = worstFirst(expected.filter((found) => causesOf(found).includes('restart')));
+  if (outage === undefined) return rest;
+  const title = facts.changes.find((change) => change.title !== null)?.title ?? null;
+  const message = `A change is in progress${title === null ? '' : ` (${title})`}: ${outage.message}`;
+  return [...rest, reportFault(CHANGING, { message, summary: 'Changing' })];
+}
+
+/** A cause without nodes and subjects is about the whole cluster. */
+function isCauseOf(cause: Finding, effect: Finding): boolean {
+  if (entryOf(cause).explains?.includes(entryOf(effect).id) !== true) return false;
+  const { nodes, subjects } = cause;
+  if (subjects !== undefined && effect.subjects?.some((subject) => subjects.includes(subject)) === false) return false;
+  if (nodes.length === 0 || (subjects !== undefined && effect.subjects !== undefined && effect.nodes.length === 0))
+    return true;
+  return effect.nodes.some((name) => nodes.includes(name));
+}
+
+/** Moves each finding below its first cause. */
+function nestEffects(findings: readonly Finding[]): Finding[] {
+  const causes = new Map(findings.map((effect) => [effect, findings.find((cause) => isCauseOf(cause, effect))]));
+  const below = (cause: Finding | undefined): Finding[] =>
+    findings
+      .filter((found) => causes.get(found) === cause)
+      .map((found) => {
+        const effects = [...(found.effects ?? []), ...below(found)];
+        return effects.length === 0 ? found : { ...found, effects };
+      });
+  return below(undefined);
+}
+
+/** The findings of the nodes and of the cluster, the worst first. */
+export const allFindings = (facts: Facts): Finding[] =>
+  worstFirst([...facts.hosts.flatMap(ownFindings), ...runChecks(facts).findings]);

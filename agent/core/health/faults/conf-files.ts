@@ -1,0 +1,269 @@
+/** Faults of corosync.conf: copies that are invalid or differ, a file that differs from what runs, an old dialect. */
+import { cmapOf, isOldDialect } from '../../conf/index.ts';
+import { listed } from '../../conf/named-node.ts';
+import { versionOf } from '../../conf/read-model.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { visibleLine } from '../../visible-text.ts';
+import { listAnswering, listObserved, groupsBy } from '../cluster/hosts.ts';
+import { finding, type Finding } from '../finding.ts';
+import {
+  canApply,
+  describeCorrection,
+  findOutdatedNodes,
+  hasInvalidCopy,
+  listInvalidCopies,
+  SHARED_CONF,
+} from '../cluster/conf-faults.ts';
+import type { Facts, HostFacts } from '../cluster/facts.ts';
+import { valueOf, statusOf, type Observation } from '../observation/observation.ts';
+import { runsDaemon, clusterConfOf, runningKeysOf, corosyncMajorOf } from '../observation/host-state.ts';
+import { onNodes, type Occurrence, type Fault } from './fault.ts';
+import { listUnloadedKeys, whyRestartFails } from '../cluster/next-restart.ts';
+import { strandedOf } from '../cluster/stranded.ts';
+
+/** A running Corosync keeps its configuration, so nothing else shows the error before the next start. */
+function findInvalidFiles(hosts: readonly HostFacts[], facts: Facts): Occurrence[] {
+  const faults = hosts.flatMap((host) => listInvalidCopies(host.observation).map((copy) => ({ host, ...copy })));
+  const isOnlyShared = ({ fault, host }: (typeof faults)[number]): boolean =>
+    !faults.some((copy) => copy.host === host && copy.fault === fault && copy.path !== SHARED_CONF);
+  return [...Map.groupBy(faults, (copy) => `${isOnlyShared(copy)} ${copy.fault}`).values()].flatMap((found) => {
+    const [first] = found;
+    if (first === undefined) return [];
+    const nodes = [...new Set(found.map(({ host }) => host.name))];
+    const evidence = found.map(({ fault, host, path }) => ({ node: host.name, text: `${path} ${fault}` }));
+    const correction = describeCorrection(facts, first.host);
+    if (isOnlyShared(first)) {
+      const remedy = `The Proxmox VE tools read this file, and pmxcfs can install it on every node. Corosync could not start with it. ${correction}`;
+      return {
+        message: `${SHARED_CONF} ${first.fault}`,
+        nodes,
+        summary: `${SHARED_CONF} is invalid`,
+        evidence,
+        remedy,
+      };
+    }
+    const risk = found.some(({ host }) => runsDaemon(host.observation, 'corosync'))
+      ? ' Do not restart Corosync or reboot before the file is fixed.'
+      : '';
+    return {
+      message: `corosync.conf on ${listed(nodes)} ${first.fault}`,
+      nodes,
+      summary: `corosync.conf is invalid on ${listed(nodes)}`,
+      evidence,
+      remedy: `Corosync cannot start with this file.${risk} ${correction}`,
+    };
+  });
+}
+
+/** An apply does not help a stranded node, and advice to apply or load an invalid file would spread its error. */
+function listComparable(facts: Facts): HostFacts[] {
+  const stranded = strandedOf(listAnswering(facts)).map(({ node }) => node);
+  return listObserved(facts).filter(
+    (host) => !stranded.includes(host) && !(host.isLive && hasInvalidCopy(host.observation)),
+  );
+}
+
+const NO_APPLY = `Changes cannot be applied while the cluster is in this state. ${USE_REPAIR}`;
+
+const findUninstalledCopies = (facts: Facts): Occurrence[] =>
+  listComparable(facts).flatMap(({ name, observation }) => {
+    const conf = valueOf(observation.diskConf);
+    const shared = valueOf(observation.sharedConf);
+    if (shared === null || conf === null || shared === conf) return [];
+    const tree = versionOf(shared) ?? 0;
+    const local = versionOf(conf) ?? 0;
+    const how =
+      tree === local
+        ? `differs from /etc/pve/corosync.conf (both version ${local})`
+        : `is ${tree > local ? 'older' : 'newer'} than /etc/pve/corosync.conf (version ${local} and ${tree})`;
+    return {
+      message: `On ${name} /etc/corosync/corosync.conf ${how}.`,
+      nodes: [name],
+      evidence: [{ node: name, text: `/etc/corosync/corosync.conf: ${firstLineNotIn(conf, shared)}` }],
+      remedy:
+        tree > local
+          ? 'pmxcfs installs the file automatically once the node is in the quorate partition. If it does not, check "journalctl -u pve-cluster" there.'
+          : canApply(facts)
+            ? 'Apply the file again on the Configuration page. This increases its version, and pmxcfs installs it on every node.'
+            : NO_APPLY,
+    };
+  });
+
+function findDifferingFiles(facts: Facts): Occurrence[] {
+  const found = differingFiles(
+    listComparable(facts).map(({ name, observation }) => ({ name, text: clusterConfOf(observation) })),
+  );
+  if (found.length === 0) return [];
+  const remedy = findOutdatedNodes(facts)?.remedy ?? (canApply(facts) ? null : NO_APPLY);
+  return remedy === null ? found : found.map((drift) => ({ ...drift, remedy }));
+}
+
+export function differingFiles(files: readonly { readonly name: string; readonly text: string | null }[]): Finding[] {
+  const [most, ...others] = groupsBy(files, ({ text }) => text);
+  if (most === undefined) return [];
+  return others.map(([text, nodes]) => {
+    const own = versionOf(text) ?? 'none';
+    const usual = versionOf(most[0]) ?? 'none';
+    const versions =
+      own === usual
+        ? own === 'none'
+          ? 'neither has a config_version'
+          : `both are version ${own}`
+        : `version ${own} and ${usual}`;
+    const message = `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} a different corosync.conf than ${listed(most[1])}: ${versions}.`;
+    return finding('drift', 'error', message, {
+      nodes,
+      evidence: [
+        { node: listed(nodes), text: firstLineNotIn(text, most[0]) },
+        { node: listed(most[1]), text: firstLineNotIn(most[0], text) },
+      ],
+      remedy: {
+        text: 'Compare the files under Configuration and apply the correct one to all nodes. A node that restarts with a different file may fail to rejoin the cluster.',
+        action: { kind: 'edit-conf' },
+      },
+    });
+  });
+}
+
+export function firstLineNotIn(text: string, other: string): string {
+  const lines = text.split('\n');
+  const others = other.split('\n');
+  const index = lines.findIndex((line, at) => line !== others[at]);
+  return index < 0
+    ? `The file ends after line ${lines.length}.`
+    : `Line ${index + 1}: ${visibleLine(
+        lines[index]
+          ?.trim()
+          .replace(/^(key\s*:).*/, '$1 hidden')
+          .slice(0, 200) ?? '',
+      )}`;
+}
+
+const APPLY_FILE = {
+  text: 'Apply the file under Configuration: all nodes load it, and Ringmaster verifies the result.',
+  action: { kind: 'edit-conf' },
+} as const;
+
+/** Null unless the engine runs another config_version than the file on the disk has. */
+function compareVersions(host: Observation): { running: number; disk: number } | null {
+  const status = statusOf(host);
+  const isAgent = host.source === 'agent';
+  const disk = isAgent ? (valueOf(host.agent)?.diskVersion ?? null) : versionOf(valueOf(host.diskConf));
+  const hasVersion =
+    status !== null && status.state.kind !== 'down' && (isAgent || runningKeysOf(host).has('totem.config_version'));
+  return hasVersion && disk !== null && disk !== status.configVersion ? { running: status.configVersion, disk } : null;
+}
+
+/** A file that was changed and never loaded comes into effect at the next restart, when nobody thinks of it. */
+function findUnloadedFiles(facts: Facts): Occurrence[] {
+  const hosts = facts.hosts
+    // A file that cannot work has its own finding.
+    .filter(
+      ({ isLive, observation }) => isLive && !hasInvalidCopy(observation) && whyRestartFails(observation) === null,
+    )
+    .map((host) => ({ ...host, versions: compareVersions(host.observation) }));
+  const remedy = listObserved(facts).length === 0 || canApply(facts) ? APPLY_FILE : NO_APPLY;
+  const outdated = hosts.flatMap(({ name, observation, versions }) => {
+    if (versions === null) return [];
+    const message = `${observation.source === 'agent' ? 'The cluster engine' : 'Corosync'} on ${name} is running version ${versions.running}, but the file on disk is version ${versions.disk}.`;
+    const text = `/etc/corosync/corosync.conf has config_version ${versions.disk}, but the cluster engine reports ${versions.running}.`;
+    return { message, nodes: [name], evidence: [{ node: name, text }], remedy };
+  });
+  const edited = hosts.filter(
+    ({ observation, versions }) => versions === null && listUnloadedKeys(observation).length > 0,
+  );
+  const evidence = edited.flatMap(({ name: node, observation }) => {
+    const written = cmapOf(valueOf(observation.diskConf) ?? '');
+    return listUnloadedKeys(observation)
+      .slice(0, 2)
+      .map((key) => ({
+        node,
+        text: `In the engine, ${key} is ${runningKeysOf(observation).get(key) ?? 'not set'} instead of ${written.get(key) ?? 'its default'}.`,
+      }));
+  });
+  return [
+    ...outdated,
+    ...onNodes(edited, (names) => ({
+      message: `${names} ${edited.length === 1 ? 'runs' : 'run'} with settings that differ from the local corosync.conf. The settings in the file take effect at the next restart.`,
+      evidence,
+      remedy,
+    })),
+  ];
+}
+
+const findRestartRisks = (hosts: readonly HostFacts[]): Occurrence[] =>
+  groupsBy(hosts, ({ observation }) => (hasInvalidCopy(observation) ? null : whyRestartFails(observation))).map(
+    ([reason, nodes]) => ({
+      message: `After a restart of Corosync or a reboot, ${listed(nodes)} could not rejoin the running nodes: corosync.conf ${reason}`,
+      nodes,
+      evidence: nodes.map((node) => ({ node, text: `/etc/corosync/corosync.conf ${reason}` })),
+      remedy: `Do not restart Corosync or reboot yet. ${USE_REPAIR} By hand: undo the edit in corosync.conf, so that it matches "corosync-cmapctl" again. To keep the edit, stop Corosync on all nodes and start it with one valid file.`,
+    }),
+  );
+
+function findOldDialect(facts: Facts): Occurrence[] {
+  const old = listObserved(facts).find(({ observation }) => isOldDialect(clusterConfOf(observation) ?? ''));
+  if (old === undefined) return [];
+  if (corosyncMajorOf(old.observation) === 3) {
+    const message =
+      'corosync.conf is written for Corosync 2: its redundant rings (rrp_mode, ringnumber) are not supported by Corosync 3.';
+    const remedy =
+      'Open Configuration and click Convert to links: the rings become knet links, and each step is explained.';
+    return [{ message, remedy }];
+  }
+  const remedy =
+    'The rings need no changes for now. When you upgrade to Corosync 3, convert them to knet links under Configuration, and restart all nodes together with the new file.';
+  return [{ message: 'This cluster uses the redundant rings of Corosync 2.', severity: 'info', remedy }];
+}
+
+const FILE = {
+  check: 'reboot',
+  needs: ['diskConf'],
+  severity: 'error',
+  impact: 'redundancy',
+  during: ['files'],
+  fix: 'repair',
+} as const;
+const WARNING = { ...FILE, severity: 'warning', impact: 'advice' } as const;
+
+export const CONF_FAULTS: readonly Fault[] = [
+  {
+    ...FILE,
+    id: 'invalid-conf',
+    during: ['host'],
+    explanation: 'corosync.conf is missing or has a syntax error, so Corosync cannot start.',
+    find: findInvalidFiles,
+  },
+  {
+    ...FILE,
+    id: 'restart-risk',
+    explanation: 'corosync.conf was edited so that the node could not rejoin the running nodes after a restart.',
+    find: findRestartRisks,
+  },
+  {
+    ...WARNING,
+    id: 'tree-drift',
+    explanation: 'The local corosync.conf of a node differs from the one in /etc/pve.',
+    find: (_hosts, facts) => findUninstalledCopies(facts),
+  },
+  {
+    ...FILE,
+    id: 'drift',
+    explanation: 'The nodes have different copies of corosync.conf.',
+    find: (_hosts, facts) => findDifferingFiles(facts),
+  },
+  {
+    ...WARNING,
+    id: 'stale',
+    explanation: 'corosync.conf was changed, but the cluster engine has not loaded it.',
+    find: (_hosts, facts) => findUnloadedFiles(facts),
+  },
+  {
+    ...WARNING,
+    id: 'old-dialect',
+    during: [],
+    explanation: 'corosync.conf uses the redundant rings of Corosync 2.',
+    fix: 'remedy',
+    find: (_hosts, facts) => findOldDialect(facts),
+  },
+];

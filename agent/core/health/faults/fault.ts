@@ -1,0 +1,65 @@
+/** The entry of a fault in the catalogue, and the findings that are made from it. */
+import { listed } from '../../conf/named-node.ts';
+import type { ChangeEffect, Facts, HostFacts } from '../cluster/facts.ts';
+import { namesOf } from '../cluster/hosts.ts';
+import { finding, type CheckId, type Details, type Finding, type Fix, type Impact, type Severity } from '../finding.ts';
+import type { Observation } from '../observation/observation.ts';
+
+/** One case of a fault. It may be more or less severe than its entry says. */
+export interface Occurrence extends Details, Pick<Finding, 'message' | 'subjects'> {
+  readonly severity?: Severity;
+  readonly impact?: Impact;
+}
+
+export interface Fault {
+  readonly id: string;
+  /** The id of its findings, where a release has used another one. Programs rely on it. */
+  readonly releasedId?: string;
+  /** The check that it fails, or puts at risk. */
+  readonly check: CheckId;
+  /** `find` gets only the hosts on which none of these facts is unreadable. */
+  readonly needs: readonly Exclude<keyof Observation, 'atMs' | 'source' | 'version'>[];
+  readonly severity: Severity;
+  readonly impact: Impact;
+  /** The effects of a running change that cause it on purpose. With `never` it also overrides the bar of a trial. */
+  readonly during?: readonly ChangeEffect[] | 'never';
+  /** The ids of the faults that it causes. Their findings on the same nodes or subjects are shown below its own. */
+  readonly explains?: readonly string[];
+  /** It stays when its node returns, so it counts also while that node is offline. */
+  readonly isLasting?: true;
+  /** The state of the nodes and their votes already says this. It is listed only with its effects. */
+  readonly isInHeadline?: true;
+  /** What it means, for the manual. */
+  readonly explanation: string;
+  readonly fix: Fix;
+  /** Missing where a check or a node reports the fault. `hosts`: those that answer now. */
+  find?(hosts: readonly HostFacts[], facts: Facts): Occurrence | readonly Occurrence[];
+}
+
+/** Adds the fields of its entry to a finding. An error always fails its check, and a note never does. */
+export function annotate(found: Finding, { check, during, fix, id, impact }: Fault): Finding {
+  const own = found.impact ?? impact;
+  const isAdvice = found.severity === 'info' && own !== 'off' && own !== 'unknown';
+  return {
+    ...found,
+    fault: id,
+    check,
+    impact: isAdvice ? 'advice' : own === 'advice' && found.severity === 'error' ? 'redundancy' : own,
+    fix,
+    ...(during === 'never' && { isUrgent: true }),
+  };
+}
+
+export function reportFault(fault: Fault, { impact, message, severity, subjects, ...details }: Occurrence): Finding {
+  const found = finding(fault.releasedId ?? fault.id, severity ?? fault.severity, message, details);
+  return annotate({ ...found, ...(impact && { impact }), ...(subjects && { subjects }) }, fault);
+}
+
+/** One occurrence for all these nodes, or none without any. `describe` gets their names as a list in words. */
+export function onNodes(
+  hosts: readonly { readonly name: string }[],
+  describe: (names: string) => Occurrence,
+): Occurrence[] {
+  const nodes = namesOf(hosts);
+  return nodes.length === 0 ? [] : [{ nodes, ...describe(listed(nodes)) }];
+}

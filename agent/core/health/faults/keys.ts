@@ -1,0 +1,80 @@
+/** Cluster keys that differ between the nodes, or with which Corosync cannot start. An unreachable node may have got the right one meanwhile. */
+import { MIN_KEY_LENGTH, protectionOf } from '../../conf/encryption.ts';
+import type { Finding } from '../finding.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { listed } from '../../conf/named-node.ts';
+import { groupsBy } from '../cluster/hosts.ts';
+import { onNodes, reportFault, type Occurrence } from './fault.ts';
+import { NO_KEY } from '../readers/machine-questions.ts';
+import { valueOf } from '../observation/observation.ts';
+import type { HostFacts } from '../cluster/facts.ts';
+
+type Hosts = readonly Pick<HostFacts, 'name' | 'observation'>[];
+
+const usesKey = ({ observation }: Hosts[number]): boolean =>
+  protectionOf(valueOf(observation.diskConf) ?? '') !== 'none';
+
+const describeKey = (digest: string): string =>
+  digest === NO_KEY ? 'The key file does not exist.' : `The SHA-256 of the key begins with ${digest}.`;
+
+function findDifferingKeys(hosts: Hosts): Occurrence[] {
+  const [most, ...others] = groupsBy(hosts, ({ observation: { keyDigest } }) =>
+    keyDigest.state === 'absent' ? NO_KEY : valueOf(keyDigest),
+  ).sort((a, b) => Number(a[0] === NO_KEY) - Number(b[0] === NO_KEY));
+  if (most === undefined || others.length === 0 || !hosts.some(usesKey)) return [];
+  return others.map(([digest, nodes]) => {
+    const what = digest === NO_KEY ? 'no cluster key' : `a different cluster key than ${listed(most[1])}`;
+    return {
+      message: `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} ${what}. Nodes with different keys cannot communicate.`,
+      nodes,
+      evidence: [
+        { node: listed(nodes), text: describeKey(digest) },
+        { node: listed(most[1]), text: describeKey(most[0]) },
+      ],
+      remedy:
+        'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another path) from a node with quorum. Then restart the cluster engine on each node that is offline.',
+    };
+  });
+}
+
+/** If the key is missing on every node, no keys differ, but Corosync will fail at its next start. */
+function findInvalidKeys(hosts: Hosts): Occurrence[] {
+  const invalid = hosts.flatMap((host) => {
+    const { keyBytes, keyDigest } = host.observation;
+    const bytes = valueOf(keyBytes) ?? MIN_KEY_LENGTH;
+    if ((keyDigest.state !== 'absent' && bytes >= MIN_KEY_LENGTH) || !usesKey(host)) return [];
+    const text =
+      keyDigest.state === 'absent'
+        ? describeKey(NO_KEY)
+        : `The key file has ${bytes} bytes, but needs ${MIN_KEY_LENGTH}.`;
+    return { name: host.name, text };
+  });
+  return onNodes(findDifferingKeys(hosts).length > 0 ? [] : invalid, (names) => ({
+    message: `The authkey is missing or too short on ${names}. Corosync cannot start without a valid key.`,
+    evidence: invalid.map(({ name, text }) => ({ node: name, text })),
+    remedy: `Do not restart Corosync or reboot yet. ${USE_REPAIR} By hand: restore the authkey from a backup, or from a node that still has it.`,
+  }));
+}
+
+const KEY = {
+  check: 'reboot',
+  needs: ['keyDigest'],
+  severity: 'error',
+  impact: 'redundancy',
+  during: ['files'],
+  fix: 'repair',
+} as const;
+
+export const KEY_FAULTS = [
+  {
+    ...KEY,
+    id: 'keys-differ',
+    explains: ['node-absent'],
+    explanation: 'The nodes have different cluster keys. A node with another key cannot rejoin after a restart.',
+    find: findDifferingKeys,
+  },
+  { ...KEY, id: 'key-invalid', explanation: 'The authkey is missing or too short.', find: findInvalidKeys },
+];
+
+export const checkKeys = (hosts: Hosts): Finding[] =>
+  KEY_FAULTS.flatMap((fault) => fault.find(hosts).map((found) => reportFault(fault, found)));

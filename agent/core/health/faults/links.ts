@@ -1,0 +1,157 @@
+/** Faults of the links between the nodes. */
+import { listed } from '../../conf/named-node.ts';
+import { CHANGE_ADDRESS_ON_PROXMOX, REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
+import { listAnswering } from '../cluster/hosts.ts';
+import {
+  runsDaemon,
+  clusterConfOf,
+  corosyncMajorOf,
+  isProxmox,
+  runningKeysOf,
+  engineAgeOf,
+} from '../observation/host-state.ts';
+import { valueOf } from '../observation/observation.ts';
+import type { Facts, HostFacts } from '../cluster/facts.ts';
+import { flappingLinks } from '../cluster/flaps.ts';
+import { strangeAddresses, type StrangeAddress } from '../cluster/own-addresses.ts';
+import { manyRetransmits } from '../cluster/retransmits.ts';
+import type { Occurrence, Fault } from './fault.ts';
+
+/** A link of a large cluster joins thousands of pairs. */
+const MAX_EVIDENCE = 6;
+
+export const linkSubject = (link: number): string => `link ${link}`;
+
+const listStrangeAddresses = (hosts: readonly HostFacts[]): StrangeAddress[] =>
+  hosts.flatMap(({ name, nodeId, observation }) =>
+    nodeId === null || !runsDaemon(observation, 'corosync')
+      ? []
+      : strangeAddresses(clusterConfOf(observation) ?? '', [{ nodeId, name, observation }]),
+  );
+
+const nameIn = ({ cluster }: Facts, id: number): string =>
+  cluster.nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
+
+/** An apply reaches only the online nodes, and needs quorum. */
+function describeAddressFix(facts: Facts, nodeId: number): string {
+  const { nodes, quorum } = facts.cluster;
+  const hosts = listAnswering(facts).map(({ observation }) => observation);
+  const isOnline = quorum.quorate && nodes.some((node) => node.nodeId === nodeId && node.state !== 'away');
+  if (isOnline || hosts.some((host) => corosyncMajorOf(host) !== 3)) return 'Otherwise correct corosync.conf.';
+  const byHand = hosts.some(isProxmox)
+    ? quorum.quorate
+      ? CHANGE_ADDRESS_ON_PROXMOX
+      : REPLACE_CONF_ON_PROXMOX
+    : 'correct /etc/corosync/corosync.conf on every node, and restart Corosync on all of them. If Pacemaker is running, put it into maintenance mode first.';
+  return `Otherwise corosync.conf needs the new address. ${USE_REPAIR} By hand: ${byHand}`;
+}
+
+/** One finding for each link, because one cable or switch breaks it for many pairs of nodes. */
+function findLinksDown(facts: Facts): Occurrence[] {
+  const apart = new Set(facts.cluster.apart.map((pair) => pair.join()));
+  const nameOf = (id: number): string => nameIn(facts, id);
+  return [...Map.groupBy(facts.cluster.linksDown, ({ link }) => link)].map(([link, pairs]) => {
+    const common = (pairs[0]?.nodes ?? []).filter((id) => pairs.every(({ nodes }) => nodes.includes(id))).map(nameOf);
+    const where =
+      common.length === 0
+        ? `between ${pairs.length} pairs of nodes`
+        : `between ${common.join(' and ')}${common.length === 1 ? ` and ${pairs.length} other nodes` : ''}`;
+    const isLast = pairs.some(({ nodes }) => apart.has(nodes.join()));
+    return {
+      message: `Link ${link} ${where} is down${isLast ? '' : '; the cluster is using another link'}.`,
+      nodes: common,
+      subjects: [linkSubject(link)],
+      evidence: pairs
+        .slice(0, MAX_EVIDENCE)
+        .map(({ nodes: [a, b] }) => ({ node: nameOf(a), text: `No connection to ${nameOf(b)}.` })),
+      // Only another link that works proves that both nodes run and have the same key.
+      remedy: isLast
+        ? 'No link between these nodes works. A node that is paused, is restarting or has a different key causes the same symptoms as a network failure.'
+        : `Check the network that link ${link} uses between these nodes.`,
+    };
+  });
+}
+
+function findFlaps(hosts: readonly HostFacts[], facts: Facts): Occurrence[] {
+  const ends = hosts.flatMap(({ name, nodeId, observation }) => {
+    const { links = [], pauses = [] } = valueOf(observation.statistics) ?? {};
+    const returnsOf = (peer: number): number | null => {
+      const joins = runningKeysOf(observation).get(`runtime.members.${peer}.join_count`);
+      return joins === undefined ? null : Number(joins) - 1;
+    };
+    return nodeId === null ? [] : { name, nodeId, links, pauses, runsForS: engineAgeOf(observation), returnsOf };
+  });
+  return flappingLinks(ends, (id) => nameIn(facts, id));
+}
+
+const LINK = {
+  check: 'quorum',
+  needs: ['statistics'],
+  severity: 'warning',
+  impact: 'redundancy',
+  fix: 'repair',
+} as const;
+
+export const LINK_FAULTS: readonly Fault[] = [
+  {
+    ...LINK,
+    id: 'address',
+    needs: ['addresses'],
+    severity: 'error',
+    during: ['files'],
+    explains: ['link-down', 'link-flaps'],
+    explanation: 'A node does not have the address that corosync.conf lists for one of its links.',
+    find: (hosts, facts) =>
+      listStrangeAddresses(hosts).map(({ name, nodeId, link, address, own }) => ({
+        message: `corosync.conf lists ${address} for ${name} on link ${link}, but ${name} does not have that address.`,
+        nodes: [name],
+        subjects: [linkSubject(link)],
+        evidence: [{ node: name, text: `"ip address" lists ${listed(own)}.` }],
+        remedy: `${name} has ${listed(own)}. If the node should keep ${address}, assign that address to one of its interfaces. ${describeAddressFix(facts, nodeId)}`,
+      })),
+  },
+  {
+    ...LINK,
+    id: 'ring-faulty',
+    needs: ['ringFaults'],
+    severity: 'error',
+    explanation: 'Corosync 1 or 2 has marked one of its redundant rings as faulty.',
+    fix: 'commands',
+    find: (hosts) =>
+      hosts.flatMap(({ name, observation }) =>
+        (valueOf(observation.ringFaults) ?? []).map(({ link, fault }) => ({
+          message: `Ring ${link} is faulty on ${name}: ${fault}.`,
+          nodes: [name],
+          subjects: [linkSubject(link)],
+          remedy: `Repair that network, then run on ${name}: corosync-cfgtool -r.`,
+        })),
+      ),
+  },
+  {
+    ...LINK,
+    id: 'link-down',
+    explanation: 'Two members do not reach each other on one of their links.',
+    find: (_hosts, facts) => findLinksDown(facts),
+  },
+  {
+    ...LINK,
+    id: 'retransmits',
+    explanation: 'All nodes are online, but the cluster keeps losing its messages.',
+    fix: 'remedy',
+    find: (hosts) =>
+      manyRetransmits(
+        hosts.map(({ name, observation }) => ({
+          name,
+          retransmits: valueOf(observation.statistics)?.retransmits ?? [],
+        })),
+      ),
+  },
+  {
+    ...LINK,
+    id: 'link-flaps',
+    impact: 'advice',
+    explanation: 'A link has gone down several times, although no node has restarted or paused.',
+    fix: 'remedy',
+    find: findFlaps,
+  },
+];

@@ -1,0 +1,122 @@
+/** A cluster is healthy only with evidence. These entries say what is not known. */
+import { listed } from '../../conf/named-node.ts';
+import { isOrAre } from '../../counted.ts';
+import { valueOf } from '../observation/observation.ts';
+import { findPacemakerStatus } from '../cluster/workloads.ts';
+import { listGaps, runsDaemon } from '../observation/host-state.ts';
+import { namesOf, isProxmoxCluster, listObserved } from '../cluster/hosts.ts';
+import { onNodes, type Occurrence, type Fault } from './fault.ts';
+import type { Facts, HostFacts } from '../cluster/facts.ts';
+
+/** The nodes that nobody sees may well have quorum among themselves. */
+export function isQuorumUnknown(nodes: Facts['nodes']): boolean {
+  const countVotes = (some: Facts['nodes']): number => some.reduce((sum, { votes }) => sum + votes, 0);
+  const unknown = nodes.filter(({ role }) => role === 'unknown');
+  return unknown.length > 0 && 2 * countVotes(unknown) >= countVotes(nodes);
+}
+
+function describeUnknownState({ cluster, nodes }: Facts): Occurrence {
+  const { connected = [], unseen = [] } = Object.groupBy(
+    nodes.filter(({ role }) => role === 'unknown'),
+    ({ host }) => (host?.isLive === true ? 'connected' : 'unseen'),
+  );
+  const seen = nodes.filter(({ host, role }) => host?.isLive === true && role === undefined);
+  const reasons = [
+    [seen, cluster.reporter.engine === 'down' ? 'Corosync is not running on' : 'there is no quorum on'] as const,
+    [connected, 'Corosync is not responding on'] as const,
+    [unseen, 'this app is not connected to'] as const,
+  ].flatMap(([some, reason]) => (some.length === 0 ? [] : `${reason} ${listed(namesOf(some))}`));
+  return {
+    message: `The state of the cluster is unknown: ${reasons.join(', and ')}.`,
+    remedy:
+      unseen.length === 0
+        ? 'Check the load of the nodes, and "journalctl -b -u corosync".'
+        : 'Add the other nodes as hosts. They may have quorum.',
+  };
+}
+
+function findMissingEvidence(hosts: readonly HostFacts[], facts: Facts): string | undefined {
+  const [main] = facts.partitions;
+  if (main?.quorate !== true || hosts.length === 0) return undefined;
+  const [gap] = hosts.flatMap(({ name, observation }) =>
+    listGaps(observation, ['engine', 'processes', 'diskConf', 'sharedConf']).map(
+      (fact) => `${name} has not reported ${fact}`,
+    ),
+  );
+  if (gap !== undefined) return gap;
+  if (hosts.some(({ observation }) => runsDaemon(observation, 'pacemakerd')) && findPacemakerStatus(main) === null)
+    return 'no node has reported the status of Pacemaker.';
+  if (!isProxmoxCluster(facts)) return undefined;
+  const observations = main.reporters.map(({ observation }) => observation);
+  if (!observations.some(({ proxmoxHa }) => valueOf(proxmoxHa)?.manager && valueOf(proxmoxHa)?.requested))
+    return 'no node has reported the status of HA.';
+  const unseen = facts.nodes.filter(({ host, state }) => state === 'member' && host?.isLive !== true);
+  return unseen.length === 0 || observations.some(({ pmxcfs }) => valueOf(pmxcfs)?.offline)
+    ? undefined
+    : `no node reports whether pve-cluster is running on ${listed(namesOf(unseen))}.`;
+}
+
+const MISSING = { check: 'reboot', needs: [], severity: 'info', impact: 'advice', fix: 'remedy' } as const;
+
+export const MISSING_FACT_FAULTS: readonly Fault[] = [
+  {
+    ...MISSING,
+    id: 'state-unknown',
+    check: 'quorum',
+    severity: 'warning',
+    impact: 'unknown',
+    explanation: 'The nodes that have not reported may have quorum among themselves.',
+    find: (_hosts, facts) => (isQuorumUnknown(facts.nodes) ? describeUnknownState(facts) : []),
+  },
+  {
+    ...MISSING,
+    id: 'unverified',
+    check: 'workloads',
+    severity: 'warning',
+    impact: 'unknown',
+    during: ['restart'],
+    explanation: 'A tool that a check depends on has not answered.',
+    find(hosts, facts) {
+      const reason = findMissingEvidence(hosts, facts);
+      return reason === undefined
+        ? []
+        : { message: `The health of the cluster is unknown: ${reason}`, summary: 'Unknown' };
+    },
+  },
+  {
+    ...MISSING,
+    id: 'unreachable',
+    explanation: 'The app has lost its connection to a node.',
+    find: (_hosts, facts) =>
+      listObserved(facts).flatMap(({ isLive, name }) =>
+        isLive ? [] : { message: `${name} is unreachable. Its last known state is shown.`, nodes: [name] },
+      ),
+  },
+  {
+    ...MISSING,
+    id: 'gaps',
+    explanation: 'Some commands on a node have failed or timed out.',
+    find: (hosts) =>
+      hosts.flatMap(({ name, observation }) => {
+        const gaps = runsDaemon(observation, 'corosync') ? listGaps(observation) : [];
+        return gaps.length === 0
+          ? []
+          : { message: `${name} returned incomplete data: ${gaps.join(' ')}`, nodes: [name] };
+      }),
+  },
+  {
+    ...MISSING,
+    id: 'unseen',
+    explanation: 'A node of the cluster is not in the app’s list of hosts.',
+    find(_hosts, facts) {
+      if (!facts.hasHostList || listObserved(facts).length === 0) return [];
+      const unseen = facts.nodes.filter(
+        ({ entry, host, state }) => host === undefined && (entry === undefined || state === 'member'),
+      );
+      return onNodes(unseen, (names) => ({
+        message: `${names} ${isOrAre(namesOf(unseen))} not connected to this app, so files and versions there are not compared.`,
+        remedy: 'Add these nodes as hosts to monitor them and to make cluster changes.',
+      }));
+    },
+  },
+];

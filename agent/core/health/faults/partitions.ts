@@ -1,0 +1,146 @@
+/** Faults of partitions and votes, and listed nodes that are no longer members. */
+import { listed } from '../../conf/named-node.ts';
+import { STRAY_STATES } from '../cluster/identify.ts';
+import { loweredVotes } from '../../quorum/absent-votes.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { isProxmoxCluster, namesOf } from '../cluster/hosts.ts';
+import type { Partition } from '../cluster/partitions.ts';
+import { corosyncMajorOf, managerOfHost } from '../observation/host-state.ts';
+import type { Fault } from './fault.ts';
+import { hostnameOf, valueOf, statusOf } from '../observation/observation.ts';
+
+/** Each partition knows the names of its own members. */
+const namesIn = ({ nodeIds, reporters }: Partition): string[] =>
+  nodeIds.map((id) => {
+    const member = reporters[0]?.status.members.find(({ nodeId }) => nodeId === id);
+    return member?.name ?? member?.addresses[0]?.address ?? `node ${id}`;
+  });
+
+const reporterOf = ({ reporters: [first] }: Partition): string =>
+  first === undefined ? '' : hostnameOf(first.observation);
+
+const VOTES = { check: 'quorum', needs: ['engine'], severity: 'error', fix: 'repair' } as const;
+
+export const PARTITION_FAULTS: readonly Fault[] = [
+  {
+    ...VOTES,
+    id: 'split-brain',
+    impact: 'data',
+    during: 'never',
+    explains: ['node-absent'],
+    explanation: 'Two partitions each have quorum, so both may start the same workloads and change the same files.',
+    find(_hosts, facts) {
+      const quorate = facts.partitions.filter((partition) => partition.quorate);
+      if (quorate.length < 2) return [];
+      const sides = quorate.map((partition) => `(${namesIn(partition).join(', ')})`);
+      const prefer =
+        facts.cluster.hasFiles && !isProxmoxCluster(facts) ? ', run "pmxcfs prefer" on one of its nodes' : '';
+      return {
+        message: `Split brain: the partitions ${listed(sides)} each have quorum.`,
+        evidence: quorate.map((partition) => ({
+          node: reporterOf(partition),
+          text: `Quorate with ${partition.votes.total} of ${partition.votes.expected} expected votes. Members: ${namesIn(partition).join(', ')}.`,
+        })),
+        remedy: `Each partition may start the same guests or resources. ${USE_REPAIR} By hand: decide which partition keeps its data${prefer}, and power off the nodes of the others.`,
+      };
+    },
+  },
+  {
+    ...VOTES,
+    id: 'forked-nodelist',
+    impact: 'redundancy',
+    during: ['files'],
+    explanation: 'Some nodes have quorum with a nodelist that lacks the others.',
+    find(_hosts, { nodes, partitions }) {
+      const [quorate, ...others] = partitions.filter((partition) => partition.quorate);
+      // With quorum on both sides this is a split brain already.
+      if (quorate === undefined || others.length > 0) return [];
+      const members = quorate.reporters[0]?.status.members ?? [];
+      const names = namesOf(nodes.filter(({ nodeId }) => !members.some((member) => member.nodeId === nodeId)));
+      if (names.length === 0) return [];
+      return {
+        message: `The partition (${namesIn(quorate).join(', ')}) has quorum with a nodelist that lacks ${listed(names)}.`,
+        evidence: [{ node: reporterOf(quorate), text: `The running nodelist does not have ${listed(names)}.` }],
+        remedy: `If the omitted nodes reach quorum too, that is a split brain. If they were removed, stop Corosync there and delete their corosync.conf. Otherwise, restore the full nodelist. ${USE_REPAIR}`,
+      };
+    },
+  },
+  {
+    ...VOTES,
+    id: 'no-quorum-provider',
+    impact: 'redundancy',
+    explains: ['no-quorum'],
+    explanation: 'corosync.conf has no quorum provider, so no votes are counted.',
+    find(all, facts) {
+      const hosts = all.filter(
+        ({ observation }) => corosyncMajorOf(observation) !== 1 && valueOf(observation.engine)?.quorum.quorum === 0,
+      );
+      if (hosts.length === 0) return [];
+      const isAlone = hosts.every(({ observation }) => managerOfHost(observation) === 'plain');
+      const effect = isAlone
+        ? 'No votes are counted, so every partition acts as if it had quorum.'
+        : `${isProxmoxCluster(facts) ? '/etc/pve' : 'Pacemaker'} never gets quorum.`;
+      return {
+        message: `Corosync runs without a quorum provider on ${listed(namesOf(hosts))}. ${effect}`,
+        severity: isAlone ? 'warning' : 'error',
+        summary: 'No quorum provider',
+        evidence: hosts.map(({ name }) => ({
+          node: name,
+          text: 'corosync-quorumtool reports no votes, and votequorum is not loaded.',
+        })),
+        remedy: `${USE_REPAIR} By hand: set "provider: corosync_votequorum" in the quorum section of corosync.conf on every node, and restart Corosync on all of them.`,
+      };
+    },
+  },
+  {
+    ...VOTES,
+    id: 'forced-quorum',
+    severity: 'warning',
+    impact: 'redundancy',
+    during: ['membership'],
+    explanation: 'An administrator has lowered the expected votes, so a minority of the nodes has quorum.',
+    fix: 'remedy',
+    find: (_hosts, { partitions }) =>
+      partitions.flatMap((partition) => {
+        const status = partition.reporters[0]?.status;
+        if (status === undefined || !partition.quorate || status.quorum.quorum === 0) return [];
+        const expected = loweredVotes(status);
+        // With these options Corosync lowers the votes by itself.
+        const isAutomatic = status.quorum.flags.some((flag) => flag === 'LastManStanding' || flag === 'AllowDownscale');
+        if (expected === null || isAutomatic) return [];
+        const all = status.members.reduce((sum, { votes }) => sum + votes, 0);
+        return {
+          message: `Quorum is forced on ${listed(namesIn(partition))}: the expected votes were lowered from ${all} to ${expected}.`,
+          summary: 'Forced quorum',
+          remedy:
+            'Make sure that the other nodes stay off until they can reach this partition. The expected votes rise again when they join.',
+        };
+      }),
+  },
+  {
+    ...VOTES,
+    id: 'not-a-member',
+    impact: 'redundancy',
+    during: ['membership'],
+    explains: ['node-absent'],
+    isLasting: true,
+    explanation: 'A node of the nodelist was reinstalled or separated, or has joined another cluster.',
+    find: (_hosts, { nodes }) =>
+      nodes.flatMap(({ name, role, stray }) => {
+        if (stray === undefined || role === undefined || role === 'unknown') return [];
+        const { observation } = stray;
+        const own = statusOf(observation)?.clusterName;
+        const stopHa =
+          Object.keys(valueOf(observation.proxmoxHa)?.requested ?? {}).length > 0
+            ? `It still has HA resources, and can start the cluster's guests a second time: run "systemctl stop pve-ha-lrm pve-ha-crm" there first. `
+            : '';
+        const text = own === undefined ? 'No corosync.conf of a cluster was found.' : `Its cluster is ${own}.`;
+        return {
+          message: `${name} is listed as a node and is reachable, but ${STRAY_STATES[role]}.`,
+          nodes: [name],
+          evidence: [{ node: hostnameOf(observation), text }],
+          remedy: `${stopHa}The repair can bring ${name} back with its node ID, or remove it. ${USE_REPAIR} By hand: remove ${name} from this cluster, and join it again.`,
+        };
+      }),
+  },
+];

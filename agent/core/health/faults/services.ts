@@ -1,0 +1,227 @@
+/** Faults of hosts on which a cluster service is not running, or cannot start. */
+import { deviceOf } from '../../conf/index.ts';
+import { describeStoreFaults, adviseOnStoreFaults } from '../node/store-fault.ts';
+import { listStoreFaults } from '../cluster/store-faults.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { strandedOf } from '../cluster/stranded.ts';
+import { onNodes, type Fault } from './fault.ts';
+import type { Evidence } from '../finding.ts';
+import {
+  corosyncMajorOf,
+  hasSystemd,
+  runsDaemon,
+  managerOfHost,
+  runningKeysOf,
+  isProxmox,
+} from '../observation/host-state.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
+import { findOutdatedNodes, hasInvalidCopy, describeCorrection, describeFirstError } from '../cluster/conf-faults.ts';
+import type { Facts, HostFacts } from '../cluster/facts.ts';
+
+/** Advises a plain start only where nothing is known to prevent it. */
+function describeStart(facts: Facts, host: HostFacts): string {
+  const { name, observation } = host;
+  const outdated = findOutdatedNodes(facts);
+  if (outdated?.names.includes(name) === true)
+    return `corosync.conf differs from the cluster’s version. ${outdated.remedy}`;
+  if (hasInvalidCopy(observation)) return `corosync.conf is invalid. ${describeCorrection(facts, host)}`;
+  const conf = valueOf(observation.diskConf);
+  const error = corosyncMajorOf(observation) === 3 && conf !== null ? describeFirstError(conf) : null;
+  if (error !== null) return `corosync.conf has an error in ${error} ${describeCorrection(facts, host)}`;
+  return hasSystemd(observation)
+    ? 'Check "journalctl -b -u corosync" on the affected nodes, then run "systemctl start corosync".'
+    : 'Start Corosync on the affected nodes: service corosync start.';
+}
+
+const seenOn = (hosts: readonly HostFacts[], text: string): Evidence[] =>
+  hosts.map(({ name }) => ({ node: name, text }));
+
+/** The package alone does not make a Pacemaker cluster. */
+const usesPacemaker = (host: Observation): boolean =>
+  runsDaemon(host, 'pacemakerd') === true ||
+  (managerOfHost(host) === 'pacemaker' && valueOf(host.cib)?.hasResources === true);
+
+const hasQDevice = ({ diskConf }: Observation): boolean | null =>
+  diskConf.state === 'known' ? deviceOf(diskConf.value) !== null : null;
+
+const PVE_CLUSTER_ADVICE = 'Check "journalctl -b -u pve-cluster" on that node, then run "systemctl start pve-cluster".';
+
+const OUTAGE = { severity: 'error', impact: 'redundancy', fix: 'repair' } as const;
+
+export const SERVICE_FAULTS: readonly Fault[] = [
+  {
+    ...OUTAGE,
+    id: 'stranded',
+    check: 'quorum',
+    needs: ['diskConf'],
+    explains: ['stopped', 'node-absent'],
+    explanation:
+      'A node of Proxmox VE has missed a change of corosync.conf, and its Corosync exits when it meets the others.',
+    find: (hosts) =>
+      strandedOf(hosts).map(({ node: { name }, nodeId, source, version, hasMoved, clusterVersion }) => {
+        const loaded = runningKeysOf(source.observation).get('totem.config_version');
+        // A reload fails where an address has changed. A restart of this node alone then does not bring it back.
+        const canRejoin = !hasMoved || loaded === undefined || Number(loaded) >= clusterVersion;
+        return {
+          message: `${name} cannot rejoin the cluster: it has version ${version} of corosync.conf, and the cluster has version ${clusterVersion}.`,
+          nodes: [name],
+          evidence: [
+            { node: name, text: `/etc/corosync/corosync.conf has config_version ${version}.` },
+            {
+              node: source.name,
+              text: `The node has quorum, and /etc/pve/corosync.conf has config_version ${clusterVersion}.`,
+            },
+          ],
+          remedy: canRejoin
+            ? {
+                text: 'Copy the cluster’s corosync.conf to the node and restart Corosync. The node then starts its guests that are set to start at boot.',
+                action: { kind: 'bring-back', nodeId, name },
+              }
+            : `Corosync on ${source.name} still uses the old address of ${name}. ${USE_REPAIR} By hand: if HA is in use, disarm it first. Copy /etc/pve/corosync.conf from ${source.name} to /etc/corosync/corosync.conf on ${name}. Run "systemctl restart corosync" on that node, and then on every other node.`,
+        };
+      }),
+  },
+  {
+    ...OUTAGE,
+    id: 'stopped',
+    check: 'quorum',
+    needs: ['processes'],
+    during: ['restart'],
+    explains: ['node-failed', 'node-absent'],
+    explanation: 'Corosync is not running on a node.',
+    find(hosts, facts) {
+      const stopped = hosts.filter(({ observation }) => runsDaemon(observation, 'corosync') === false);
+      // A stranded node needs more than a start, so it is kept apart from the others.
+      const stranded = stopped.length === 0 ? [] : strandedOf(hosts).map(({ node }) => node);
+      const groups = Map.groupBy(stopped, (host) => (stranded.includes(host) ? null : describeStart(facts, host)));
+      return [...groups].flatMap(([remedy, some]) =>
+        onNodes(some, (names) => ({
+          message: `Corosync is not running on ${names}.`,
+          evidence: seenOn(some, 'No corosync process was found.'),
+          remedy,
+        })),
+      );
+    },
+  },
+  {
+    ...OUTAGE,
+    id: 'pacemaker-stopped',
+    check: 'recovery',
+    needs: ['processes'],
+    during: ['restart'],
+    explains: ['ha-stopped'],
+    explanation:
+      'Corosync is running on a node, but Pacemaker is not. The others list it as pending, and do not recover its resources.',
+    find(hosts, { cluster }) {
+      if (!hosts.some(({ observation }) => !isProxmox(observation) && usesPacemaker(observation))) return [];
+      const nodeOf = ({ nodeId }: HostFacts) => cluster.nodes.find((node) => node.nodeId === nodeId);
+      const stopped = hosts
+        .filter((host) => nodeOf(host) !== undefined && nodeOf(host)?.isChanging !== true)
+        .filter(
+          ({ observation: host }) =>
+            managerOfHost(host) === 'pacemaker' && runsDaemon(host, 'corosync') && !runsDaemon(host, 'pacemakerd'),
+        );
+      return onNodes(stopped, (names) => ({
+        message: `Pacemaker is not running on ${names}. Resources cannot run there, and failover may be blocked.`,
+        severity: stopped.every((host) => nodeOf(host)?.inStandby === true) ? 'warning' : 'error',
+        evidence: seenOn(stopped, 'corosync is running, but pacemakerd is not.'),
+        remedy: 'Check "journalctl -b -u pacemaker" on the affected nodes, then run "systemctl start pacemaker".',
+      }));
+    },
+  },
+  {
+    ...OUTAGE,
+    id: 'no-tree',
+    check: 'configuration',
+    needs: ['pmxcfs'],
+    during: ['restart'],
+    explains: ['node-trouble'],
+    explanation: 'pve-cluster is not running on a node, so it has no /etc/pve.',
+    fix: 'commands',
+    find: (hosts, { nodes }) => [
+      ...hosts
+        .filter(({ observation }) => isProxmox(observation) && observation.pmxcfs.state === 'absent')
+        .map(({ name }) => ({
+          message: `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`,
+          nodes: [name],
+          evidence: [{ node: name, text: 'No running pmxcfs serves /etc/pve.' }],
+          remedy: PVE_CLUSTER_ADVICE,
+        })),
+      // Root's authorized_keys is a link into /etc/pve, so the app is often locked out of such a node.
+      ...nodes
+        .filter(({ faults, host, storeFault }) => host?.isLive !== true && faults[0]?.part === 'files' && !storeFault)
+        .map(({ name }) => ({
+          message: `pve-cluster is not running on ${name}, or has not joined the cluster.`,
+          nodes: [name],
+          evidence: [{ node: name, text: '/etc/pve/.members on the other nodes lists it with "online": 0.' }],
+          remedy: `Log in with root's password, because its SSH keys are in /etc/pve. ${PVE_CLUSTER_ADVICE}`,
+        })),
+    ],
+  },
+  {
+    ...OUTAGE,
+    id: 'store-failed',
+    check: 'configuration',
+    needs: ['agent'],
+    explanation: 'The other nodes see that a member does not store changes to /etc/pve.',
+    fix: 'remedy',
+    find: (_hosts, { cluster, hosts }) =>
+      listStoreFaults(cluster.nodes)
+        // A node that reports the fault itself has a finding of its own.
+        .filter(({ nodeId }) => !hosts.some((host) => host.nodeId === nodeId && host.findings[0]?.part === 'files'))
+        .map((fault) => ({
+          message: describeStoreFaults([fault]),
+          nodes: [fault.name],
+          remedy: adviseOnStoreFaults([fault]),
+        })),
+  },
+  {
+    id: 'qdevice-leftover',
+    check: 'quorum',
+    needs: ['diskConf', 'units'],
+    severity: 'warning',
+    impact: 'advice',
+    during: ['membership'],
+    explanation: 'The service of the QDevice client fails, because corosync.conf has no QDevice.',
+    fix: 'repair',
+    find(hosts) {
+      // Outside Proxmox VE the package is often installed with the others, and its service fails at every boot.
+      const failed = hosts.filter(
+        ({ observation: host }) =>
+          isProxmox(host) &&
+          valueOf(host.units)?.['corosync-qdevice']?.state === 'failed' &&
+          hasQDevice(host) === false,
+      );
+      return onNodes(failed, (names) => ({
+        message: `corosync-qdevice.service has failed on ${names}, and corosync.conf has no QDevice.`,
+        remedy: `A QDevice was only half removed, or never set up. ${USE_REPAIR} By hand: run "systemctl disable corosync-qdevice" and "systemctl reset-failed corosync-qdevice" there.`,
+      }));
+    },
+  },
+  {
+    ...OUTAGE,
+    id: 'masked',
+    check: 'reboot',
+    needs: ['units'],
+    severity: 'warning',
+    during: ['membership'],
+    explanation: 'A cluster service is masked. It keeps running, but systemd cannot start it again.',
+    find: (hosts) =>
+      Object.entries({
+        corosync: () => true,
+        'corosync-qdevice': hasQDevice,
+        pacemaker: usesPacemaker,
+        'pve-cluster': isProxmox,
+      }).flatMap(([unit, isNeeded]) =>
+        onNodes(
+          hosts.filter(
+            ({ observation }) => valueOf(observation.units)?.[unit]?.boot.startsWith('masked') && isNeeded(observation),
+          ),
+          (names) => ({
+            message: `${unit}.service is masked on ${names}, so systemd cannot start it.`,
+            remedy: `${USE_REPAIR} By hand: run "systemctl unmask ${unit}" and "systemctl unmask --runtime ${unit}" there.`,
+          }),
+        ),
+      ),
+  },
+];
