@@ -2,7 +2,8 @@
 import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import { splitManualSteps } from '../../agent/core/conf/repair-advice.ts';
-import type { Finding } from '../../agent/core/health/finding.ts';
+import { listEffects, type Finding } from '../../agent/core/health/finding.ts';
+import type { Found } from '../palette/match.ts';
 import { SEVERITY_WORDS } from '../words/health-words.ts';
 
 /** Shows findings, whichever rule has made them. Nothing when there are none. */
@@ -55,6 +56,9 @@ const OUTCOME_WORDS = { error: 'failed', warning: 'warning', info: 'passed' };
             >
           </p>
           <p v-if="ofChecks" class="detail">{{ finding.message }}</p>
+          <ul v-if="listEffects(finding).length > 0" class="effects detail" aria-label="Effects" data-testid="effects">
+            <li v-for="effect in listEffects(finding)" :key="effect">{{ effect }}</li>
+          </ul>
           <p v-if="remedies[index]?.advice" class="detail">{{ remedies[index].advice }}</p>
           <details v-if="remedies[index]?.manualSteps" class="detail" data-testid="manual-steps">
             <summary>Manual steps</summary>
@@ -117,6 +121,11 @@ b {
 .detail {
   margin-top: 2px;
   font: var(--type-s);
+}
+
+.effects {
+  padding-left: var(--gap-4);
+  list-style: disc;
 }
 
 summary {

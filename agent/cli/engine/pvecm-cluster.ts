@@ -19,6 +19,7 @@ import { ownFacts, ownVerdict } from '../health/own-facts.ts';
 import { findingText } from '../../core/health/finding.ts';
 import { visibleLine } from '../../core/visible-text.ts';
 import { formatSetAside } from '../file-system/pvecm-set-aside.ts';
+import { printedCheck } from '../health/printed-findings.ts';
 import { dryRun } from '../members/pvecm-members.ts';
 import { complain } from '../terminal.ts';
 import {
@@ -64,7 +65,8 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       const { checkup, refusing, verdict } = await ownVerdict(node, seen);
       const watchdog = status.quorum.totalVotes < status.quorum.quorum ? await armedWatchdog() : null;
       const { headline, level, survives } = verdict;
-      const judged = { verdict: { level, headline, survives }, checkup, watchdog };
+      const checks = verdict.checks.map(printedCheck);
+      const judged = { verdict: { level, headline, survives }, checks, checkup, watchdog };
       const found = { ...status, rejectedConf: rejected, trouble, findings, unusedDatabase, guestsWaiting, ...judged };
       if (status.state.kind === 'down') {
         if (options.json === true) answer(options, found, '');

@@ -1,4 +1,5 @@
-/** Gives findings the fields and values that programs read from `pvecm probe --json` and `pvecm may-stop --json`. */
+/** Gives findings the fields and values that programs read from `pvecm status --json`, `pvecm probe --json` and `pvecm may-stop --json`. */
+import type { Check } from '../../core/health/checks/check.ts';
 import type { NetworkFinding } from '../../core/health/network/rules.ts';
 import type { StopAnswer } from '../../core/may-stop/may-stop.ts';
 
@@ -17,4 +18,14 @@ const WEIGHTS = { error: 'prevents', warning: 'costs', info: 'fact' } as const;
 export const printedAnswer = (said: StopAnswer) => ({
   ...said,
   findings: said.findings.map(({ id, message, severity }) => ({ id, weight: WEIGHTS[severity], sentence: message })),
+});
+
+export const printedCheck = ({ answer, id, results }: Check) => ({
+  id,
+  answer,
+  results: results.map((result) => ({
+    answer: result.answer,
+    subjects: result.subjects,
+    message: result.message ?? null,
+  })),
 });

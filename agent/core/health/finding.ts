@@ -102,3 +102,13 @@ export const findingText = ({ message, remedy }: Finding): string =>
   remedy === null ? message : `${message} ${remedy.text}`;
 
 export const firstSentence = ({ message }: Finding): string => message.split(/(?<=\.) /)[0] ?? '';
+
+/** A sentence for each effect. What a node reports of itself only repeats the cause, so it is left out. */
+export const listEffects = ({ effects = [] }: Finding): string[] => [
+  ...new Set(
+    effects.flatMap((effect) => [
+      ...(effect.fault === `node-${effect.id}` ? [] : [firstSentence(effect)]),
+      ...listEffects(effect),
+    ]),
+  ),
+];

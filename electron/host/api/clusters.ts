@@ -3,7 +3,7 @@ import type { FencingSetup } from '../../../agent/core/conf/watchdogs/fencing-se
 import type { EngineKind } from '../../../agent/core/conf/engines.ts';
 import type { HealthComparison } from '../../../agent/core/health/baseline/compare.ts';
 import type { ArmedWatchdog, ReportedFacts } from '../../../agent/core/health/cluster/facts.ts';
-import type { Finding } from '../../../agent/core/health/finding.ts';
+import type { Finding, CheckId } from '../../../agent/core/health/finding.ts';
 import type { Topology } from '../../../agent/core/health/topology/topology.ts';
 import type { Verdict } from '../../../agent/core/health/verdict.ts';
 import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
@@ -108,11 +108,12 @@ export interface ConfTrial extends Omit<OpenApply, 'membershipMs' | 'phase' | 'r
   readonly explainsUntilMs: number;
   /** How much longer than with default timeouts the nodes may need to form a membership, in milliseconds. */
   readonly extraMs: number;
-  /** The nodes that take part, and the links that were down and the verdict when this app first saw the trial. */
+  /** The nodes that take part, and the links that were down, the verdict and the checks that passed when this app first saw the trial. */
   readonly before: {
     readonly nodeIds: readonly number[];
     readonly linksDown: readonly number[];
     readonly isSound: boolean;
+    readonly passed: readonly CheckId[];
   };
   /** The nodes that take part and are outside the ring now. */
   readonly lost: readonly number[];

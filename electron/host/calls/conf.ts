@@ -1,5 +1,7 @@
 /** The calls about corosync.conf, the engine and the votes of a cluster. */
 import * as z from 'zod';
+import { compareChecks } from '../../../agent/core/health/baseline/new-failures.ts';
+import { whyNotKept } from '../../../agent/core/health/baseline/compare.ts';
 import { expectVotesOn } from '../drivers/agent/single-host.ts';
 import type { DriverContext } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
@@ -79,10 +81,14 @@ export const confCalls = {
   confirmConf: {
     input: z.tuple([id, z.array(z.string().max(400)).max(10_000).optional()]),
     permission: 'changes',
-    // Without our agent the driver asks the gate itself, after it has held the countdown.
-    run: byDriver(({ confirmConf, type }) =>
-      type === 'agent' || type === 'demo' ? gated('keep', confirmConf) : confirmConf,
-    ),
+    run: byDriver(({ confirmConf, type }) => async (context, clusterId, accepted) => {
+      const { health, trial } = context.fleet.cluster(clusterId);
+      const refusal = whyNotKept(compareChecks(trial?.before.passed ?? [], health.checks), accepted ?? []);
+      if (refusal !== null) throw new Error(refusal);
+      // Without our agent the driver asks the gate itself, after it has held the countdown.
+      const confirm = type === 'agent' || type === 'demo' ? gated('keep', confirmConf) : confirmConf;
+      return confirm(context, clusterId, accepted);
+    }),
   },
   revertConf: {
     input: z.tuple([id]),

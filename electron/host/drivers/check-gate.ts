@@ -6,6 +6,8 @@ import {
   type FileSystemFault,
   type GateFacts,
 } from '../../../agent/core/health/change-gate.ts';
+import { findingText } from '../../../agent/core/health/finding.ts';
+import { listFindings } from '../../../agent/core/health/checks/check.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { ClusterMember, ClusterState } from '../api.ts';
 import { runReading } from '../command-scope.ts';
@@ -56,7 +58,10 @@ async function probeProxmox(fleet: Fleet, clusterId: string, writes: boolean): P
   return probeMembers(probed, writes);
 }
 
-type Cluster = Pick<ClusterState, 'adopted' | 'facts' | 'islands' | 'members' | 'name' | 'quorum' | 'writability'>;
+type Cluster = Pick<
+  ClusterState,
+  'adopted' | 'facts' | 'health' | 'islands' | 'members' | 'name' | 'quorum' | 'writability'
+>;
 
 /** Combines the assessment of a cluster with the probes of its nodes. Pure. */
 export function gatherGateFacts(cluster: Cluster, probes: Probes, leaving: readonly number[] = []): GateFacts {
@@ -77,7 +82,7 @@ export function gatherGateFacts(cluster: Cluster, probes: Probes, leaving: reado
       isOnline: member.state === 'member',
       hasStoppedTimer: cluster.facts.stoppedTrial?.nodes.includes(member.name) === true,
       isLeaving: leaving.includes(member.nodeId),
-      fault: findProbedFault(member, probes) ?? findReportedFault(cluster, member),
+      fault: findProbedFault(member, probes) ?? findFailedCheck(cluster, member),
     })),
   };
 }
@@ -92,15 +97,23 @@ function findProbedFault({ nodeId, state }: ClusterMember, probes: Probes): File
     : null;
 }
 
-/** These pass by themselves, or concern only the mount. */
-const HARMLESS_FAULTS = new Set(['starting', 'not-mounted']);
+/** These pass by themselves, concern only the mount, or have a refusal of their own. */
+const HARMLESS_FAULTS = new Set(['starting', 'not-mounted', 'timer-stopped']);
 
-function findReportedFault(cluster: Cluster, { findings = [], trouble }: ClusterMember): FileSystemFault | null {
-  const hang = findings.find(isFileSystemHang);
+/** Reads the answer of the second check for this node. A fault that no rule knows therefore also refuses a change. */
+function findFailedCheck(cluster: Cluster, { name, trouble }: ClusterMember): FileSystemFault | null {
+  const failed = listFindings(cluster.health.checks, 'no').filter(({ nodes }) => nodes.includes(name));
+  const hang = failed.find(isFileSystemHang);
   if (hang !== undefined && cluster.adopted !== null) return describePmxcfsFault(true, 'Requests to it time out.');
   // Without quorum /etc/pve is read-only everywhere. A removal of the missing nodes is the way out of that.
-  const isWritable = cluster.quorum.quorate && cluster.writability !== 'read-only';
-  const isDown = isWritable && trouble?.part === 'files' && !HARMLESS_FAULTS.has(findings[0]?.id ?? '');
-  if (trouble === null || (hang === undefined && !isDown)) return null;
-  return { hangs: hang !== undefined, evidence: `Cause: ${trouble.reason}`, remedy: null };
+  const isWritable = cluster.facts.hasFiles && cluster.quorum.quorate && cluster.writability !== 'read-only';
+  const fault =
+    hang ??
+    failed.find(
+      ({ check, id, severity }) =>
+        isWritable && check === 'configuration' && severity === 'error' && !HARMLESS_FAULTS.has(id),
+    );
+  if (fault === undefined) return null;
+  const evidence = trouble === null ? findingText(fault) : `Cause: ${trouble.reason}`;
+  return { hangs: hang !== undefined, evidence, remedy: null };
 }

@@ -1,5 +1,6 @@
 /** Polls the comparison of a cluster with its baseline, during a trial and after a rollback. All times are milliseconds. */
 import { describeLosses, type ApplyHealth } from '../../../agent/core/health/baseline/compare.ts';
+import { compareChecks } from '../../../agent/core/health/baseline/new-failures.ts';
 import { finding, worstFirst, type Finding } from '../../../agent/core/health/finding.ts';
 import { err, messageOf, ok, type Result } from '../../../agent/core/result.ts';
 import type { ApplyCheck, ClusterState, ConfTrial } from '../api.ts';
@@ -60,7 +61,7 @@ export class ApplyChecks {
   /** Adds the comparison and its finding. A trial that was rolled back stays in the view until the rollback is verified. */
   addTo<State extends ClusterState>(cluster: State): State {
     const entry = this.#observe(cluster);
-    const applyCheck = checkOf(entry);
+    const applyCheck = withNewFailures(checkOf(entry), cluster);
     if (applyCheck === null) return cluster;
     const trial = heldTrial(cluster, entry);
     // A trial without a timer may be days old, so a difference from its baseline may have any cause.
@@ -237,6 +238,13 @@ function checkOf({ answer, subject }: Entry): ApplyCheck | null {
   // The nodes may be a step ahead of their reports, or behind them.
   if (stage !== subject.stage || version !== subject.version) return unknown(null);
   return { ...subject, comparison: { rows, losses }, error: null };
+}
+
+function withNewFailures(check: ApplyCheck | null, { health, trial }: ClusterState): ApplyCheck | null {
+  if (check?.stage !== 'trial' || check.comparison === null || trial === undefined) return check;
+  const { losses, rows } = compareChecks(trial.before.passed, health.checks);
+  const { comparison } = check;
+  return { ...check, comparison: { rows: [...comparison.rows, ...rows], losses: [...comparison.losses, ...losses] } };
 }
 
 /** A cluster without quorum needs advice at once. */

@@ -2,6 +2,7 @@
  * Follows a trial of corosync.conf from one view of its cluster to the next. No single report tells its course: nodes report
  * no apply while their engine restarts, and without quorum they cannot write their rollback into /etc/pve. Pure.
  */
+import { listPassed } from '../../../agent/core/health/baseline/new-failures.ts';
 import { evidenceTimeouts } from '../../../agent/core/health/baseline/timeouts.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { hasStoppedTimer } from '../../../agent/core/health/observation/stopped-timer.ts';
@@ -95,6 +96,7 @@ export function confTrial(
       nodeIds: nodes.map(({ nodeId }) => nodeId),
       linksDown,
       isSound: known?.before.isSound ?? cluster.health.isSound,
+      passed: known?.before.passed ?? listPassed(cluster.health.checks),
     },
     lost: lost.map(({ nodeId }) => nodeId),
     linksLost: linksDownIn(cluster).filter((link) => !linksDown.includes(link)),

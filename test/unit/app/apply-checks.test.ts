@@ -1,10 +1,12 @@
 /** When the back end compares a cluster with its baseline, and what the page gets of it. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import type { ApplyHealth, Loss } from '../../../agent/core/health/baseline/compare.ts';
+import { whyNotKept, type ApplyHealth, type Loss } from '../../../agent/core/health/baseline/compare.ts';
+import { finding } from '../../../agent/core/health/finding.ts';
 import type { ApplyCheck, ClusterView, ConfTrial } from '../../../electron/host/api.ts';
 import { ApplyChecks } from '../../../electron/host/fleet/apply-checks.ts';
 import { withCheckup } from '../../../electron/host/fleet/cluster-view.ts';
+import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 
 const IDLE = inventedSnapshot([{ name: 'prod', nodes: 3 }]).clusters[0] ?? assert.fail();
@@ -25,7 +27,7 @@ const onTrial = (phase: ConfTrial['phase'], more: Partial<ConfTrial> = {}): Clus
     rollsBackAtMs: null,
     explainsUntilMs: 0,
     extraMs: 0,
-    before: { nodeIds: [1, 2, 3], linksDown: [], isSound: true },
+    before: { nodeIds: [1, 2, 3], linksDown: [], isSound: true, passed: ['reboot'] },
     lost: [],
     linksLost: [],
     brokenFromMs: null,
@@ -150,4 +152,22 @@ test('a rollback from before the app started is found, also after an error', asy
   world.answer = health('rollback', STOPPED);
   await pass(3);
   assert.deepEqual([view().findings[0]?.id, view().trial], ['rollback-incomplete', undefined]);
+});
+
+test('a check that passed before the trial and fails now is a loss, which can be accepted', async (context) => {
+  const { pass, view, world } = open(context);
+  const masked = finding('masked', 'warning', 'corosync.service is masked on pve2, so systemd cannot start it.');
+  const failing = { health: verdictOf(IDLE.facts, IDLE.health.checks, [masked]) };
+  [world.cluster, world.answer] = [onTrial('confirm'), health('trial')];
+  await pass(5);
+  assert.deepEqual(view().applyCheck?.comparison?.losses, []);
+
+  world.cluster = { ...onTrial('confirm'), ...failing };
+  const comparison = view().applyCheck?.comparison ?? assert.fail();
+  assert.match(whyNotKept(comparison, []) ?? '', /corosync\.service is masked on pve2/);
+  assert.equal(whyNotKept(comparison, ['check:reboot']), null);
+
+  const before = { nodeIds: [1, 2, 3], linksDown: [], isSound: false, passed: [] };
+  world.cluster = { ...onTrial('confirm', { before }), ...failing };
+  assert.deepEqual(view().applyCheck?.comparison?.losses, [], 'a check that failed before is no loss');
 });

@@ -1,6 +1,7 @@
 /** Tests when the back end repeats a check-up, and when it calls the last one old. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { withEntry } from '../../../agent/core/health/faults/catalogue.ts';
 import { finding, type Finding } from '../../../agent/core/health/finding.ts';
 import { listUnassessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
@@ -86,7 +87,10 @@ test('the diagnosis of the repair is part of the health check for as long as it 
   await pass(900);
   assert.deepEqual([listNews(), plans], [[], 3]);
   assert.deepEqual(listUnassessedCauses({ causes }, false, []), []);
-  assert.deepEqual(listUnassessedCauses({ causes }, true, [finding('masked', 'warning', 'It is masked.')]), []);
+  assert.deepEqual(
+    listUnassessedCauses({ causes }, true, [withEntry(finding('masked', 'warning', 'It is masked.'))]),
+    [],
+  );
 });
 
 test('it waits while nobody looks, and for the end of a change', async (context) => {

@@ -5,7 +5,7 @@
 import type { Finding } from '../finding.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { hasStoppedTimer } from '../observation/stopped-timer.ts';
-import { isFinished, type TrialState } from '../observation/trial-state.ts';
+import type { TrialState } from '../observation/trial-state.ts';
 import type { ChangeEffect, Facts, RunningChange } from './facts.ts';
 import type { AssessedNode } from './nodes.ts';
 
@@ -29,7 +29,7 @@ function ofAgent({ agent }: Observation): RunningChange[] {
   return underWay === null ? [] : [{ title: null, effects: ['files', 'membership'], nodes: null }];
 }
 
-/** The timer has reported by then that a node stays away, and arms HA in its next round. */
+/** A timer that has reported on its rollback arms HA in its next round. One that waits for a node may wait for ever, and explains nothing. */
 const ARM_MS = 60_000;
 
 function ofTrial(observation: Observation, all: readonly AssessedNode[]): RunningChange[] {
@@ -63,7 +63,7 @@ function ofProxmoxHa({ atMs, clock, proxmoxHa, trial }: Observation, name: strin
   const title = 'HA is disarmed for a change';
   const silentS = (valueOf(clock)?.nowMs ?? 0) / 1000 - (ha.manager?.timestamp ?? 0);
   if (ha.isArmPending && silentS <= MANAGER_START_S) return [{ title, effects: ['ha'], nodes: null }];
-  const isOverdue = trial.state === 'known' && isFinished(trial.value) && atMs - trial.sinceMs > ARM_MS;
+  const isOverdue = trial.state === 'known' && trial.value.outcome !== '' && atMs - trial.sinceMs > ARM_MS;
   return ha.hasTimer && !isOverdue ? [{ title, effects: ['ha'], nodes: [name] }] : [];
 }
 

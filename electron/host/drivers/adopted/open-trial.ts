@@ -92,7 +92,7 @@ export async function readApplyHealth(context: Context, clusterId: string): Prom
     const comparison = await compareWithBaseline(trial.survey.nodes, trial.baseline, 'trial', 'glance');
     return { ...comparison, id: trial.meta.id, version: trial.meta.version, stage: 'trial' };
   }
-  const { name } = fleet.cluster(clusterId);
+  const { members, name } = fleet.cluster(clusterId);
   const { begun, ended } = history.unverified(name) ?? {};
   if (begun?.baseline === undefined || Date.now() - begun.startedMs > begun.confirmWithinMs + ROLLBACK_CHECK_MS)
     return null;
@@ -106,12 +106,14 @@ export async function readApplyHealth(context: Context, clusterId: string): Prom
     known.every((facts) => clusterTextOf(facts) !== after) &&
     Date.now() > begun.startedMs + begun.confirmWithinMs;
   if (ended === null && !isReverted && !isGone) return null;
-  // The cluster was changed after the rollback, for example by the removal of a node that died in the trial.
+  // The cluster was changed after the rollback.
   const isLater = (facts: HostReading): boolean =>
     valueOf(facts.observation.trial)?.incomplete === undefined &&
     ![baseline.before, begun.before, after].some((text) => sameSettings(clusterTextOf(facts) ?? text, text));
   const quorate = known.filter(({ observation }) => isQuorateHost(observation));
-  if (quorate.length > 0 && quorate.every(isLater)) {
+  // The baseline cannot be reached again once one of its nodes has been removed.
+  const hasLostNode = baseline.snapshot.nodes.some(({ nodeId }) => !members.some((node) => node.nodeId === nodeId));
+  if (quorate.length > 0 && (hasLostNode || quorate.every(isLater))) {
     history.markVerified(name, id);
     return null;
   }

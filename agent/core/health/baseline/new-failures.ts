@@ -1,0 +1,33 @@
+/** Finds the checks that passed when a trial began, and fail now. The snapshots cover the first three checks in more detail. */
+import type { Check } from '../checks/check.ts';
+import { entryOf } from '../faults/catalogue.ts';
+import { firstSentence, type CheckId, type Finding } from '../finding.ts';
+import type { HealthComparison, Loss } from './compare.ts';
+
+const LABELS: Readonly<Partial<Record<CheckId, string>>> = {
+  recovery: 'HA recovery',
+  management: 'Access between nodes',
+  reboot: 'Safe to reboot',
+};
+
+export const listPassed = (checks: readonly Check[]): CheckId[] =>
+  checks.flatMap(({ answer, id }) => (answer === 'yes' ? id : []));
+
+/** The snapshots report a service that is down. */
+function isServiceOutage(found: Finding): boolean {
+  const { during = [] } = entryOf(found);
+  return during !== 'never' && during.includes('restart');
+}
+
+export function compareChecks(passed: readonly CheckId[], checks: readonly Check[]): HealthComparison {
+  const failed = checks.flatMap(({ id, results }) => {
+    const label = LABELS[id];
+    const found = results.flatMap(({ answer, finding }) => (answer === 'no' && finding) || []);
+    const text = [...new Set(found.filter((fault) => !isServiceOutage(fault)).map(firstSentence))].join(' ');
+    return label === undefined || text === '' || !passed.includes(id) ? [] : { id, label, text };
+  });
+  return {
+    rows: failed.map(({ label }) => ({ label, before: 'yes', after: 'no', isWorse: true })),
+    losses: failed.map(({ id, text }): Loss => ({ key: `check:${id}`, text, canOverride: true })),
+  };
+}
