@@ -70,10 +70,9 @@ class ForcedStory {
     network.partition(new Map(nodes.map((node) => [node.id, Number(forced.includes(node))])));
     const hasStrayWrite = chance.happens(0.5);
     if (hasStrayWrite) this.write(this.any(forced), 'forced');
-    // After a restart a node cannot tell that its last writes were bookkeeping. With writes in flight on both sides, they count as changes.
-    const hasStrayRecord = chance.happens(0.5) && !(wereOff && hasStrayWrite);
+    const hasStrayRecord = chance.happens(0.5);
     if (hasStrayRecord) this.write(this.any(others), null);
-    this.checker.mayCopyBeNeedless = hasStrayRecord && (wereOff || !canBeMajority);
+    this.checker.unsureNodes = hasStrayRecord && (wereOff || !canBeMajority) ? others.map(({ id }) => id) : [];
     const isInFlight = chance.happens(0.2);
     if (isInFlight) this.write(this.any(others), 'others');
     this.run(chance.below(60));

@@ -13,8 +13,11 @@ export const BOOKKEEPING = 'ringmaster';
 export class MergeChecker implements ReplicaChecker {
   /** The other nodes have been asked to change a file, and have formed a majority, which may have carried that out. */
   mayMajorityHaveChanged = false;
-  /** A node lost power with bookkeeping that the others lack. It cannot prove that its last writes changed no file. */
-  mayCopyBeNeedless = false;
+  /**
+   * These nodes lost power with bookkeeping that the forced side lacks. They cannot prove that their last write changed no file,
+   * so they may save a copy needlessly. That loses nothing, and the rules on acknowledged writes apply to them too.
+   */
+  unsureNodes: readonly NodeId[] = [];
   chosen: Side | null = null;
   /** How often each promise was put to the test. */
   readonly outcomes = new Map<string, number>();
@@ -67,9 +70,10 @@ export class MergeChecker implements ReplicaChecker {
     for (const name of this.acknowledged)
       if (!isKept(name) && !this.asides.some(({ isReported, names }) => isReported && names.includes(name)))
         this.report('lost-is-set-aside', `${name} was acknowledged, and no copy has it`);
-    // A write without an answer may be on one disk only when that copy is replaced, and yet be sent again.
-    for (const { isOpen, names, node } of this.mayCopyBeNeedless ? [] : this.asides)
-      if (!isOpen && names.every(isKept))
+    // The two exceptions allow only a needless copy, never a loss: the checks above have none for them. A write without an answer
+    // may be on one disk only when that copy is replaced, so the node must save it, although the write is sent again later.
+    for (const { isOpen, names, node } of this.asides)
+      if (!isOpen && !this.unsureNodes.includes(node) && names.every(isKept))
         this.report('only-loss-is-set-aside', `node ${node} set a copy aside, and nothing is lost`);
 
     if (writtenBy(winner).length > 0) this.outcomes.set(promise, (this.outcomes.get(promise) ?? 0) + 1);
