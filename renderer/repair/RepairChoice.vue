@@ -1,4 +1,5 @@
 <script setup lang="ts" generic="Value extends string">
+import type { Value } from '../../agent/pmxcfs/store/changed-rows.ts';
 /** One decision that a repair needs. `name` begins the test id of each option. */
 defineProps<{
   name: string;
@@ -46,6 +47,7 @@ label {
 
 input {
   flex: none;
-  margin-top: 3px;
+  align-self: start;
+  margin: 3px 0 0;
 }
 </style>

@@ -34,6 +34,8 @@ const MISSING_CHOICES = [
 
 const unseen = computed(() => plan.nodes.flatMap(({ hostId, name }) => (hostId === null ? name : [])));
 const isWaiting = computed(() => plan.steps.length === 0 && plan.causes.some(({ commands }) => commands?.length));
+/** The choice of the data follows the forecast that it changes, so that the command for it appears next to it. */
+const beforeChoice = computed(() => plan.causes.findIndex(({ isMergeForecast }) => isMergeForecast) + 1 || Infinity);
 const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.startsWith('powered-off:')));
 </script>
 
@@ -45,7 +47,7 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       <template v-if="unseen.length > 0">Not checked: {{ listed(unseen) }}.</template> The health check covers other
       problems.
     </Banner>
-    <RepairCauses :causes="plan.causes" />
+    <RepairCauses :causes="plan.causes.slice(0, beforeChoice)" />
 
     <RepairChoice
       v-if="plan.strayNodes !== null"
@@ -79,6 +81,7 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       :selected="plan.keepData.selected"
       @choose="emit('choose', { keepDataOf: $event })"
     />
+    <RepairCauses :causes="plan.causes.slice(beforeChoice)" />
 
     <Banner v-for="blocker in plan.blockers" :key="blocker" tone="bad" data-testid="repair-blocker">{{
       blocker
@@ -137,6 +140,7 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
 
 .choice input {
   flex: none;
-  margin-top: 3px;
+  align-self: start;
+  margin: 3px 0 0;
 }
 </style>

@@ -139,13 +139,14 @@ export function planCopyMerge(
   const harmless = replaced(kept).filter((side) => !losers.includes(side) && options.includes(side));
   const pending: RepairCause = {
     kind: 'network',
+    isMergeForecast: true,
     nodes: options.flatMap((side) => nodeNames(side.members)),
     title: `/etc/pve of ${winner.label} replaces that of ${labels(replaced(winner))} when the network works again`,
     details: [reason, ...rivals.map((side) => describeDifferences(side, winner))],
     advice:
       kept !== winner
         ? `To keep the files of ${kept.label} instead, run this before you fix the network. Replaced changes are set aside, and can be restored under Files.`
-        : `Replaced changes are set aside, and can be restored under Files.${older.length > 0 ? '' : ' To keep the other side instead, choose it under "Data to keep" before you fix the network.'}`,
+        : `Replaced changes are set aside, and can be restored under Files.${older.length > 0 ? '' : ' To keep the other side instead, choose it under "Data to keep", and run its command before you fix the network.'}`,
     ...(kept !== winner && {
       commands: [{ where: keeper.name, command: formatPrefer(keeper.node, evidence, choice) }],
     }),

@@ -58,6 +58,8 @@ export interface RepairCause {
   readonly advice: string | null;
   /** The commands for that advice, in their order. The administrator runs them as root; the app never does. */
   readonly commands?: readonly ManualCommand[];
+  /** It says whose data wins when the network works again, which `keepData` can change. */
+  readonly isMergeForecast?: true;
 }
 
 export interface ManualCommand {

@@ -65,4 +65,4 @@ function describeRollback(
 
 export const FIREWALL_ON_TRIAL = 'The new rules are installed on all nodes. They are rolled back unless you keep them.';
 export const CONF_ON_TRIAL =
-  'All nodes have loaded the new file. The change is rolled back unless you confirm it in time.';
+  'All online nodes have loaded the new file. The change is rolled back unless you confirm it in time.';
