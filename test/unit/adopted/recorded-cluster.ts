@@ -143,7 +143,7 @@ interface ProxmoxScene {
 export function proxmox({ guests = '', manager = {}, state = 'started' }: ProxmoxScene = {}): Record<string, Answer> {
   const services = { 'vm:100': { node: 'db1', state, running: 1 } };
   return {
-    running: said('corosync\npmxcfs\n'),
+    running: said('corosync\npmxcfs\nwatchdog-mux\n'),
     'tree-mount': said('/dev/fuse /etc/pve fuse'),
     'tree-conf': said(conf),
     'tree-members': said('{}'),

@@ -150,11 +150,7 @@ test('names in corosync.conf that do not resolve, mean loopback or differ are er
   );
 });
 
-test('HA of Proxmox VE without a watchdog, or with a token timeout that outlasts the watchdog', () => {
-  assert.match(
-    foundIn(checked(proxmox({ resources: 1 }, { running: 'corosync\npmxcfs\n' })), 'no-fencing', 'error'),
-    /watchdog-mux/,
-  );
+test('HA of Proxmox VE with a token timeout that outlasts the watchdog', () => {
   const cmap = CMAP.replace('token (u32) = 1650', 'token (u32) = 30000').replace('= 1980', '= 36000');
   assert.match(foundIn(checked(proxmox({ resources: 1 }, { cmap })), 'token-long', 'error'), /for 66 s.* after 60 s/);
   assert.ok(!ids(checked(proxmox({}, { cmap }))).includes('error token-long'));

@@ -60,7 +60,6 @@ export interface PacemakerFacts {
 
 export interface ProxmoxFacts {
   readonly haResources: number;
-  readonly hasWatchdog: boolean;
   /** The servers and networks of storage.cfg and ceph.conf. */
   readonly storages: readonly { readonly name: string; readonly address: string }[];
 }

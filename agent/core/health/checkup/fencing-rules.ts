@@ -92,22 +92,4 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   return faults;
 }
 
-const proxmoxFencing: CheckupRule = ({ examined }) => {
-  const nodes = examined.flatMap(({ name, proxmox }) => (proxmox === null ? [] : { ...proxmox, name }));
-  const bare = nodes.filter(({ hasWatchdog }) => !hasWatchdog).map(({ name }) => name);
-  if (bare.length === 0 || nodes.every(({ haResources }) => haResources === 0)) return [];
-  return [
-    finding(
-      ID,
-      'error',
-      `HA manages guests, but ${listed(bare)} cannot be fenced: watchdog-mux is not running there.`,
-      {
-        nodes: bare,
-        evidence: bare.map((node) => ({ node, text: 'The process watchdog-mux is not running.' })),
-        remedy: { text: 'Find out why the service stopped, and start it.', command: 'systemctl status watchdog-mux' },
-      },
-    ),
-  ];
-};
-
-export const FENCING_RULES = [pacemakerFencing, proxmoxFencing];
+export const FENCING_RULES = [pacemakerFencing];

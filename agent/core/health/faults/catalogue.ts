@@ -18,6 +18,7 @@ import { CONF_FAULTS } from './conf-files.ts';
 import { SERVICE_FAULTS } from './services.ts';
 import { TREE_EMPTIED } from './emptied-tree.ts';
 import { PARTITION_FAULTS } from './partitions.ts';
+import { PROXMOX_HA_FAULTS } from './proxmox-ha.ts';
 import { annotate, reportFault, type Fault } from './fault.ts';
 
 /** Findings of the same severity are shown in this order. */
@@ -25,6 +26,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...PARTITION_FAULTS,
   TREE_EMPTIED,
   ...HA_FAULTS,
+  ...PROXMOX_HA_FAULTS,
   TIMER_STOPPED_FAULT,
   ...SERVICE_FAULTS,
   ...CONF_FAULTS,

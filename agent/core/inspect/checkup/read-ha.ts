@@ -4,7 +4,6 @@ import { storageServers } from '../../firewall/rules/service-flows.ts';
 import { readStorages } from '../../guests/conf/storage-conf.ts';
 import type { PacemakerFacts, ProxmoxFacts, Watchdog } from '../../health/checkup/facts.ts';
 import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from '../../conf/watchdogs/proxmox-limits.ts';
-import { runsDaemonOf } from '../../health/baseline/from-observation.ts';
 import type { Inspection } from '../../health/observation/inspection.ts';
 import { propertyName, readWatchdogWait } from '../../conf/watchdogs/fencing-properties.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
@@ -36,7 +35,6 @@ export function readProxmox(facts: Inspection, tree: readonly string[]): Proxmox
   const networks = [...front.networks, ...cluster.networks];
   return {
     haResources: Object.keys(facts.ha?.requested ?? {}).length,
-    hasWatchdog: runsDaemonOf(facts.observation, 'watchdog-mux') !== false,
     storages: [...serversIn(storage), ...networks.map((address) => ({ name: 'Ceph', address }))],
   };
 }
