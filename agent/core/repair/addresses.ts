@@ -1,13 +1,20 @@
 /** Finds nodes that no longer have their address in corosync.conf, proposes the new one, and names stale entries of /etc/hosts. */
-import { familyOf, isInSubnet, isLinkLocalIpv6, networkOf, plainAddress, specialOf } from '../conf/address.ts';
+import { familyOf, isInSubnet, isLinkLocalIpv6, networkOf, specialOf } from '../conf/address.ts';
 import { linksOf, setNodeKey } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
-import type { NodeEvidence } from './evidence.ts';
-import { matchNodes, nodeNames, ownsAddress, type Member } from './members.ts';
+import { runtimeMembers } from '../health/readers/read-cmap.ts';
+import type { InterfaceAddress } from '../health/readers/machine-questions.ts';
+import type { RepairHost } from './evidence.ts';
+import { ownsAddress, loadedKeysOf, hasMember, addressesOf, engineOf } from './host.ts';
+import { rosterOf, nodeNames, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
-type Address = NodeEvidence['addresses'][number];
+type Address = InterfaceAddress;
+
+/** A secondary address or a host route, such as that of a service. */
+const isFloating = ({ address, isTransient, prefix }: Address): boolean =>
+  isTransient === true || prefix === (familyOf(address) === 6 ? 128 : 32);
 
 const addressOn = ({ entry }: Member, link: number): string | undefined =>
   entry.addresses.find((address) => address.link === link)?.address;
@@ -17,9 +24,8 @@ function isReachedAt(member: Member, address: string, members: readonly Member[]
   if (familyOf(address) !== null)
     return ownsAddress(member.node, address) || specialOf(address) === 'loopback' || isLinkLocalIpv6(address);
   // A name with several records may resolve differently for Corosync, so one that works is left alone.
-  const { ring } = member.node;
-  const isInUse = [...(ring?.cmap ?? [])].some(([key, value]) => key.endsWith('_addr') && value === address);
-  const seesAll = members.length > 1 && members.every(({ nodeId }) => ring?.members.includes(nodeId));
+  const isInUse = [...loadedKeysOf(member.node)].some(([key, value]) => key.endsWith('_addr') && value === address);
+  const seesAll = members.length > 1 && members.every(({ nodeId }) => hasMember(member.node, nodeId));
   return (
     (isInUse && seesAll) || members.every(({ node }) => ownsAddress(member.node, node.resolved.get(address) ?? ''))
   );
@@ -35,8 +41,8 @@ function listSpareAddresses({ entry, node }: Member, link: number): Address[] {
   const taken = entry.addresses.flatMap((other) =>
     other.link === link ? [] : (node.resolved.get(other.address) ?? other.address),
   );
-  return node.addresses.filter(
-    ({ address, isFloating, prefix }) => !isFloating && !taken.some((other) => isInSubnet(other, address, prefix)),
+  return addressesOf(node).filter(
+    (own) => !isFloating(own) && !taken.some((other) => isInSubnet(other, own.address, own.prefix)),
   );
 }
 
@@ -60,7 +66,7 @@ function findNewAddress(member: Member, link: number, members: readonly Member[]
     members.every(
       (other) =>
         other === member ||
-        other.node.addresses.some((theirs) => subnetOf(theirs) === subnetOf(own) && theirs.address !== own.address),
+        addressesOf(other.node).some((theirs) => subnetOf(theirs) === subnetOf(own) && theirs.address !== own.address),
     ),
   );
   const guesses = hasWorkingLink(member, members)
@@ -82,10 +88,10 @@ function listWrongAddresses(members: readonly Member[]): { member: Member; link:
 }
 
 const describeOwnAddresses = ({ node }: Member): string =>
-  listed(node.addresses.map(({ address }) => address)) || 'none';
+  listed(addressesOf(node).map(({ address }) => address)) || 'none';
 
-export function fixAddresses(text: string, hosts: readonly NodeEvidence[]): { text: string; causes: RepairCause[] } {
-  const { members } = matchNodes(text, hosts);
+export function fixAddresses(text: string, hosts: readonly RepairHost[]): { text: string; causes: RepairCause[] } {
+  const { members } = rosterOf(text, hosts);
   let fixed = text;
   const moved = new Set<Member>();
   const details: string[] = [];
@@ -145,6 +151,7 @@ function findStaleHosts({ name: where, node }: Member, members: readonly Member[
 export const isBoundToOldAddress = ({ entry, node }: Member): boolean =>
   entry.addresses.some(({ address }) => familyOf(address) === null) &&
   entry.addresses.every(({ address }) => ownsAddress(node, address)) &&
-  (node.ring?.boundAddresses ?? []).some(
-    (bound) => !node.addresses.some(({ address }) => plainAddress(address) === plainAddress(bound)),
+  runtimeMembers(loadedKeysOf(node)).some(
+    ({ addresses, nodeId }) =>
+      nodeId === engineOf(node)?.localNode && addresses.some(({ address }) => !ownsAddress(node, address)),
   );

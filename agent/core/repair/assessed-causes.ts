@@ -2,23 +2,23 @@
 import { listed } from '../conf/named-node.ts';
 import { USE_REPAIR } from '../conf/repair-advice.ts';
 import { finding as createFinding, isRepairable, type Finding } from '../health/finding.ts';
-import { shortName } from '../health/observation/configured-cluster.ts';
+import { valueOf } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
-import { UNITS } from './commands.ts';
-import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
+import { isStray, type ClusterEvidence, type RepairHost } from './evidence.ts';
+import { nameOf, UNITS, isActive, bootOf, isQuorate, memberIdsOf } from './host.ts';
 import type { ManualCommand, RepairCause, RepairPlan } from './plan-types.ts';
 import { listSecondCopyStops } from './second-copies.ts';
 
 /** `source`: a node with quorum, or else any. */
 type Commands = (
   finding: Finding,
-  source: NodeEvidence,
+  source: RepairHost,
   evidence: ClusterEvidence,
   plan: RepairPlan,
 ) => readonly ManualCommand[];
 
-const on = ({ hostname }: NodeEvidence, commands: readonly string[]): ManualCommand[] =>
-  commands.map((command) => ({ where: shortName(hostname), command }));
+const on = (host: RepairHost, commands: readonly string[]): ManualCommand[] =>
+  commands.map((command) => ({ where: nameOf(host), command }));
 
 const listWords = (text: string): string[] => text.split(/[\s,]+/);
 
@@ -26,7 +26,7 @@ const listWords = (text: string): string[] => text.split(/[\s,]+/);
 const mentions = (text: string, id: string): boolean => listWords(text).includes(id);
 
 const resumePacemaker: Commands = ({ summary = '' }, source) => {
-  const { isPaused = false, nodes = [], resources = [] } = source.pacemaker ?? {};
+  const { isPaused = false, nodes = [], resources = [] } = valueOf(source.observation.pacemaker) ?? {};
   if (isPaused) return on(source, ['crm_attribute --name maintenance-mode --delete']);
   const paused = nodes.flatMap(({ name, state }) =>
     state === 'maintenance' ? `crm_attribute --node ${quote(name)} --name maintenance --delete` : [],
@@ -44,10 +44,11 @@ const retryGuest = (sid: string): string =>
   `ha-manager set ${sid} --state disabled && until ha-manager status | grep -q ${quote(`${sid} (.*, disabled)`)}; do sleep 2; done && ha-manager set ${sid} --state started`;
 
 const retryResources: Commands = (_finding, source) => {
-  const guests = (source.haManager?.services ?? []).flatMap(({ sid, state }) =>
+  const manager = valueOf(source.observation.proxmoxHa)?.manager ?? null;
+  const guests = (manager?.services ?? []).flatMap(({ sid, state }) =>
     state === 'error' ? retryGuest(quote(sid)) : [],
   );
-  if (source.haManager !== null) return on(source, guests.length > 0 ? guests : ['ha-manager status']);
+  if (manager !== null) return on(source, guests.length > 0 ? guests : ['ha-manager status']);
   if (source.ha?.stopsAll === true) return on(source, ['crm_attribute --name stop-all-resources --delete']);
   return on(source, ['crm_mon --one-shot --inactive --failcounts', 'crm_resource --cleanup']);
 };
@@ -56,14 +57,15 @@ const stopSecondCopies: Commands = ({ message }, _source, evidence, plan) =>
   listSecondCopyStops(listWords(message), evidence, plan) ?? [];
 
 /** An administrator may have stopped them on purpose, to keep the watchdogs closed. So they are no step of a repair. */
-const startHaServices: Commands = (_finding, _source, { nodes }) =>
-  nodes.flatMap((node) =>
+const startHaServices: Commands = (_finding, _source, { hosts }) =>
+  hosts.flatMap((node) =>
     on(
       node,
       (['ha-crm', 'ha-lrm'] as const).flatMap((name) => {
-        const { boot, isRunning: isUp = true } = node.services[name] ?? {};
         const unmask = `systemctl unmask ${UNITS[name]} && systemctl unmask --runtime ${UNITS[name]} && `;
-        return isUp ? [] : `${boot === 'masked' ? unmask : ''}systemctl start ${UNITS[name]}`;
+        return isActive(node, name) !== false
+          ? []
+          : `${bootOf(node, name) === 'masked' ? unmask : ''}systemctl start ${UNITS[name]}`;
       }),
     ),
   );
@@ -76,12 +78,12 @@ const restartHa: Commands = (finding, source, evidence, plan) => {
 
 const armHa: Commands = (finding, source, evidence, plan) => [
   ...startHaServices(finding, source, evidence, plan),
-  ...on(source, source.haManager?.disarm ? ['ha-manager crm-command arm-ha'] : []),
+  ...on(source, valueOf(source.observation.proxmoxHa)?.manager?.disarm ? ['ha-manager crm-command arm-ha'] : []),
 ];
 
-const startPveCluster: Commands = ({ nodes: names }, _source, { nodes }) =>
+const startPveCluster: Commands = ({ nodes: names }, _source, { hosts }) =>
   names
-    .filter((name) => !nodes.some(({ hostname }) => shortName(hostname) === name))
+    .filter((name) => !hosts.some((host) => nameOf(host) === name))
     .map((where) => ({ where, command: 'systemctl unmask --runtime pve-cluster; systemctl restart pve-cluster' }));
 
 const COMMANDS: ReadonlyMap<string, Commands> = new Map(
@@ -108,14 +110,9 @@ export function withAssessedCauses(
   findings: readonly Finding[],
   evidence: ClusterEvidence,
 ): RepairPlan {
-  const isMember = ({ hostId }: NodeEvidence): boolean => !evidence.strays.some((stray) => stray.hostId === hostId);
-  const [source] = evidence.nodes
-    .filter(isMember)
-    .sort(
-      (a, b) =>
-        Number(b.ring?.isQuorate === true) - Number(a.ring?.isQuorate === true) ||
-        (b.ring?.members.length ?? 0) - (a.ring?.members.length ?? 0),
-    );
+  const [source] = evidence.hosts
+    .filter((host) => !isStray(host, evidence))
+    .sort((a, b) => Number(isQuorate(b)) - Number(isQuorate(a)) || memberIdsOf(b).length - memberIdsOf(a).length);
   const hasSteps = plan.steps.length > 0;
   const isExplained = hasSteps || plan.causes.some(({ kind }) => kind !== 'unknown' && kind !== 'unreachable');
   // Other faults come first, because they make resources stop and fail.

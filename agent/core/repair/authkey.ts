@@ -3,8 +3,13 @@ import { MIN_KEY_LENGTH } from '../conf/encryption.ts';
 import { model, parse, protectionOf } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { listed } from '../conf/named-node.ts';
+import type { RankedPartition } from '../health/cluster/partitions.ts';
+import { valueOf } from '../health/observation/observation.ts';
+import { engineAgeOf, clockOf } from '../health/observation/host-state.ts';
 import { splitAtHiddenKey } from './conf-files.ts';
-import { nodeNames, type Member, type Partition } from './members.ts';
+import { diskConfOf, isIn } from './host.ts';
+import type { RepairHost } from './evidence.ts';
+import { nodeNames, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 
 export interface KeyRepair extends Findings {
@@ -21,7 +26,21 @@ export const findKeyFile = (text: string): string => model(parse(text)).totem.ke
 export const hasHiddenKey = (text: string): boolean =>
   text.split('\n').some((line) => line.includes(HIDDEN_KEY) && /^\s*(totem\.)?key\b/.test(line));
 
-export function planKey(text: string, members: readonly Member[], main: Partition | undefined): KeyRepair {
+/** The running Corosync may still use the previous key. All times are whole seconds, and the age may have been read a moment earlier. */
+export function isKeyNewerThanProcess({ key, observation }: RepairHost): boolean {
+  const age = engineAgeOf(observation);
+  return (
+    key !== null && age !== null && clockOf(observation) > 0 && key.changedAt > clockOf(observation) / 1000 - age + 2
+  );
+}
+
+/** The digest of totem.key in the file on disk; null when it has none. Only a key file has a size. */
+export const inlineKeyOf = (host: RepairHost): string | null =>
+  splitAtHiddenKey(diskConfOf(host) ?? '').length > 1 && valueOf(host.observation.keyBytes) === null
+    ? valueOf(host.observation.keyDigest)
+    : null;
+
+export function planKey(text: string, members: readonly Member[], main: RankedPartition | undefined): KeyRepair {
   const { totem } = model(parse(text));
   if (hasHiddenKey(text)) return planInlineKey(text, members, main);
   if (protectionOf(text) === 'none' || (totem.key !== null && totem.keyFile === null))
@@ -32,9 +51,9 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
     among.filter((other) => digestOf(other) === digestOf(member)).length;
   // The key that a quorate partition has loaded must stay, or its nodes would have to restart.
   const proven = members.filter(
-    ({ node }) => main?.hasMajority === true && main.nodes.includes(node) && node.key?.isNewerThanProcess === false,
+    ({ node }) => main?.hasMajority === true && isIn(main, node) && node.key !== null && !isKeyNewerThanProcess(node),
   );
-  const isOfFork = ({ node }: Member): number => Number(main?.nodes.includes(node) === true && main.isFork);
+  const isOfFork = ({ node }: Member): number => Number(isIn(main, node) && main?.isFork === true);
   const [best] = members
     .filter((member) => digestOf(member) !== null)
     .sort(
@@ -47,7 +66,7 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
   const source = best ?? members[0] ?? null;
   const wrong = members.filter((member) => best === undefined || digestOf(member) !== digestOf(best));
   const repair = { source, isNew: best === undefined, receivers: wrong.filter((member) => member !== source) };
-  const faulty = wrong.filter(({ node }) => node.isCleared !== true);
+  const faulty = wrong.filter(({ node }) => node.cleared === undefined);
   if (faulty.length === 0) return repair;
   const file = findKeyFile(text);
   const describeFault = ({ node: { key } }: Member): string => {
@@ -63,11 +82,11 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
   return { ...repair, causes: [{ kind: 'authkey', nodes, title, details, advice: null }] };
 }
 
-function planInlineKey(text: string, members: readonly Member[], main: Partition | undefined): KeyRepair {
-  const holders = members.filter(({ node }) => node.inlineKeyDigest !== null);
+function planInlineKey(text: string, members: readonly Member[], main: RankedPartition | undefined): KeyRepair {
+  const holders = members.filter(({ node }) => inlineKeyOf(node) !== null);
   const count = ({ node }: Member, among: readonly Member[]): number =>
-    among.filter((other) => other.node.inlineKeyDigest === node.inlineKeyDigest).length;
-  const proven = holders.filter(({ node }) => main?.hasMajority === true && main.nodes.includes(node));
+    among.filter((other) => inlineKeyOf(other.node) === inlineKeyOf(node)).length;
+  const proven = holders.filter(({ node }) => main?.hasMajority === true && isIn(main, node));
   const [source] = holders.toSorted(
     (a, b) => count(b, proven) - count(a, proven) || count(b, holders) - count(a, holders),
   );
@@ -75,7 +94,7 @@ function planInlineKey(text: string, members: readonly Member[], main: Partition
     const blocker = `The value of totem.key could not be read from any node. Delete the line with "${HIDDEN_KEY}" from the proposed file. The repair will then set up an authkey file instead.`;
     return { source: null, isNew: false, receivers: [], blockers: [blocker] };
   }
-  const receivers = holders.filter(({ node }) => node.inlineKeyDigest !== source.node.inlineKeyDigest);
+  const receivers = holders.filter(({ node }) => inlineKeyOf(node) !== inlineKeyOf(source.node));
   const nodes = nodeNames(receivers);
   const details = [`totem.key in corosync.conf differs from the key on ${source.name}.`];
   const cause = { kind: 'authkey', nodes, title: `The cluster key is different on ${listed(nodes)}`, details } as const;

@@ -4,12 +4,14 @@
  */
 import { configVersionOf } from '../conf/index.ts';
 import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
+import { hasSystemd } from '../health/observation/host-state.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { findKeyFile, hasHiddenKey } from './authkey.ts';
 import { splitAtHiddenKey, UNLISTED_NOTE } from './conf-files.ts';
-import type { NodeEvidence, ServiceName } from './evidence.ts';
+import type { RepairHost } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
-import { listNodes, withoutNodes } from './members.ts';
+import { UNITS } from './host.ts';
+import { listNodes, withoutNodes } from './roster.ts';
 import { formatPrefer } from './merge-copies.ts';
 import type { RepairAction } from './plan-types.ts';
 import { COPY_DATABASE, PVE_DATABASE } from './pve-database.ts';
@@ -19,21 +21,11 @@ import { withGuard } from './undo.ts';
 export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
 const AGENT_DATABASE = '/var/lib/ringmaster/tree/config.db';
 
-export const UNITS: Readonly<Record<ServiceName, string>> = {
-  corosync: 'corosync',
-  pmxcfs: 'pve-cluster',
-  qdevice: 'corosync-qdevice',
-  pacemaker: 'pacemaker',
-  sbd: 'sbd',
-  'ha-crm': 'pve-ha-crm',
-  'ha-lrm': 'pve-ha-lrm',
-};
-
 /** Pacemaker elects a DC after dc-deadtime, 20 s by default. */
 const WAIT_S = 90;
 
-export function controlUnit(verb: 'start' | 'stop', unit: string, hasSystemd: boolean): string {
-  if (!hasSystemd)
+export function controlUnit(verb: 'start' | 'stop', unit: string, usesSystemd: boolean): string {
+  if (!usesSystemd)
     return `service ${unit} ${verb} </dev/null >/dev/null 2>&1 || { echo '${unit} did not ${verb}.'; exit 1; }`;
   if (verb === 'stop') return `systemctl stop ${unit}`;
   return `systemctl reset-failed ${unit} 2>/dev/null
@@ -48,10 +40,10 @@ for _ in $(seq 60); do pidof pmxcfs >/dev/null || break; sleep 0.5; done
 /** Fails while /etc/pve is mounted. A mount that comes later does not change the working directory, so no file of the cluster is touched. */
 export const ENTER_MOUNT_POINT = `! grep -q ' /etc/pve ' /proc/mounts && cd /etc/pve && [ "$(stat -c %d .)" = "$(stat -c %d /etc)" ]`;
 
-export const formatQnetdCommand = (hasSystemd: boolean): string =>
-  `${hasSystemd ? 'systemctl unmask corosync-qnetd && systemctl enable corosync-qnetd || exit\n' : ''}${controlUnit('start', 'corosync-qnetd', hasSystemd)}`;
+export const formatQnetdCommand = (usesSystemd: boolean): string =>
+  `${usesSystemd ? 'systemctl unmask corosync-qnetd && systemctl enable corosync-qnetd || exit\n' : ''}${controlUnit('start', 'corosync-qnetd', usesSystemd)}`;
 
-export const formatReadKeyCommand = ({ root }: NodeEvidence, text: string): string =>
+export const formatReadKeyCommand = ({ root }: RepairHost, text: string): string =>
   hasHiddenKey(text)
     ? String.raw`sed -n 's/^[ \t]*key[ \t]*:[ \t]*\([^[:space:]]\+\).*/\1/p' ${quote(root + DISK_FILE)} | tail -n 1`
     : `base64 < ${quote(root + findKeyFile(text))}`;
@@ -65,7 +57,7 @@ printf '%s\\n' "$key" | sha256sum | grep -q ^${quote(digest)} || { echo 'The key
 rm -f ${staged} && printf %s ${splitAtHiddenKey(text).map(quote).join('"$key"')} > ${staged} || exit`;
 }
 
-function formatBackup({ root }: NodeEvidence, { backupDirectory, evidence: { kind }, text }: CommandContext): string {
+function formatBackup({ root }: RepairHost, { backupDirectory, evidence: { kind }, text }: CommandContext): string {
   const files = [
     ['corosync.conf', DISK_FILE],
     ['authkey', findKeyFile(text)],
@@ -91,7 +83,7 @@ save() { [ ! -e "$2" ] || [ -e "$1" ] || { cat "$2" > partial && sync partial &&
 ${files.map(([name = '', path = '']) => `save ${name} ${quote(root + path)} || exit\n`).join('')}${kind === 'proxmox' ? database : ''}echo Saved in ${directory}`;
 }
 
-export function formatCommand(action: RepairAction, node: NodeEvidence, context: CommandContext): string {
+export function formatCommand(action: RepairAction, node: RepairHost, context: CommandContext): string {
   const { evidence, text } = context;
   const { root } = node;
   const isAgent = evidence.kind === 'agent';
@@ -110,7 +102,7 @@ export function formatCommand(action: RepairAction, node: NodeEvidence, context:
 done
 echo ${quote(failure)}; exit 1`;
   // handover.ts refuses every plan that an older agent would undo.
-  const handsOver = isAgent && node.hasOlderAgent !== true;
+  const handsOver = isAgent && node.agent?.isOlder !== true;
   const install = (source: string, options: string): string =>
     `${agent} pvecm conf install --force${options} ${source}`;
   const under = (version: number | null): string => (version === null ? '' : ` --cluster-version ${version}`);
@@ -185,20 +177,20 @@ mkdir -p ${quote(`${context.backupDirectory}/mount-point`)} &&
       // Our agent would also disable Pacemaker at boot, and an interrupted repair could then not tell that it is needed.
       return isAgent && action.service !== 'pacemaker'
         ? `${agent} service ${action.kind} ${action.service === 'corosync' ? 'engine' : action.service}`
-        : controlUnit(action.kind, UNITS[action.service], node.hasSystemd);
+        : controlUnit(action.kind, UNITS[action.service], hasSystemd(node.observation));
     case 'start-qnetd':
-      return formatQnetdCommand(node.hasSystemd);
+      return formatQnetdCommand(hasSystemd(node.observation));
     case 'prefer-data':
       if (isAgent) return formatPrefer(node, evidence, action.count);
       if (evidence.kind !== 'proxmox')
         return editCib(`cibadmin --modify --xml-text '<cib admin_epoch="${action.count}"/>'`);
       // One command, because root's authorized_keys is in /etc/pve: nobody can log in by key while pve-cluster is stopped.
       return `trap '' HUP PIPE
-${controlUnit('stop', 'pve-cluster', node.hasSystemd)}
+${controlUnit('stop', 'pve-cluster', hasSystemd(node.observation))}
 for _ in $(seq 30); do pidof pmxcfs >/dev/null || break; sleep 1; done
 ! pidof pmxcfs >/dev/null && sqlite3 ${PVE_DATABASE} 'UPDATE tree SET version = max(version, ${action.count}) WHERE inode = 0'
 result=$?
-${controlUnit('start', 'pve-cluster', node.hasSystemd)}
+${controlUnit('start', 'pve-cluster', hasSystemd(node.observation))}
 exit "$result"`;
     case 'restore-votes':
     case 'expect-votes':

@@ -1,9 +1,22 @@
 /** Shows each node's files, running configuration and state side by side. */
 import { configVersionOf } from '../conf/index.ts';
-import { shortName } from '../health/observation/configured-cluster.ts';
 import { describeChanges, findErrors, haveSameSettings } from './conf-files.ts';
-import { hasSharedConf, type ClusterEvidence, type NodeEvidence, type ServiceName } from './evidence.ts';
-import { listNodes, type Roster } from './members.ts';
+import { hasSharedConf, type ClusterEvidence, type RepairHost, type ServiceName } from './evidence.ts';
+import {
+  engineOf,
+  addressesOf,
+  isActive,
+  bootOf,
+  isInstalled,
+  memberIdsOf,
+  hasQDeviceVote,
+  isQuorate,
+  isUnread,
+  diskConfOf,
+  sharedConfOf,
+  nameOf,
+} from './host.ts';
+import { listNodes, type Roster } from './roster.ts';
 import { describeVersion } from './merge.ts';
 import type { FileComparison, NodeComparison } from './plan-types.ts';
 import { capitalize, describeService } from './services.ts';
@@ -20,19 +33,28 @@ function compareFile(text: string | null, proposed: string, evidence: ClusterEvi
   return { state: 'different', text, version, differences: describeChanges(text, proposed, evidence.dialect) };
 }
 
-function listFacts(node: NodeEvidence, text: string, evidence: ClusterEvidence): NodeComparison['facts'] {
-  const { addresses, key, ring, services, store } = node;
-  const nameOf = (id: number): string => listNodes(text).find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
+function listFacts(node: RepairHost, text: string, evidence: ClusterEvidence): NodeComparison['facts'] {
+  const { key, store } = node;
+  const engine = engineOf(node);
+  const nameById = (id: number): string => listNodes(text).find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   const facts: [string, string | null][] = [
-    ['Addresses', addresses.map(({ address, prefix }) => `${address}/${prefix}`).join(', ')],
+    [
+      'Addresses',
+      addressesOf(node)
+        .map(({ address, prefix }) => `${address}/${prefix}`)
+        .join(', '),
+    ],
     ['Authkey', key === null ? 'missing' : `${key.bytes} bytes, SHA-256 ${key.digest}`],
     ...SERVICES.map((name): [string, string | null] => {
-      const service = services[name];
-      const state = service && [service.isRunning ? 'running' : 'stopped', service.boot ?? []].flat().join(', ');
-      return [capitalize(describeService(name, evidence)), state ?? null];
+      const state = [isActive(node, name) ? 'running' : 'stopped', bootOf(node, name) ?? []].flat().join(', ');
+      return [capitalize(describeService(name, evidence)), isInstalled(node, name) ? state : null];
     }),
-    ['Members', ring && ring.members.map(nameOf).join(', ')],
-    ['Votes', ring && `${ring.totalVotes} of ${ring.expectedVotes}${ring.hasQDeviceVote ? ', with the QDevice' : ''}`],
+    ['Members', engine && memberIdsOf(node).map(nameById).join(', ')],
+    [
+      'Votes',
+      engine &&
+        `${engine.quorum.totalVotes} of ${engine.quorum.expectedVotes}${hasQDeviceVote(node) ? ', with the QDevice' : ''}`,
+    ],
     [evidence.kind === 'proxmox' ? 'config.db' : 'CIB', store && describeVersion(store, evidence)],
   ];
   return facts.flatMap(([label, value]) => (value === null ? [] : { label, value }));
@@ -42,25 +64,28 @@ function listFacts(node: NodeEvidence, text: string, evidence: ClusterEvidence):
 export function compareNodes(
   text: string,
   { members, missing, remote }: Roster,
-  running: ReadonlyMap<NodeEvidence, string>,
+  running: ReadonlyMap<string, string>,
   evidence: ClusterEvidence,
 ): NodeComparison[] {
-  const compare = (name: string, planned: NodeEvidence, isMember: boolean): NodeComparison => {
-    const node = evidence.nodes.find(({ hostId }) => hostId === planned.hostId) ?? planned;
-    const loaded = running.get(planned);
-    const state = node.ring === null ? 'stopped' : node.ring.isQuorate ? 'quorate' : 'no-quorum';
+  const compare = (name: string, planned: RepairHost, isMember: boolean): NodeComparison => {
+    const node = evidence.hosts.find(({ id }) => id === planned.id) ?? planned;
+    const loaded = running.get(planned.id);
+    const state = engineOf(node) === null ? 'stopped' : isQuorate(node) ? 'quorate' : 'no-quorum';
     return {
       name,
-      hostId: node.hostId,
+      hostId: node.id,
       state: isMember ? state : 'not-a-member',
-      disk: compareFile(node.diskConf, text, evidence),
-      shared: hasSharedConf(evidence) ? compareFile(node.sharedConf, text, evidence) : null,
+      disk: isUnread(node, 'diskConf') ? null : compareFile(diskConfOf(node), text, evidence),
+      shared:
+        hasSharedConf(evidence) && !isUnread(node, 'sharedConf')
+          ? compareFile(sharedConfOf(node), text, evidence)
+          : null,
       running: loaded === undefined ? null : compareFile(loaded, text, evidence),
       facts: listFacts(node, text, evidence),
       log: node.log,
     };
   };
-  const others = evidence.nodes.filter((host) => !members.some(({ node }) => node.hostId === host.hostId));
+  const others = evidence.hosts.filter((host) => !members.some(({ node }) => node.id === host.id));
   const hasNodelist = members.length + missing.length + remote.length > 0;
   const unread = {
     hostId: null,
@@ -72,10 +97,10 @@ export function compareNodes(
     log: [],
   } as const;
   return [
-    ...members.map(({ name, node }) => compare(name, node, node.isCleared !== true)),
-    ...others.map((node) => compare(shortName(node.hostname), node, !hasNodelist)),
+    ...members.map(({ name, node }) => compare(name, node, node.cleared === undefined)),
+    ...others.map((node) => compare(nameOf(node), node, !hasNodelist)),
     ...[...remote, ...missing]
-      .filter(({ name }) => !others.some(({ hostname }) => shortName(hostname) === name))
+      .filter(({ name }) => !others.some((host) => nameOf(host) === name))
       .map(({ name }) => ({ ...unread, name })),
   ];
 }

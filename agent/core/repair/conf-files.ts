@@ -15,8 +15,10 @@ import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { remembered } from '../conf/remembered.ts';
 import { recoverRunningConf } from '../conf/running-conf.ts';
 import { fixSyntax, shortName } from '../health/observation/configured-cluster.ts';
-import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
-import { matchNodes } from './members.ts';
+import { hostnameOf } from '../health/observation/observation.ts';
+import type { ClusterEvidence, RepairHost } from './evidence.ts';
+import { diskConfOf, sharedConfOf, engineOf, loadedKeysOf } from './host.ts';
+import { rosterOf } from './roster.ts';
 
 /** The first line of a file from which a repair has taken nodes for a moment (restarts.ts). */
 export const UNLISTED_NOTE = '# A repair is in progress. The full nodelist is in corosync.conf.repair.\n';
@@ -41,10 +43,12 @@ const ENGINE_ERRORS: Readonly<Record<Dialect, (text: string) => readonly Diagnos
 
 /** Some of our rules are stricter than Corosync, so a file that `corosync -t` has accepted on a node has no errors. */
 export function findErrors(text: string, evidence: ClusterEvidence): Diagnostic[] {
-  const { dialect, nodes } = evidence;
-  const isAccepted = nodes.some(
-    ({ diskConf, startCheck }) =>
-      startCheck?.isAccepted === true && diskConf !== null && haveSameSettings(diskConf, text),
+  const { dialect, hosts } = evidence;
+  const isAccepted = hosts.some(
+    (host) =>
+      host.startCheck?.isAccepted === true &&
+      diskConfOf(host) !== null &&
+      haveSameSettings(diskConfOf(host) ?? '', text),
   );
   const found = ENGINE_ERRORS[dialect](text);
   const errors =
@@ -57,11 +61,11 @@ export function findErrors(text: string, evidence: ClusterEvidence): Diagnostic[
 const MAX_FIXES = 20;
 
 /** The editor cannot know the name that a node has lost. The host that has the node's address does. */
-function restoreName(text: string, { nodes }: ClusterEvidence): { text: string; fix: string } | null {
+function restoreName(text: string, { hosts }: ClusterEvidence): { text: string; fix: string } | null {
   const names = model(parse(text)).nodelist.flatMap(({ name }) => name ?? []);
-  const nameless = matchNodes(text, nodes).members.find(({ entry }) => entry.name === null);
+  const nameless = rosterOf(text, hosts).members.find(({ entry }) => entry.name === null);
   if (nameless === undefined || names.length === 0) return null;
-  const { hostname } = nameless.node;
+  const hostname = hostnameOf(nameless.node.observation);
   const name = names.some((other) => other.includes('.')) ? hostname : shortName(hostname);
   const named = setNodeKey(text, nameless.nodeId, 'name', name);
   return named.ok ? { text: named.value, fix: `Name node ${nameless.nodeId} after its host, ${name}` } : null;
@@ -108,19 +112,20 @@ export const describeChanges = (before: string, after: string, dialect: Dialect)
     sentence.includes('config_version') ? [] : sentence,
   );
 
-/** The configuration that each running node has loaded. A node of the bundled engine is missing when no file has its version. */
-export function recoverRunningConfs(evidence: ClusterEvidence): ReadonlyMap<NodeEvidence, string> {
-  const filesOf = (node: NodeEvidence): string[] => [node.diskConf ?? [], node.sharedConf ?? []].flat();
-  const all = evidence.nodes.flatMap(filesOf);
+/** The configuration that each running host has loaded, by its id. A node of the bundled engine is missing when no file has its version. */
+export function recoverRunningConfs(evidence: ClusterEvidence): ReadonlyMap<string, string> {
+  const filesOf = (node: RepairHost): string[] => [diskConfOf(node) ?? [], sharedConfOf(node) ?? []].flat();
+  const all = evidence.hosts.flatMap(filesOf);
   return new Map(
-    evidence.nodes.flatMap((node): [NodeEvidence, string][] => {
-      const { ring } = node;
-      if (ring === null) return [];
+    evidence.hosts.flatMap((node): [string, string][] => {
+      const engine = engineOf(node);
+      if (engine === null) return [];
       const texts = [...new Set([...filesOf(node), ...all])].filter((text) => text.trim() !== '');
       const fixed = texts.map((text) => fixSyntax(text, evidence.dialect));
-      if (ring.cmap !== null) return [[node, recoverRunningConf(ring.cmap, [...new Set([...texts, ...fixed])])]];
-      const found = texts.find((text) => isValid(text, evidence) && configVersionOf(text) === ring.version);
-      return found === undefined ? [] : [[node, found]];
+      const keys = loadedKeysOf(node);
+      if (keys.size > 0) return [[node.id, recoverRunningConf(keys, [...new Set([...texts, ...fixed])])]];
+      const found = texts.find((text) => isValid(text, evidence) && configVersionOf(text) === engine.configVersion);
+      return found === undefined ? [] : [[node.id, found]];
     }),
   );
 }

@@ -1,7 +1,8 @@
 /** Replaces a damaged config.db of our agent, on which pmxcfs does not start. */
 import { listed } from '../conf/named-node.ts';
-import { shortName } from '../health/observation/configured-cluster.ts';
-import { isRunning, type ClusterEvidence } from './evidence.ts';
+import { valueOf } from '../health/observation/observation.ts';
+import type { ClusterEvidence } from './evidence.ts';
+import { isRunning, nameOf } from './host.ts';
 import type { RepairCause, RepairPlan } from './plan-types.ts';
 import { formatScript } from './script.ts';
 import { stepOn } from './step.ts';
@@ -14,16 +15,17 @@ const NO_SOURCE =
  * writable while a node that may have the files is absent (replica/agreement.ts).
  */
 export function withDamagedDatabases(plan: RepairPlan, evidence: ClusterEvidence): RepairPlan {
-  const damaged = evidence.nodes.flatMap((node) =>
-    node.databaseDamage === undefined ? [] : { name: shortName(node.hostname), node },
-  );
+  const damaged = evidence.hosts.flatMap((node) => {
+    const damage = valueOf(node.observation.agent)?.findings.find(({ id }) => id === 'database-damaged');
+    return damage === undefined ? [] : { name: nameOf(node), node, damage };
+  });
   if (damaged.length === 0) return plan;
   const names = damaged.map(({ name }) => name);
   const cause: RepairCause = {
     kind: 'database-damaged',
     nodes: names,
     title: `The database of /etc/pve is damaged on ${listed(names)}`,
-    details: damaged.map(({ name, node }) => `${name}: ${node.databaseDamage}`),
+    details: damaged.map(({ damage, name }) => `${name}: ${damage.message}`),
     advice: null,
   };
   const isSymptom = ({ kind, nodes }: RepairCause): boolean =>
@@ -46,7 +48,7 @@ export function withDamagedDatabases(plan: RepairPlan, evidence: ClusterEvidence
     ...resets,
     ...plan.steps.slice(Math.max(0, firstStart)),
   ].map((step, index) => ({ ...step, id: `${index + 1}-${step.action.kind}` }));
-  const hasSource = evidence.nodes.some((node) => isRunning(node, 'pmxcfs'));
+  const hasSource = evidence.hosts.some((node) => isRunning(node, 'pmxcfs'));
   const next = { ...plan, causes, steps, warnings: [...plan.warnings, ...(hasSource ? [] : [NO_SOURCE])] };
-  return { ...next, script: formatScript(evidence.name, next, evidence.nodes) };
+  return { ...next, script: formatScript(evidence.name, next, evidence.hosts) };
 }

@@ -2,7 +2,8 @@
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import { nodeNames, type Member } from './members.ts';
+import { isWatchdogArmed, isQuorate } from './host.ts';
+import { nodeNames, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 import type { Step } from './step.ts';
@@ -20,8 +21,7 @@ const WAIT_UNTIL_CLOSED = `for _ in $(seq 200); do
 done
 echo 'The watchdog is still armed.'; exit 1`;
 
-const isArmed = ({ node }: Member): boolean => node.ha?.isWatchdogArmed === true;
-const isQuorate = ({ node }: Member): boolean => node.ring?.isQuorate === true;
+const isArmed = ({ node }: Member): boolean => isWatchdogArmed(node);
 
 const describeResets = (names: readonly string[]): string =>
   `The HA watchdog is armed on ${listed(names)}, which ${isOrAre(names)} without quorum, so HA cannot be disarmed there. The watchdog resets a node about 60 s after it lost quorum, unless quorum returns first. A reset stops the guests on that node and interrupts the repair: regenerate the plan after the boot.`;
@@ -31,22 +31,22 @@ export function planDisarming(
   { starting }: Restarts,
   { disarming }: ClusterEvidence,
 ): Disarming {
-  const doomed = nodeNames(members.filter((member) => isArmed(member) && !isQuorate(member)));
+  const doomed = nodeNames(members.filter((member) => isArmed(member) && !isQuorate(member.node)));
   const warnings = doomed.length === 0 ? [] : [describeResets(doomed)];
-  const held = starting.filter(isQuorate);
+  const held = starting.filter(({ node }) => isQuorate(node));
   const [first] = held;
   if (disarming === null || first === undefined || !held.some(isArmed)) return { before: [], after: [], warnings };
   const runners = disarming.isPerNode ? held : [first];
   const on = (some: readonly Member[], command: string) =>
-    some.map(({ name, node }) => ({ where: name, hostId: node.hostId, command }));
-  const step = { where: listed(nodeNames(runners)), hostId: first.node.hostId, input: null };
+    some.map(({ name, node }) => ({ where: name, hostId: node.id, command }));
+  const step = { where: listed(nodeNames(runners)), hostId: first.node.id, input: null };
   return {
     before: [
       {
         ...step,
         title: 'Disarm HA',
         command: disarming.disarm,
-        action: { kind: 'disarm-ha', hostIds: held.map(({ node }) => node.hostId) },
+        action: { kind: 'disarm-ha', hostIds: held.map(({ node }) => node.id) },
         // Each command ends on all nodes before the next begins.
         parts: [
           ...disarming.disarm.split('; ').flatMap((command) => on(runners, command)),

@@ -1,9 +1,11 @@
 /** Restores an /etc/pve of our agent that has lost all its files, from the newest backup of the reachable nodes. */
 import { counted } from '../counted.ts';
 import { ACCEPT_EMPTY, AFTER_ACCEPTING, RESTORE_MISSING } from '../health/faults/emptied-tree.ts';
-import { shortName } from '../health/observation/configured-cluster.ts';
+import { clockOf } from '../health/observation/host-state.ts';
+import { valueOf, type EmptiedTree } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
-import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
+import type { ClusterEvidence, RepairHost } from './evidence.ts';
+import { sharedConfOf, nameOf, isQuorate } from './host.ts';
 import type { RepairCause, RepairPlan } from './plan-types.ts';
 import { formatScript } from './script.ts';
 import { stepOn } from './step.ts';
@@ -16,26 +18,32 @@ function describeAge(ms: number): string {
   return minutes < 48 * 60 ? counted(Math.round(minutes / 60), 'hour') : counted(Math.round(minutes / 1440), 'day');
 }
 
+const emptiedOf = ({ observation }: RepairHost): EmptiedTree | undefined =>
+  valueOf(observation.agent)?.fileSystem?.emptied;
+
 /** The versions decide, because a node that was offline for long has a recent backup of old files. */
-function findNewestBackup(nodes: readonly NodeEvidence[]) {
-  const offers = nodes.flatMap((node) => (node.emptied?.backup ? { ...node.emptied.backup, node } : []));
+function findNewestBackup(nodes: readonly RepairHost[]) {
+  const offers = nodes.flatMap((node) => {
+    const backup = emptiedOf(node)?.backup;
+    return backup ? { ...backup, node } : [];
+  });
   return offers.sort((a, b) => b.version.epoch - a.version.epoch || b.version.index - a.version.index)[0];
 }
 
 export function withEmptiedTree(plan: RepairPlan, evidence: ClusterEvidence): RepairPlan {
-  const nodes = evidence.nodes.filter(({ emptied }) => emptied !== undefined);
+  const nodes = evidence.hosts.filter((host) => emptiedOf(host) !== undefined);
   const [first] = nodes;
   if (first === undefined) return plan;
   // The missing corosync.conf is a symptom. The restore writes it last, when the keys that it refers to are back.
-  const others = plan.steps.filter(({ action }) => action.kind !== 'publish-file' || first.sharedConf !== null);
+  const others = plan.steps.filter(({ action }) => action.kind !== 'publish-file' || sharedConfOf(first) !== null);
   const steps = others.every(({ action }) => action.kind === 'back-up') ? [] : others;
   const causes = steps.length > 0 ? plan.causes : plan.causes.filter(({ advice }) => advice !== null);
   const cause = { kind: 'tree-emptied', nodes: [], title: TITLE } as const;
   const finish = (own: RepairCause, changes: Partial<RepairPlan>): RepairPlan => {
     const next = { ...plan, steps, causes: [own, ...causes], ...changes };
-    return { ...next, script: next.steps.length === 0 ? '' : formatScript(evidence.name, next, evidence.nodes) };
+    return { ...next, script: next.steps.length === 0 ? '' : formatScript(evidence.name, next, evidence.hosts) };
   };
-  if (nodes.some(({ emptied }) => emptied?.backup === undefined))
+  if (nodes.some((host) => emptiedOf(host)?.backup === undefined))
     return finish(
       { ...cause, details: [], advice: null },
       { steps: [], blockers: ['The nodes are still reading their backups. Check again in a moment.'] },
@@ -43,16 +51,13 @@ export function withEmptiedTree(plan: RepairPlan, evidence: ClusterEvidence): Re
   const newest = findNewestBackup(nodes);
   if (newest === undefined) {
     const advice = `No reachable node has a backup. If you have a copy of config.db, run "${RESTORE_MISSING} FILE". The command below continues without the files. ${AFTER_ACCEPTING}`;
-    return finish(
-      { ...cause, details: [], advice, commands: [{ where: shortName(first.hostname), command: ACCEPT_EMPTY }] },
-      {},
-    );
+    return finish({ ...cause, details: [], advice, commands: [{ where: nameOf(first), command: ACCEPT_EMPTY }] }, {});
   }
   const { file, files, madeMs, node } = newest;
-  const name = shortName(node.hostname);
-  const age = describeAge((node.emptied?.clockMs ?? madeMs) - madeMs);
+  const name = nameOf(node);
+  const age = describeAge(clockOf(node.observation) - madeMs);
   const details = [`The newest backup is on ${name}. It is ${age} old and has ${counted(files, 'file')}: ${file}`];
-  if (plan.blockers.length > 0 || (steps.length === 0 && node.ring?.isQuorate !== true))
+  if (plan.blockers.length > 0 || (steps.length === 0 && !isQuorate(node)))
     return finish(
       { ...cause, details, advice: `The restore needs a writable /etc/pve on ${name}. Fix the other causes first.` },
       {},

@@ -3,7 +3,8 @@ import { configVersionOf } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import type { BaseConf } from './choose-conf.ts';
 import { describeChanges, findErrors, haveSameSettings, isCopyOf, isValid } from './conf-files.ts';
-import { hasSharedConf, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
+import { hasSharedConf, type ClusterEvidence, type RepairHost } from './evidence.ts';
+import { sharedConfOf, isRunning, isUnread, diskConfOf } from './host.ts';
 import type { RepairCause } from './plan-types.ts';
 import type { UnloadedEdit } from './unloaded-edit.ts';
 
@@ -20,8 +21,8 @@ interface Fault {
 
 export function findFileCauses(
   base: BaseConf,
-  members: readonly { readonly name: string; readonly node: NodeEvidence }[],
-  running: ReadonlyMap<NodeEvidence, string>,
+  members: readonly { readonly name: string; readonly node: RepairHost }[],
+  running: ReadonlyMap<string, string>,
   evidence: ClusterEvidence,
   edits: readonly UnloadedEdit[],
 ): RepairCause[] {
@@ -42,19 +43,19 @@ export function findFileCauses(
   };
   for (const { name, node } of members) {
     // Our agent's database cannot be read while pmxcfs is stopped.
-    const hasShared = hasSharedConf(evidence) && (node.sharedConf !== null || node.services.pmxcfs?.isRunning === true);
+    const hasShared = hasSharedConf(evidence) && (sharedConfOf(node) !== null || isRunning(node, 'pmxcfs'));
     const copies = [
-      [DISK_FILE, node.diskConf] as const,
-      ...(hasShared ? [[SHARED_FILE, node.sharedConf] as const] : []),
+      ...(isUnread(node, 'diskConf') ? [] : [[DISK_FILE, diskConfOf(node)] as const]),
+      ...(hasShared && !isUnread(node, 'sharedConf') ? [[SHARED_FILE, sharedConfOf(node)] as const] : []),
     ];
     for (const [subject, copy] of copies) {
       if (isValid(copy, evidence)) compare(name, subject, copy);
       else invalid.push({ name, subject, text: describeInvalid(copy, evidence) });
     }
-    const loaded = running.get(node);
+    const loaded = running.get(node.id);
     // Corosync runs with some errors, and the file on disk shows them already.
     const isReported =
-      loaded !== undefined && !isValid(node.diskConf, evidence) && haveSameSettings(loaded, node.diskConf ?? '');
+      loaded !== undefined && !isValid(diskConfOf(node), evidence) && haveSameSettings(loaded, diskConfOf(node) ?? '');
     if (
       loaded !== undefined &&
       !isReported &&

@@ -1,27 +1,28 @@
 /** Says what HA will fence or start once the cluster has quorum again. */
 import { listed } from '../conf/named-node.ts';
-import type { ClusterEvidence, HaEvidence } from './evidence.ts';
-import { nodeNames, type ListedNode } from './members.ts';
+import type { ClusterEvidence, RepairHost } from './evidence.ts';
+import { resourcesOf, isInstalled } from './host.ts';
+import { nodeNames, type ListedNode } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 
 interface Outcome {
-  /** As the node whose data is kept has it. */
-  readonly ha: HaEvidence | null;
+  /** The host whose data is kept. */
+  readonly keeper: RepairHost | undefined;
   /** Nodes that stay in the cluster and are still absent. */
   readonly absent: readonly ListedNode[];
   readonly removed: readonly ListedNode[];
 }
 
 /** Starting what is configured to run is the purpose of the repair. Only the consequences for absent nodes are warnings. */
-export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: hosts }: ClusterEvidence): Findings {
-  const resources = ha?.resources ?? [];
+export function forecastHa({ absent, keeper, removed }: Outcome, { hosts, kind }: ClusterEvidence): Findings {
+  const resources = keeper === undefined ? [] : resourcesOf(keeper);
   const ids = (some: typeof resources): string => listed(some.map(({ id }) => id));
   const gone = nodeNames([...absent, ...removed]);
   if (kind === 'agent')
     return {
       notes: ['Guests that are waiting for quorum will start.'],
       warnings:
-        gone.length > 0 && hosts.some(({ services }) => services.pacemaker !== undefined)
+        gone.length > 0 && hosts.some((host) => isInstalled(host, 'pacemaker'))
           ? [`HA recovers the resources of ${listed(gone)} after fencing.`]
           : [],
     };
@@ -43,9 +44,9 @@ export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: host
             ],
     };
   }
-  if (ha === null || resources.length === 0) return {};
+  if (resources.length === 0) return {};
   const names = listed(nodeNames(absent));
-  const fencing = ha.hasFencing
+  const fencing = keeper?.ha?.hasFencing
     ? `Once quorum returns, Pacemaker fences ${names} (except after a clean shutdown) and starts no resources until fencing has succeeded. Fencing by reboot also powers on a node that is off.`
     : `Fencing is disabled, so Pacemaker assumes that nothing is running on ${names}.`;
   return {

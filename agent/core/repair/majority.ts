@@ -6,18 +6,22 @@ import { listed } from '../conf/named-node.ts';
 import { couldHaveQuorum, twoQuorumsOf } from '../conf/two-quorums.ts';
 import { counted, isOrAre } from '../counted.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
+import { hostnameOf } from '../health/observation/observation.ts';
+import { isMajority } from '../quorum/majority.ts';
 import { WHO_WINS_LATER } from '../quorum/tree-votes.ts';
 import { isValid, listChanges } from './conf-files.ts';
-import type { ClusterEvidence } from './evidence.ts';
+import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import {
-  listNodes,
-  matchNodes,
-  nodeNames,
+  loadedKeysOf,
+  engineOf,
+  nameOf,
+  listWorkingLinks,
   ownsAddress,
-  withoutNodes,
-  type ListedNode,
-  type Roster,
-} from './members.ts';
+  isQuorate,
+  diskConfOf,
+  sharedConfOf,
+} from './host.ts';
+import { listNodes, rosterOf, nodeNames, withoutNodes, type ListedNode, type Roster } from './roster.ts';
 import type { Findings, MissingNodesChoice, RepairCause } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 
@@ -33,6 +37,15 @@ export function reachesMajority(text: string, roster: Roster, hasQDeviceVote: bo
   return couldHaveQuorum({ ...conf, quorum: counting }, new Set(presentOf(roster).map(({ nodeId }) => nodeId)));
 }
 
+/** Returns all votes of the file if the node has quorum only because its expected votes were lowered, or else null. */
+export function findUnforcedVotes(host: RepairHost, text: string): number | null {
+  const { nodelist, quorum } = model(parse(text));
+  const all = nodelist.reduce((sum, { votes }) => sum + votes, quorum.device?.votes ?? 0);
+  const isListed = loadedKeysOf(host).has(`nodelist.node.${nodelist.length - 1}.nodeid`);
+  const own = engineOf(host)?.quorum;
+  return own?.quorate === true && isListed && own.expectedVotes < all && !isMajority(own.totalVotes, all) ? all : null;
+}
+
 /** Like pcs, it sets two_node for a Pacemaker pair without a QDevice. */
 export function removeNodes(text: string, nodes: readonly ListedNode[], { kind }: ClusterEvidence): string {
   const rest = withoutNodes(text, nodes);
@@ -46,16 +59,16 @@ export function removeNodes(text: string, nodes: readonly ListedNode[], { kind }
 
 /** Returns how the node was seen, or null. No response does not prove that it is off. */
 function findSignOfLife({ entry, name, nodeId }: ListedNode, evidence: ClusterEvidence): string | null {
-  if (evidence.nodes.some(({ hostname, ring }) => ring !== null && shortName(hostname) === shortName(name)))
+  if (evidence.hosts.some((host) => engineOf(host) !== null && nameOf(host) === shortName(name)))
     return 'Corosync is running there';
   if (evidence.respondingNodes.includes(nodeId)) return 'the app can reach its host';
   if (evidence.qnetd?.clients.includes(nodeId) === true) return 'it is connected to the QDevice server';
-  const peer = evidence.nodes.find(({ ring }) => ring?.connectedLinks.some((link) => link.peer === nodeId) === true);
-  if (peer !== undefined) return `${peer.hostname} has a working link to it`;
-  const responding = new Set(evidence.nodes.flatMap((node) => node.respondingAddresses.map(plainAddress)));
+  const peer = evidence.hosts.find((host) => listWorkingLinks(host).some((link) => link.peer === nodeId));
+  if (peer !== undefined) return `${hostnameOf(peer.observation)} has a working link to it`;
+  const responding = new Set(evidence.hosts.flatMap((node) => node.respondingAddresses.map(plainAddress)));
   const found = entry.addresses.find(
     ({ address }) =>
-      responding.has(plainAddress(address)) && !evidence.nodes.some((node) => ownsAddress(node, address)),
+      responding.has(plainAddress(address)) && !evidence.hosts.some((node) => ownsAddress(node, address)),
   );
   return found === undefined ? null : `${found.address} responds`;
 }
@@ -87,7 +100,7 @@ interface Situation {
 export function planMajority(situation: Situation): Majority {
   const { base, before, choice, evidence, hasQDeviceVote, restarts, roster, strays, text } = situation;
   const missing = before.missing.filter(({ name }) => !strays.includes(name));
-  const staysQuorate = restarts.anchor?.isQuorate === true;
+  const staysQuorate = restarts.anchor?.quorate === true;
   const hasVotes = staysQuorate || reachesMajority(text, roster, hasQDeviceVote);
   const lowers = !hasVotes && choice !== 'wait' && roster.missing.length > 0;
   const deviceVotes = hasQDeviceVote ? (model(parse(text)).quorum.device?.votes ?? 0) : 0;
@@ -101,7 +114,7 @@ export function planMajority(situation: Situation): Majority {
   const dropped = presentOf(before).filter(({ name }) => !nodeNames(presentOf(roster)).includes(name));
   const isGone = (name: string): boolean => choice === 'permanent' || !nodeNames(roster.missing).includes(name);
   const omitted = staysQuorate ? [] : findOmitted(situation);
-  const losesQuorum = !hasVotes && !lowers && roster.members.some(({ node }) => node.ring?.isQuorate);
+  const losesQuorum = !hasVotes && !lowers && roster.members.some(({ node }) => isQuorate(node));
   // Corosync keeps the expected votes at or above the votes present plus those of the QDevice, also when that casts none (measured).
   const { device } = model(parse(text)).quorum;
   const isHeldByQDevice =
@@ -166,10 +179,10 @@ function describeReturn(names: readonly string[], { kind }: ClusterEvidence): st
 function findOmitted({ before, evidence, hasQDeviceVote }: Situation): ListedNode[] {
   const known = nodeNames([...presentOf(before), ...before.missing]);
   const hosts = before.members.map(({ node }) => node);
-  const omitted = evidence.nodes
-    .flatMap(({ diskConf, sharedConf }) => [diskConf, sharedConf])
+  const omitted = evidence.hosts
+    .flatMap((host) => [diskConfOf(host), sharedConfOf(host)])
     .filter((copy) => isValid(copy, evidence))
-    .filter((copy) => !reachesMajority(copy, matchNodes(copy, hosts), hasQDeviceVote))
+    .filter((copy) => !reachesMajority(copy, rosterOf(copy, hosts), hasQDeviceVote))
     .flatMap(listNodes)
     .filter(({ name }) => !known.includes(name));
   return [...new Map(omitted.map((node) => [node.name, node])).values()];

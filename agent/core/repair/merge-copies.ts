@@ -1,11 +1,13 @@
 /** Forecasts the merge of our agent's /etc/pve by the replicas' own rule, and plans the administrator's choice. */
 import { listed } from '../conf/named-node.ts';
+import type { RankedPartition } from '../health/cluster/partitions.ts';
 import { chooseLeader, hasOwnChanges, type LeaderReason } from '../replica/choose-leader.ts';
 import type { CopyReport } from '../replica/copy-report.ts';
 import { quote } from '../shell-word.ts';
 import { visibleText } from '../visible-text.ts';
-import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
-import { nodeNames, type Member, type Partition } from './members.ts';
+import type { ClusterEvidence, RepairHost } from './evidence.ts';
+import { isRunning, isIn } from './host.ts';
+import { nodeNames, type Member } from './roster.ts';
 import type { Merge } from './merge-plan.ts';
 import type { RepairCause } from './plan-types.ts';
 
@@ -14,7 +16,7 @@ const MAX_NAMED = 12;
 export const abbreviate = (names: readonly string[]): string =>
   listed(names.length <= MAX_NAMED ? names : [...names.slice(0, MAX_NAMED), `${names.length - MAX_NAMED} more`]);
 
-export const formatPrefer = ({ root }: NodeEvidence, { agentProgram }: ClusterEvidence, choice: number): string =>
+export const formatPrefer = ({ root }: RepairHost, { agentProgram }: ClusterEvidence, choice: number): string =>
   `${quote(root + agentProgram)} pmxcfs prefer --choice ${choice}`;
 
 type NodeCopy = CopyReport & { readonly member: Member };
@@ -25,14 +27,14 @@ interface Side {
   readonly members: readonly Member[];
   /** The most advanced copy among them. */
   readonly copy: NodeCopy;
-  readonly partition: Partition | undefined;
+  readonly partition: RankedPartition | undefined;
 }
 
 const NONE = { keeper: null, raiseTo: null, choice: null } as const;
 
-function findSides(copies: readonly NodeCopy[], partitions: readonly Partition[]): Side[] {
-  const partitionOf = ({ member: { node } }: NodeCopy): Partition | undefined =>
-    partitions.find(({ isQuorate, nodes }) => isQuorate && nodes.includes(node) && isRunning(node, 'pmxcfs'));
+function findSides(copies: readonly NodeCopy[], partitions: readonly RankedPartition[]): Side[] {
+  const partitionOf = ({ member: { node } }: NodeCopy): RankedPartition | undefined =>
+    partitions.find((partition) => partition.quorate && isIn(partition, node) && isRunning(node, 'pmxcfs'));
   // Without quorum the members of a ring do not synchronize their copies.
   const groups = Map.groupBy(copies, (copy) => partitionOf(copy) ?? copy.provenance?.files.digest ?? copy);
   return [...groups.values()].flatMap((group) => {
@@ -88,17 +90,17 @@ function explain(reason: LeaderReason, winner: Side, sides: readonly Side[], old
 
 export function planCopyMerge(
   members: readonly Member[],
-  partitions: readonly Partition[],
+  partitions: readonly RankedPartition[],
   wanted: string | undefined,
   evidence: ClusterEvidence,
 ): Merge {
   const copies = members
     .toSorted((a, b) => a.nodeId - b.nodeId)
-    .flatMap((member): NodeCopy[] => (member.node.copy === undefined ? [] : [{ ...member.node.copy, member }]));
+    .flatMap((member): NodeCopy[] => (member.node.agent?.copy ? [{ ...member.node.agent.copy, member }] : []));
   const sides = findSides(copies, partitions);
-  const isUnread = ({ isQuorate, nodes }: Partition): boolean =>
-    isQuorate && nodes.every(({ copy }) => copy === undefined);
-  if (partitions.filter(({ isQuorate }) => isQuorate).length > 1 && partitions.some(isUnread)) {
+  const isUnread = (partition: RankedPartition): boolean =>
+    partition.quorate && !copies.some(({ member }) => isIn(partition, member.node));
+  if (partitions.filter(({ quorate }) => quorate).length > 1 && partitions.some(isUnread)) {
     const text =
       "Two partitions have quorum, and /etc/pve of one could not be read. When they merge, one partition's changes may be set aside.";
     return { ...NONE, confirmations: [{ id: 'merge', text }] };
@@ -121,8 +123,8 @@ export function planCopyMerge(
   const majority = rivals.find((side) => side.partition?.hasMajority === true && mayLoseChanges(side, winner));
   const isUsurped = winner.partition?.isFork === true && forecast.reason === 'most-advanced';
   const kept = older.length > 0 ? winner : (chosen ?? (isUsurped ? majority : undefined) ?? winner);
-  const isPartial = partitions.some(({ memberIds }) =>
-    memberIds.some((id) => !copies.some(({ member }) => member.nodeId === id)),
+  const isPartial = partitions.some(({ nodeIds }) =>
+    nodeIds.some((id) => !copies.some(({ member }) => member.nodeId === id)),
   );
   const caveat =
     ' Not every online node could be read. If one of them runs an older agent, a forced quorum wins in any case.';

@@ -1,5 +1,5 @@
 /** The decision on whose data is kept, for every kind of cluster. */
-import type { Member } from './members.ts';
+import type { Member } from './roster.ts';
 import type { DataChoice, Findings, RepairCause } from './plan-types.ts';
 
 export interface Merge extends Findings {

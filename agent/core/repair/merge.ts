@@ -3,9 +3,11 @@
  * writes (dcdb_select_leader in its dcdb.c), and Pacemaker the one with the highest admin_epoch and epoch. merge-copies.ts has our agent's rule.
  */
 import { listed } from '../conf/named-node.ts';
-import { isRunning, type ClusterEvidence, type StoreEvidence } from './evidence.ts';
+import type { RankedPartition } from '../health/cluster/partitions.ts';
+import type { ClusterEvidence, StoreEvidence } from './evidence.ts';
 import { GUEST_FILE } from './guests.ts';
-import { nodeNames, type Member, type Partition } from './members.ts';
+import { isRunning, isIn } from './host.ts';
+import { nodeNames, type Member } from './roster.ts';
 import { abbreviate, planCopyMerge } from './merge-copies.ts';
 import type { Merge } from './merge-plan.ts';
 import type { Restarts } from './restarts.ts';
@@ -16,7 +18,7 @@ interface Copy {
   readonly members: readonly Member[];
   readonly holder: Member;
   readonly store: StoreEvidence;
-  readonly partition: Partition | undefined;
+  readonly partition: RankedPartition | undefined;
 }
 
 /** A quorate partition goes on writing between the plan and the merge. Rounding keeps the command the same from plan to plan. */
@@ -34,7 +36,7 @@ export const describeVersion = ({ counter, generation }: StoreEvidence, { kind }
 
 export function planMerge(
   { staying, starting }: Restarts,
-  partitions: readonly Partition[],
+  partitions: readonly RankedPartition[],
   wanted: string | undefined,
   evidence: ClusterEvidence,
 ): Merge {
@@ -43,8 +45,8 @@ export function planMerge(
   if (evidence.kind === 'agent') return planCopyMerge(members, partitions, wanted, evidence);
   const service = evidence.kind === 'proxmox' ? 'pmxcfs' : 'pacemaker';
   const subject = evidence.kind === 'proxmox' ? 'config.db' : 'CIB';
-  const partitionOf = ({ node }: Member): Partition | undefined =>
-    isRunning(node, service) ? partitions.find(({ nodes }) => nodes.includes(node)) : undefined;
+  const partitionOf = ({ node }: Member): RankedPartition | undefined =>
+    isRunning(node, service) ? partitions.find((partition) => isIn(partition, node)) : undefined;
   const groups = Map.groupBy(members, (member) => partitionOf(member) ?? member);
   const copies = [...groups.values()]
     .flatMap((group): Copy[] => {
@@ -62,12 +64,12 @@ export function planMerge(
     return { ...none, blockers: [`${wanted} has no ${subject} to keep.`] };
   // A partition with quorum is in production, whatever the counters say.
   const inUse = partitions.flatMap((partition) =>
-    copies.filter((copy) => copy.partition === partition && partition.isQuorate && !partition.isFork),
+    copies.filter((copy) => copy.partition === partition && partition.quorate && !partition.isFork),
   );
   const kept = chosen ?? inUse[0] ?? copies.find(({ partition }) => partition?.isFork !== true) ?? highest;
   const others = copies.filter((copy) => copy !== kept);
   const isContested = (copy: Copy): boolean =>
-    compareStores(copy.store, kept.store) >= 0 || copy.partition?.isQuorate === true;
+    compareStores(copy.store, kept.store) >= 0 || copy.partition?.quorate === true;
   // A moved guest is no loss. But if the other copy won, the guest would belong to a node on which it does not run.
   const hasMovedGuest = ({ store }: Copy): boolean =>
     [...store.entries.keys()].some((name) => GUEST_FILE.test(name) && !kept.store.entries.has(name));
@@ -85,7 +87,7 @@ export function planMerge(
       : highest.store.generation + 1;
   const label = (copy: Copy): string => listed(nodeNames(copy.members));
   // Without quorum of its own, the kept copy may be overtaken by two other nodes that connect a few seconds before it.
-  const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.isQuorate !== true) ? raised : null;
+  const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.quorate !== true) ? raised : null;
   const winner = `The ${subject} on ${label(kept)} is kept and replaces the copy on ${listed(others.flatMap((copy) => nodeNames(copy.members)))}.`;
   // Other nodes with quorum can write while pve-cluster restarts on the keeper, and would then lose the merge.
   const raising = ` The repair first increases the version number of this copy, so that it takes precedence. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;

@@ -4,8 +4,9 @@ import { isHostName } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { runtimeMembers } from '../health/readers/read-cmap.ts';
 import { quote } from '../shell-word.ts';
-import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
-import { listNodes, matchNodes, nodeNames, ownsAddress, type ListedNode, type Member } from './members.ts';
+import type { ClusterEvidence, RepairHost } from './evidence.ts';
+import { isRunning, ownsAddress, loadedKeysOf } from './host.ts';
+import { listNodes, rosterOf, nodeNames, type ListedNode, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 import { stepOn, type Step } from './step.ts';
 
@@ -36,10 +37,10 @@ function checkName(listedNode: ListedNode, hostname: string, members: readonly M
   const address = findRightAddress(hostname, owner, members);
   if (address === undefined) return [];
   return members.flatMap((member) => {
-    const { hostsFile, resolved, ring } = member.node;
+    const { hostsFile, resolved } = member.node;
     const found = resolved.get(hostname);
     if (found !== undefined && (owner === undefined || ownsAddress(owner.node, found))) return [];
-    const cmap = ring?.cmap ?? new Map<string, string>();
+    const cmap = loadedKeysOf(member.node);
     const inUse = runtimeMembers(cmap).find(({ nodeId }) => nodeId === listedNode.nodeId)?.addresses ?? [];
     const works = inUse.some((used) => plainAddress(used.address) === plainAddress(address));
     const isListed = [...cmap].some(([key, value]) => key.endsWith('_addr') && value === hostname);
@@ -66,8 +67,8 @@ function checkOwnName(member: Member, members: readonly Member[]): NameFix[] {
   return address === undefined ? [] : [{ member, hostname, address, found, needsRestart: false }];
 }
 
-export function findNameFixes(text: string, { kind, nodes }: ClusterEvidence): NameFix[] {
-  const { members } = matchNodes(text, nodes);
+export function findNameFixes(text: string, { hosts, kind }: ClusterEvidence): NameFix[] {
+  const { members } = rosterOf(text, hosts);
   const fixes = listNodes(text).flatMap((node) =>
     node.entry.addresses.flatMap(({ address }) =>
       familyOf(address) === null && isHostName(address) ? checkName(node, address, members) : [],
@@ -80,7 +81,7 @@ export function findNameFixes(text: string, { kind, nodes }: ClusterEvidence): N
 }
 
 /** The host as it will be once its /etc/hosts is corrected. */
-export function withNameFixes(node: NodeEvidence, fixes: readonly NameFix[]): NodeEvidence {
+export function withNameFixes(node: RepairHost, fixes: readonly NameFix[]): RepairHost {
   const own = fixes.filter(({ member }) => member.node === node);
   if (own.length === 0) return node;
   const lines = node.hostsFile.split('\n').filter((line) => !own.some(({ hostname }) => hasName(line, hostname)));

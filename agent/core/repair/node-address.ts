@@ -2,7 +2,8 @@
 import { plainAddress, specialOf } from '../conf/address.ts';
 import { listed } from '../conf/named-node.ts';
 import { ADOPT_NODE_ADDRESS } from '../conf/repair-advice.ts';
-import { nodeNames, ownsAddress, type Member } from './members.ts';
+import { ownsAddress } from './host.ts';
+import { nodeNames, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 import type { Survey } from './survey.ts';
 

@@ -4,21 +4,18 @@ import type { Workload } from '../health/baseline/snapshot.ts';
 import { describeStoppedResource, findStopped, listWorkloads } from '../health/baseline/workloads.ts';
 import { haveSameSettings } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
+import { isQuorate, resourcesOf, listUnread, nameOf } from './host.ts';
 import type { RepairPlan } from './plan-types.ts';
 import { planRepair } from './plan.ts';
 import { describeDoubleStarts } from './second-copies.ts';
 
 /** A node without quorum does not know what runs elsewhere. */
-function listRunning({ kind, nodes }: ClusterEvidence): Workload[] {
-  const ha =
-    kind === 'pacemaker'
-      ? nodes.find(
-          (node) => node.ring?.isQuorate === true && node.ha?.resources.some((resource) => resource.nodes.length > 0),
-        )?.ha
-      : null;
+function listRunning({ hosts, kind }: ClusterEvidence): Workload[] {
+  const known = kind === 'pacemaker' ? hosts.filter(isQuorate).map(resourcesOf) : [];
+  const resources = known.find((some) => some.some(({ nodes }) => nodes.length > 0)) ?? [];
   return listWorkloads(
     [],
-    (ha?.resources ?? []).map((resource) => ({ ...resource, vmid: null })),
+    resources.map((resource) => ({ ...resource, vmid: null })),
   );
 }
 
@@ -34,7 +31,7 @@ export function findRemainingFaults(plan: RepairPlan, before: ClusterEvidence, n
   );
   // Without quorum /etc/pve cannot be written, and the plan has said so.
   const staysInquorate = plan.causes.some(({ advice, kind }) => kind === 'no-majority' && advice !== null);
-  const configured = new Set(now.nodes.flatMap(({ ha }) => (ha?.resources ?? []).map(({ id }) => id)));
+  const configured = new Set(now.hosts.flatMap(({ ha }) => (ha?.resources ?? []).map(({ id }) => id)));
   const expected = listRunning(before).filter(({ id }) => configured.has(id));
   const away = plan.nodes.flatMap(({ name, state }) => (state === 'unreachable' ? name : []));
   // Our agent's removal of nodes changes the file again.
@@ -43,7 +40,7 @@ export function findRemainingFaults(plan: RepairPlan, before: ClusterEvidence, n
   return [
     ...describeDoubleStarts(now, after),
     ...(isReverted ? ['The cluster is not using the corosync.conf that the repair installed.'] : []),
-    ...now.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${hostname}: ${gap}`)),
+    ...now.hosts.flatMap((host) => listUnread(host).map((gap) => `${nameOf(host)}: ${gap}`)),
     ...(staysInquorate && after.steps.length === 0 ? [] : causes.map(({ title }) => `${title}.`)),
     ...findStopped(expected, listRunning(now), away).map(({ item, nodes }) => describeStoppedResource(item, nodes)),
   ];

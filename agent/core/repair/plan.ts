@@ -1,7 +1,8 @@
 /** Plans the repair of a broken cluster from the evidence of its nodes. The same plan serves our agent, Proxmox VE and Pacemaker. */
 import { withoutDevice } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
-import { shortName } from '../health/observation/configured-cluster.ts';
+import { listReporters } from '../health/cluster/identify.ts';
+import { rankPartitions } from '../health/cluster/partitions.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
 import { planKey } from './authkey.ts';
 import { fitVersion, fixQDeviceVotes } from './choose-conf.ts';
@@ -10,11 +11,12 @@ import { findErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './
 import { planDisarming } from './disarm.ts';
 import { withDamagedDatabases } from './damaged-database.ts';
 import { withEmptiedTree } from './emptied-tree.ts';
-import { isRunning, type ClusterEvidence } from './evidence.ts';
+import type { ClusterEvidence } from './evidence.ts';
 import { findFileCauses } from './file-causes.ts';
 import { forecastHa } from './ha-forecast.ts';
+import { isRunning, isCorosyncSilent, nameOf } from './host.ts';
 import { planMajority, reachesMajority, removeNodes } from './majority.ts';
-import { findPartitions, matchNodes, nodeNames, type Member } from './members.ts';
+import { rosterOf, nodeNames, type Member } from './roster.ts';
 import { planMerge } from './merge.ts';
 import { planNames } from './names.ts';
 import { checkNodeAddresses } from './node-address.ts';
@@ -67,18 +69,18 @@ const DROPS_QDEVICE =
 function decideFile(survey: Survey, request: RepairRequest, draft: string, isEdited: boolean, dropsQDevice: boolean) {
   const { base, evidence, strays } = survey;
   const original = isValid(base.text, evidence) ? base.text : draft;
-  const before = matchNodes(original, evidence.nodes);
-  const moved = isEdited ? { text: draft, causes: [] } : fixAddresses(fixQDeviceVotes(draft), evidence.nodes);
+  const before = rosterOf(original, evidence.hosts);
+  const moved = isEdited ? { text: draft, causes: [] } : fixAddresses(fixQDeviceVotes(draft), evidence.hosts);
   const lost = before.missing.filter(({ name }) => !nodeNames(strays).includes(name));
   const leaving = request.strayNodes === 'remove' ? strays : [];
   const rest = leaving.length === 0 ? original : removeNodes(original, leaving, evidence);
-  const needsChoice = lost.length > 0 && !reachesMajority(rest, matchNodes(rest, evidence.nodes), false);
+  const needsChoice = lost.length > 0 && !reachesMajority(rest, rosterOf(rest, evidence.hosts), false);
   const choice = needsChoice ? (request.missingNodes ?? 'wait') : 'wait';
   const removed = [...leaving, ...(choice === 'permanent' ? lost : [])];
   // Our agent removes nodes with its own command, which also revokes their keys.
   const reduced =
     removed.length === 0 || evidence.kind === 'agent' ? moved.text : removeNodes(moved.text, removed, evidence);
-  const hosts = matchNodes(reduced, evidence.nodes).members.map(({ node }) => node);
+  const hosts = rosterOf(reduced, evidence.hosts).members.map(({ node }) => node);
   const text = fitVersion(dropsQDevice ? withoutDevice(reduced) : reduced, original, evidence, hosts);
   return { original, before, moved, lost, needsChoice, choice, removed, hosts, text };
 }
@@ -94,16 +96,16 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
       edits[0] === undefined || request.text !== undefined ? null : { names: edits[0].names, selected: fileEdit },
     backupDirectory,
   };
-  if (!isValid(draft, surveyed.evidence) || matchNodes(draft, surveyed.evidence.nodes).members.length === 0)
+  if (!isValid(draft, surveyed.evidence) || rosterOf(draft, surveyed.evidence.hosts).members.length === 0)
     return { ...refuseFile(surveyed, draft), ...offers };
   const survey = withNamesOf(draft, surveyed);
   const { evidence, nameFixes, running } = survey;
   const file = decideFile(survey, request, draft, wanted !== undefined, dropsQDevice);
   const { before, choice, hosts, original, removed, text } = file;
-  const roster = matchNodes(text, evidence.nodes);
+  const roster = rosterOf(text, evidence.hosts);
   const { members } = roster;
-  const intact = members.filter(({ node }) => node.isCleared !== true);
-  const partitions = findPartitions(hosts, running);
+  const intact = members.filter(({ node }) => node.cleared === undefined);
+  const partitions = rankPartitions(listReporters(hosts));
 
   const key = planKey(text, members, partitions[0]);
   const agreed = base.isAgreed ? base.text : null;
@@ -132,13 +134,13 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
 
   const wakesHa =
     majority.willBeQuorate &&
-    (restarts.anchor?.isQuorate !== true ||
+    (restarts.anchor?.quorate !== true ||
       (services.includes('pacemaker') && !hosts.some((node) => isRunning(node, 'pacemaker'))));
-  const ha = (merge.keeper ?? members.find(({ node }) => node.ha !== null))?.node.ha ?? null;
+  const keeper = (merge.keeper ?? members.find(({ node }) => node.ha !== null))?.node;
   const absent = roster.missing.filter(({ name }) => !nodeNames(removed).includes(name));
   const installs = steps.some(({ action }) => action.kind === 'install-file');
-  const isSilent = all.nodes.some(({ isCorosyncSilent }) => isCorosyncSilent);
-  const lacksQuorum = restarts.starting.length === 0 && restarts.anchor?.isQuorate === false && majority.willBeQuorate;
+  const isSilent = all.hosts.some(isCorosyncSilent);
+  const lacksQuorum = restarts.starting.length === 0 && restarts.anchor?.quorate === false && majority.willBeQuorate;
   const found = combine([
     { causes: hung },
     ...describeStrays(strays, strayNodes, members, evidence),
@@ -170,7 +172,7 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
     { causes: lacksQuorum && steps.length === 0 ? [describeNoQuorum(members)] : [] },
     // While the network is down no step runs, and a cause says what happens then.
     steps.length === 0 || split.causes?.some((cause) => cause === merge.pending) === true ? {} : merge,
-    steps.length > 0 && wakesHa ? forecastHa({ ha, absent, removed }, evidence) : {},
+    steps.length > 0 && wakesHa ? forecastHa({ keeper, absent, removed }, evidence) : {},
     {
       warnings:
         absent.length > 0 && (key.isNew || !isCopyOf(original, text, evidence))
@@ -193,7 +195,7 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
   };
   const mustWait = split.isBlocking || hung.length > 0 || found.causes.some(({ kind }) => kind === 'unknown');
   if (found.blockers.length > 0 || steps.length === 0 || mustWait) return { ...plan, ...NOTHING_TO_DO };
-  return { ...plan, script: formatScript(all.name, plan, [...all.nodes, ...(all.qnetd === null ? [] : [all.qnetd])]) };
+  return { ...plan, script: formatScript(all.name, plan, [...all.hosts, ...(all.qnetd === null ? [] : [all.qnetd])]) };
 }
 
 const describeFallback = (source: string): string =>
@@ -218,8 +220,8 @@ function refuseFile(
   const [first] = problems;
   const reason =
     first === undefined ? 'None of the reachable nodes is listed in the file.' : `Line ${first.line}: ${first.message}`;
-  const named = evidence.nodes.map((node) => ({ name: shortName(node.hostname), node }));
-  const roster = matchNodes(isValid(base.text, evidence) ? base.text : '', evidence.nodes);
+  const named = evidence.hosts.map((node) => ({ name: nameOf(node), node }));
+  const roster = rosterOf(isValid(base.text, evidence) ? base.text : '', evidence.hosts);
   return {
     ...NOTHING_TO_DO,
     causes: [...findHungServices(all), ...findFileCauses(base, named, running, evidence, edits)],

@@ -3,17 +3,19 @@ import { configVersionOf, diagnose } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { listed } from '../conf/named-node.ts';
 import { warnOfOfflineNodes } from '../health/cluster/missed-change.ts';
-import { shortName } from '../health/observation/configured-cluster.ts';
+import { packageOf } from '../health/observation/host-state.ts';
 import { haveSameSettings } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import { nodeNames, type ListedNode, type Member } from './members.ts';
+import { nameOf, isCorosyncSilent, listUnread, diskConfOf, engineOf } from './host.ts';
+import { nodeNames, type ListedNode, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 import type { Survey } from './survey.ts';
 
 /** A service that does not answer hides the facts that a plan needs. */
-export function findHungServices({ nodes }: ClusterEvidence): RepairCause[] {
-  return nodes.flatMap(({ hostname, isCorosyncSilent, pausedUnits }): RepairCause[] => {
-    const where = shortName(hostname);
+export function findHungServices({ hosts }: ClusterEvidence): RepairCause[] {
+  return hosts.flatMap((host): RepairCause[] => {
+    const { pausedUnits } = host;
+    const where = nameOf(host);
     const paused = pausedUnits.map((unit) => ({
       kind: 'service-hung' as const,
       nodes: [where],
@@ -22,7 +24,7 @@ export function findHungServices({ nodes }: ClusterEvidence): RepairCause[] {
       advice: 'Let it continue, and read the nodes again.',
       commands: [{ where, command: `systemctl kill --signal=CONT ${unit}` }],
     }));
-    if (!isCorosyncSilent || pausedUnits.includes('corosync')) return paused;
+    if (!isCorosyncSilent(host) || pausedUnits.includes('corosync')) return paused;
     const advice =
       'Read the nodes again in a moment. If it still hangs, end the process. With HA, the node may then be fenced.';
     const commands = [{ where, command: 'systemctl kill --signal=KILL corosync' }];
@@ -58,7 +60,7 @@ export function checkPreconditions(
   members: readonly Member[],
   installed: string | null,
 ): Findings {
-  const others = all.nodes.filter(({ hostId }) => ![...members, ...strays].some(({ node }) => node.hostId === hostId));
+  const others = all.hosts.filter(({ id }) => ![...members, ...strays].some(({ node }) => node.id === id));
   const proxmoxErrors =
     installed === null || evidence.kind !== 'proxmox'
       ? []
@@ -72,7 +74,7 @@ export function checkPreconditions(
       ...(evidence.hasOpenTrial
         ? ['A corosync.conf change is still waiting for confirmation. Keep it or roll it back first.']
         : []),
-      ...all.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${shortName(hostname)}: ${gap}`)),
+      ...all.hosts.flatMap((host) => listUnread(host).map((gap) => `${nameOf(host)}: ${gap}`)),
     ],
     warnings: [
       ...(evidence.isCaptured === true
@@ -83,8 +85,8 @@ export function checkPreconditions(
       ...(hidden.warnings ?? []),
       ...proxmoxErrors.map(({ line, message }) => `Line ${line}: ${message}`),
       ...others.map(
-        ({ hostname }) =>
-          `${shortName(hostname)} is not listed in corosync.conf and will not be changed. A host that was removed must join again.`,
+        (host) =>
+          `${nameOf(host)} is not listed in corosync.conf and will not be changed. A host that was removed must join again.`,
       ),
     ],
   };
@@ -100,7 +102,10 @@ export function describeOfflineNodes(
 ): Findings {
   const version = configVersionOf(original) ?? 0;
   if (kind === 'agent' || version >= (configVersionOf(conf) ?? 0)) return {};
-  const online = members.map(({ node, nodeId }) => ({ nodeId, corosyncPackage: node.corosyncPackage }));
+  const online = members.map(({ node, nodeId }) => ({
+    nodeId,
+    corosyncPackage: packageOf(node.observation, 'corosync'),
+  }));
   return { warnings: warnOfOfflineNodes(nodeNames(absent), version, { isProxmox: kind === 'proxmox', conf, online }) };
 }
 
@@ -118,7 +123,7 @@ export function checkNewerNodes(text: string, starting: readonly Member[]): Find
 }
 
 export const isRefusedByCorosync = ({ node }: Member, text: string): boolean =>
-  node.startCheck?.isAccepted === false && node.diskConf !== null && haveSameSettings(node.diskConf, text);
+  node.startCheck?.isAccepted === false && diskConfOf(node) !== null && haveSameSettings(diskConfOf(node) ?? '', text);
 
 export function describeRefusals(members: readonly Member[]): RepairCause[] {
   const nodes = nodeNames(members);
@@ -134,7 +139,8 @@ export const describeNoQuorum = (members: readonly Member[]): RepairCause => ({
   nodes: nodeNames(members),
   title: 'No known cause found for the lack of quorum',
   details: members.map(
-    ({ name, node: { ring } }) => `${name} has ${ring?.totalVotes} of ${ring?.expectedVotes} expected votes.`,
+    ({ name, node }) =>
+      `${name} has ${engineOf(node)?.quorum.totalVotes} of ${engineOf(node)?.quorum.expectedVotes} expected votes.`,
   ),
   advice:
     'According to corosync.conf, the online nodes have enough votes. Check whether the expected votes were raised manually.',

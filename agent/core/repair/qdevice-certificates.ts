@@ -5,7 +5,8 @@
 import { model, parse } from '../conf/index.ts';
 import { quote } from '../shell-word.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import type { Member } from './members.ts';
+import { hasQDeviceVote } from './host.ts';
+import type { Member } from './roster.ts';
 import { commandOn, stepOn, type NamedHost, type Step } from './step.ts';
 
 export const NODE_CERTIFICATES = '/etc/corosync/qdevice/net/nssdb';
@@ -22,8 +23,8 @@ export interface CertificateRepair {
 const TLS_ERROR = /certificate|SSL peer|SSL_ERROR|SEC_ERROR/i;
 
 function findFault({ node }: Member, ca: string | null, host: string): string | null {
-  const { certificates, log, ring } = node;
-  if (ring?.hasQDeviceVote === true || certificates === undefined) return null;
+  const { certificates, log } = node;
+  if (hasQDeviceVote(node) || certificates === undefined) return null;
   if (certificates === null) return 'It has no QDevice certificates.';
   if (!certificates.isValid) return 'Its cluster certificate is missing or has expired.';
   if (ca !== null) return certificates.ca === ca ? null : `Its certificates are not from the CA that ${host} uses now.`;
@@ -82,7 +83,7 @@ export function planCertificates(
 ): CertificateRepair {
   const { device } = model(parse(text)).quorum;
   const usesTls = device !== null && !/^\s*tls\s*:\s*off\b/m.test(text) && dialect !== 'bundled' && kind !== 'agent';
-  const voter = members.find(({ node }) => node.ring?.hasQDeviceVote === true && node.certificates?.isValid === true);
+  const voter = members.find(({ node }) => hasQDeviceVote(node) && node.certificates?.isValid === true);
   const ca = qnetd?.ca ?? voter?.node.certificates?.ca ?? null;
   const faults = new Map(
     members.flatMap((member) => {
@@ -98,7 +99,7 @@ export function planCertificates(
   if (source !== undefined)
     return { faults, steps: [first, ...others].map((member) => copyStep(member, source, backupDirectory)) };
   if (qnetd === null || qnetd.ca === null) return { faults, steps: [] };
-  const server = { name: qnetd.hostname, node: qnetd };
+  const server = { name: qnetd.name, node: qnetd };
   return {
     faults,
     steps: [

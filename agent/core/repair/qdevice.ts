@@ -1,9 +1,12 @@
 /** Finds out why a QDevice does not vote, and whether it will after the repair. Also finds the rest of one that was half removed. */
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
+import { hasSystemd, runsDaemon } from '../health/observation/host-state.ts';
+import { valueOf } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
-import { isRunning, type ClusterEvidence } from './evidence.ts';
-import { nodeNames, type Member } from './members.ts';
+import type { ClusterEvidence, RepairHost } from './evidence.ts';
+import { isRunning, UNITS, bootOf, isInstalled, hasQDeviceVote } from './host.ts';
+import { nodeNames, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 import { formatCertificateRemoval, planCertificates } from './qdevice-certificates.ts';
 import type { Restarts } from './restarts.ts';
@@ -34,16 +37,15 @@ ${formatCertificateRemoval(backupDirectory)}`;
 function planLeftovers(members: readonly Member[], { kind }: ClusterEvidence, backupDirectory: string): QDeviceRepair {
   // Debian's package enables the client, which then fails at every boot. Only certificates show that there was a QDevice.
   const hasLeftovers = members.some(({ node }) => (node.certificates ?? null) !== null);
-  const left = members.filter(
-    ({ node: { hasSystemd, services } }) =>
-      hasSystemd && (services.qdevice?.hasFailed === true || (hasLeftovers && services.qdevice?.boot === 'enabled')),
-  );
+  const hasFailed = ({ observation }: RepairHost): boolean =>
+    valueOf(observation.units)?.[UNITS.qdevice]?.state === 'failed';
+  const left = members.filter(({ node }) => hasFailed(node) || (hasLeftovers && bootOf(node, 'qdevice') === 'enabled'));
   const wasUsed = hasLeftovers || kind === 'proxmox';
   if (kind === 'agent' || !wasUsed || left.length === 0) return NONE;
   const nodes = nodeNames(left);
   const details = left.map(
     ({ name, node }) =>
-      `corosync-qdevice.service on ${name} ${node.services.qdevice?.hasFailed === true ? 'has failed' : 'starts at boot'}, but corosync.conf has no QDevice.`,
+      `corosync-qdevice.service on ${name} ${hasFailed(node) ? 'has failed' : 'starts at boot'}, but corosync.conf has no QDevice.`,
   );
   const affected = members.filter((member) => left.includes(member) || (member.node.certificates ?? null) !== null);
   return {
@@ -69,10 +71,12 @@ export function planQDevice(
   if (device === null && model(parse(base)).quorum.device === null)
     return planLeftovers(members, evidence, backupDirectory);
   if (device === null) {
-    const clients = members.filter(({ node }) => evidence.kind !== 'agent' && node.hasSystemd && node.services.qdevice);
+    const clients = members.filter(
+      ({ node }) => evidence.kind !== 'agent' && hasSystemd(node.observation) && isInstalled(node, 'qdevice'),
+    );
     return { ...NONE, steps: listRemovalSteps(clients, backupDirectory) };
   }
-  const silent = staying.filter(({ node }) => node.ring?.hasQDeviceVote !== true);
+  const silent = staying.filter(({ node }) => !hasQDeviceVote(node));
   const isVoting = silent.length < staying.length;
   const report = (
     some: readonly Member[],
@@ -92,8 +96,8 @@ export function planQDevice(
     return { ...NONE, causes: report(members, detail, 'Set quorum_votes to 1 for every node.') };
   }
   const { qnetd } = evidence;
-  const startsServer = qnetd !== null && !qnetd.service.isRunning;
-  const cutOff = members.filter(({ node }) => node.reachesQnetd === false && node.ring?.hasQDeviceVote !== true);
+  const startsServer = qnetd !== null && runsDaemon(qnetd.observation, 'corosync-qnetd') !== true;
+  const cutOff = members.filter(({ node }) => node.reachesQnetd === false && !hasQDeviceVote(node));
   const isBundled = evidence.dialect === 'bundled';
   // With fewer than half of the nodes, ffsplit withholds its vote on purpose.
   const isEntitled = device.algorithm !== 'ffsplit' || members.length * 2 >= nodelist.length;
@@ -115,7 +119,7 @@ export function planQDevice(
     return { ...NONE, willVote: silent.length === 0, causes };
   }
   const { faults, steps } = planCertificates(text, members, evidence, backupDirectory);
-  const faulty = [...faults].filter(([{ node }]) => node.isCleared !== true);
+  const faulty = [...faults].filter(([{ node }]) => node.cleared === undefined);
   const nodes = faulty.map(([{ name }]) => name);
   const certificates: RepairCause = {
     kind: 'qdevice',
@@ -132,7 +136,7 @@ export function planQDevice(
   const restarting = silent.filter(({ node }) => isRunning(node, 'qdevice'));
   const oldVotes = model(parse(base)).quorum.device?.votes ?? device.votes;
   const causes = startsServer
-    ? report(members, `corosync-qnetd is not running on ${qnetd.hostname}.`, null)
+    ? report(members, `corosync-qnetd is not running on ${qnetd.name}.`, null)
     : oldVotes !== device.votes
       ? report(
           members,

@@ -3,18 +3,21 @@ import { changesVotes } from '../conf/difference.ts';
 import { methodOf } from '../conf/effects.ts';
 import { configVersionOf, model, parse, plannedChanges } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
+import { hasSystemd, runsDaemon } from '../health/observation/host-state.ts';
+import type { RankedPartition } from '../health/cluster/partitions.ts';
 import { isMajority } from '../quorum/majority.ts';
 import { isBoundToOldAddress } from './addresses.ts';
-import { hasHiddenKey, type KeyRepair } from './authkey.ts';
+import { hasHiddenKey, isKeyNewerThanProcess, type KeyRepair } from './authkey.ts';
 import { haveSameSettings, listChanges } from './conf-files.ts';
-import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
+import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { planHandover, type Handover } from './handover.ts';
-import { nodeNames, withoutNodes, type Member, type Partition, type Roster } from './members.ts';
+import { isRunning, isIn, engineOf, hasQDeviceVote, resourcesOf, isQuorate } from './host.ts';
+import { nodeNames, withoutNodes, type Member, type Roster } from './roster.ts';
 import type { RepairCause } from './plan-types.ts';
 
 export interface Restarts extends Handover {
   /** The one partition that keeps running; null when Corosync starts on every node. */
-  readonly anchor: Partition | null;
+  readonly anchor: RankedPartition | null;
   readonly staying: readonly Member[];
   /** Every other member. Those that run are all stopped before the first one starts. */
   readonly starting: readonly Member[];
@@ -35,8 +38,8 @@ interface Situation {
   /** The file on every disk, if its settings may wait for the next restart. */
   readonly agreed: string | null;
   readonly roster: Roster;
-  readonly running: ReadonlyMap<NodeEvidence, string>;
-  readonly partitions: readonly Partition[];
+  readonly running: ReadonlyMap<string, string>;
+  readonly partitions: readonly RankedPartition[];
   readonly key: KeyRepair;
   /** The nodes whose Corosync has resolved a host name wrongly. */
   readonly misled: readonly string[];
@@ -45,23 +48,21 @@ interface Situation {
 export function planRestarts(situation: Situation): Restarts {
   const { evidence, key, misled, partitions, roster, running, text } = situation;
   const { members } = roster;
-  const membersOf = (partition: Partition): Member[] => members.filter(({ node }) => partition.nodes.includes(node));
+  const membersOf = (partition: RankedPartition): Member[] => members.filter(({ node }) => isIn(partition, node));
   const isOutdated = ({ node }: Member): boolean => {
-    const loaded = running.get(node);
-    if (loaded === undefined) return node.ring?.version !== configVersionOf(text);
+    const loaded = running.get(node.id);
+    if (loaded === undefined) return engineOf(node)?.configVersion !== (configVersionOf(text) ?? 0);
     return (
       configVersionOf(loaded) !== configVersionOf(text) ||
       (situation.agreed !== text && !haveSameSettings(loaded, text))
     );
   };
-  const hasWrongKey = (partition: Partition): boolean =>
+  const hasWrongKey = (partition: RankedPartition): boolean =>
     key.isNew || (!partition.hasMajority && membersOf(partition).every((member) => key.receivers.includes(member)));
-  const mayHaveOldKey = (partition: Partition): boolean =>
-    key.source !== null &&
-    !hasHiddenKey(text) &&
-    partition.nodes.every((node) => node.key?.isNewerThanProcess === true);
+  const mayHaveOldKey = (partition: RankedPartition): boolean =>
+    key.source !== null && !hasHiddenKey(text) && membersOf(partition).every(({ node }) => isKeyNewerThanProcess(node));
   const rebound = members.filter((member) => !misled.includes(member.name) && isBoundToOldAddress(member));
-  const mustRestart = (partition: Partition): boolean =>
+  const mustRestart = (partition: RankedPartition): boolean =>
     rebound.length > 0 ||
     partition.isFork ||
     hasWrongKey(partition) ||
@@ -75,7 +76,7 @@ export function planRestarts(situation: Situation): Restarts {
       : spareMajority(first, rebound, situation);
   // A quorate partition that restarts must not be replaced by a smaller one that has different data.
   const anchor =
-    first?.isQuorate === true
+    first?.quorate === true
       ? (partitions.find((partition) => partition === first && (spared !== null || candidates.includes(first))) ?? null)
       : (candidates.find((partition) => !mayHaveOldKey(partition)) ?? candidates[0] ?? null);
   const { relisted, staying } = spared ?? { relisted: [], staying: anchor === null ? [] : membersOf(anchor) };
@@ -98,9 +99,7 @@ export function planRestarts(situation: Situation): Restarts {
   const reloadsKey =
     anchor !== null && evidence.kind !== 'agent' && mayHaveOldKey(anchor) && starting.length + key.receivers.length > 0;
   const needsReload = staying.some(isOutdated) || relisted.length > 0 || reloadsKey;
-  const changesRemote = roster.remote.filter(
-    ({ nodeId }) => needsReload || anchor?.memberIds.includes(nodeId) !== true,
-  );
+  const changesRemote = roster.remote.filter(({ nodeId }) => needsReload || anchor?.nodeIds.includes(nodeId) !== true);
   const handover = planHandover(situation.original, text, members, { anchor, relisted }, evidence);
   const blockers = [
     ...(handover.blockers ?? []),
@@ -112,12 +111,14 @@ export function planRestarts(situation: Situation): Restarts {
   ];
   // Pacemaker would get quorum with the first nodes that join, and fence those that the repair has yet to start.
   const pausing =
-    anchor?.isQuorate === false && starting.length > 0
-      ? staying.filter(({ node }) => isRunning(node, 'pacemaker') && (evidence.kind !== 'agent' || node.hasSystemd))
+    anchor?.quorate === false && starting.length > 0
+      ? staying.filter(
+          ({ node }) => isRunning(node, 'pacemaker') && (evidence.kind !== 'agent' || hasSystemd(node.observation)),
+        )
       : [];
   const confirmations = confirmResourceStops([...pausing, ...starting], evidence);
   const warnings =
-    first?.isQuorate === true && anchor === null
+    first?.quorate === true && anchor === null
       ? ['Corosync restarts on all nodes, so the cluster has no quorum for a few seconds.']
       : [];
   return {
@@ -138,7 +139,7 @@ export function planRestarts(situation: Situation): Restarts {
 
 /** Finds a majority of this partition that can keep running while the others restart. */
 function spareMajority(
-  partition: Partition,
+  partition: RankedPartition,
   rebound: readonly Member[],
   situation: Situation,
 ): Pick<Restarts, 'relisted' | 'staying'> | null {
@@ -150,14 +151,14 @@ function spareMajority(
   const relisted = roster.members.filter((member) => rebound.includes(member) || changed.includes(member.nodeId));
   const staying = roster.members.filter(
     (member) =>
-      partition.nodes.includes(member.node) &&
+      isIn(partition, member.node) &&
       !relisted.includes(member) &&
       !needsRestart(member, partition, situation, relisted),
   );
   const { nodelist, quorum } = model(parse(text));
   const deviceVotes = quorum.device?.votes ?? 0;
-  const hasDeviceVote = staying.some(({ node }) => node.ring?.hasQDeviceVote);
-  const present = [...staying, ...roster.remote.filter(({ nodeId }) => partition.memberIds.includes(nodeId))];
+  const hasDeviceVote = staying.some(({ node }) => hasQDeviceVote(node));
+  const present = [...staying, ...roster.remote.filter(({ nodeId }) => partition.nodeIds.includes(nodeId))];
   const votes = present.reduce((sum, { entry }) => sum + entry.votes, hasDeviceVote ? deviceVotes : 0);
   const all = nodelist.reduce((sum, node) => sum + node.votes, deviceVotes);
   const keepsQuorum = isMajority(votes, all) || (quorum.twoNode && nodelist.length === 2);
@@ -167,22 +168,22 @@ function spareMajority(
 /** Address changes of the `relisted` nodes are ignored, because two reloads apply them without a restart. */
 function needsRestart(
   { name, node }: Member,
-  { isQuorate }: Partition,
+  { quorate }: RankedPartition,
   { agreed, evidence, misled, running, text }: Situation,
   relisted: readonly Member[],
 ): boolean {
-  const loaded = running.get(node);
+  const loaded = running.get(node.id);
   if (misled.includes(name)) return true;
   if (agreed !== null && haveSameSettings(agreed, text)) return false;
-  if (loaded === undefined) return !isQuorate && node.ring?.version !== configVersionOf(text);
+  if (loaded === undefined) return !quorate && engineOf(node)?.configVersion !== (configVersionOf(text) ?? 0);
   // A reload does not end wait_for_all, and the bundled engine does not take new votes without quorum.
-  if (!isQuorate && listChanges(loaded, text).some(changesVotes)) return true;
+  if (!quorate && listChanges(loaded, text).some(changesVotes)) return true;
   const [before = loaded, after = text] = [loaded, text].map((conf) => withoutNodes(conf, relisted));
   return methodOf(plannedChanges(before, after, evidence.dialect)) !== 'reload';
 }
 
-const listResources = (name: string, { ha }: NodeEvidence): string[] =>
-  (ha?.resources ?? []).flatMap(({ id, nodes }) => (nodes.includes(name) ? id : []));
+const listResources = (name: string, host: RepairHost): string[] =>
+  resourcesOf(host).flatMap(({ id, nodes }) => (nodes.includes(name) ? id : []));
 
 function confirmResourceStops(
   members: readonly Member[],
@@ -201,9 +202,10 @@ function confirmResourceStops(
 function findStopObstacles({ name, node }: Member, { agentProgram, kind }: ClusterEvidence): string[] {
   if (!isRunning(node, 'corosync')) return [];
   const subject = `Corosync must restart on ${name}`;
-  if (node.hasDlm) return [`${subject}, where DLM is running. Unmount its cluster file systems and stop DLM first.`];
+  if (runsDaemon(node.observation, 'dlm_controld') === true)
+    return [`${subject}, where DLM is running. Unmount its cluster file systems and stop DLM first.`];
   // With quorum, HA would move or shut down running guests. Without systemd, a stop also disables Pacemaker at boot.
-  if (kind === 'agent' && isRunning(node, 'pacemaker') && (node.ring?.isQuorate === true || !node.hasSystemd))
+  if (kind === 'agent' && isRunning(node, 'pacemaker') && (isQuorate(node) || !hasSystemd(node.observation)))
     return [
       `${subject}, where Pacemaker is running. First run "${agentProgram} service stop pacemaker" on that node to move or shut down its HA guests. After the repair, run "${agentProgram} service start pacemaker".`,
     ];

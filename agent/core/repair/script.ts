@@ -34,7 +34,7 @@ export function formatScript(
     steps.flatMap((step) => step.parts ?? [step, step.input ?? step]).map(({ hostId, where }) => [where, hostId]),
   );
   const cases = [...hosts].flatMap(([name, hostId]) => {
-    const login = logins.find((candidate) => candidate.hostId === hostId);
+    const login = logins.find((candidate) => candidate.id === hostId);
     if (login === undefined) return [];
     return `    ${quote(name)}) \${SSH:-ssh} ${quoteAll(login.sshArguments)} "${login.needsSudo ? 'sudo ' : ''}sh -c '$quoted'" ;;`;
   });

@@ -1,9 +1,10 @@
 /** Finds the services that a node needs and that are stopped, masked or not enabled. */
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
-import { UNITS } from './commands.ts';
-import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';
-import { nodeNames, type Member } from './members.ts';
+import { hasSystemd } from '../health/observation/host-state.ts';
+import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
+import { isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
+import { nodeNames, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
 export function describeService(service: ServiceName, { dialect, kind }: ClusterEvidence): string {
@@ -20,9 +21,9 @@ export function listNeededServices(text: string, evidence: ClusterEvidence): Ser
   // The package alone does not mean that the cluster uses Pacemaker.
   const usesPacemaker =
     evidence.kind === 'agent'
-      ? evidence.nodes.some(({ hasSystemd, services }) => hasSystemd && services.pacemaker !== undefined)
+      ? evidence.hosts.some((host) => hasSystemd(host.observation) && isInstalled(host, 'pacemaker'))
       : evidence.kind === 'pacemaker' &&
-        evidence.nodes.some((node) => isRunning(node, 'pacemaker') || (node.ha?.resources.length ?? 0) > 0);
+        evidence.hosts.some((node) => isRunning(node, 'pacemaker') || (node.ha?.resources.length ?? 0) > 0);
   const usesQDevice = model(parse(text)).quorum.device !== null && evidence.dialect !== 'bundled';
   return [
     ...(hasSharedConf(evidence) ? (['pmxcfs'] as const) : []),
@@ -39,24 +40,24 @@ export function shouldEnable(
   members: readonly Member[],
   { kind }: ClusterEvidence,
 ): boolean {
-  const { boot = null, isRunning: isUp = false } = node.services[service] ?? {};
-  if (boot === null || boot === 'enabled' || (boot === 'disabled' && isUp)) return false;
-  return kind === 'proxmox' || members.some((other) => other.node.services[service]?.boot === 'enabled');
+  const boot = bootOf(node, service);
+  if (boot === null || boot === 'enabled' || (boot === 'disabled' && isRunning(node, service))) return false;
+  return kind === 'proxmox' || members.some((other) => bootOf(other.node, service) === 'enabled');
 }
 
-export const hasFilesInMountPoint = ({ node }: Member): boolean => (node.mountPointFiles?.length ?? 0) > 0;
+export const hasFilesInMountPoint = ({ node }: Member): boolean => node.mountPointFiles.length > 0;
 
 const describeMountPoint = ({ name, node }: Member): RepairCause => ({
   kind: 'service-stopped',
   nodes: [name],
   title: `pve-cluster cannot mount /etc/pve on ${name}, because the directory is not empty`,
-  details: [`It contains ${listed(node.mountPointFiles ?? [])}, written while /etc/pve was not mounted.`],
+  details: [`It contains ${listed(node.mountPointFiles)}, written while /etc/pve was not mounted.`],
   advice: null,
 });
 
 /** True if the service states could not be read. The repair is then refused, and does not report the services as stopped or missing. */
-const areServicesUnknown = ({ node }: Member): boolean =>
-  node.gaps.length > 0 && Object.keys(node.services).length === 0;
+const areServicesUnknown = ({ node: { agent, observation } }: Member): boolean =>
+  agent === null && (observation.processes.state === 'unreadable' || observation.units.state === 'unreadable');
 
 /** `isExplained`: another cause says why the node's Corosync is not running. */
 export function checkServices(
@@ -66,17 +67,16 @@ export function checkServices(
   isExplained: (member: Member) => boolean,
 ): Findings {
   // On our agent, the evidence has Pacemaker only for the nodes that use it.
-  const isUnused = ({ services }: Member['node'], service: ServiceName): boolean =>
-    evidence.kind === 'agent' && service === 'pacemaker' && services.pacemaker === undefined;
+  const isUnused = (node: Member['node'], service: ServiceName): boolean =>
+    evidence.kind === 'agent' && service === 'pacemaker' && !isInstalled(node, service);
   const known = members.filter((member) => !areServicesUnknown(member));
   const local = members.filter(({ node }) => node.isLocalMode);
   const causes = needed.flatMap((service): RepairCause[] => {
     const label = describeService(service, evidence);
-    const masked = members.filter(({ node }) => node.services[service]?.boot === 'masked');
+    const masked = members.filter(({ node }) => bootOf(node, service) === 'masked');
     const stopped = known.filter((member) => {
       const { node } = member;
-      if (isRunning(node, service) || masked.includes(member) || isUnused(node, service) || node.isCleared)
-        return false;
+      if (isRunning(node, service) || masked.includes(member) || isUnused(node, service) || node.cleared) return false;
       if (service === 'pmxcfs' && (node.isLocalMode || hasFilesInMountPoint(member))) return false;
       if (service === 'corosync') return !isExplained(member);
       return service === 'pmxcfs' || isRunning(node, 'corosync');
@@ -94,15 +94,15 @@ export function checkServices(
   });
   const blockers = known.flatMap(({ name, node }) => [
     ...needed.flatMap((service) =>
-      node.services[service] === undefined && !isUnused(node, service)
+      !isInstalled(node, service) && !isUnused(node, service)
         ? `${capitalize(describeService(service, evidence))} is not installed on ${name}. Install it first.`
         : [],
     ),
     // A host in this state is a stray, unless no other node is left.
     ...(evidence.kind === 'proxmox' &&
-    node.sharedConf === null &&
+    sharedConfOf(node) === null &&
     (node.isLocalMode || !isRunning(node, 'pmxcfs')) &&
-    !node.isCleared
+    !node.cleared
       ? [
           `config.db on ${name} has no corosync.conf, so it is a standalone host. Add a node that still has the cluster's config.db as a host.`,
         ]
@@ -111,8 +111,8 @@ export function checkServices(
   // crmsh enables only Pacemaker, whose unit starts Corosync.
   const disabled = members.filter(
     (member) =>
-      member.node.services.corosync?.boot === 'disabled' &&
-      member.node.services.pacemaker?.boot !== 'enabled' &&
+      bootOf(member.node, 'corosync') === 'disabled' &&
+      bootOf(member.node, 'pacemaker') !== 'enabled' &&
       !shouldEnable(member, 'corosync', members, evidence),
   );
   const notes =

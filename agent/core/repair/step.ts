@@ -1,17 +1,17 @@
 /** A step of a repair before it gets its place in the order. */
-import type { NodeEvidence } from './evidence.ts';
+import type { RepairHost } from './evidence.ts';
 import type { RepairStep } from './plan-types.ts';
 
 export type Step = Omit<RepairStep, 'id'>;
 
 export interface NamedHost {
   readonly name: string;
-  readonly node: Pick<NodeEvidence, 'hostId'>;
+  readonly node: Pick<RepairHost, 'id'>;
 }
 
 export const commandOn = ({ name, node }: NamedHost, command: string): NonNullable<Step['input']> => ({
   where: name,
-  hostId: node.hostId,
+  hostId: node.id,
   command,
 });
 

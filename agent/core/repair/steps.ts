@@ -4,15 +4,17 @@
  */
 import { listed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
-import { hasHiddenKey, type KeyRepair } from './authkey.ts';
+import { hasSystemd } from '../health/observation/host-state.ts';
+import { hasHiddenKey, inlineKeyOf, type KeyRepair } from './authkey.ts';
 import { formatCommand, formatQnetdCommand, formatReadKeyCommand } from './commands.ts';
 import type { CommandContext } from './command-context.ts';
 import { isCopyOf } from './conf-files.ts';
 import type { Disarming } from './disarm.ts';
-import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';
+import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
-import type { Majority } from './majority.ts';
-import { findUnforcedVotes, listNodes, nodeNames, type Member } from './members.ts';
+import { isRunning, diskConfOf, bootOf, isInstalled, sharedConfOf } from './host.ts';
+import { findUnforcedVotes, type Majority } from './majority.ts';
+import { listNodes, nodeNames, type Member } from './roster.ts';
 import type { Merge } from './merge.ts';
 import type { RepairAction, RepairStep } from './plan-types.ts';
 import type { QDeviceRepair } from './qdevice.ts';
@@ -48,23 +50,23 @@ const when = (condition: boolean, tasks: readonly Task[]): readonly Task[] => (c
 const listOutdated = ({ evidence, key, members, restarts, text }: Decisions): Member[] =>
   members.filter(
     (member) =>
-      !isCopyOf(member.node.diskConf, text, evidence) ||
+      !isCopyOf(diskConfOf(member.node), text, evidence) ||
       restarts.relisted.length > 0 ||
       (evidence.kind === 'agent' && restarts.clusterVersion !== null) ||
       (hasHiddenKey(text) && key.receivers.includes(member)),
   );
 
-const inlineKeyOf = ({ key, text }: Decisions): string | null =>
-  hasHiddenKey(text) ? (key.source?.node.inlineKeyDigest ?? null) : null;
+const findInlineKey = ({ key, text }: Decisions): string | null =>
+  hasHiddenKey(text) && key.source !== null ? inlineKeyOf(key.source.node) : null;
 
 /** For a rebuilt Proxmox VE node, a single step replaces config.db, installs corosync.conf and starts the services. */
 const needsNewDatabase = ({ node }: Member, { kind }: ClusterEvidence): boolean =>
-  kind === 'proxmox' && node.isCleared === true;
+  kind === 'proxmox' && node.cleared !== undefined;
 
 function listPreparations(decisions: Decisions): Task[] {
   const { key, text } = decisions;
   const outdated = listOutdated(decisions);
-  if (hasHiddenKey(text)) return on(outdated, { kind: 'check-file', digest: inlineKeyOf(decisions) });
+  if (hasHiddenKey(text)) return on(outdated, { kind: 'check-file', digest: findInlineKey(decisions) });
   const digest = key.isNew ? null : (key.source?.node.key?.digest ?? null);
   return [
     ...on(key.isNew && key.source !== null ? [key.source] : [], { kind: 'create-key' }),
@@ -89,7 +91,7 @@ function listServiceFixes({ evidence, members, services }: Decisions): Task[] {
     ...on(members.filter(hasFilesInMountPoint), { kind: 'clear-mount-point' }),
     ...services.flatMap((service) => [
       ...on(
-        members.filter(({ node }) => node.services[service]?.boot === 'masked'),
+        members.filter(({ node }) => bootOf(node, service) === 'masked'),
         { kind: 'unmask', service },
       ),
       ...on(
@@ -105,7 +107,7 @@ function listUnlisting(decisions: Decisions): Task[] {
   const { relisted, staying } = decisions.restarts;
   if (relisted.length === 0) return [];
   return [
-    ...on(staying, { kind: 'unlist-nodes', names: nodeNames(relisted), digest: inlineKeyOf(decisions) }),
+    ...on(staying, { kind: 'unlist-nodes', names: nodeNames(relisted), digest: findInlineKey(decisions) }),
     ...on(staying.slice(0, 1), { kind: 'reload' }),
     ...on(staying, { kind: 'wait-for-nodelist', count: listNodes(decisions.text).length - relisted.length }),
   ];
@@ -118,7 +120,7 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
   const starting = restarts.starting.toSorted(
     (a, b) =>
       Number(b === merge.keeper) - Number(a === merge.keeper) ||
-      Number(a.node.isCleared ?? false) - Number(b.node.isCleared ?? false),
+      Number(a.node.cleared !== undefined) - Number(b.node.cleared !== undefined),
   );
   const leader = [...staying, ...starting].slice(0, 1);
   const stops = (service: ServiceName): Member[] =>
@@ -132,19 +134,19 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
       .filter(
         (member) =>
           services.includes(service) &&
-          member.node.services[service] !== undefined &&
+          isInstalled(member.node, service) &&
           (!isRunning(member.node, service) || (service !== 'pmxcfs' && stops(service).includes(member))),
       )
       .sort((a, b) => Number(b === merge.keeper) - Number(a === merge.keeper));
   // Until the token timeout has passed, the partition still lists a node that has left it.
-  const online = anchor?.memberIds.filter((id) => !starting.some(({ nodeId }) => nodeId === id)).length ?? 0;
+  const online = anchor?.nodeIds.filter((id) => !starting.some(({ nodeId }) => nodeId === id)).length ?? 0;
   // A write on another node could come before the merge, and be lost in it.
   const publisher = merge.keeper === null ? leader : [merge.keeper];
-  const sharedCopy = publisher[0]?.node.sharedConf ?? null;
+  const sharedCopy = publisher[0] === undefined ? null : sharedConfOf(publisher[0].node);
   const mayHaveOtherKey = hasHiddenKey(text) && key.receivers.length > 0;
   const needsPublishing =
     hasSharedConf(evidence) && majority.willBeQuorate && (mayHaveOtherKey || !isCopyOf(sharedCopy, text, evidence));
-  const regainsQuorum = majority.willBeQuorate && (anchor?.isQuorate !== true || starting.length > 0);
+  const regainsQuorum = majority.willBeQuorate && (anchor?.quorate !== true || starting.length > 0);
   const voters = qdevice.startsServer ? members : starts('qdevice');
   const withCib = members.filter(({ node }) => node.store !== null);
   const stoppedCibs = withCib.filter((member) => starts('pacemaker').includes(member));
@@ -303,10 +305,10 @@ export function listSteps(decisions: Decisions): RepairStep[] {
   const server = startsServer
     ? [
         stepOn(
-          { name: qnetd.hostname, node: qnetd },
+          { name: qnetd.name, node: qnetd },
           action,
           describeAction(action, decisions),
-          formatQnetdCommand(qnetd.hasSystemd),
+          formatQnetdCommand(hasSystemd(qnetd.observation)),
         ),
       ]
     : [];

@@ -1,11 +1,14 @@
 /** The steps that only a stray needs. Its key, corosync.conf and services are handled as on any stopped node. */
 import { listed } from '../conf/named-node.ts';
+import { packageOf, hasSystemd } from '../health/observation/host-state.ts';
+import { valueOf } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
-import { CIB_FILE, controlUnit, STOP_PMXCFS_PROCESS, UNITS } from './commands.ts';
-import { isRunning, type ClusterEvidence, type NodeEvidence, type ServiceName } from './evidence.ts';
+import { CIB_FILE, controlUnit, STOP_PMXCFS_PROCESS } from './commands.ts';
+import type { ClusterEvidence, RepairHost, ServiceName } from './evidence.ts';
 import { DISK_FILE } from './file-causes.ts';
 import { formatGuestStops } from './guests.ts';
-import type { Member } from './members.ts';
+import { isRunning, UNITS } from './host.ts';
+import type { Member } from './roster.ts';
 import { PVE_DATABASE } from './pve-database.ts';
 import { describeService } from './services.ts';
 import { commandOn, stepOn, type Step } from './step.ts';
@@ -76,6 +79,11 @@ const AUTHENTICATE = `address=$(field addr) port=$(field port)
 case $address in *:*) address="[$address]" ;; esac
 pcs host auth "$name" "addr=\${address:-$name}:\${port:-2224}" --token /dev/stdin`;
 
+/** Older versions of pcs take no token from a file. `sign`: one of TOOL_SIGNS. */
+const hasPcs = ({ node: { observation } }: Member, sign: string): boolean =>
+  valueOf(observation.software)?.toolSigns.includes(sign) === true &&
+  (packageOf(observation, 'pcs') ?? '').localeCompare('0.10.8', 'en', { numeric: true }) >= 0;
+
 /** The pcsd of a reinstalled host no longer accepts the token that the other nodes have. pcs stores a token in base64. */
 function listTokenSteps(stray: Stray, members: readonly Member[]): Step[] {
   const known = readKnownHost(stray.name);
@@ -97,12 +105,12 @@ printf %s "$token" | { ${AUTHENTICATE}; }`;
  * A new database imports the local file, and has too few writes to win. It is one command, because root's authorized_keys is in
  * /etc/pve: nobody can log in by key until the node has the cluster's copy.
  */
-const formatReplaceDatabase = ({ hasSystemd }: NodeEvidence): string => `trap '' HUP PIPE
-${controlUnit('stop', UNITS.pmxcfs, hasSystemd)}
+const formatReplaceDatabase = ({ observation }: RepairHost): string => `trap '' HUP PIPE
+${controlUnit('stop', UNITS.pmxcfs, hasSystemd(observation))}
 ${STOP_PMXCFS_PROCESS}
 rm -f ${PVE_DATABASE} ${PVE_DATABASE}-wal ${PVE_DATABASE}-shm && mv -f ${DISK_FILE}.repair ${DISK_FILE} && sync || exit
-${controlUnit('start', UNITS.corosync, hasSystemd)}
-${controlUnit('start', UNITS.pmxcfs, hasSystemd)}
+${controlUnit('start', UNITS.corosync, hasSystemd(observation))}
+${controlUnit('start', UNITS.pmxcfs, hasSystemd(observation))}
 for _ in $(seq 60); do [ ! -e /etc/pve/priv/authorized_keys ] || break; sleep 0.5; done`;
 
 export const replaceDatabaseStep = (member: Member): Step =>
@@ -146,7 +154,7 @@ export function planRejoinSteps(strays: readonly Stray[], situation: Situation):
           stray,
           { kind: 'stop', service },
           `Stop ${describeService(service, evidence)}`,
-          controlUnit('stop', UNITS[service], stray.node.hasSystemd),
+          controlUnit('stop', UNITS[service], hasSystemd(stray.node.observation)),
         ),
       );
   const stopGuests = (stray: Stray): Step[] => {
@@ -195,7 +203,9 @@ export function planRejoinSteps(strays: readonly Stray[], situation: Situation):
     last: isProxmox
       ? strays.flatMap((stray) => [updateCertificates(stray), ...startHa(stray)])
       : strays.flatMap((stray) =>
-          reference?.node.pcs === 'in-use' && stray.node.pcs ? listTokenSteps(stray, members) : [],
+          reference !== undefined && hasPcs(reference, 'pcs-known-hosts') && hasPcs(stray, 'pcs')
+            ? listTokenSteps(stray, members)
+            : [],
         ),
   };
 }

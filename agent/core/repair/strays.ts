@@ -4,11 +4,13 @@
  */
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
-import { STRAY_STATES, type StrayRole } from '../health/cluster/identify.ts';
+import { STRAY_STATES, roleOf, type StrayRole } from '../health/cluster/identify.ts';
+import { absent } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
-import { isRunning, type ClusterEvidence, type NodeEvidence, type ServiceName } from './evidence.ts';
+import type { ClusterEvidence, RepairHost, ServiceName } from './evidence.ts';
 import { findGuestOwners, formatGuestStop, listOwnGuests } from './guests.ts';
-import { listNodes, matchNodes, nodeNames, type Member } from './members.ts';
+import { isRunning, sharedConfOf, diskConfOf, isQuorate, guestsOf, resourcesOf, bootOf, isInstalled } from './host.ts';
+import { listNodes, rosterOf, nodeNames, type Member } from './roster.ts';
 import { abbreviate } from './merge-copies.ts';
 import { listLosses } from './merge.ts';
 import type { Findings, RepairCause, StrayChoice } from './plan-types.ts';
@@ -20,32 +22,37 @@ export interface Stray extends Member {
 }
 
 /** pmxcfs runs standalone when config.db has no corosync.conf, even if /etc/corosync has one. */
-const isStandalone = (node: NodeEvidence): boolean =>
-  (node.store?.entries.size ?? 0) > 0 && node.sharedConf === null && (node.isLocalMode || !isRunning(node, 'pmxcfs'));
+const isStandalone = (node: RepairHost): boolean =>
+  (node.store?.entries.size ?? 0) > 0 &&
+  sharedConfOf(node) === null &&
+  (node.isLocalMode || !isRunning(node, 'pmxcfs'));
 
-/** Filters out hosts that still have some of the cluster's files, but are no longer members. */
-export function withoutStrays(hosts: readonly NodeEvidence[], { kind, strays }: ClusterEvidence): NodeEvidence[] {
-  const rest = hosts.filter(
-    (node) => !strays.some(({ hostId }) => hostId === node.hostId) && !(kind === 'proxmox' && isStandalone(node)),
+/** The hosts that the assessment has as nodes, also former ones. Only config.db shows that one of Proxmox VE is standalone. */
+export function withoutStrays({ assessment, hosts, kind }: ClusterEvidence): RepairHost[] {
+  const own = hosts.filter(
+    ({ id, observation }) =>
+      assessment.nodes.some(({ host }) => host?.id === id) || assessment.facts.unlisted.includes(observation),
   );
-  return rest.length === 0 ? [...hosts] : rest;
+  const rest = own.filter((host) => kind !== 'proxmox' || !isStandalone(host));
+  // With pve-cluster stopped and the local file lost, only config.db names the cluster.
+  return [rest, own].find(({ length }) => length > 0) ?? hosts.filter(({ storedConf }) => storedConf !== null);
 }
 
 /** `hosts`: the nodes of the cluster. */
-export function findStrays(text: string, hosts: readonly NodeEvidence[], all: ClusterEvidence): Stray[] {
-  const { missing, remote } = matchNodes(text, hosts);
-  const others = all.nodes.filter((node) => !hosts.some(({ hostId }) => hostId === node.hostId));
-  const named = matchNodes(text, others).members;
+export function findStrays(text: string, hosts: readonly RepairHost[], all: ClusterEvidence): Stray[] {
+  const { missing, remote } = rosterOf(text, hosts);
+  const others = all.hosts.filter((node) => !hosts.some(({ id }) => id === node.id));
+  const named = rosterOf(text, others).members;
   const ours = nodeNames(listNodes(text));
   return [...missing, ...remote].flatMap((entry): Stray | [] => {
-    const known = all.strays.find(({ nodeId }) => nodeId === entry.nodeId);
+    const { stray } = all.assessment.nodes.find(({ nodeId }) => nodeId === entry.nodeId) ?? {};
     const node =
-      others.find(({ hostId }) => hostId === known?.hostId) ??
+      others.find(({ id }) => id === stray?.id) ??
       named.find((member) => member.nodeId === entry.nodeId && all.kind === 'proxmox' && isStandalone(member.node))
         ?.node;
     if (node === undefined) return [];
-    const role = known?.role ?? 'standalone';
-    const own = listNodes(node.diskConf ?? '');
+    const role = (stray && roleOf(stray)) ?? 'standalone';
+    const own = listNodes(diskConfOf(node) ?? '');
     const isForeign = role === 'other-cluster' && own.length > 1 && own.some(({ name }) => !ours.includes(name));
     return { ...entry, node, role, isForeign };
   });
@@ -55,27 +62,25 @@ export function findStrays(text: string, hosts: readonly NodeEvidence[], all: Cl
 export const canRejoin = ({ isForeign }: Stray, { kind }: ClusterEvidence): boolean => !isForeign && kind !== 'agent';
 
 /** The host as it is once the repair has stopped and cleared it. The rest of the planner then treats it as any stopped node. */
-export function asClearedNode(node: NodeEvidence, stopped: readonly ServiceName[]): NodeEvidence {
-  const services = Object.entries(node.services).map(([name, service]) => [
-    name,
-    stopped.some((candidate) => candidate === name) ? { ...service, isRunning: false } : service,
-  ]);
-  const files = { diskConf: null, sharedConf: null, backupConf: null, draftedConf: null, startCheck: null, key: null };
-  const state = { ring: null, store: null, ha: null, isLocalMode: false, inlineKeyDigest: null, certificates: null };
-  return { ...node, ...files, ...state, services: Object.fromEntries(services), log: [], isCleared: true };
+export function asClearedNode(node: RepairHost, stopped: readonly ServiceName[]): RepairHost {
+  const none = absent(node.observation.atMs);
+  const files = { diskConf: none, sharedConf: none, keyDigest: none, cib: none, configured: none };
+  const observation = { ...node.observation, ...files, engine: none };
+  const facts = { storedConf: null, backupConf: null, startCheck: null, key: null, store: null, ha: null };
+  return { ...node, ...facts, observation, certificates: null, isLocalMode: false, log: [], cleared: stopped };
 }
 
 /** The node whose data stands for the cluster. */
 export const findReference = (members: readonly Member[]): Member | undefined =>
   members
-    .filter(({ node }) => node.isCleared !== true)
+    .filter(({ node }) => node.cleared === undefined)
     .sort(
       (a, b) =>
-        Number(b.node.ring?.isQuorate === true) - Number(a.node.ring?.isQuorate === true) ||
+        Number(isQuorate(b.node)) - Number(isQuorate(a.node)) ||
         (b.node.store?.counter ?? -1) - (a.node.store?.counter ?? -1),
     )[0];
 
-const haIdsOf = (node: NodeEvidence | undefined): string[] => (node?.ha?.resources ?? []).map(({ id }) => id);
+const haIdsOf = (node: RepairHost | undefined): string[] => (node?.ha?.resources ?? []).map(({ id }) => id);
 
 export const listCopiedResources = ({ node }: Stray, reference: Member | undefined): string[] =>
   haIdsOf(node).filter((id) => haIdsOf(reference?.node).includes(id));
@@ -84,7 +89,7 @@ export const listCopiedResources = ({ node }: Stray, reference: Member | undefin
 export function listConflictingGuests({ name, node }: Stray, reference: Member | undefined): string[] {
   const owners = findGuestOwners(reference?.node);
   const own = listOwnGuests(node, reference?.node);
-  return node.guests.filter(
+  return guestsOf(node).filter(
     (id) => !own.includes(id) && (owners.get(id) !== name || haIdsOf(reference?.node).includes(id)),
   );
 }
@@ -133,11 +138,10 @@ function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: Clus
   const subject = kind === 'proxmox' ? 'config.db' : 'CIB';
   const kept = reference?.node.store ?? null;
   const lost = node.store === null || kept === null ? [] : listLosses(node.store, kept, false);
-  const running =
-    kind === 'proxmox' ? [] : (node.ha?.resources ?? []).flatMap(({ id, nodes }) => (nodes.length > 0 ? id : []));
+  const running = kind === 'proxmox' ? [] : resourcesOf(node).flatMap(({ id, nodes }) => (nodes.length > 0 ? id : []));
   const stopping = [...running, ...listConflictingGuests(stray, reference)];
   const unknown = listOwnGuests(node, reference?.node);
-  const lacksSbd = reference?.node.services.sbd?.boot === 'enabled' && node.services.sbd === undefined;
+  const lacksSbd = reference !== undefined && bootOf(reference.node, 'sbd') === 'enabled' && !isInstalled(node, 'sbd');
   const sentences = [
     `Bring ${name} back with its name and node ID, and replace its ${node.store === null ? 'cluster configuration' : subject} with the cluster's.`,
     ...(lost.length === 0 ? [] : [`These entries then remain only in the backup: ${abbreviate(lost)}.`]),
@@ -161,7 +165,7 @@ function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: Clus
             `No other reachable node has the ${subject} of the cluster, so the copy on ${name} is not deleted. Add such a node as a host.`,
           ]
         : []),
-      ...(kind === 'proxmox' && node.areGuestsUnknown === true
+      ...(kind === 'proxmox' && node.observation.guests.state === 'unreadable'
         ? [`The guests that run on ${name} could not be read. Read the nodes again.`]
         : []),
     ],

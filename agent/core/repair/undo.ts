@@ -6,8 +6,9 @@ import { configVersionOf } from '../conf/index.ts';
 import { quote } from '../shell-word.ts';
 import type { CommandContext } from './command-context.ts';
 import { isValid } from './conf-files.ts';
-import type { NodeEvidence } from './evidence.ts';
+import type { RepairHost } from './evidence.ts';
 import { DISK_FILE } from './file-causes.ts';
+import { diskConfOf, isQuorate, engineOf } from './host.ts';
 
 /** The reload or the stop of Corosync is the next step after the file is installed. */
 const GUARD_S = 90;
@@ -15,7 +16,9 @@ const GUARD_S = 90;
 const RUNNING_VERSION = `corosync-cmapctl -g totem.config_version 2>/dev/null | sed -n 's/.*= *//p'`;
 
 /** A former file that is broken, or above the cluster's version itself, does not come back. The new one then gets that version. */
-function formatRestore({ diskConf, root }: NodeEvidence, context: CommandContext): string | null {
+function formatRestore(node: RepairHost, context: CommandContext): string | null {
+  const { root } = node;
+  const diskConf = diskConfOf(node);
   const { backupDirectory, evidence } = context;
   const { clusterVersion } = context.restarts;
   if (clusterVersion === null) return null;
@@ -28,11 +31,11 @@ function formatRestore({ diskConf, root }: NodeEvidence, context: CommandContext
 }
 
 /** The command that the app runs when the repair fails. Null when the node keeps the file. */
-export function formatUndo(node: NodeEvidence, context: CommandContext): string | null {
+export function formatUndo(node: RepairHost, context: CommandContext): string | null {
   const { evidence, restarts, text } = context;
   // Our agent's copy has no higher version, and only a node with quorum knows the cluster's file.
   if (evidence.kind === 'agent')
-    return restarts.clusterVersion !== null && node.ring?.isQuorate === true
+    return restarts.clusterVersion !== null && isQuorate(node)
       ? `${quote(node.root + evidence.agentProgram)} pvecm conf discard`
       : null;
   const restore = formatRestore(node, context);
@@ -49,8 +52,8 @@ ${restore}`;
  * Extends the command `install` on a node without our agent. It then starts a process that restores the former file if the app or
  * the script has died. It ends as soon as Corosync has loaded the file or has stopped.
  */
-export function withGuard(install: string, node: NodeEvidence, context: CommandContext): string {
-  const restore = context.evidence.kind === 'agent' || node.ring === null ? null : formatRestore(node, context);
+export function withGuard(install: string, node: RepairHost, context: CommandContext): string {
+  const restore = context.evidence.kind === 'agent' || engineOf(node) === null ? null : formatRestore(node, context);
   if (restore === null) return install;
   const file = quote(node.root + DISK_FILE);
   return `${install} || exit

@@ -1,11 +1,11 @@
 /** Finds an edit of corosync.conf that the running cluster has not loaded. The administrator completes it or undoes it. */
 import { configVersionOf } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
-import { shortName } from '../health/observation/configured-cluster.ts';
+import type { RankedPartition } from '../health/cluster/partitions.ts';
 import type { BaseConf } from './choose-conf.ts';
 import { describeChanges, fixErrors, haveSameSettings, isValid } from './conf-files.ts';
-import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
-import type { Partition } from './members.ts';
+import type { ClusterEvidence, RepairHost } from './evidence.ts';
+import { isIn, diskConfOf, sharedConfOf, nameOf } from './host.ts';
 import type { FileEditChoice, Findings } from './plan-types.ts';
 
 export interface UnloadedEdit {
@@ -18,21 +18,23 @@ export interface UnloadedEdit {
 /** Returns the different edits, the one that most nodes have first. */
 export function findUnloadedEdits(
   base: BaseConf,
-  main: Partition | undefined,
+  main: RankedPartition | undefined,
   evidence: ClusterEvidence,
 ): UnloadedEdit[] {
   if (base.isRunning !== true || base.isAgreed) return [];
   const running = configVersionOf(base.text) ?? 0;
   // With the same version, the file of a node outside the partition may be an older one.
-  const isNewer = (copy: string, node: NodeEvidence): boolean =>
-    (configVersionOf(copy) ?? 0) + Number(main?.nodes.includes(node) === true) > running;
-  const found = evidence.nodes.flatMap((node) =>
+  const isNewer = (copy: string, node: RepairHost): boolean =>
+    (configVersionOf(copy) ?? 0) + Number(isIn(main, node)) > running;
+  const found = evidence.hosts.flatMap((node) =>
     // Until a repaired file is published, /etc/pve has the older one under the same version.
-    [node.diskConf ?? [], node.hasRepairedConf === true ? [] : (node.sharedConf ?? [])].flat().flatMap((copy) => {
-      const text = isValid(copy, evidence) ? copy : fixErrors(copy, evidence).text;
-      const isEdit = isValid(text, evidence) && isNewer(text, node) && !haveSameSettings(text, base.text);
-      return isEdit ? { copy, text, name: shortName(node.hostname) } : [];
-    }),
+    [diskConfOf(node) ?? [], node.agent?.hasRepairedConf === true ? [] : (sharedConfOf(node) ?? [])]
+      .flat()
+      .flatMap((copy) => {
+        const text = isValid(copy, evidence) ? copy : fixErrors(copy, evidence).text;
+        const isEdit = isValid(text, evidence) && isNewer(text, node) && !haveSameSettings(text, base.text);
+        return isEdit ? { copy, text, name: nameOf(node) } : [];
+      }),
   );
   const groups = Map.groupBy(
     found,

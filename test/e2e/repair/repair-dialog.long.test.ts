@@ -173,8 +173,7 @@ test('fewer votes need a confirmation for each node, and are refused while one o
 test('a cause without steps shows its commands, and a node that was not read is never called in order', async () => {
   const { planRepair } = served.api;
   const healthy = new SimulatedCluster('proxmox', 3);
-  const evidence = healthy.evidence();
-  const partial = { ...evidence, nodes: evidence.nodes.slice(0, 2) };
+  const partial = healthy.evidence(undefined, (hosts) => hosts.slice(0, 2));
   let findings = [finding('no-tree', 'error', '/etc/pve is not working on n3.', { nodes: ['n3'] })];
   served.api.planRepair = async () => ({
     ...withAssessedCauses(healthy.plan({}, partial), findings, partial),

@@ -3,22 +3,22 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fault } from '../../../agent/core/health/node/fault.ts';
 import { storeFinding } from '../../../agent/core/health/node/store-fault.ts';
-import type { NodeEvidence } from '../../../agent/core/repair/evidence.ts';
 import { withNodeOutages } from '../../../agent/core/repair/node-outages.ts';
 import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
+import { CLOCK_S, type HostState } from './simulated-host.ts';
 
 const HOUR_MS = 3_600_000;
 
 /** `backups`: the position of each node's newest backup in the history, and its age in hours. */
 function emptied(cluster: SimulatedCluster, backups: Readonly<Record<string, readonly [number, number]>>) {
-  return cluster.evidence(({ hostname }): Partial<NodeEvidence> => {
+  return cluster.evidence(({ hostname }): Partial<HostState> => {
     const [index, hours = 0] = backups[hostname] ?? [];
     const backup =
       index === undefined
         ? null
-        : { file: `/${hostname}.db`, madeMs: -hours * HOUR_MS, files: 9, version: { epoch: 5, index } };
-    return { sharedConf: null, emptied: { backup, clockMs: 0 } };
+        : { file: `/${hostname}.db`, madeMs: CLOCK_S * 1000 - hours * HOUR_MS, files: 9, version: { epoch: 5, index } };
+    return { sharedConf: null, emptied: { backup } };
   });
 }
 

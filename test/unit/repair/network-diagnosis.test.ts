@@ -1,8 +1,8 @@
 /** The outputs are written after those of iproute2 6.1, nftables 1.0.6 and iptables 1.8.9. repair-network.long.test.ts has the real ones. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NodeEvidence } from '../../../agent/core/repair/evidence.ts';
-import { matchNodes } from '../../../agent/core/repair/members.ts';
+import { cmapOf } from '../../../agent/core/conf/cmap.ts';
+import { rosterOf } from '../../../agent/core/repair/roster.ts';
 import { diagnoseNetwork } from '../../../agent/core/repair/network/diagnose.ts';
 import { findIptablesDrop } from '../../../agent/core/repair/network/iptables.ts';
 import { findNftDrops } from '../../../agent/core/repair/network/nftables.ts';
@@ -10,6 +10,7 @@ import type { Packet } from '../../../agent/core/repair/network/packet-filter.ts
 import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
 import { readNetwork } from '../../../electron/host/drivers/repair/network-questions.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
+import type { HostState } from './simulated-host.ts';
 
 const ADDRESSES = ['192.0.2.1', '192.0.2.2', '192.0.2.3'];
 const nic = (id: number, flags = 'UP,LOWER_UP', mtu = 1500): string =>
@@ -21,7 +22,7 @@ const DROP_ALL = '*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp -m udp --dport 5
 type Outputs = Readonly<Record<string, string>>;
 
 /** n3 is cut off. */
-function planWith(own: Outputs, others: Outputs = {}, change: Partial<NodeEvidence> = {}): RepairPlan {
+function planWith(own: Outputs, others: Outputs = {}, change: Partial<HostState> = {}): RepairPlan {
   const cluster = new SimulatedCluster('pacemaker', 3);
   cluster.node(2).network = 1;
   const evidence = cluster.evidence(({ hostname, ring }) => {
@@ -100,22 +101,33 @@ test('the first check that fails is named with its node and its command, and the
 });
 
 test('Corosync is not expected to listen on an address that reloads have taken out of its nodelist', () => {
-  const ring = new SimulatedCluster('pacemaker', 3).evidence().nodes[2]?.ring ?? assert.fail();
-  const cmap = new Map(ring.cmap)
+  const { conf: text } = new SimulatedCluster('pacemaker', 3);
+  const cmap = new Map(cmapOf(text))
     .set('runtime.members.3.status', 'joined')
     .set('runtime.members.3.ip', 'r(0) ip(192.0.2.3)')
     .set('nodelist.node.2.ring0_addr', '198.51.100.3');
   const plan = planWith(
     { sockets: '' },
     {},
-    { ring: { ...ring, cmap, members: [3], connectedLinks: [], isQuorate: false, totalVotes: 1 } },
+    {
+      ring: {
+        text,
+        nodeId: 3,
+        expectedVotes: 3,
+        cmap,
+        members: [3],
+        connectedLinks: [],
+        isQuorate: false,
+        totalVotes: 1,
+      },
+    },
   );
   assert.doesNotMatch(summarize(plan).join(), /not listening/);
   assert.ok(plan.steps.length > 0);
 });
 
 test('an address that the network configuration still has is assigned again, and corosync.conf keeps it', () => {
-  const addresses = [{ interface: 'eth1', address: '198.51.100.3', prefix: 24, isFloating: false }];
+  const addresses = [{ interface: 'eth1', address: '198.51.100.3', prefix: 24 }];
   const plan = planWith({ configured: '/etc/network/interfaces eth0 192.0.2.3/24' }, {}, { addresses });
   assert.deepEqual(summarize(plan), [
     'Link 0: The address 192.0.2.3 is missing on n3',
@@ -141,11 +153,11 @@ test('the second ring of the bundled engine is diagnosed on its own port while t
     const answers = Object.entries(outputs).map(
       ([name, output]) => [`network-${name}`, { kind: 'said', code: 0, text: output }] as const,
     );
-    const second = { address: `198.51.100.${id}`, interface: 'eth0', prefix: 24, isFloating: false };
+    const second = { address: `198.51.100.${id}`, interface: 'eth0', prefix: 24 };
     return { addresses: [...addresses, second], network: readNetwork(new Map(answers), []) };
   });
   assert.deepEqual(
-    diagnoseNetwork(text, matchNodes(text, evidence.nodes).members).causes.map(({ title }) => title),
+    diagnoseNetwork(text, rosterOf(text, evidence.hosts).members).causes.map(({ title }) => title),
     ['Link 1: The firewall drops incoming packets to UDP port 5405 on n3'],
   );
 });
@@ -166,11 +178,12 @@ test('a clone that has taken the address of a node with the bundled engine is na
 
 test('a clone with other addresses is not taken for a node whose address has changed', () => {
   const cluster = new SimulatedCluster('agent', 3);
-  const evidence = cluster.evidence();
-  const original = evidence.nodes[0] ?? assert.fail();
-  const addresses = [{ interface: 'eth0', address: '192.0.2.44', prefix: 24, isFloating: false }];
-  const clone = { ...original, hostId: 'clone', addresses, ring: null };
-  const { causes, steps } = cluster.plan({}, { ...evidence, nodes: [clone, ...evidence.nodes] });
+  const addresses = [{ interface: 'eth0', address: '192.0.2.44', prefix: 24 }];
+  const withClone = (hosts: HostState[]): HostState[] => [
+    { ...(hosts[0] ?? assert.fail()), id: 'clone', addresses, ring: null },
+    ...hosts,
+  ];
+  const { causes, steps } = cluster.plan({}, cluster.evidence(undefined, withClone));
   assert.deepEqual([causes.map(({ title }) => title), steps.length], [[], 0]);
 });
 

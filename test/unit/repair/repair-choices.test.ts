@@ -6,10 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { withDevice } from '../../../agent/core/conf/index.ts';
-import type { NodeEvidence, StoreEvidence } from '../../../agent/core/repair/evidence.ts';
+import { unreadable } from '../../../agent/core/health/observation/observation.ts';
+import type { StoreEvidence } from '../../../agent/core/repair/evidence.ts';
 import { listLosses } from '../../../agent/core/repair/merge.ts';
 import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
 import { changesOf, FAULTS, SimulatedCluster } from './simulated-cluster.ts';
+import { qnetdWith, type HostChange, type HostState } from './simulated-host.ts';
 
 const kindsOf = ({ causes }: RepairPlan): string[] => causes.map(({ kind }) => kind);
 const idsOf = ({ confirmations }: RepairPlan): string[] => confirmations.map(({ id }) => id);
@@ -46,7 +48,7 @@ test('a separated Proxmox VE node first loses its HA configuration and the guest
   const store = storeWith(
     ...['n1/qemu-server/101', 'n3/qemu-server/102', 'n3/lxc/103'].map((path) => `nodes/${path}.conf`),
   );
-  const ha = { resources: [{ id: 'vm:102', nodes: ['n3'] }], hasFencing: true, isWatchdogArmed: false };
+  const ha = { resources: [{ id: 'vm:102', nodes: ['n3'] }], hasFencing: true };
   const running = (...guests: string[]) =>
     cluster.evidence(({ hostname }) => ({ store, ha, guests: hostname === 'n3' ? guests : [] }));
   const evidence = running('vm:101', 'vm:102', 'ct:103');
@@ -89,13 +91,13 @@ test('a guest of a reinstalled host is never stopped as a copy because it has th
 });
 
 test('a rebuilt node is not cleared while its guests are unknown, or while it has the only CIB', () => {
-  const blockersOn = (kind: 'proxmox' | 'pacemaker', change: (node: NodeEvidence) => Partial<NodeEvidence>): string => {
+  const blockersOn = (kind: 'proxmox' | 'pacemaker', change: HostChange): string => {
     const cluster = new SimulatedCluster(kind, 3);
     FAULTS.reinstalled(cluster, cluster.node(2));
     return cluster.plan({}, cluster.evidence(change)).blockers.join();
   };
   assert.match(
-    blockersOn('proxmox', () => ({ areGuestsUnknown: true })),
+    blockersOn('proxmox', () => ({ observation: { guests: unreadable('timed out', 0) } })),
     /guests that run on n3 could not be read/,
   );
   assert.match(
@@ -125,10 +127,15 @@ test('a host that forms a cluster with other hosts is never changed', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
   FAULTS.reinstalled(cluster, cluster.node(2));
   const diskConf = cluster.conf.replace('demo', 'other').replace('name: n1', 'name: x1');
-  const evidence = {
-    ...cluster.evidence(({ hostname }) => (hostname === 'n3' ? { diskConf } : {})),
-    strays: [{ nodeId: 3, hostId: 'host-n3', role: 'other-cluster' as const }],
+  // Its CIB still has a node of this cluster.
+  const pacemaker = {
+    dc: null,
+    isQuorate: false,
+    isPaused: false,
+    resources: [],
+    nodes: [{ name: 'n1', nodeId: 1, state: 'offline' }],
   };
+  const evidence = cluster.evidence(({ hostname }) => (hostname === 'n3' ? { diskConf, pacemaker } : {}));
   assert.deepEqual(cluster.plan({}, evidence).steps, []);
   const { steps } = cluster.plan({ strayNodes: 'remove' }, evidence);
   assert.ok(steps.length > 0 && steps.every(({ where }) => where !== 'n3'));
@@ -198,7 +205,7 @@ function misresolving(found: string | null): RepairPlan {
   const cluster = new SimulatedCluster('pacemaker', 3);
   cluster.stop(cluster.node(2));
   const withNames = (text: string): string => text.replace(/192\.0\.2\./g, 'ring');
-  const change = ({ hostname, ring }: NodeEvidence): Partial<NodeEvidence> => {
+  const change = ({ hostname, ring }: HostState): Partial<HostState> => {
     const resolved = new Map([1, 2, 3].map((id) => [`ring${id}`, `192.0.2.${id}`]));
     if (hostname === 'n3' && found === null) resolved.delete('ring2');
     if (hostname === 'n3' && found !== null) resolved.set('ring2', found);
@@ -241,8 +248,7 @@ test('QDevice certificates are issued again without a restart of the server, or 
   const cluster = new SimulatedCluster('pacemaker', 2);
   cluster.write(cluster.node(0), withDevice(cluster.conf, '192.0.2.9'));
   cluster.reboot();
-  const login = { hostId: 'q', hostname: 'q', sshArguments: [], needsSudo: false, hasSystemd: true };
-  const qnetd = { ...login, service: { isRunning: true, boot: null }, clients: [], ca: 'new' };
+  const qnetd = qnetdWith([], 'new');
   const evidenceWith = (first: string) =>
     cluster.evidence(({ hostname, services }) => ({
       certificates: hostname === 'n1' ? { ca: first, isValid: true } : null,
@@ -289,7 +295,7 @@ test('a Proxmox VE node whose host name gets another address is told to restart 
   const warn = (kind: 'proxmox' | 'pacemaker', address: string): string => {
     const cluster = new SimulatedCluster(kind, 3);
     FAULTS['one address'](cluster, cluster.node(2));
-    const management = { interface: 'eth1', address: '198.51.100.3', prefix: 24, isFloating: false };
+    const management = { interface: 'eth1', address: '198.51.100.3', prefix: 24 };
     const evidence = cluster.evidence(({ addresses, hostname }) =>
       hostname === 'n3' ? { resolved: new Map([['n3', address]]), addresses: [...addresses, management] } : {},
     );

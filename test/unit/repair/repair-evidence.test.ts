@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { inspectionOf } from '../../../agent/core/health/observation/inspection.ts';
+import { observeAgent } from '../../../agent/core/health/observation/from-agent.ts';
 import { askScript, readSections, type Answer } from '../../../agent/core/health/readers/sections.ts';
-import { readObservation } from '../../../agent/core/inspect/observation/read-observation.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
+import { bootOf, listUnread, diskConfOf, isActive } from '../../../agent/core/repair/host.ts';
 import { COMMAND_PREAMBLE } from '../../../agent/core/repair/script.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { listLookupQuestions, listStateQuestions } from '../../../electron/host/drivers/repair/questions.ts';
-import { readEvidence } from '../../../electron/host/drivers/repair/read-evidence.ts';
+import { completeObservation, readRepairFacts } from '../../../electron/host/drivers/repair/read-evidence.ts';
 import { readCib, readPveStore } from '../../../electron/host/drivers/repair/read-stores.ts';
 import { Cabling } from '../../../electron/simulator/cabling.ts';
 import { Machine } from '../../../electron/simulator/machine/machine.ts';
@@ -15,21 +16,24 @@ import { observe } from '../adopted/recorded-cluster.ts';
 import { report } from '../app/node-reports.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 
-const LOGIN = { hostId: 'a', sshArguments: [], needsSudo: false };
+const LOGIN = { id: 'a', isLive: true, sshArguments: [], needsSudo: false };
 
 test('an answer that did not come is a gap, and a missing file is none', () => {
   const units =
     'Id=corosync.service\nLoadState=masked\nUnitFileState=masked-runtime\n\nId=pacemaker.service\nLoadState=not-found\n';
   const facts = observe({ system: 'n1 systemd', running: 'corosync', units, cmap: { kind: 'late' } });
   const answers = new Map<string, Answer>([['key-file', { kind: 'late' }]]);
-  const { diskConf, gaps, services } = readEvidence(LOGIN, {
-    answers,
-    asked: ['key-file', 'whole-cib'],
-    facts,
-    report: null,
-  });
-  assert.deepEqual([diskConf, services], [null, { corosync: { isRunning: true, boot: 'masked', hasFailed: false } }]);
-  assert.match(gaps.join('\n'), /^Could not read the authkey \(timeout\).*\nCould not read the CIB /);
+  const { observation } = facts;
+  const host = {
+    ...LOGIN,
+    observation,
+    ...readRepairFacts({ answers, asked: ['key-file', 'whole-cib'], observation, report: null }),
+  };
+  assert.deepEqual(
+    [isActive(host, 'corosync'), bootOf(host, 'corosync'), isActive(host, 'pacemaker')],
+    [true, 'masked', null],
+  );
+  assert.match(listUnread(host).join('\n'), /^Could not read the authkey \(timeout\).*\nCould not read the CIB /);
 });
 
 test('a CIB is compared by resources, constraints and properties, without their values', () => {
@@ -38,8 +42,8 @@ test('a CIB is compared by resources, constraints and properties, without their 
 <resources><primitive id="power" class="stonith"><instance_attributes id="i"><nvpair id="p" name="password" value="${password}"/></instance_attributes></primitive>
 <group id="g"><primitive id="web" class="ocf"/></group></resources>
 <constraints><rsc_location id="near" rsc="web"/></constraints></configuration><status/></cib>`;
-  const first = readCib(cib('secret', '2'), null);
-  const second = readCib(cib('other', '3'), null);
+  const first = readCib(cib('secret', '2'));
+  const second = readCib(cib('other', '3'));
   assert.ok(first && second);
   const { counter, entries, generation } = first.store;
   assert.deepEqual(
@@ -72,7 +76,7 @@ test('a node that runs only a bundle has its resources stopped with a confirmati
   const monitor = { dc: 'n3', isQuorate: false, isPaused: false, nodes: [], resources };
   const cluster = new SimulatedCluster('pacemaker', 3);
   FAULTS['other key'](cluster, cluster.node(2));
-  const evidence = cluster.evidence(() => ({ ha: readCib(cib, monitor)?.ha ?? null }));
+  const evidence = cluster.evidence(() => ({ ha: readCib(cib)?.ha ?? null, pacemaker: monitor }));
   assert.match(cluster.plan({}, evidence).confirmations[0]?.text ?? '', /restarts on n3, which stops shop there/);
 });
 
@@ -80,10 +84,9 @@ test('the HA resources of Proxmox VE are read with their nodes', () => {
   const file = (path: string, content: string): string => `file ${path}\n${content.replace(/^/gm, ' ')}\n`;
   const status = JSON.stringify({ service_status: { 'vm:100': { node: 'n2', state: 'started' } } });
   const output = `counter 940\n${file('ha/resources.cfg', 'vm: 100\n\tstate started\n\nct: 101\n\tstate disabled\n')}${file('ha/manager_status', status)}`;
-  assert.deepEqual(readPveStore(output, true)?.ha, {
+  assert.deepEqual(readPveStore(output)?.ha, {
     resources: [{ id: 'vm:100', nodes: ['n2'] }],
     hasFencing: true,
-    isWatchdogArmed: true,
   });
 });
 
@@ -128,12 +131,16 @@ test('the simulated shell of the demo answers the questions, and runs the steps 
     }),
   ];
   const answers = readSections(await run(askScript(questions, '=mark=', 20)), '=mark=');
-  const facts = inspectionOf(readObservation(answers, 0));
-  const read = readEvidence(LOGIN, {
-    answers,
-    asked: questions.map(({ name }) => name),
-    facts,
-    report: report({ local: 2 }),
-  });
-  assert.deepEqual([read.gaps, read.diskConf, read.key?.bytes, read.respondingAddresses], [[], cluster.conf, 256, []]);
+  const own = report({ local: 2 });
+  const observation = completeObservation(observeAgent(own, 0), answers, own.clockMs);
+  const host = {
+    ...LOGIN,
+    observation,
+    ...readRepairFacts({ answers, asked: questions.map(({ name }) => name), observation, report: own }),
+  };
+  assert.deepEqual(
+    [listUnread(host), diskConfOf(host), host.key?.bytes, host.respondingAddresses],
+    [[], cluster.conf, 256, []],
+  );
+  assert.equal(valueOf(observation.keyDigest), host.key?.digest);
 });

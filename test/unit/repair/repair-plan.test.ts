@@ -3,13 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { withDevice } from '../../../agent/core/conf/index.ts';
 import { hideInlineKey } from '../../../agent/core/conf/inline-key.ts';
-import type { NodeEvidence } from '../../../agent/core/repair/evidence.ts';
-import { isMembershipChanging, matchNodes } from '../../../agent/core/repair/members.ts';
+import { unreadable } from '../../../agent/core/health/observation/observation.ts';
+import { isMembershipChanging } from '../../../agent/core/health/cluster/partitions.ts';
 import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
 import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
 import { formatScript } from '../../../agent/core/repair/script.ts';
 import { readPortProbe } from '../../../electron/host/drivers/repair/read-evidence.ts';
 import { changesOf, FAULTS, SimulatedCluster, withTypo } from './simulated-cluster.ts';
+import { qnetdWith, type HostState } from './simulated-host.ts';
 
 const kindsOf = ({ causes }: RepairPlan): string[] => causes.map(({ kind }) => kind);
 
@@ -48,7 +49,7 @@ test('a node that has just stopped, and that the others still list, is not count
       .plan({}, evidence)
       .steps.flatMap(({ action }) => (action.kind === 'wait-for-members' ? action.count : []));
     assert.deepEqual(counts, [2, 3]);
-    assert.equal(isMembershipChanging(matchNodes(cluster.conf, evidence.nodes).members), evidence === changing);
+    assert.equal(isMembershipChanging(evidence.assessment.reporters), evidence === changing);
   }
 });
 
@@ -77,7 +78,7 @@ test('an edit of a healthy cluster is left to the apply, and no edit drops a run
 test('a changed address is proposed, a service address is not, and stale lines of /etc/hosts are named', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
   FAULTS['one address'](cluster, cluster.node(2));
-  const floating = { interface: 'eth0', address: '192.0.2.200', prefix: 24, isFloating: true };
+  const floating = { interface: 'eth0', address: '192.0.2.200', prefix: 24, isTransient: true as const };
   const evidence = cluster.evidence(({ addresses, hostname }) => ({
     addresses: [...addresses, floating],
     hostsFile: hostname === 'n1' ? '127.0.1.1 n1\n192.0.2.2 n2\n192.0.2.3 n3.example n3\n' : '',
@@ -165,7 +166,7 @@ test('the plan says what HA will fence and start', () => {
   assert.match(lowered.warnings.join(), /Pacemaker fences n2/);
   assert.match(lowered.notes.join(), /Pacemaker starts web/);
   const cluster = deadPeer('proxmox');
-  const ha = { resources: [{ id: 'vm:100', nodes: ['n2'] }], hasFencing: true, isWatchdogArmed: false };
+  const ha = { resources: [{ id: 'vm:100', nodes: ['n2'] }], hasFencing: true };
   const { warnings } = cluster.plan(
     { missingNodes: 'temporary' },
     cluster.evidence(() => ({ ha })),
@@ -244,9 +245,9 @@ test('an open trial, an unread fact, and a member that the app cannot change blo
   const evidence = cluster.evidence();
   for (const [changed, reason] of [
     [{ ...evidence, hasOpenTrial: true }, /waiting for confirmation/],
-    [cluster.evidence(() => ({ gaps: ['Could not read config.db.'] })), /^n1: Could not read/],
+    [cluster.evidence(() => ({ unread: ['config.db (timeout).'] })), /^n1: Could not read/],
     [
-      { ...evidence, nodes: evidence.nodes.slice(1) },
+      cluster.evidence(undefined, (hosts) => hosts.slice(1)),
       /^n1 is online and needs the same change, but the app cannot log in/,
     ],
   ] as const) {
@@ -258,11 +259,14 @@ test('an open trial, an unread fact, and a member that the app cannot change blo
 
 test('services whose state could not be read are not reported as stopped or not installed', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
-  const unread = cluster.evidence(() => ({ services: {}, gaps: ['Could not read the state of the services.'] }));
+  const unread = cluster.evidence(() => ({ services: {}, observation: { units: unreadable('timed out', 0) } }));
   const { blockers, causes, steps } = cluster.plan({}, unread);
   assert.deepEqual(
     blockers,
-    ['n1', 'n2', 'n3'].map((name) => `${name}: Could not read the state of the services.`),
+    ['n1', 'n2', 'n3'].map(
+      (name) =>
+        `${name}: Could not read the state of its services (systemctl): timed out. Regenerate the plan when the node responds.`,
+    ),
   );
   assert.deepEqual([causes, steps], [[], []]);
 });
@@ -272,7 +276,7 @@ test('a QDevice that does not vote gets its client started, its votes corrected,
     const cluster = new SimulatedCluster('plain', 2);
     cluster.write(cluster.node(0), edit(withDevice(cluster.conf, '192.0.2.9')));
     cluster.reboot();
-    const change = ({ services }: NodeEvidence): Partial<NodeEvidence> => ({
+    const change = ({ services }: HostState): Partial<HostState> => ({
       reachesQnetd,
       services: { ...services, qdevice: { isRunning, boot: 'enabled' } },
     });
@@ -309,8 +313,7 @@ test('a QDevice that cannot vote is removed to lower the votes, unless the missi
     [lowered.conf.text.includes('device'), changesOf(lowered).at(-1), lowered.confirmations.map(({ id }) => id)],
     [false, 'n1 expect-votes', ['powered-off:n2']],
   );
-  const login = { hostId: 'q', hostname: 'q', sshArguments: [], needsSudo: false, hasSystemd: true };
-  const qnetd = { ...login, service: { isRunning: true, boot: null }, clients: [2], ca: null };
+  const qnetd = qnetdWith([2], null);
   assert.match(
     cluster.plan({ missingNodes: 'permanent' }, { ...evidence, qnetd }).blockers.join(),
     /^n2 is running: it is connected to the QDevice server/,
@@ -440,7 +443,7 @@ test(
     const script = formatScript(
       'a\nexit',
       { steps, notes: [], warnings: ['one\nexit'], confirmations: [{ id: '', text: "It's off." }] },
-      [{ hostId: 'a', sshArguments: ['-c'], needsSudo: false, hasSystemd: false }],
+      [{ id: 'a', sshArguments: ['-c'], needsSudo: false }],
     );
     // "sh -c" stands in for ssh, which also hands its last argument to a shell.
     const run = (input: string) =>

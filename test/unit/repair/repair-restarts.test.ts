@@ -79,7 +79,8 @@ test('HA is disarmed around the restart of a quorate partition, and the plan nam
   const cluster = new SimulatedCluster('proxmox', 3);
   const armedOn = (...names: string[]) =>
     cluster.evidence(({ hostname }) => ({
-      ha: { resources: [], hasFencing: true, isWatchdogArmed: names.includes(hostname) },
+      ha: { resources: [], hasFencing: true },
+      isWatchdogArmed: names.includes(hostname),
     }));
   // Only a restart of all nodes can change the transport.
   cluster.write(

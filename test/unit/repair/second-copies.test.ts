@@ -2,15 +2,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { finding } from '../../../agent/core/health/finding.ts';
-import type { PacemakerResource, PacemakerStatus } from '../../../agent/core/health/observation/observation.ts';
+import {
+  known,
+  unreadable,
+  type PacemakerResource,
+  type PacemakerStatus,
+} from '../../../agent/core/health/observation/observation.ts';
 import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
-import type { NodeEvidence, StoreEvidence } from '../../../agent/core/repair/evidence.ts';
+import type { StoreEvidence } from '../../../agent/core/repair/evidence.ts';
 import { formatGuestStop } from '../../../agent/core/repair/guests.ts';
 import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
 import type { RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
-
-type Change = (node: NodeEvidence) => Partial<NodeEvidence>;
+import type { HostChange } from './simulated-host.ts';
 
 const STOP = formatGuestStop('vm:100');
 
@@ -21,17 +25,22 @@ const storeOf = (owner: string, counter = 1): StoreEvidence => ({
 });
 
 const runningOn =
-  (...names: string[]): Change =>
+  (...names: string[]): HostChange =>
   ({ hostname }) => ({ store: storeOf('n3'), guests: names.includes(hostname) ? ['vm:100'] : ['vm:10'] });
 
-function listCommands(cluster: SimulatedCluster, id: string, change: Change, request: RepairRequest = {}): string[] {
+function listCommands(
+  cluster: SimulatedCluster,
+  id: string,
+  change: HostChange,
+  request: RepairRequest = {},
+): string[] {
   const evidence = cluster.evidence(change);
   const found = finding('running-twice', 'error', `${id} is running twice.`);
   const { causes } = withAssessedCauses(cluster.plan(request, evidence), [found], evidence);
   return (causes[0]?.commands ?? []).map(({ command, where }) => `${where}: ${command}`);
 }
 
-function listFaults(cluster: SimulatedCluster, change: Change): string[] {
+function listFaults(cluster: SimulatedCluster, change: HostChange): string[] {
   const evidence = cluster.evidence(change);
   return findRemainingFaults(cluster.plan({}, evidence), evidence, evidence);
 }
@@ -49,7 +58,7 @@ function statusWith(resource: Partial<PacemakerResource>, isPaused = false): Pac
 
 /** n3 has quorum of its own. */
 const splitOff =
-  (change: Change): Change =>
+  (change: HostChange): HostChange =>
   (node) => ({
     ring: node.ring && { ...node.ring, members: node.hostname === 'n3' ? [3] : [1, 2] },
     ...change(node),
@@ -60,7 +69,7 @@ test('of a guest that runs twice, the copy without the configuration file is sto
 });
 
 test('a database in local mode does not decide which copy stays', () => {
-  const change: Change = (node) => ({
+  const change: HostChange = (node) => ({
     ...runningOn('n1', 'n3')(node),
     ...(node.hostname === 'n1' && { isLocalMode: true, store: storeOf('n1', 900) }),
   });
@@ -70,7 +79,7 @@ test('a database in local mode does not decide which copy stays', () => {
 test('in a split brain the copy stays whose config.db the administrator keeps', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
   FAULTS['other key'](cluster, cluster.node(2));
-  const change: Change = (node) => ({
+  const change: HostChange = (node) => ({
     ...runningOn('n1', 'n3')(node),
     ring: node.ring && { ...node.ring, isQuorate: true },
     store: node.hostname === 'n3' ? storeOf('n3', 900) : storeOf('n1'),
@@ -82,7 +91,7 @@ test('in a split brain the copy stays whose config.db the administrator keeps', 
 });
 
 test('without a readable config.db no copy is chosen, and Proxmox VE gets no Pacemaker command', () => {
-  const change: Change = (node) => ({ ...runningOn('n2', 'n3')(node), store: null });
+  const change: HostChange = (node) => ({ ...runningOn('n2', 'n3')(node), store: null });
   assert.deepEqual(listCommands(new SimulatedCluster('proxmox', 3), 'vm:100', change), []);
 });
 
@@ -116,18 +125,24 @@ test('a resource that Pacemaker does not manage is stopped through its agent', (
 
 test('the final check fails while a guest runs twice or may do so, but not during its migration', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
-  const twice: Change = ({ hostname }) => ({ guests: hostname === 'n1' ? [] : ['vm:100'] });
+  const twice: HostChange = ({ hostname }) => ({ guests: hostname === 'n1' ? [] : ['vm:100'] });
   assert.deepEqual(
     listFaults(cluster, () => ({})),
     [],
   );
   assert.equal(listFaults(cluster, twice)[0], 'vm:100 is still running twice: on n2 and n3.');
   assert.deepEqual(
-    listFaults(cluster, (node) => ({ ...twice(node), leavingGuests: node.hostname === 'n2' ? ['vm:100'] : [] })),
+    listFaults(cluster, (node) =>
+      node.hostname === 'n2'
+        ? { observation: { guests: known({ running: ['vm:100'], leaving: ['vm:100'] }, 0) } }
+        : twice(node),
+    ),
     [],
   );
   assert.deepEqual(
-    listFaults(cluster, ({ hostname }) => ({ areGuestsUnknown: hostname === 'n2' })),
+    listFaults(cluster, ({ hostname }) =>
+      hostname === 'n2' ? { observation: { guests: unreadable('timed out', 0) } } : {},
+    ),
     ['The guests that run on n2 could not be read.'],
   );
 });
@@ -135,7 +150,8 @@ test('the final check fails while a guest runs twice or may do so, but not durin
 test('the final check fails while a resource runs twice, or is promoted in two partitions', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
   const nodes = ['n1', 'n3'];
-  const findTwice = (change: Change): string[] => listFaults(cluster, change).filter((text) => text.includes('twice'));
+  const findTwice = (change: HostChange): string[] =>
+    listFaults(cluster, change).filter((text) => text.includes('twice'));
   assert.deepEqual(
     findTwice(() => ({ pacemaker: statusWith({ nodes }) })),
     ['web is still running twice: on n1 and n3.'],

@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withDevice } from '../../../agent/core/conf/index.ts';
-import type { ClusterKind, NodeEvidence } from '../../../agent/core/repair/evidence.ts';
+import type { ClusterKind } from '../../../agent/core/repair/evidence.ts';
 import type { RepairCause } from '../../../agent/core/repair/plan-types.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
-
-type Change = (node: NodeEvidence) => Partial<NodeEvidence>;
+import type { HostChange } from './simulated-host.ts';
 
 function forced(kind: ClusterKind, size = 3, edit = (text: string) => text): SimulatedCluster {
   const cluster = new SimulatedCluster(kind, size);
@@ -18,7 +17,7 @@ function forced(kind: ClusterKind, size = 3, edit = (text: string) => text): Sim
   return cluster;
 }
 
-const findGuard = (cluster: SimulatedCluster, change?: Change): RepairCause | undefined =>
+const findGuard = (cluster: SimulatedCluster, change?: HostChange): RepairCause | undefined =>
   cluster.plan({}, cluster.evidence(change)).causes.find(({ title }) => title.includes('split brain'));
 const listStops = (cause: RepairCause | undefined): string[] =>
   (cause?.commands ?? []).map(({ command, where }) => `${where}: ${command}`);
@@ -75,8 +74,8 @@ test('an unreachable node, the QDevice or the tie breaker can complete the secon
 });
 
 test('the cause says what would run twice, and what a watchdog or DLM changes', () => {
-  const ha = { resources: [{ id: 'vm:100', nodes: ['n1'] }], hasFencing: false, isWatchdogArmed: true };
-  const withHa = findGuard(forced('proxmox'), () => ({ ha }));
+  const ha = { resources: [{ id: 'vm:100', nodes: ['n1'] }], hasFencing: false };
+  const withHa = findGuard(forced('proxmox'), () => ({ ha, isWatchdogArmed: true }));
   assert.match(withHa?.details.join() ?? '', /would start the HA guests of n1 a second time/);
   assert.match(withHa?.advice ?? '', /watchdog resets n2 and n3 .* stop it again after the reset/);
   assert.match(findGuard(forced('pacemaker'))?.details.join() ?? '', /would fence n1/);

@@ -1,24 +1,17 @@
 /** A model of a cluster for the repair planner: it can be broken, gives evidence, and carries out the actions of a plan. */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
-import {
-  cmapOf,
-  configVersionOf,
-  diagnose,
-  model,
-  parse,
-  setConfigVersion,
-  syntaxErrorOf,
-} from '../../../agent/core/conf/index.ts';
+import { cmapOf, diagnose, model, parse, setConfigVersion, syntaxErrorOf } from '../../../agent/core/conf/index.ts';
 import { methodOf, plannedChanges } from '../../../agent/core/conf/effects.ts';
 import { pmxcfsVersionOf } from '../../../agent/core/conf/pmxcfs-version.ts';
 import { remembered } from '../../../agent/core/conf/remembered.ts';
 import { UNLISTED_NOTE } from '../../../agent/core/repair/conf-files.ts';
-import type { ClusterEvidence, ClusterKind, NodeEvidence, ServiceName } from '../../../agent/core/repair/evidence.ts';
-import { withoutNodes } from '../../../agent/core/repair/members.ts';
+import type { ClusterEvidence, ClusterKind, ServiceName } from '../../../agent/core/repair/evidence.ts';
+import { withoutNodes } from '../../../agent/core/repair/roster.ts';
 import type { RepairPlan, RepairRequest, RepairStep } from '../../../agent/core/repair/plan-types.ts';
 import { planRepair } from '../../../agent/core/repair/plan.ts';
 import { DISARM_COMMANDS } from '../../../electron/host/drivers/adopted/disarm.ts';
+import { START_S, toRepairHost, assessHosts, type HostState, type HostChange } from './simulated-host.ts';
 
 interface Store {
   generation: number;
@@ -95,10 +88,6 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
 
   node(index: number): SimulatedNode {
     return this.nodes[index % this.nodes.length] ?? assert.fail();
-  }
-
-  isStray({ disk, isOn, key, loaded, shared }: SimulatedNode): boolean {
-    return isOn && disk === null && shared === null && key === null && loaded === null;
   }
 
   #reaches(from: SimulatedNode, to: SimulatedNode): boolean {
@@ -230,91 +219,65 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
     }
   }
 
-  #describe(node: SimulatedNode): NodeEvidence {
+  #describe(node: SimulatedNode): HostState {
     const { disk, key, loaded, store } = node;
     const members = this.membersOf(node).map(({ nodeId }) => nodeId);
     const entries = new Map([...store.files].map(([name, stamp]) => [name, { stamp, changedAt: null }]));
     const hasStore = this.kind === 'proxmox' || this.kind === 'pacemaker';
+    const hasLeft = disk === null && key === null;
     return {
-      hostId: `host-${node.name}`,
-      sshArguments: [`root@${node.address}`],
-      needsSudo: false,
-      hasSystemd: true,
+      id: `host-${node.name}`,
       hostname: node.name,
-      root: '',
       diskConf: disk,
       diskDigest: disk === null ? null : hash('sha256', disk),
       sharedConf: node.shared,
-      backupConf: null,
-      draftedConf: null,
+      // A CIB has the names of the nodes, and no addresses.
+      draftedConf: this.kind === 'pacemaker' && !hasLeft ? this.conf.replaceAll('192.0.2.', 'n') : null,
       stagedConf: node.staged,
       hasRepairedConf: node.repaired !== null && !node.repaired.startsWith(UNLISTED_NOTE),
-      network: null,
-      isCorosyncSilent: false,
-      pausedUnits: [],
-      pacemaker: null,
-      haManager: null,
-      guests: [],
       startCheck: { isAccepted: isParsable(disk) && key !== null, message: 'parse error in config' },
-      corosyncPackage: null,
       ring: loaded && {
         nodeId: node.nodeId,
         members,
         isQuorate: this.isQuorate(node),
         totalVotes: members.length,
         expectedVotes: this.#expectedVotes(node),
-        hasQDeviceVote: false,
         connectedLinks: members.map((peer) => ({ peer, link: 0 })),
-        boundAddresses: [],
-        version: configVersionOf(loaded.text),
+        text: loaded.text,
         cmap: cmapOf(loaded.text),
       },
-      addresses: [{ interface: 'eth0', address: node.address, prefix: 24, isFloating: false }],
-      resolved: new Map(),
-      hostsFile: '',
+      addresses: [{ interface: 'eth0', address: node.address, prefix: 24 }],
       key:
         key === null
           ? null
           : {
               digest: hash('sha256', key).slice(0, 12),
               bytes: 256,
-              changedAt: key === 'first key' ? 1 : 2,
-              isNewerThanProcess: loaded !== null && loaded.key !== key,
+              changedAt: loaded !== null && loaded.key !== key ? START_S + 60 : key === 'first key' ? 1 : 2,
             },
-      inlineKeyDigest: null,
       services: Object.fromEntries(
         this.#services.map((name) => [
           name,
           { isRunning: node.running.has(name), boot: node.masked.has(name) ? 'masked' : 'enabled' },
         ]),
       ),
-      isLocalMode: false,
-      hasDlm: false,
-      reachesQnetd: null,
-      respondingAddresses: [],
       store: hasStore ? { generation: store.generation, counter: store.counter, entries } : null,
-      ha:
-        this.kind === 'pacemaker'
-          ? { resources: [{ id: 'web', nodes: [] }], hasFencing: true, isWatchdogArmed: false }
-          : null,
+      ha: this.kind === 'pacemaker' ? { resources: [{ id: 'web', nodes: [] }], hasFencing: true } : null,
       log: [`last line of ${node.name}`],
-      gaps: [],
     };
   }
 
-  /** `change` replaces facts that the model does not have. */
-  evidence(change: (node: NodeEvidence) => Partial<NodeEvidence> = () => ({})): ClusterEvidence {
-    const nodes = this.nodes.filter(({ isOn }) => isOn).map((node) => this.#describe(node));
+  /** `change` replaces facts that the model does not have, and `select` the hosts that the app reaches. */
+  evidence(change: HostChange = () => ({}), select = (hosts: HostState[]) => hosts): ClusterEvidence {
+    const states = select(this.nodes.filter(({ isOn }) => isOn).map((node) => this.#describe(node)));
+    const hosts = states.map((state) => toRepairHost({ ...state, ...change(state) }, this.kind));
     return {
       kind: this.kind,
       name: 'demo',
       dialect: 'corosync3',
       agentProgram: '/opt/agent',
-      nodes: nodes.map((node) => ({ ...node, ...change(node) })),
+      ...assessHosts(hosts, 'demo'),
       respondingNodes: [],
-      strays: this.nodes.flatMap((node) =>
-        this.isStray(node) ? { nodeId: node.nodeId, hostId: `host-${node.name}`, role: 'wiped' as const } : [],
-      ),
       qnetd: null,
       disarming:
         this.kind === 'proxmox'

@@ -2,14 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { finding } from '../../../agent/core/health/finding.ts';
 import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
-import type { NodeEvidence } from '../../../agent/core/repair/evidence.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
+import type { HostChange, HostState } from './simulated-host.ts';
 
-function commandsFor(
-  kind: 'proxmox' | 'pacemaker',
-  id: string,
-  change: (node: NodeEvidence) => Partial<NodeEvidence>,
-): string[] {
+function commandsFor(kind: 'proxmox' | 'pacemaker', id: string, change: HostChange): string[] {
   const cluster = new SimulatedCluster(kind, 3);
   const evidence = cluster.evidence(change);
   const found = finding(id, 'error', 'vm:100 has a fault.', { nodes: ['n2'] });
@@ -35,7 +31,7 @@ test('a finding without steps gets the commands of its type of cluster', () => {
 });
 
 test('HA services that an administrator may have stopped on purpose get commands, and no steps', () => {
-  const change = ({ hostname, services }: NodeEvidence): Partial<NodeEvidence> => ({
+  const change = ({ hostname, services }: HostState): Partial<HostState> => ({
     services: { ...services, 'ha-lrm': { isRunning: hostname !== 'n2', boot: 'enabled' } },
   });
   assert.deepEqual(commandsFor('proxmox', 'ha-stopped', change), ['n2: systemctl start pve-ha-lrm']);

@@ -37,6 +37,8 @@ type ListedNode = Pick<MemberStatus, 'addresses' | 'name'> & { readonly nodeId: 
 const addressesOf = ({ observation }: ObservedHost): string[] =>
   (valueOf(observation.addresses) ?? []).map(({ address }) => address);
 
+const keyOf = ({ observation }: ObservedHost): string | null => valueOf(observation.keyDigest);
+
 const hasName = ({ name }: ListedNode, { observation }: ObservedHost): boolean =>
   name !== null && shortName(name) === shortName(hostnameOf(observation));
 
@@ -46,32 +48,59 @@ const hasAddress = ({ addresses }: ListedNode, host: ObservedHost): boolean =>
       addressesOf(host).includes(address) || shortName(address) === shortName(hostnameOf(host.observation)),
   );
 
-export const ringOf = ({ status: { ringId, state } }: Reporter): string =>
-  state.kind !== 'operational'
-    ? state.kind
-    : ringId === null
-      ? 'a ring'
-      : `${ringId.representative}.${ringId.sequence}`;
+export const listMembers = ({ status }: Reporter): number[] =>
+  status.members.flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : []));
+
+/** Without a quorum provider, Corosync tells no ring id. */
+export function ringOf(host: Reporter): string {
+  const { ringId, state } = host.status;
+  if (state.kind !== 'operational') return state.kind;
+  return ringId === null ? `ring of ${listMembers(host).join()}` : `${ringId.representative}.${ringId.sequence}`;
+}
 
 /**
- * The node id is not enough: Proxmox VE gives the id of a removed node to the next node that joins, and the removed host still
- * reports it. `primary`: the host whose nodelist has the node.
+ * Where a nodelist comes from: `primary` reports it, or it is that of a file which may have been edited. `owns` checks whether a
+ * host has an address or a host name.
  */
-export function findHostOf<R extends Reporter>(
-  node: ListedNode,
-  reporters: readonly R[],
-  primary: Reporter,
-): R | undefined {
-  const isSameRing = (host: R): boolean => host.status.ringId !== null && ringOf(host) === ringOf(primary);
-  const looksLikeIt = (host: R): boolean =>
-    addressesOf(host).length === 0 || hasName(node, host) || hasAddress(node, host);
-  const withId = reporters.filter(({ status }) => status.localNode === node.nodeId);
-  return (
-    withId.find(looksLikeIt) ??
-    withId.find(isSameRing) ??
+type Nodelist<Host> = { readonly primary: Reporter } | { readonly owns: (host: Host, address: string) => boolean };
+
+/**
+ * Finds the host of each node. The name decides first, because addresses may have changed. Among hosts of one name, such as a node and
+ * its clone, the address decides. The node id is not enough: Proxmox VE gives the id of a removed node to the next node that joins,
+ * and the removed host still reports it.
+ */
+export function matchHosts<Node extends ListedNode, Host extends ObservedHost>(
+  nodes: readonly Node[],
+  hosts: readonly Host[],
+  source: Nodelist<Host>,
+): Map<Node, Host> {
+  const isFile = 'owns' in source;
+  const hasId = (node: Node, { observation }: Host): boolean => statusOf(observation)?.localNode === node.nodeId;
+  const isAt = (node: Node, host: Host): boolean =>
+    isFile ? node.addresses.some(({ address }) => source.owns(host, address)) : hasAddress(node, host);
+  const isInRing = (host: Host): boolean =>
+    !isFile &&
+    listReporters([host]).some((own) => own.status.ringId !== null && ringOf(own) === ringOf(source.primary));
+  const runsAs = ({ name }: Node, { observation }: Host): boolean =>
+    valueOf(observation.engine)?.members.some((own) => own.local && own.name === name) === true;
+  const rules: readonly ((node: Node, host: Host) => boolean)[] = [
+    (node, host) => hasName(node, host) && isAt(node, host) && hasId(node, host),
     // Its own file may be damaged, or give it another id.
-    reporters.find((host) => !isSameRing(host) && hasName(node, host) && hasAddress(node, host))
-  );
+    (node, host) => hasName(node, host) && isAt(node, host) && !isInRing(host),
+    (node, host) => isFile && node.name === hostnameOf(host.observation),
+    (node, host) => hasName(node, host) && (isFile || hasId(node, host)),
+    (node, host) => isFile && (isAt(node, host) || source.owns(host, node.name ?? '')),
+    (node, host) => !isFile && hasId(node, host) && (isAt(node, host) || addressesOf(host).length === 0),
+    (node, host) => hasId(node, host) && (isFile ? runsAs(node, host) : isInRing(host)),
+  ];
+  const found = new Map<Node, Host>();
+  const free = new Set(hosts);
+  for (const matches of rules)
+    for (const node of nodes.filter((candidate) => !found.has(candidate))) {
+      const host = [...free].find((candidate) => matches(node, candidate));
+      if (host !== undefined && free.delete(host)) found.set(node, host);
+    }
+  return found;
 }
 
 /** The state of a reachable host that is in the nodelist, but is no longer configured as that node. */
@@ -102,17 +131,19 @@ function remembersOneOf({ observation }: ObservedHost, nodes: readonly ListedNod
 
 /**
  * Two clusters may use the same private addresses and node names. So a node of another one must also be reached at that address, or
- * remember the nodes of `nodelist`.
+ * remember the nodes of `nodelist`. A host that has lost its files and its address is known by the key of `reporters`.
  */
 export const findStray = <Host extends ObservedHost>(
   node: ListedNode,
   others: readonly Host[],
   idAtAddress: string | null,
   nodelist: readonly ListedNode[],
+  reporters: readonly Reporter[],
 ): Host | undefined =>
   others.find((host) => {
     const role = host.isLive ? roleOf(host) : null;
-    const looksLikeIt = hasName(node, host) && hasAddress(node, host);
+    const hasKey = keyOf(host) !== null && reporters.some((other) => keyOf(other) === keyOf(host));
+    const looksLikeIt = hasName(node, host) && (hasAddress(node, host) || hasKey);
     return (
       role !== null &&
       (host.id === idAtAddress || (looksLikeIt && (role !== 'other-cluster' || remembersOneOf(host, nodelist))))
@@ -152,18 +183,43 @@ export function withoutFormerNodes<R extends Reporter>(reporters: readonly R[]):
  * Somebody may instead have cut the nodelist down on the nodes that have quorum. No removal changes the cluster key, and none
  * leaves the majority of the votes running outside.
  */
-function wasForkedFrom(host: Reporter, omitted: readonly Reporter[], current: readonly Reporter[]): boolean {
-  if (!host.isLive || host.observation.source !== 'shell') return false;
+function findSignsOfFork(host: Reporter, omitted: readonly Reporter[], current: readonly Reporter[]) {
   const { members } = host.status;
-  const keyOf = ({ observation }: Reporter): string | null => valueOf(observation.keyDigest);
-  const hasOtherKey =
-    keyOf(host) !== null && current.every((other) => keyOf(other) !== null && keyOf(other) !== keyOf(host));
   const isOutside = (node: MemberStatus): boolean =>
     omitted.some(({ isLive, status }) => isLive && status.localNode === node.nodeId);
   const votesOf = (some: readonly MemberStatus[]): number => some.reduce((sum, { votes }) => sum + votes, 0);
-  const outnumbers = isMajority(votesOf(members.filter(isOutside)), votesOf(members));
-  const isMinority = current.every(({ status }) => !isMajority(votesOf(status.members), votesOf(members)));
+  return {
+    hasOtherKey:
+      keyOf(host) !== null && current.every((other) => keyOf(other) !== null && keyOf(other) !== keyOf(host)),
+    outnumbers: isMajority(votesOf(members.filter(isOutside)), votesOf(members)),
+    // An edit can also raise the votes, so the nodes count.
+    isMinority: current.every(({ status }) => !isMajority(status.members.length, members.length)),
+  };
+}
+
+function wasForkedFrom(host: Reporter, omitted: readonly Reporter[], current: readonly Reporter[]): boolean {
+  if (!host.isLive || host.observation.source !== 'shell') return false;
+  const { hasOtherKey, isMinority, outnumbers } = findSignsOfFork(host, omitted, current);
   return outnumbers || (hasOtherKey && isMinority);
+}
+
+/**
+ * Checks whether `cut` has quorum only because other nodes were deleted from its nodelist. A repair overwrites such a node, so a
+ * suspicion is not enough: after a removal for good, the former nodes may return with their older file.
+ */
+export function isProvenFork(cut: Reporter, reporters: readonly Reporter[]): boolean {
+  const lists = ({ status }: Reporter, host: Reporter): boolean => {
+    const own = ownEntry(host);
+    return own !== undefined && status.members.some((node) => isSameNode(node, own));
+  };
+  const omitted = reporters.filter((host) => lists(host, host) && !lists(cut, host));
+  return omitted.some((host) => {
+    const { hasOtherKey, isMinority, outnumbers } = findSignsOfFork(host, omitted, [cut]);
+    const isInUse =
+      host.status.configVersion >= cut.status.configVersion &&
+      omitted.some((other) => lists(host, other) && hasQuorum(other));
+    return lists(host, cut) && isMinority && (hasOtherKey || (outnumbers && isInUse));
+  });
 }
 
 /** The nodes that run with a nodelist of their own, and are missing from that of `primary`. */

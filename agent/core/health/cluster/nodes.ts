@@ -5,7 +5,7 @@ import type { MemberStatus } from '../observation/engine-status.ts';
 import { lacksSharedConf } from '../observation/host-state.ts';
 import { valueOf, statusOf, type NodeStandby, type Observation } from '../observation/observation.ts';
 import { findStoreFault } from './find-store-fault.ts';
-import { findHostOf, findStray, roleOf, type ObservedHost, type Reporter, type StrayRole } from './identify.ts';
+import { findStray, matchHosts, roleOf, type ObservedHost, type Reporter, type StrayRole } from './identify.ts';
 import type { Partition } from './partitions.ts';
 
 /** An entry of the app's host list. */
@@ -90,16 +90,19 @@ export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonl
   );
   const isDown = primary.isLive && primary.status.state.kind === 'down';
   const isQuorate = primary.status.quorum.quorate;
-  return listed.map(({ name: listedName, ...node }) => {
+  const hosts = matchHosts(listed, reporters, { primary });
+  return listed.map((named) => {
+    const { name: listedName, ...node } = named;
     const { addresses, nodeId } = node;
-    const named = { ...node, name: listedName };
     const state = isDown ? 'absent' : node.state;
-    const host = findHostOf(named, reporters, primary);
+    const host = hosts.get(named);
     const atAddress = entries.find(
       ({ address }) => address === listedName || addresses.some((own) => own.address === address),
     );
     const stray =
-      host === undefined && state === 'absent' ? findStray(named, others, atAddress?.id ?? null, listed) : undefined;
+      host === undefined && state === 'absent'
+        ? findStray(named, others, atAddress?.id ?? null, listed, reporters)
+        : undefined;
     const entry = entries.find(({ id }) => id === (host ?? stray)?.id) ?? (host === undefined ? atAddress : undefined);
     const own = host?.isLive === true ? host.observation : null;
     const isSilent = own?.engine.state === 'unreadable';

@@ -4,7 +4,7 @@
  */
 import { isMajority } from '../../quorum/majority.ts';
 import { valueOf } from '../observation/observation.ts';
-import { ringOf, type Reporter } from './identify.ts';
+import { isProvenFork, listMembers, ringOf, type Reporter } from './identify.ts';
 
 export interface Partition<R extends Reporter = Reporter> {
   readonly nodeIds: readonly number[];
@@ -49,6 +49,57 @@ export function findPartitions<R extends Reporter>(
   });
   return { primary: groups[0]?.reporters[0], partitions };
 }
+
+export interface RankedPartition<R extends Reporter = Reporter> extends Omit<Partition<R>, 'votes'> {
+  /** It has quorum by the votes of its configuration, and not only because the expected votes were lowered. */
+  readonly hasMajority: boolean;
+  /** It has quorum only because the other nodes were deleted from its corosync.conf. */
+  readonly isFork: boolean;
+}
+
+/**
+ * The partitions in the order in which they deserve to keep running: a majority, then one with quorum, then the larger one. The order
+ * does not depend on ring ids, which change. A node that runs and has no settled ring counts as a partition of its own.
+ */
+export function rankPartitions<R extends Reporter>(reporters: readonly R[]): RankedPartition<R>[] {
+  const { partitions } = findPartitions(reporters);
+  const unsettled = reporters
+    .filter((host) => host.status.state.kind !== 'down' && !partitions.some((found) => found.reporters.includes(host)))
+    .map((host) => ({ nodeIds: [host.status.localNode], quorate: false, reporters: [host] }));
+  return [...partitions, ...unsettled]
+    .map((partition) => {
+      const { quorate, reporters: own } = partition;
+      const isFork = quorate && own.slice(0, 1).some((host) => isProvenFork(host, reporters));
+      return { ...partition, isFork, hasMajority: quorate && !isFork && own.some(hasUnforcedQuorum) };
+    })
+    .sort(
+      (a, b) =>
+        Number(b.hasMajority) - Number(a.hasMajority) ||
+        Number(a.isFork) - Number(b.isFork) ||
+        Number(b.quorate) - Number(a.quorate) ||
+        b.nodeIds.length - a.nodeIds.length ||
+        Math.min(...a.nodeIds) - Math.min(...b.nodeIds),
+    );
+}
+
+function hasUnforcedQuorum({ observation, status: { members, quorum } }: Reporter): boolean {
+  // The status lacks a QDevice whose client has never started, once the expected votes were lowered.
+  const device = quorum.witness?.votes ?? Number(valueOf(observation.runningConf)?.['quorum.device.votes'] ?? 0);
+  const all = members.reduce((sum, { votes }) => sum + votes, device);
+  return isMajority(quorum.totalVotes, all) || quorum.expectedVotes >= all;
+}
+
+/** A node still lists a member that reports another membership, or whose Corosync has stopped. That ends with the token timeout. */
+export const isMembershipChanging = (reporters: readonly Reporter[]): boolean =>
+  reporters.some((host) =>
+    reporters.some(
+      (other) =>
+        other !== host &&
+        host.status.state.kind !== 'down' &&
+        listMembers(host).includes(other.status.localNode) &&
+        (other.status.state.kind !== 'operational' || listMembers(other).join() !== listMembers(host).join()),
+    ),
+  );
 
 export const contradictEachOther = (reporters: readonly Reporter[]): boolean => new Set(reporters.map(ringOf)).size > 1;
 

@@ -2,7 +2,8 @@
 import { familyOf, isInSubnet, networkOf, plainAddress } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
-import type { NodeEvidence } from '../evidence.ts';
+import type { RepairHost } from '../evidence.ts';
+import { addressesOf, engineOf } from '../host.ts';
 import type { NetworkEvidence, Nic } from './evidence.ts';
 import { findIptablesDrop } from './iptables.ts';
 import { findNftDrops } from './nftables.ts';
@@ -10,7 +11,7 @@ import type { Packet } from './packet-filter.ts';
 
 export interface LinkEnd {
   readonly name: string;
-  readonly node: NodeEvidence;
+  readonly node: RepairHost;
   readonly network: NetworkEvidence;
   readonly address: string;
   readonly prefix: number;
@@ -104,7 +105,7 @@ const checkRoute: Check = (own, peer) => {
   if (route === undefined) return null;
   const { device, hasGateway, table, text } = route;
   // A full mesh has the same address on several NICs.
-  const isOwnNic = own.node.addresses.some(
+  const isOwnNic = addressesOf(own.node).some(
     ({ address, interface: name }) => plainAddress(address) === own.address && name === device,
   );
   if (device !== null && (!isOnLink(own, peer) || (isOwnNic && !hasGateway))) return null;
@@ -158,10 +159,10 @@ const checkNeighbor: Check = (own, peer) => {
 const checkDuplicate: Check = (own, peer, all) => {
   const { address, network } = own;
   const holder = all.find(
-    (end) => end !== own && end.node.addresses.some((other) => plainAddress(other.address) === address),
+    (end) => end !== own && addressesOf(end.node).some((other) => plainAddress(other.address) === address),
   );
   // The bundled engine has no cmap, and probes all its peers.
-  const seen = peer.isSending || peer.node.ring?.cmap === null ? neighborOf(peer, own)?.mac : null;
+  const seen = peer.isSending || engineOf(peer.node)?.engine === 'totem' ? neighborOf(peer, own)?.mac : null;
   const claim = network.duplicates.find((duplicate) => duplicate.address === address);
   if (holder === undefined && claim === undefined && !isForeignMac(seen, own)) return null;
   const other = holder?.name ?? `another device${(claim?.mac ?? seen) ? ` (${claim?.mac ?? seen})` : ''}`;

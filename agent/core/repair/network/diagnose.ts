@@ -3,8 +3,9 @@ import { familyOf, plainAddress, specialOf } from '../../conf/address.ts';
 import { cmapOf, linksOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { runtimeMembers } from '../../health/readers/read-cmap.ts';
-import type { NodeEvidence } from '../evidence.ts';
-import type { Member } from '../members.ts';
+import type { RepairHost } from '../evidence.ts';
+import { addressesOf, loadedKeysOf, engineOf, listWorkingLinks, hasMember } from '../host.ts';
+import type { Member } from '../roster.ts';
 import type { RepairCause } from '../plan-types.ts';
 import { CHECKED, CHECKS, type LinkEnd, type LinkFault } from './checks.ts';
 
@@ -17,13 +18,13 @@ export interface NetworkDiagnosis {
 }
 
 /** An address that only the network configuration has is missing, and has not changed. corosync.conf must keep it. */
-export function withConfiguredAddresses(node: NodeEvidence, hosts: readonly NodeEvidence[]): NodeEvidence {
+export function withConfiguredAddresses(node: RepairHost, hosts: readonly RepairHost[]): RepairHost {
   const missing = (node.network?.configured ?? []).flatMap(({ address, device, prefix }) => {
-    if (hosts.some(({ addresses }) => addresses.some((own) => plainAddress(own.address) === address))) return [];
+    if (hosts.some((host) => addressesOf(host).some((own) => plainAddress(own.address) === address))) return [];
     const length = prefix ?? (familyOf(address) === 6 ? 64 : 24);
-    return { address, prefix: length, interface: device ?? '', isFloating: false, isMissing: true };
+    return { address, prefix: length, interface: device ?? '', isMissing: true };
   });
-  return missing.length === 0 ? node : { ...node, addresses: [...node.addresses, ...missing] };
+  return missing.length === 0 ? node : { ...node, unusedAddresses: [...node.unusedAddresses, ...missing] };
 }
 
 type End = LinkEnd & { readonly member: Member };
@@ -32,7 +33,7 @@ function findEnd(member: Member, link: number, keys: ReadonlyMap<string, string>
   const { entry, name, node } = member;
   const listedAddress = entry.addresses.find((candidate) => candidate.link === link)?.address ?? '';
   const address = plainAddress(node.resolved.get(listedAddress) ?? listedAddress);
-  const own = node.addresses.find((candidate) => plainAddress(candidate.address) === address);
+  const own = addressesOf(node).find((candidate) => plainAddress(candidate.address) === address);
   if (own === undefined || node.network === null || specialOf(address) === 'loopback') return [];
   if (keys.get(`totem.interface.${link}.knet_transport`) === 'sctp') return [];
   const portKey = `totem.interface.${link}.mcastport`;
@@ -40,8 +41,8 @@ function findEnd(member: Member, link: number, keys: ReadonlyMap<string, string>
   // Without knet, all rings use the same port.
   const defaultPort = DEFAULT_PORT + (isKnet ? link : 0);
   const readPort = (from: ReadonlyMap<string, string>): number => Number(from.get(portKey) ?? defaultPort);
-  const cmap = node.ring?.cmap ?? new Map<string, string>();
-  const bound = runtimeMembers(cmap).find(({ nodeId }) => nodeId === node.ring?.nodeId)?.addresses ?? [];
+  const cmap = loadedKeysOf(node);
+  const bound = runtimeMembers(cmap).find(({ nodeId }) => nodeId === engineOf(node)?.localNode)?.addresses ?? [];
   const port = readPort(keys);
   // Without a second node, knet opens no socket.
   const isSending =
@@ -67,9 +68,10 @@ function findEnd(member: Member, link: number, keys: ReadonlyMap<string, string>
 }
 
 /** Without knet, Corosync reports no links, and the membership shows whether its only link works. The bundled engine reports each ring. */
-function isConnected({ isKnet, node: { ring } }: End, { member: { nodeId } }: End, link: number): boolean {
-  if (!isKnet && ring?.connectedLinks.length === 0) return ring.members.includes(nodeId);
-  return ring?.connectedLinks.some((found) => found.peer === nodeId && found.link === link) === true;
+function isConnected({ isKnet, node }: End, { member: { nodeId } }: End, link: number): boolean {
+  const links = listWorkingLinks(node);
+  if (!isKnet && links.length === 0) return hasMember(node, nodeId);
+  return links.some((found) => found.peer === nodeId && found.link === link);
 }
 
 function findFirstFaults(a: End, b: End, all: readonly End[]): { end: End; fault: LinkFault }[] {

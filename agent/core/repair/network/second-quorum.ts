@@ -2,10 +2,13 @@
 import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
+import { hasSystemd, runsDaemon } from '../../health/observation/host-state.ts';
 import { isMajority } from '../../quorum/majority.ts';
 import { quote } from '../../shell-word.ts';
-import { isRunning, type ClusterEvidence } from '../evidence.ts';
-import { findUnforcedVotes, listNodes, nodeNames, type ListedNode, type Member } from '../members.ts';
+import type { ClusterEvidence } from '../evidence.ts';
+import { findUnforcedVotes } from '../majority.ts';
+import { isRunning, engineOf, isWatchdogArmed, isQuorate, hasMember } from '../host.ts';
+import { listNodes, nodeNames, type ListedNode, type Member } from '../roster.ts';
 import type { RepairCause } from '../plan-types.ts';
 
 export function formatStop({ node }: Member, text: string, { agentProgram, kind }: ClusterEvidence): string {
@@ -13,7 +16,7 @@ export function formatStop({ node }: Member, text: string, { agentProgram, kind 
   if (kind === 'agent') {
     const stop = `${quote(node.root + agentProgram)} service stop`;
     // Our agent's own command would also disable Pacemaker at boot.
-    const stopPacemaker = node.hasSystemd ? 'systemctl stop pacemaker' : `${stop} pacemaker`;
+    const stopPacemaker = hasSystemd(node.observation) ? 'systemctl stop pacemaker' : `${stop} pacemaker`;
     return `${hasPacemaker ? `${stopPacemaker} && ` : ''}${stop} engine`;
   }
   if (!hasPacemaker) return 'systemctl stop corosync';
@@ -28,8 +31,10 @@ function countVotes(text: string): number {
 }
 
 /** Half of the votes are enough with two_node or auto_tie_breaker, and the expected votes are then unchanged. */
-const isForced = ({ node: { ring } }: Member, text: string): boolean =>
-  ring !== null && ring.expectedVotes < countVotes(text) && !isMajority(ring.totalVotes, countVotes(text));
+function isForced({ node }: Member, text: string): boolean {
+  const own = engineOf(node)?.quorum;
+  return own !== undefined && own.expectedVotes < countVotes(text) && !isMajority(own.totalVotes, countVotes(text));
+}
 
 /** The QDevice counts, because the same fault may have cut these nodes off from it. */
 function canGainQuorum(nodes: readonly ListedNode[], text: string): boolean {
@@ -52,8 +57,8 @@ function describeHarm(quorate: readonly Member[], { kind }: ClusterEvidence): st
 
 function advise(running: readonly Member[], unseen: readonly ListedNode[], text: string): string {
   const names = (nodes: readonly ListedNode[]): string => listed(nodeNames(nodes));
-  const armed = running.filter(({ node }) => node.ha?.isWatchdogArmed === true);
-  const withDlm = running.filter(({ node }) => node.hasDlm);
+  const armed = running.filter(({ node }) => isWatchdogArmed(node));
+  const withDlm = running.filter(({ node }) => runsDaemon(node.observation, 'dlm_controld') === true);
   return [
     `Stop the cluster services on ${names(running)} before you fix the network.`,
     armed.length > 0 &&
@@ -68,11 +73,11 @@ function advise(running: readonly Member[], unseen: readonly ListedNode[], text:
 }
 
 export function guardSecondQuorum(members: readonly Member[], text: string, evidence: ClusterEvidence): RepairCause[] {
-  const quorate = members.filter(({ node }) => node.ring?.isQuorate === true);
+  const quorate = members.filter(({ node }) => isQuorate(node));
   const isOutside = ({ nodeId }: ListedNode): boolean =>
-    !quorate.some((member) => member.nodeId === nodeId || member.node.ring?.members.includes(nodeId) === true);
+    !quorate.some((member) => member.nodeId === nodeId || hasMember(member.node, nodeId));
   const running = members.filter(
-    (member) => isOutside(member) && (member.node.ring !== null || isRunning(member.node, 'corosync')),
+    (member) => isOutside(member) && (engineOf(member.node) !== null || isRunning(member.node, 'corosync')),
   );
   // A node that the app cannot reach may be running behind the same fault.
   const unseen = listNodes(text).filter((node) => isOutside(node) && !members.some(({ name }) => name === node.name));
@@ -87,7 +92,7 @@ export function guardSecondQuorum(members: readonly Member[], text: string, evid
       details: [`Quorum is forced on ${listed(nodeNames(quorate))}.`, ...describeHarm(quorate, evidence)],
       advice: advise(running, unseen, text),
       commands: running
-        .filter(({ node }) => !node.hasDlm)
+        .filter(({ node }) => runsDaemon(node.observation, 'dlm_controld') !== true)
         .map((member) => ({ where: member.name, command: formatStop(member, text, evidence) })),
     },
   ];

@@ -1,7 +1,8 @@
 /** Words the nodes that cannot reach the others, and decides whether the steps of the repair must wait for the network. */
 import { listed } from '../../conf/named-node.ts';
-import { isRunning, type ClusterEvidence } from '../evidence.ts';
-import { nodeNames, type Member } from '../members.ts';
+import type { ClusterEvidence } from '../evidence.ts';
+import { isRunning, hasMember, isQuorate, isWatchdogArmed } from '../host.ts';
+import { nodeNames, type Member } from '../roster.ts';
 import type { Merge } from '../merge.ts';
 import type { Findings, RepairCause } from '../plan-types.ts';
 import type { Restarts } from '../restarts.ts';
@@ -13,18 +14,18 @@ function guardMerge(members: readonly Member[], merge: Merge, text: string, evid
   const { kind } = evidence;
   const { keeper, pending } = merge;
   if (kind === 'agent') return pending === undefined ? [] : [pending];
-  const isWithKeeper = ({ nodeId }: Member): boolean => keeper?.node.ring?.members.includes(nodeId) === true;
+  const isWithKeeper = ({ nodeId }: Member): boolean => keeper !== null && hasMember(keeper.node, nodeId);
   const apart = members.filter(
     (member) => member !== keeper && !isWithKeeper(member) && isRunning(member.node, 'corosync'),
   );
   const hasOwnData = merge.raiseTo !== null && (merge.confirmations ?? []).length > 0;
   const atRisk = apart.filter(
-    ({ node }) => hasOwnData || (keeper?.node.ring?.isQuorate === true && node.ring?.isQuorate === true),
+    ({ node }) => hasOwnData || (keeper !== null && isQuorate(keeper.node) && isQuorate(node)),
   );
   if (keeper === null || atRisk.length === 0) return [];
   const nodes = nodeNames(atRisk);
   const subject = kind === 'proxmox' ? 'config.db' : 'CIB';
-  const watchdog = atRisk.some(({ node }) => node.ha?.isWatchdogArmed) ? ' The HA watchdog then resets the node.' : '';
+  const watchdog = atRisk.some(({ node }) => isWatchdogArmed(node)) ? ' The HA watchdog then resets the node.' : '';
   return [
     {
       kind: 'network',

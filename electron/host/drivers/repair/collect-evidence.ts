@@ -3,8 +3,12 @@ import { randomBytes } from 'node:crypto';
 import { familyOf, specialOf } from '../../../../agent/core/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/core/conf/index.ts';
 import { hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
+import { isMembershipChanging } from '../../../../agent/core/health/cluster/partitions.ts';
+import { assessCluster, type Assessment } from '../../../../agent/core/health/cluster/assess.ts';
+import { listReporters, type ObservedHost } from '../../../../agent/core/health/cluster/identify.ts';
 import { fixSyntax, shortName } from '../../../../agent/core/health/observation/configured-cluster.ts';
-import { inspectionOf } from '../../../../agent/core/health/observation/inspection.ts';
+import { runsDaemon } from '../../../../agent/core/health/observation/host-state.ts';
+import { known, valueOf, type Observation } from '../../../../agent/core/health/observation/observation.ts';
 import {
   askScript,
   readSections,
@@ -13,28 +17,35 @@ import {
   type Answers,
   type Question,
 } from '../../../../agent/core/health/readers/sections.ts';
+import { rosterOf } from '../../../../agent/core/repair/roster.ts';
+import { diskConfOf, sharedConfOf, engineOf, listWorkingLinks } from '../../../../agent/core/repair/host.ts';
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { until, withinOr } from '../../../../agent/os/wait.ts';
 import { findKeyFile } from '../../../../agent/core/repair/authkey.ts';
 import { recoverRunningConfs } from '../../../../agent/core/repair/conf-files.ts';
-import type { ClusterEvidence, HostLogin, NodeEvidence } from '../../../../agent/core/repair/evidence.ts';
-import { isMembershipChanging, matchNodes } from '../../../../agent/core/repair/members.ts';
+import type { ClusterEvidence, HostLogin, RepairHost } from '../../../../agent/core/repair/evidence.ts';
 import { SERVER_CERTIFICATES } from '../../../../agent/core/repair/qdevice-certificates.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';
 import { runReading } from '../../command-scope.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
+import { observedHostOf } from '../../fleet/host-report.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { listSshArguments } from '../../fleet/ssh-command.ts';
 import { dialectOf } from '../../../../agent/core/health/observation/versions.ts';
-import { readObservation, readSecrets } from '../../../../agent/core/inspect/observation/read-observation.ts';
+import { readObservation } from '../../../../agent/core/inspect/observation/read-observation.ts';
 import { DISARM_COMMANDS } from '../adopted/disarm.ts';
-import { listStrays } from '../adopted/membership/strays.ts';
 import { disarmMethodOf, WHILE_DISARMED } from '../proxmox/fencing.ts';
 import { listNetworkQuestions, readNetwork } from './network-questions.ts';
 import { formatCaDigest, listLookupQuestions, listStateQuestions, type Lookups } from './questions.ts';
-import { findService, readCaDigest, readEvidence, readQnetdClients, type HostAnswers } from './read-evidence.ts';
+import {
+  completeObservation,
+  readCaDigest,
+  readRepairFacts,
+  readQnetdClients,
+  type HostAnswers,
+} from './read-evidence.ts';
 
 const QUESTION_S = 20;
 const ALL_MS = 120_000;
@@ -60,16 +71,22 @@ async function responds({ capture, ssh }: RemoteHost): Promise<boolean> {
 }
 
 /** A lab without root has no mount at /etc/pve, but our agent can still read the file. */
-async function addSharedConf(node: NodeEvidence, { client }: RemoteHost): Promise<NodeEvidence> {
-  if (node.sharedConf !== null || client === null) return node;
+async function addSharedConf(observation: Observation, { client }: RemoteHost): Promise<Observation> {
+  if (observation.sharedConf.state !== 'absent' || client === null) return observation;
   const reading = client.readConf().catch(() => null);
   const text = (await withinOr(reading, PROBE_MS, null))?.tree?.text;
-  return text === undefined ? node : { ...node, sharedConf: hideInlineKey(text) };
+  return text === undefined
+    ? observation
+    : { ...observation, sharedConf: known(hideInlineKey(text), observation.atMs) };
 }
 
-function describeLogin({ entry, id, ssh }: RemoteHost): Omit<HostLogin, 'hasSystemd'> {
-  return { hostId: id, sshArguments: listSshArguments(entry), needsSudo: ssh?.usesSudo === true };
-}
+const describeHost = ({ entry, id, ssh }: RemoteHost, observation: Observation): HostLogin & ObservedHost => ({
+  id,
+  isLive: true,
+  observation,
+  sshArguments: listSshArguments(entry),
+  needsSudo: ssh?.usesSudo === true,
+});
 
 /** A host whose file is empty or missing belongs to no cluster by its own report, so it is also found by its name. */
 function findHosts(fleet: Fleet, { id, members }: ClusterView): RemoteHost[] {
@@ -98,27 +115,27 @@ function listStoppedLabNodes(fleet: Fleet, { members }: ClusterView): number[] {
 
 /** Every version of corosync.conf that a plan may use. */
 function listTexts(evidence: ClusterEvidence, draft: string | undefined): string[] {
-  const files = evidence.nodes.flatMap(({ backupConf, diskConf, draftedConf, sharedConf, stagedConf }) =>
-    [diskConf, sharedConf, draftedConf, stagedConf, diskConf?.trim() ? null : backupConf].filter(
-      (text) => text !== null,
-    ),
-  );
+  const files = evidence.hosts.flatMap((host) => {
+    const disk = diskConfOf(host);
+    const fallbacks = disk?.trim() ? [] : [valueOf(host.observation.cib)?.draftedConf ?? null, host.backupConf];
+    return [disk, sharedConfOf(host), host.stagedConf, ...fallbacks].filter((text) => text !== null);
+  });
   return [...new Set([draft ?? [], [...recoverRunningConfs(evidence).values()], files].flat())]
     .filter((text) => text.trim() !== '')
     .map((text) => fixSyntax(text, evidence.dialect));
 }
 
 /** Returns the IP addresses on each link, or nothing while every node reaches all others on all links. */
-function listSuspectLinks(nodes: readonly NodeEvidence[], texts: readonly string[]): string[][] {
+function listSuspectLinks(nodes: readonly RepairHost[], texts: readonly string[]): string[][] {
   const listed = texts.flatMap((text) => model(parse(text)).nodelist.flatMap(({ addresses }) => addresses));
   const byLink = [...Map.groupBy(listed, ({ link }) => link)];
-  const peers = nodes.flatMap(({ ring }) => ring?.nodeId ?? []);
-  const reachesAll = ({ ring }: NodeEvidence): boolean =>
-    ring !== null &&
+  const peers = nodes.flatMap((host) => engineOf(host)?.localNode ?? []);
+  const reachesAll = (host: RepairHost): boolean =>
+    engineOf(host) !== null &&
     peers.every(
       (peer) =>
-        peer === ring.nodeId ||
-        byLink.every(([link]) => ring.connectedLinks.some((found) => found.peer === peer && found.link === link)),
+        peer === engineOf(host)?.localNode ||
+        byLink.every(([link]) => listWorkingLinks(host).some((found) => found.peer === peer && found.link === link)),
     );
   if (nodes.every(reachesAll)) return [];
   const resolve = ({ address }: { readonly address: string }): string[] =>
@@ -136,7 +153,7 @@ function listLookups(evidence: ClusterEvidence, texts: readonly string[], stoppe
     ...nodelist.flatMap(({ addresses, name }) => [name ?? '', ...addresses.map(({ address }) => address)]),
   ]);
   const silent = texts.flatMap((text) =>
-    matchNodes(text, evidence.nodes).missing.flatMap(({ entry, nodeId }) =>
+    rosterOf(text, evidence.hosts).missing.flatMap(({ entry, nodeId }) =>
       stopped.includes(nodeId) ? [] : entry.addresses.map(({ address }) => address),
     ),
   );
@@ -152,7 +169,7 @@ function listLookups(evidence: ClusterEvidence, texts: readonly string[], stoppe
 async function inspectQnetd(
   fleet: Fleet,
   listed: string,
-  nodes: readonly NodeEvidence[],
+  nodes: readonly RepairHost[],
   clusterName: string,
 ): Promise<ClusterEvidence['qnetd']> {
   const addresses = [listed, ...nodes.flatMap(({ resolved }) => resolved.get(listed) ?? [])];
@@ -163,18 +180,19 @@ async function inspectQnetd(
     );
   const host = view === undefined ? null : fleet.host(view.id);
   if (host === null || !(await responds(host))) return null;
-  const [facts, answers] = await Promise.all([
+  const [observed, answers] = await Promise.all([
     host.observe().catch(() => null),
     ask(host, [
       { name: 'clients', command: `corosync-qnetd-tool -l -c ${quote(clusterName)}` },
       { name: 'ca', command: formatCaDigest(SERVER_CERTIFICATES) },
     ]),
   ]);
-  const service = facts === null ? undefined : findService(facts, 'corosync-qnetd');
-  if (facts === null || service === undefined) return null;
+  if (observed === null) return null;
+  const { observation } = observed;
+  if (!runsDaemon(observation, 'corosync-qnetd') && !valueOf(observation.units)?.['corosync-qnetd']) return null;
   const clients = readQnetdClients(textOf(answers, 'clients') ?? '');
   const ca = readCaDigest(textOf(answers, 'ca') ?? '');
-  return { ...describeLogin(host), hasSystemd: facts.systemd, hostname: host.entry.name, service, clients, ca };
+  return { ...describeHost(host, observation), name: host.entry.name, clients, ca };
 }
 
 /** A host that stops responding has only unreadable facts, and those block the plan. */
@@ -183,9 +201,40 @@ async function askState(host: RemoteHost, questions: readonly Question[], hasAge
     ask(host, questions),
     hasAgent ? null : host.observe().catch(() => null),
   ]);
-  const own = hasAgent ? answers : new Map<string, Answer>(['conf', 'running'].map((name) => [name, { kind: 'cut' }]));
-  const facts = observed ?? inspectionOf(readObservation(own, Date.now()), readSecrets(own));
-  return { answers, asked: questions.map(({ name }) => name), facts, report: hasAgent ? host.report : null };
+  const asked = questions.map(({ name }) => name);
+  const { hostReport, report } = host;
+  if (!hasAgent || hostReport === null || report === null)
+    return { answers, asked, report: null, observation: observed?.observation ?? observeNothing(host) };
+  const observation = completeObservation(observedHostOf(hostReport).observation, answers, report.clockMs);
+  return { answers, asked, report, observation: await addSharedConf(observation, host) };
+}
+
+function observeNothing({ entry }: RemoteHost): Observation {
+  const answers = new Map<string, Answer>(['conf', 'running'].map((name) => [name, { kind: 'cut' }]));
+  return readObservation(answers.set('system', { kind: 'said', code: 0, text: entry.name }), Date.now());
+}
+
+/** Assesses the fresh observations. No operation excuses a fault here, and a host that has not answered counts as unreachable. */
+function assess(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[]): Assessment {
+  const { members, name } = fleet.cluster(clusterId);
+  const views = fleet.hosts();
+  const all = fleet.observations().map(({ hostId: id, observation }) => ({
+    id,
+    isLive: fresh.some((host) => host.id === id),
+    observation: fresh.find((host) => host.id === id)?.observation ?? observation,
+  }));
+  const isOwn = ({ id }: ObservedHost): boolean => views.some((host) => host.id === id && host.clusterId === clusterId);
+  const assessment = assessCluster({
+    hosts: all.filter(isOwn),
+    others: all.filter((host) => !isOwn(host)),
+    // The view has found the entry of each node by its address.
+    entries: members.flatMap(({ hostId: id, name: address }) =>
+      id === null ? [] : { id, address, contact: fresh.some((host) => host.id === id) ? 'connected' : 'unreachable' },
+    ),
+    lastNodes: members,
+  });
+  if (assessment === null) throw new Error(noMemberReachable(name));
+  return assessment;
 }
 
 function describeDisarming(hosts: readonly RemoteHost[]): ClusterEvidence['disarming'] {
@@ -196,12 +245,12 @@ function describeDisarming(hosts: readonly RemoteHost[]): ClusterEvidence['disar
 /** `draft`: the administrator's edit, whose host names are resolved too. */
 export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: string): Promise<ClusterEvidence> {
   const view = fleet.cluster(clusterId);
-  const known = findHosts(fleet, view);
+  const candidates = findHosts(fleet, view);
   const kind = view.adopted?.manager ?? 'agent';
-  const major = known.find(({ adopted }) => adopted !== null)?.adopted?.major ?? null;
+  const major = candidates.find(({ adopted }) => adopted !== null)?.adopted?.major ?? null;
   const dialect = view.engine === 'corosync' ? dialectOf(major) : 'bundled';
   const questions = listStateQuestions({ kind, dialect });
-  const probed = await Promise.all(known.map(async (host) => ((await responds(host)) ? [host] : [])));
+  const probed = await Promise.all(candidates.map(async (host) => ((await responds(host)) ? [host] : [])));
   // Only the agent knows the state of its engine.
   const hosts = probed.flat().filter((host) => kind !== 'agent' || host.reachable);
   if (hosts.length === 0) throw new Error(noMemberReachable(view.name));
@@ -211,28 +260,28 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     states = await Promise.all(
       hosts.map(async (host) => ({ host, told: await askState(host, questions, kind === 'agent') })),
     );
-    return !isMembershipChanging(
-      states.flatMap(({ host, told }) => {
-        const member = view.members.find(({ hostId }) => hostId === host.id);
-        return member === undefined ? [] : { nodeId: member.nodeId, node: readEvidence(describeLogin(host), told) };
-      }),
-    );
+    const observed = states.map(({ host, told }) => describeHost(host, told.observation));
+    const isNode = ({ id }: ObservedHost): boolean => view.members.some(({ hostId }) => hostId === id);
+    return !isMembershipChanging(listReporters(observed.filter(isNode)));
   };
   await until(isSettled, hosts[0]?.capture ? 0 : MEMBERSHIP_MS, 1000);
   const stopped = listStoppedLabNodes(fleet, view);
   const isUp = (host: RemoteHost): boolean =>
     !hosts.includes(host) && (probed.flat().includes(host) || isHostUp(host.connection));
+  const toRepairHost = (host: RemoteHost, told: HostAnswers): RepairHost => ({
+    ...describeHost(host, told.observation),
+    ...readRepairFacts(told),
+  });
+  const reached = states.map(({ host, told }) => toRepairHost(host, told));
   const partial: ClusterEvidence = {
+    assessment: assess(fleet, clusterId, reached),
+    hosts: reached,
     kind,
     dialect,
     name: view.name,
     agentProgram: AGENT_PROGRAM,
-    nodes: states.map(({ host, told }) => readEvidence(describeLogin(host), told)),
     respondingNodes: view.members.flatMap(({ hostId, nodeId }) =>
       hostId !== null && !stopped.includes(nodeId) && isUp(fleet.host(hostId)) ? nodeId : [],
-    ),
-    strays: listStrays(fleet, clusterId).flatMap(({ down, hostId, nodeId }) =>
-      hostId === null || down?.role === undefined || down.role === 'unknown' ? [] : { nodeId, hostId, role: down.role },
     ),
     qnetd: null,
     disarming: kind === 'proxmox' ? describeDisarming(hosts) : null,
@@ -246,16 +295,16 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     states.map(async ({ host, told }) => {
       const answers = new Map([...told.answers, ...(await ask(host, more))]);
       const asked = [...told.asked, ...more.map(({ name }) => name)];
-      return addSharedConf(readEvidence(describeLogin(host), { ...told, answers, asked }), host);
+      return toRepairHost(host, { ...told, answers, asked });
     }),
   );
   const server = kind === 'agent' ? undefined : lookups.qnetd?.host;
   const qnetd = server === undefined ? null : await inspectQnetd(fleet, server, nodes, view.name);
   const links = listSuspectLinks(nodes, texts);
-  if (links.length === 0) return { ...partial, nodes, qnetd };
-  const addNetwork = async (node: NodeEvidence): Promise<NodeEvidence> => ({
+  if (links.length === 0) return { ...partial, hosts: nodes, qnetd };
+  const addNetwork = async (node: RepairHost): Promise<RepairHost> => ({
     ...node,
-    network: readNetwork(await ask(fleet.host(node.hostId), listNetworkQuestions(links)), links.flat()),
+    network: readNetwork(await ask(fleet.host(node.id), listNetworkQuestions(links)), links.flat()),
   });
-  return { ...partial, nodes: await Promise.all(nodes.map(addNetwork)), qnetd };
+  return { ...partial, hosts: await Promise.all(nodes.map(addNetwork)), qnetd };
 }

@@ -51,9 +51,14 @@ else
   grep -hs -i -e corosync -e qdevice /var/log/syslog /var/log/corosync/corosync.log | tail -n 20
 fi`;
 
-/** A node with our agent is not watched through a shell. Its report has the membership, the services and the addresses. */
+/** The observation of our agent lacks these facts, or has them only from newer agents. */
 const listAgentQuestions = (dialect: ClusterEvidence['dialect']): Question[] =>
-  pickQuestions('conf', 'tree-conf', ...(dialect === 'bundled' ? [] : ['running', 'cmap', 'runs-for', 'now']));
+  pickQuestions(
+    'conf',
+    'tree-conf',
+    'key',
+    ...(dialect === 'bundled' ? [] : ['running', 'cmap', 'runs-for', 'now', 'units']),
+  );
 
 /** The questions that a repair needs besides the observation of a host. */
 export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dialect' | 'kind'>): Question[] {

@@ -1,22 +1,20 @@
-/** Turns a host's answers into the evidence for a repair. An answer that did not come is a gap, never a "no". Pure. */
-import { hash } from 'node:crypto';
-import { listGaps } from '../../../../agent/core/health/observation/host-state.ts';
+/** Reads the facts that only a repair collects. An answer that did not come is a gap, never a "no". Pure. */
+import { hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
+import { runsDaemon } from '../../../../agent/core/health/observation/host-state.ts';
+import {
+  known,
+  NOT_COLLECTED,
+  valueOf,
+  type Observation,
+} from '../../../../agent/core/health/observation/observation.ts';
 import { readAddresses, readLookups } from '../../../../agent/core/health/readers/machine-questions.ts';
-import { runtimeMembers } from '../../../../agent/core/health/readers/read-cmap.ts';
 import { NO_FILE, textOf, type Answers } from '../../../../agent/core/health/readers/sections.ts';
-import { UNITS } from '../../../../agent/core/repair/commands.ts';
-import { HIDDEN_KEY, hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
-import { runsDaemonOf } from '../../../../agent/core/health/baseline/from-observation.ts';
-import type { EngineStatus } from '../../../../agent/core/health/observation/engine-status.ts';
-import type { Inspection } from '../../../../agent/core/health/observation/inspection.ts';
-import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
-import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../../../../agent/core/repair/evidence.ts';
-import type { NodeReport } from '../../../../agent/rpc/api.ts';
+import { readObservation } from '../../../../agent/core/inspect/observation/read-observation.ts';
+import type { RepairFacts } from '../../../../agent/core/repair/evidence.ts';
+import { UNITS } from '../../../../agent/core/repair/host.ts';
 import { visibleText } from '../../../../agent/core/visible-text.ts';
-import { isAtLeast } from '../pacemaker/pcs/facts.ts';
+import type { NodeReport } from '../../../../agent/rpc/api.ts';
 import { readCib, readCopy, readPveStore } from './read-stores.ts';
-
-type State = Pick<NodeEvidence, 'addresses' | 'hasDlm' | 'hasSystemd' | 'ring' | 'services'>;
 
 /** A repair is unsafe without these. */
 const ESSENTIAL: Readonly<Record<string, string>> = {
@@ -37,115 +35,63 @@ const outputOf = (answers: Answers, name: string): string => {
 
 const linesOf = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
 
-export function findService(facts: Inspection, unit: string): ServiceEvidence | undefined {
-  const { boot: state, state: activity } = valueOf(facts.observation.units)?.[unit] ?? {};
-  // The HA daemons are Perl programs, which the list of processes does not have.
-  const isHa = unit.startsWith('pve-ha-');
-  if (isHa && !facts.systemd) return undefined;
-  const isRunning = isHa
-    ? activity !== 'inactive' && activity !== 'failed' && activity !== undefined
-    : runsDaemonOf(facts.observation, unit) === true;
-  if (!isRunning && state === undefined) return undefined;
-  const boot = state?.startsWith('masked') ? 'masked' : state === 'enabled' || state === 'disabled' ? state : null;
-  return { isRunning, boot: facts.systemd ? boot : null, hasFailed: activity === 'failed' };
-}
-
 /** Reads the output of `corosync-qnetd-tool -l`. */
 export const readQnetdClients = (output: string): number[] =>
   [...output.matchAll(/^\s+Node ID (\d+):/gm)].map(([, nodeId]) => Number(nodeId));
 
-function toRing(engine: EngineStatus | null, cmap: ReadonlyMap<string, string>): RingEvidence | null {
-  if (engine === null || engine.state.kind === 'down') return null;
-  const { links, localNode, members, quorum } = engine;
-  const hasKeys = cmap.has('totem.version');
-  const own = runtimeMembers(cmap).find(({ nodeId }) => nodeId === localNode);
-  return {
-    nodeId: localNode,
-    members: members.flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : [])).sort((a, b) => a - b),
-    isQuorate: quorum.quorate,
-    totalVotes: quorum.totalVotes,
-    expectedVotes: quorum.expectedVotes,
-    hasQDeviceVote: quorum.witness?.members.some(({ nodeId, votes }) => nodeId === localNode && votes) === true,
-    // Without knet, Corosync calls every link connected.
-    connectedLinks:
-      engine.engine === 'corosync' && engine.transport !== 'knet'
-        ? []
-        : links.flatMap(({ connected, link, peer }) => (connected ? { peer, link } : [])),
-    boundAddresses: own?.addresses.map(({ address }) => address) ?? [],
-    version: hasKeys && !cmap.has('totem.config_version') ? null : engine.configVersion,
-    cmap: hasKeys ? cmap : null,
-  };
+const SHELL_FACTS = [
+  'diskConf',
+  'sharedConf',
+  'keyDigest',
+  'keyBytes',
+  'processes',
+  'units',
+  'runningConf',
+  'engineAgeS',
+  'clock',
+] as const;
+
+/** Completes the observation of our agent with the answers of a shell. `clockMs`: the time on the node, from its report. */
+export function completeObservation(own: Observation, answers: Answers, clockMs: number): Observation {
+  const shell = readObservation(answers, own.atMs);
+  const facts = SHELL_FACTS.flatMap((name) => {
+    const fact = shell[name];
+    return fact?.state === 'unreadable' && fact.reason === NOT_COLLECTED && name !== 'diskConf'
+      ? []
+      : [[name, fact] as const];
+  });
+  const clock = known({ nowMs: clockMs, uptimeS: 0, counters: null }, own.atMs);
+  return { ...own, ...(own.clock.state !== 'known' && { clock }), ...Object.fromEntries(facts) };
 }
 
-function readState(facts: Inspection, answers: Answers, cmap: ReadonlyMap<string, string>): State {
-  const services = Object.entries(UNITS).flatMap(([name, unit]) => {
-    const service = findService(facts, unit);
-    return service === undefined ? [] : [[name, service] as const];
-  });
+function readAgent(report: NodeReport, answers: Answers, observation: Observation): RepairFacts['agent'] {
+  const { engine, fileSystem, findings = [], hasRepairedConf, services } = report;
+  const runs = (name: string): boolean => services.some((found) => found.name === name && found.state === 'running');
+  const runsPacemaker = runsDaemon(observation, 'pacemakerd') === true;
   return {
-    hasSystemd: facts.systemd,
-    hasDlm: runsDaemonOf(facts.observation, 'dlm') === true,
-    services: Object.fromEntries(services),
-    ring: toRing(valueOf(facts.observation.engine), cmap),
-    addresses: linesOf(outputOf(answers, 'all-addresses'))
-      .filter((line) => !/ scope host | inet6 fe80:/.test(line))
-      .flatMap((line) =>
-        readAddresses(line).map((address) => ({
-          ...address,
-          isFloating:
-            / (secondary|temporary) /.test(line) || address.prefix === (address.address.includes(':') ? 128 : 32),
-        })),
-      ),
-  };
-}
-
-function readAgentState(
-  { addresses, engine, services, supervision }: NodeReport,
-  facts: Inspection,
-  answers: Answers,
-  cmap: ReadonlyMap<string, string>,
-): State {
-  const service = (name: string): ServiceEvidence => ({
-    isRunning: services.some((found) => found.name === name && found.state === 'running'),
-    boot: null,
-  });
-  const isUp = engine !== null && engine.state.kind !== 'down';
-  const runsPacemaker = facts.running.pacemaker;
-  return {
-    hasSystemd: supervision === 'systemd',
-    hasDlm: false,
     services: {
-      corosync: { isRunning: isUp || service('engine').isRunning, boot: null },
-      pmxcfs: service('pmxcfs'),
-      ...(engine?.engine === 'corosync' && { qdevice: service('qdevice') }),
-      ...((runsPacemaker || textOf(answers, 'ha-enabled') !== null) && {
-        pacemaker: { isRunning: runsPacemaker, boot: null },
-      }),
+      corosync: (engine !== null && engine.state.kind !== 'down') || runs('engine'),
+      // With a damaged database, the supervisor starts it again every second.
+      pmxcfs: runs('pmxcfs') && !findings.some(({ id }) => id === 'database-damaged'),
+      ...(engine?.engine === 'corosync' && { qdevice: runs('qdevice') }),
+      ...((runsPacemaker || textOf(answers, 'ha-enabled') !== null) && { pacemaker: runsPacemaker }),
     },
-    addresses: addresses.map(({ address, interface: name, prefix }) => ({
-      address,
-      interface: name,
-      prefix,
-      isFloating: false,
-    })),
-    ring: toRing(engine, cmap),
+    hasRepairedConf: hasRepairedConf === true,
+    isOlder: hasRepairedConf === undefined,
+    copy: readCopy(answers.get('copy'), fileSystem?.version),
   };
 }
 
-function readKey(answers: Answers, { clockMs, runsForS }: Inspection): NodeEvidence['key'] {
-  const [, bytes, changedAt, digest] = /^(\d+) (\d+)\n([0-9a-f]{12})/.exec(textOf(answers, 'key-file') ?? '') ?? [];
-  if (digest === undefined) return null;
-  // All times are whole seconds, and the age may have been read a moment earlier.
-  const isNewerThanProcess = runsForS !== null && clockMs > 0 && Number(changedAt) > clockMs / 1000 - runsForS + 2;
-  return { digest, bytes: Number(bytes), changedAt: Number(changedAt), isNewerThanProcess };
+function readUnusedAddresses(answers: Answers, { addresses }: Observation): RepairFacts['unusedAddresses'] {
+  const lines = linesOf(outputOf(answers, 'all-addresses')).filter((line) => !/ scope host | inet6 fe80:/.test(line));
+  return readAddresses(lines.join('\n')).filter(
+    (found) => !valueOf(addresses)?.some((own) => own.address === found.address && own.interface === found.interface),
+  );
 }
 
-/** Gives the same digest as sha256sum of the output of `formatReadKeyCommand`. */
-function digestInlineKey({ conf, keyDigest }: Inspection): string | null {
-  const key = [...(conf ?? '').matchAll(/^[ \t]*key[ \t]*:[ \t]*(\S+)/gm)].at(-1)?.[1];
-  // A capture has only the digest.
-  if (key === HIDDEN_KEY) return keyDigest;
-  return key === undefined ? null : hash('sha256', `${key}\n`).slice(0, 12);
+function readKey(answers: Answers): RepairFacts['key'] {
+  const [, bytes, changedAt, digest] = /^(\d+) (\d+)\n([0-9a-f]{12})/.exec(textOf(answers, 'key-file') ?? '') ?? [];
+  return digest === undefined ? null : { digest, bytes: Number(bytes), changedAt: Number(changedAt) };
 }
 
 export const readCaDigest = (output: string): string | null => /^ca ([0-9a-f]{12})/m.exec(output)?.[1] ?? null;
@@ -156,12 +102,7 @@ export function readPortProbe(output: string): boolean | null {
   return result === undefined || /not found|No such file/.test(result) ? null : result === 'open';
 }
 
-function readPcs({ toolSigns, versions }: Inspection): Pick<NodeEvidence, 'pcs'> {
-  if (!toolSigns.includes('pcs') || !isAtLeast(versions.packages.get('pcs') ?? null, '0.10.8')) return {};
-  return { pcs: toolSigns.includes('pcs-known-hosts') ? 'in-use' : 'installed' };
-}
-
-function readCertificates(answers: Answers): Pick<NodeEvidence, 'certificates'> {
+function readCertificates(answers: Answers): Pick<RepairFacts, 'certificates'> {
   const answer = answers.get('certificates');
   if (answer?.kind !== 'said') return {};
   if (answer.code === NO_FILE) return { certificates: null };
@@ -179,60 +120,32 @@ function listMissingAnswers(answers: Answers, asked: readonly string[]): string[
         : answer?.kind === 'missing'
           ? 'a command is not installed'
           : 'timeout';
-    return `Could not read ${subject} (${visibleText(reason.slice(0, 200))}). Regenerate the plan when the node responds.`;
+    return `${subject} (${reason.slice(0, 200)}).`;
   });
-}
-
-/** A repair is unsafe without these facts. */
-function listUnreadFacts({ observation }: Inspection, hasAgent: boolean): string[] {
-  const gaps = listGaps(observation, hasAgent ? ['diskConf', 'sharedConf'] : ['diskConf', 'processes', 'units']);
-  return gaps.map((gap) => `Could not read ${visibleText(gap)} Regenerate the plan when the node responds.`);
 }
 
 export interface HostAnswers {
   readonly answers: Answers;
   /** The names of the questions that were sent. */
   readonly asked: readonly string[];
-  readonly facts: Inspection;
+  readonly observation: Observation;
   /** Null on a host without our agent. */
   readonly report: NodeReport | null;
 }
 
-export function readEvidence(
-  login: Omit<HostLogin, 'hasSystemd'>,
-  { answers, asked, facts, report }: HostAnswers,
-): NodeEvidence {
-  const { cib, diskConf, engine, guests, pacemaker, proxmoxHa, runningConf, sharedConf } = facts.observation;
-  const hostname = report?.hostname ?? facts.hostname;
-  const cmap = new Map(Object.entries(valueOf(runningConf) ?? {}));
-  const state = report === null ? readState(facts, answers, cmap) : readAgentState(report, facts, answers, cmap);
-  const pve = readPveStore(textOf(answers, 'store') ?? '', valueOf(proxmoxHa)?.isWatchdogArmed !== false);
-  const data = pve ?? readCib(textOf(answers, 'whole-cib') ?? '', valueOf(pacemaker));
+export function readRepairFacts({ answers, asked, observation, report }: HostAnswers): RepairFacts {
+  const pve = readPveStore(textOf(answers, 'store') ?? '');
+  const data = pve ?? readCib(textOf(answers, 'whole-cib') ?? '');
   const hide = (text: string | null): string | null => (text === null ? null : hideInlineKey(text));
-  const copy = readCopy(answers.get('copy'), report?.fileSystem?.version);
   const check = answers.get('check');
-  const damage = report?.findings?.find(({ id }) => id === 'database-damaged');
   return {
-    ...login,
-    ...state,
-    // Its supervisor starts it again every second.
-    ...(damage && {
-      databaseDamage: damage.message,
-      services: { ...state.services, pmxcfs: { isRunning: false, boot: null } },
-    }),
-    hostname,
     root: textOf(answers, 'root') ?? '',
-    diskConf: valueOf(diskConf),
     // A capture shortens the checksum of a file with hidden parts.
     diskDigest: /^[0-9a-f]{4,64}/.exec(textOf(answers, 'digest') ?? '')?.[0] ?? null,
-    sharedConf: report === null ? hide(pve?.sharedConf ?? null) : valueOf(sharedConf),
+    storedConf: hide(pve?.sharedConf ?? null),
     backupConf: hide(textOf(answers, 'backup')),
-    draftedConf: (facts.conf ?? '').trim() === '' ? (valueOf(cib)?.draftedConf ?? null) : null,
     stagedConf: hide(textOf(answers, 'staged')),
-    ...(report !== null && {
-      hasRepairedConf: report.hasRepairedConf === true,
-      hasOlderAgent: report.hasRepairedConf === undefined,
-    }),
+    unusedAddresses: readUnusedAddresses(answers, observation),
     network: null,
     startCheck:
       check?.kind === 'said'
@@ -241,35 +154,25 @@ export function readEvidence(
             message: visibleText(linesOf(check.text).findLast((line) => !line.includes('Engine exiting')) ?? ''),
           }
         : null,
-    corosyncPackage: facts.versions.packages.get('corosync') ?? null,
     resolved: new Map(
       [...readLookups(outputOf(answers, 'names'))].flatMap(([name, [first]]) =>
         first ? [[name, first] as const] : [],
       ),
     ),
     hostsFile: textOf(answers, 'hosts') ?? '',
-    key: readKey(answers, facts),
-    inlineKeyDigest: digestInlineKey(facts),
+    key: readKey(answers),
     isLocalMode: pve?.isLocalMode === true,
     mountPointFiles: linesOf(textOf(answers, 'mount-point') ?? '').map(visibleText),
-    isCorosyncSilent: report === null && engine.state === 'unreadable',
     pausedUnits: Object.values(UNITS).filter((unit) =>
       linesOf(outputOf(answers, 'paused')).includes(`${unit}.service`),
     ),
     ...readCertificates(answers),
-    ...readPcs(facts),
     reachesQnetd: readPortProbe(textOf(answers, 'qnetd') ?? ''),
     respondingAddresses: linesOf(outputOf(answers, 'responding')),
     store: data?.store ?? null,
-    ...(copy !== null && { copy }),
-    ...(report?.fileSystem?.emptied && { emptied: { ...report.fileSystem.emptied, clockMs: report.clockMs } }),
     ha: data?.ha ?? null,
-    pacemaker: valueOf(pacemaker),
-    haManager: valueOf(proxmoxHa)?.manager ?? null,
-    guests: valueOf(guests)?.running ?? [],
-    leavingGuests: valueOf(guests)?.leaving ?? [],
-    areGuestsUnknown: guests.state === 'unreadable',
+    agent: report && readAgent(report, answers, observation),
     log: linesOf(textOf(answers, 'log') ?? '').map((line) => visibleText(line.slice(0, 400))),
-    gaps: [...listUnreadFacts(facts, report !== null), ...listMissingAnswers(answers, asked)],
+    unread: listMissingAnswers(answers, asked),
   };
 }

@@ -3,22 +3,21 @@ import { hash } from 'node:crypto';
 import type { Element } from '@xmldom/xmldom';
 import * as z from 'zod';
 import type { Answer } from '../../../../agent/core/health/readers/sections.ts';
-import type { PacemakerStatus } from '../../../../agent/core/health/observation/observation.ts';
 import { readManager } from '../../../../agent/core/health/readers/proxmox-ha.ts';
 import { isFencingEnabled } from '../../../../agent/core/conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../../../../agent/core/conf/watchdogs/pacemaker-values.ts';
 import { configurationIn } from '../../../../agent/core/pacemaker/configuration.ts';
 import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/core/pacemaker/xml.ts';
-import type { HaEvidence, NodeEvidence, StoreEntry, StoreEvidence } from '../../../../agent/core/repair/evidence.ts';
+import type { StoredHa, StoreEntry, StoreEvidence } from '../../../../agent/core/repair/evidence.ts';
+import type { CopyReport } from '../../../../agent/core/replica/copy-report.ts';
 
 interface ReadStore {
   readonly store: StoreEvidence;
-  readonly ha: HaEvidence;
+  readonly ha: StoredHa;
 }
 
 export function readPveStore(
   output: string,
-  isWatchdogArmed: boolean,
 ): (ReadStore & { readonly sharedConf: string | null; readonly isLocalMode: boolean }) | null {
   const counter = /^counter (\d+)$/m.exec(output)?.[1];
   if (counter === undefined) return null;
@@ -47,13 +46,11 @@ export function readPveStore(
   });
   return {
     store: { generation: 0, counter: Number(counter), entries: new Map(entries) },
-    ha: { resources, hasFencing: true, isWatchdogArmed },
+    ha: { resources, hasFencing: true },
     sharedConf: texts.get('corosync.conf') ?? null,
     isLocalMode: /^local-mode$/m.test(output),
   };
 }
-
-type CopyReport = NonNullable<NodeEvidence['copy']>;
 
 const version = z.object({ epoch: z.number(), index: z.number() });
 const progress = { version, confirmed: z.number() };
@@ -119,7 +116,7 @@ function parseCib(xml: string): Element | null {
   }
 }
 
-export function readCib(xml: string, status: PacemakerStatus | null): ReadStore | null {
+export function readCib(xml: string): ReadStore | null {
   const root = parseCib(xml);
   const section = childOf(root, 'configuration');
   if (root === null || section === null) return null;
@@ -133,11 +130,6 @@ export function readCib(xml: string, status: PacemakerStatus | null): ReadStore 
       ? valueOf(element, 'id')
       : [],
   );
-  // A bundle runs where its containers do, which have no primitive in the CIB.
-  const findNodes = (id: string): string[] =>
-    (status?.resources ?? []).flatMap((resource) =>
-      resource.id === id || (!ids.includes(resource.id) && resource.id.startsWith(`${id}-`)) ? resource.nodes : [],
-    );
   const configuration = configurationIn(root);
   return {
     store: {
@@ -146,9 +138,8 @@ export function readCib(xml: string, status: PacemakerStatus | null): ReadStore 
       entries: new Map(entries),
     },
     ha: {
-      resources: ids.map((id) => ({ id, nodes: [...new Set(findNodes(id))] })),
+      resources: ids.map((id) => ({ id, nodes: [] })),
       hasFencing: isFencingEnabled(configuration),
-      isWatchdogArmed: false,
       stopsAll: isTrue(configuration.properties.get('stop-all-resources'), false),
     },
   };

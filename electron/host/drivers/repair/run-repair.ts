@@ -42,8 +42,8 @@ export async function reviewRepair(
   const stamp = new Date().toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, STAMP_LENGTH);
   const evidence = await collectEvidence(fleet, clusterId, request.text);
   const plan = review(evidence, request, stamp);
-  // The assessment is made of the observations that the evidence has just refreshed.
-  const { adopted, findings, members } = fleet.cluster(clusterId);
+  const { findings } = evidence.assessment;
+  const { adopted, members } = fleet.cluster(clusterId);
   return {
     ...plan,
     ...withAssessedCauses(
@@ -109,7 +109,7 @@ export function startRepair(
       try {
         await run({ onStep: step, signal, author: author() }, { confirmed, passwords: {} });
       } finally {
-        for (const { hostId } of before.nodes) fleet.host(hostId).refresh();
+        for (const { id } of before.hosts) fleet.host(id).refresh();
       }
     },
   );
