@@ -23,6 +23,11 @@ export class FreshApp {
     this.app = appWith(lab, this.#settings, bundleDirectory);
   }
 
+  /** The app runs and renews its health checks only while a window is open. */
+  openWindow(): void {
+    this.app.connectRenderer({ post: () => undefined, on: () => undefined });
+  }
+
   async addHosts(names: readonly string[]): Promise<void> {
     const lab = this.#lab;
     for (const { address, name } of names.flatMap((wanted) => lab.hosts.filter((host) => host.name === wanted))) {

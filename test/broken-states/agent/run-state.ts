@@ -73,6 +73,7 @@ async function runState(target: AgentTarget, state: BrokenState, log: Log): Prom
   log('broken');
   const session = new FreshApp(target);
   try {
+    session.openWindow();
     const [still] = await Promise.all([waitUntilStill(target), session.addHosts(state.hosts)]);
     const unread = (await session.waitForHosts()).map((name) => `${name} was never read`);
     const hasLostFiles = await isEmptied(target, still);
