@@ -6,6 +6,7 @@ import { rankPartitions } from '../health/cluster/partitions.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
 import { planKey } from './authkey.ts';
 import { fitVersion, fixQDeviceVotes } from './choose-conf.ts';
+import { findClones } from './clones.ts';
 import { compareNodes } from './compare-nodes.ts';
 import { findErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
 import { planDisarming } from './disarm.ts';
@@ -146,6 +147,7 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
     ...describeStrays(strays, strayNodes, members, evidence),
     describeEdits(edits, base, text, request.text === undefined ? fileEdit : 'undo', evidence),
     { causes: [...describeRefusals(refused), ...known], confirmations: names.confirmations ?? [] },
+    { causes: findClones(members, all) },
     checkAddresses(text, members),
     checkNodeAddresses(survey, members, file.moved.causes),
     { warnings: base.isFallback === true && request.text === undefined ? [describeFallback(base.source)] : [] },

@@ -176,6 +176,26 @@ test('a clone that has taken the address of a node with the bundled engine is na
   assert.deepEqual(summarize(cluster.plan({}, evidence)), ['Link 0: The address 192.0.2.3 is in use twice on n3']);
 });
 
+test('a clone that has replaced a node in the ring is named when both are hosts of the app', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  const planBeside = (change: (first: HostState) => Partial<HostState>): RepairPlan => {
+    const withSecond = (hosts: HostState[]): HostState[] => [
+      ...hosts,
+      ...hosts.slice(0, 1).map((first) => ({ ...first, id: 'second', ...change(first) })),
+    ];
+    return cluster.plan({}, cluster.evidence(undefined, withSecond));
+  };
+  const plan = planBeside(({ addresses, ring }) => ({
+    addresses: [{ interface: 'eth1', address: '198.51.100.1', prefix: 24 }, ...addresses],
+    ring: ring && { ...ring, members: [1], isQuorate: false, totalVotes: 1 },
+  }));
+  assert.deepEqual([summarize(plan), plan.steps.length], [['The address 192.0.2.1 of n1 is in use twice'], 0]);
+  assert.deepEqual(plan.causes[0]?.details, [
+    'The hosts root@192.0.2.1 and root@198.51.100.1 both have this address and the name n1.',
+  ]);
+  assert.deepEqual(planBeside(() => ({})).causes, [], 'one machine that was added twice is no clone');
+});
+
 test('a clone with other addresses is not taken for a node whose address has changed', () => {
   const cluster = new SimulatedCluster('agent', 3);
   const addresses = [{ interface: 'eth0', address: '192.0.2.44', prefix: 24 }];
