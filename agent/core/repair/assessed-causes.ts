@@ -1,7 +1,6 @@
 /** Keeps the causes of a plan and the findings of the assessment in agreement, and has the commands for findings without steps. */
-import { listed } from '../conf/named-node.ts';
 import { USE_REPAIR } from '../conf/repair-advice.ts';
-import { finding as createFinding, isRepairable, type Finding } from '../health/finding.ts';
+import type { Finding } from '../health/finding.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
 import { isStray, type ClusterEvidence, type RepairHost } from './evidence.ts';
@@ -142,18 +141,4 @@ export function withAssessedCauses(
   });
   const hasRootCause = findings.some(({ id }) => id === 'no-quorum-provider' || id === 'forked-nodelist');
   return { ...plan, causes: [...causes, ...plan.causes.filter(({ kind }) => kind !== 'unknown' || !hasRootCause)] };
-}
-
-/** Converts a plan's causes to warnings when the cluster status shows no fault, so that the status cannot say Healthy beside them. */
-export function listUnassessedCauses(
-  { causes }: Pick<RepairPlan, 'causes'>,
-  isSound: boolean,
-  findings: readonly Finding[],
-): Finding[] {
-  if (!isSound || findings.some(isRepairable)) return [];
-  return causes.flatMap(({ details, kind, nodes, title }) => {
-    const evidence = details.map((text) => ({ node: listed(nodes), text }));
-    const found = createFinding('repair-cause', 'warning', `${title}.`, { nodes, evidence, remedy: USE_REPAIR });
-    return kind === 'finding' ? [] : { ...found, fix: 'repair' };
-  });
 }

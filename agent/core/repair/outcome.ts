@@ -1,47 +1,85 @@
-/** Checks a cluster after its repair. */
+/** Decides from the checks of a fresh assessment whether a repair has succeeded. */
 import { hideInlineKey } from '../conf/inline-key.ts';
-import type { Workload } from '../health/baseline/snapshot.ts';
-import { describeStoppedResource, findStopped, listWorkloads } from '../health/baseline/workloads.ts';
+import { listed } from '../conf/named-node.ts';
+import { isOrAre } from '../counted.ts';
+import type { Answer, CheckResult } from '../health/checks/check.ts';
+import type { Assessment } from '../health/cluster/assess.ts';
+import type { CheckId, Finding } from '../health/finding.ts';
 import { haveSameSettings } from './conf-files.ts';
-import type { ClusterEvidence } from './evidence.ts';
-import { isQuorate, resourcesOf, listUnread, nameOf } from './host.ts';
+import type { ServiceName } from './evidence.ts';
+import { diskConfOf } from './host.ts';
 import type { RepairPlan } from './plan-types.ts';
-import { planRepair } from './plan.ts';
-import { describeDoubleStarts } from './second-copies.ts';
 
-/** A node without quorum does not know what runs elsewhere. */
-function listRunning({ hosts, kind }: ClusterEvidence): Workload[] {
-  const known = kind === 'pacemaker' ? hosts.filter(isQuorate).map(resourcesOf) : [];
-  const resources = known.find((some) => some.some(({ nodes }) => nodes.length > 0)) ?? [];
-  return listWorkloads(
-    [],
-    resources.map((resource) => ({ ...resource, vmid: null })),
+const resultsOf = ({ verdict }: Assessment): CheckResult[] => verdict.checks.flatMap(({ results }) => results);
+
+const listSubjects = (assessment: Assessment, check: CheckId, ...answers: readonly Answer[]): string[] =>
+  resultsOf(assessment).flatMap((result) =>
+    result.check === check && answers.includes(result.answer) ? result.subjects : [],
   );
+
+const listStarted = ({ steps }: RepairPlan, service: ServiceName): string[] =>
+  steps.flatMap(({ action, where }) => (action.kind === 'start' && action.service === service ? where : []));
+
+/** The plan has said that these nodes stay outside the cluster. */
+const listAbandoned = ({ causes, strayNodes }: RepairPlan): string[] =>
+  causes.flatMap(({ advice, kind, nodes }) => {
+    const staysStray = kind === 'not-a-member' && (advice !== null || strayNodes?.selected === 'remove');
+    return kind === 'unreachable' || kind === 'no-majority' || staysStray ? nodes : [];
+  });
+
+const staysInquorate = ({ causes }: RepairPlan): boolean =>
+  causes.some(({ advice, kind }) => kind === 'no-majority' && advice !== null);
+
+/** A repair answers for the membership, the shared configuration, the workloads that ran before it, and the faults that it has steps for. */
+function isOwed(found: Finding, plan: RepairPlan, before: Assessment): boolean {
+  const { check, fix, id, impact, nodes, remedy, subjects } = found;
+  const abandoned = listAbandoned(plan);
+  if (impact === 'data' && check !== 'recovery') return true;
+  if (nodes.length > 0 && nodes.every((name) => abandoned.includes(name))) return false;
+  if (staysInquorate(plan)) return id === 'node-absent';
+  if (check === 'workloads') {
+    const running = listSubjects(before, check, 'yes');
+    return subjects?.some((name) => running.includes(name)) ?? (impact === 'unknown' || running.length > 0);
+  }
+  if (check !== 'quorum' && check !== 'configuration') return fix === 'repair' && remedy?.action === undefined;
+  // The repair changes no network, and its steps have waited for the vote of the QDevice.
+  if (check === 'quorum' && subjects !== undefined) return false;
+  if (id === 'forced-quorum') return abandoned.length === 0;
+  const isOld = resultsOf(before).some(({ finding }) => finding?.id === id && finding.nodes.join() === nodes.join());
+  const started = listStarted(plan, check === 'quorum' ? 'corosync' : 'pmxcfs');
+  return fix !== 'remedy' || !isOld || nodes.some((name) => started.includes(name));
 }
 
-/** Returns a sentence for each double start, and for each other fault that the plan did not announce as remaining. */
-export function findRemainingFaults(plan: RepairPlan, before: ClusterEvidence, now: ClusterEvidence): string[] {
-  const after = planRepair(now, {}, plan.backupDirectory);
-  const wasAbsent = (name: string): boolean =>
-    plan.causes.some(({ kind, nodes }) => (kind === 'unreachable' || kind === 'no-majority') && nodes.includes(name));
-  const causes = after.causes.filter(({ kind, nodes }) =>
-    kind === 'unreachable'
-      ? !nodes.every(wasAbsent)
-      : !plan.causes.some((cause) => cause.kind === kind && cause.advice !== null),
+/** No check knows what the plan has installed. Our agent's removal of nodes changes the file again. */
+function isReverted({ conf, steps }: RepairPlan, { primary }: Assessment): boolean {
+  const text = diskConfOf(primary);
+  const isFinal =
+    primary.observation.agent.state !== 'known' || !steps.some(({ action }) => action.kind === 'remove-nodes');
+  return isFinal && text !== null && !haveSameSettings(text, hideInlineKey(conf.text));
+}
+
+/** Returns a sentence for each fault that keeps the repair from being complete. A check without an answer has not passed. */
+export function findRemainingFaults(plan: RepairPlan, before: Assessment, now: Assessment): string[] {
+  const faults = resultsOf(now).flatMap(({ answer, cause, finding }) =>
+    finding !== undefined && answer !== 'off' && isOwed(finding, plan, before) ? (cause ?? finding.message) : [],
   );
-  // Without quorum /etc/pve cannot be written, and the plan has said so.
-  const staysInquorate = plan.causes.some(({ advice, kind }) => kind === 'no-majority' && advice !== null);
-  const configured = new Set(now.hosts.flatMap(({ ha }) => (ha?.resources ?? []).map(({ id }) => id)));
-  const expected = listRunning(before).filter(({ id }) => configured.has(id));
-  const away = plan.nodes.flatMap(({ name, state }) => (state === 'unreachable' ? name : []));
-  // Our agent's removal of nodes changes the file again.
-  const hasFinalText = now.kind !== 'agent' || !plan.steps.some(({ action }) => action.kind === 'remove-nodes');
-  const isReverted = hasFinalText && !haveSameSettings(after.conf.text, hideInlineKey(plan.conf.text));
-  return [
-    ...describeDoubleStarts(now, after),
-    ...(isReverted ? ['The cluster is not using the corosync.conf that the repair installed.'] : []),
-    ...now.hosts.flatMap((host) => listUnread(host).map((gap) => `${nameOf(host)}: ${gap}`)),
-    ...(staysInquorate && after.steps.length === 0 ? [] : causes.map(({ title }) => `${title}.`)),
-    ...findStopped(expected, listRunning(now), away).map(({ item, nodes }) => describeStoppedResource(item, nodes)),
-  ];
+  if (isReverted(plan, now)) faults.push('The cluster is not using the corosync.conf that the repair installed.');
+  if (faults.length > 0 || staysInquorate(plan)) return [...new Set(faults)];
+
+  const repaired = plan.nodes.flatMap(({ hostId, name }) =>
+    hostId === null || listAbandoned(plan).includes(name) ? [] : name,
+  );
+  const silent = (['quorum', 'configuration', 'reboot'] as const).flatMap((check) =>
+    listSubjects(now, check, 'unknown'),
+  );
+  const unconfirmed = repaired.filter((name) => silent.includes(name));
+  if (unconfirmed.length > 0) return [`The state of ${listed(unconfirmed)} is unknown.`];
+
+  // A resource that is still starting has no answer. Neither has one that only the discarded CIB had.
+  const awaited =
+    listStarted(plan, 'pacemaker').length > 0 && plan.keepData === null ? listSubjects(before, 'workloads', 'yes') : [];
+  const stopped = awaited.filter((name) => !listSubjects(now, 'workloads', 'yes', 'off').includes(name));
+  return stopped.length === 0
+    ? []
+    : [`${listed(stopped)} ran before the repair, and ${isOrAre(stopped)} not running yet.`];
 }

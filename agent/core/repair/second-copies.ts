@@ -1,5 +1,4 @@
-/** Guests and resources that run twice: which copy must stop, and which ones a repair has left. */
-import { listed } from '../conf/named-node.ts';
+/** Guests and resources that run twice: which copy must stop. */
 import { valueOf, type PacemakerResource } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
 import { isStray, type ClusterEvidence, type RepairHost } from './evidence.ts';
@@ -83,50 +82,4 @@ export function listSecondCopyStops(
   const joinsNodes = plan.steps.some(({ action }) => action.kind === 'wait-for-members');
   const isManaged = evidence.hosts.every((node) => listUnmanaged(node, ids).length === 0);
   return joinsNodes && isManaged ? null : stopResourceCopies(ids, keeper, evidence);
-}
-
-interface Copy {
-  readonly id: string;
-  /** The copy's node. For a promotion it is the partition's first promoted node, because a clone may allow several. */
-  readonly node: string;
-  readonly state: 'running' | 'promoted';
-}
-
-/** A partition knows only what runs on its own nodes. */
-function listResources(host: RepairHost): Copy[] {
-  const pacemaker = valueOf(host.observation.pacemaker);
-  if (pacemaker === null || pacemaker.dc === null) return [];
-  const isInside = (name: string): boolean => {
-    const nodeId = pacemaker.nodes.find((node) => node.name === name)?.nodeId ?? null;
-    return nodeId === null || hasMember(host, nodeId);
-  };
-  return pacemaker.resources.flatMap(({ id, isClone, isFenceDevice, nodes, promotedOn, state }): Copy[] => {
-    if (isFenceDevice || state === 'moving') return [];
-    const names = isClone ? promotedOn.filter(isInside).sort().slice(0, 1) : nodes.filter(isInside);
-    return names.map((node) => ({ id, node, state: isClone ? 'promoted' : 'running' }));
-  });
-}
-
-/** Returns a sentence for each guest or resource that runs on several nodes, and for each node whose guests are unknown. */
-export function describeDoubleStarts(evidence: ClusterEvidence, plan: RepairPlan): string[] {
-  const { hosts: nodes, kind } = evidence;
-  const keeper = findKeeper(evidence, plan);
-  // During a live migration both nodes have a process.
-  const leaving = nodes.flatMap(({ observation }) => valueOf(observation.guests)?.leaving ?? []);
-  const copies = nodes.flatMap((node) => {
-    const own = isStray(node, evidence) ? listOwnGuests(node, keeper) : [];
-    const guests = guestsOf(node).filter((id) => !own.includes(id) && !leaving.includes(id));
-    return [...guests.map((id): Copy => ({ id, node: nameOf(node), state: 'running' })), ...listResources(node)];
-  });
-  const twice = [...Map.groupBy(copies, ({ id }) => id)].flatMap(([id, same]) => {
-    const names = [...new Set(same.map(({ node }) => node))].sort();
-    return names.length < 2 ? [] : `${id} is still ${same[0]?.state} twice: on ${listed(names)}.`;
-  });
-  return [
-    ...twice,
-    ...(twice.length === 0 ? [] : ['Open the repair again for the commands that stop the second copy.']),
-    ...nodes
-      .filter(({ observation }) => kind === 'proxmox' && observation.guests.state === 'unreadable')
-      .map((node) => `The guests that run on ${nameOf(node)} could not be read.`),
-  ];
 }

@@ -1,8 +1,5 @@
 /** The calls that repair a broken cluster. One planner serves every kind of cluster, so they need no driver. */
 import * as z from 'zod';
-import type { Finding } from '../../../agent/core/health/finding.ts';
-import { listUnassessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
-import type { ReviewedRepair } from '../api.ts';
 import { reviewRepair, startRepair } from '../drivers/repair/run-repair.ts';
 import { starts, type Calls } from './call.ts';
 import { confText, id } from './schemas.ts';
@@ -24,18 +21,7 @@ export const repairCalls = {
   planRepair: {
     input: z.tuple([id, request]),
     permission: 'always',
-    run: async (context, clusterId, request) => {
-      const listUnassessed = (plan: ReviewedRepair, known: readonly Finding[]): Finding[] => {
-        const { findings, health } = context.fleet.cluster(clusterId);
-        return listUnassessedCauses(plan, health.isSound, [...findings, ...known]);
-      };
-      const plan = await reviewRepair(context, clusterId, request);
-      if (listUnassessed(plan, []).length > 0)
-        context.checkups.addDiagnosis(clusterId, async (known) =>
-          listUnassessed(await reviewRepair(context, clusterId, {}), known),
-        );
-      return plan;
-    },
+    run: reviewRepair,
   },
   repair: {
     input: z.tuple([id, request, approval]),

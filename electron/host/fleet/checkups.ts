@@ -50,7 +50,6 @@ interface Entry {
   repeatAtMs: number;
   /** The number of check-ups in a row that found a fault in the same state. */
   faults: number;
-  diagnose?: Check;
 }
 
 /** Pacemaker's resource states; a change triggers a new health check. Empty on Proxmox VE, where every guest start would trigger one. */
@@ -94,18 +93,6 @@ export class Checkups {
     const entry = this.#entryOf(clusterId);
     await entry.running?.catch(() => null);
     return entry.running ?? this.#start(this.#cluster(clusterId), entry, true);
-  }
-
-  /** Adds the repair planner's diagnosis to this cluster's health checks, and runs one now. It is slow, so it is dropped once it finds nothing. */
-  addDiagnosis(clusterId: string, diagnose: Check): void {
-    const entry = this.#entryOf(clusterId);
-    if (entry.diagnose !== undefined) return;
-    entry.diagnose = async (known) => {
-      const found = await diagnose(known);
-      if (found.length === 0) delete entry.diagnose;
-      return found;
-    };
-    this.run(clusterId).catch(() => undefined);
   }
 
   close(): void {
@@ -224,9 +211,7 @@ export class Checkups {
       const ha = await this.#ports.haState(clusterId);
       return ha === null ? [] : haFindings(ha, facts, known);
     };
-    const withHa = await addCheck(checkup, checkHa, { check: 'the HA state', node: name });
-    const { diagnose } = this.#entryOf(clusterId);
-    return diagnose ? addCheck(withHa, diagnose, { check: 'the causes that Repair found', node: name }) : withHa;
+    return addCheck(checkup, checkHa, { check: 'the HA state', node: name });
   }
 }
 

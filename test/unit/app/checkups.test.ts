@@ -1,9 +1,7 @@
 /** Tests when the back end repeats a check-up, and when it calls the last one old. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { withEntry } from '../../../agent/core/health/faults/catalogue.ts';
 import { finding, type Finding } from '../../../agent/core/health/finding.ts';
-import { listUnassessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { Checkups } from '../../../electron/host/fleet/checkups.ts';
 import { inventedCheckup } from '../../e2e/invented-checkup.ts';
@@ -69,28 +67,6 @@ test('it runs again within seconds when Pacemaker has started or stopped a resou
   world.cluster = { ...world.cluster, topology: { ...world.cluster.topology, stopped: ['web'] } };
   await pass(5);
   assert.equal(world.runs, 2);
-});
-
-test('the diagnosis of the repair is part of the health check for as long as it finds something', async (context) => {
-  const { checkups, pass, world } = open(context);
-  const causes = [
-    { kind: 'qdevice', nodes: ['pve1'], title: 'It is half removed', details: [], advice: null },
-  ] as const;
-  const listNews = () => checkups.stateOf(world.cluster).last?.news.map(({ id, message }) => `${id}: ${message}`);
-  let plans = 0;
-  await pass(60);
-  checkups.addDiagnosis(world.cluster.id, async (known) =>
-    listUnassessedCauses({ causes: (plans += 1) < 3 ? causes : [] }, true, known),
-  );
-  await pass(1);
-  assert.deepEqual(listNews(), ['repair-cause: It is half removed.']);
-  await pass(900);
-  assert.deepEqual([listNews(), plans], [[], 3]);
-  assert.deepEqual(listUnassessedCauses({ causes }, false, []), []);
-  assert.deepEqual(
-    listUnassessedCauses({ causes }, true, [withEntry(finding('masked', 'warning', 'It is masked.'))]),
-    [],
-  );
 });
 
 test('it waits while nobody looks, and for the end of a change', async (context) => {

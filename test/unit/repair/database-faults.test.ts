@@ -35,8 +35,9 @@ test('an emptied tree is restored from the backup with the latest files, and not
     [['n2', 'pmxcfs restore --missing /n2.db']],
   );
   assert.match(plan.script, /restore --missing/);
-  assert.deepEqual(findRemainingFaults(plan, evidence, evidence), ['/etc/pve has lost all its files.']);
-  assert.deepEqual(findRemainingFaults(plan, evidence, cluster.evidence()), []);
+  const before = evidence.assessment;
+  assert.match(findRemainingFaults(plan, before, before).join(), /^\/etc\/pve has lost all its files/);
+  assert.deepEqual(findRemainingFaults(plan, before, cluster.evidence().assessment), []);
 });
 
 test('without a backup the repair has no steps, so it cannot end as complete', () => {

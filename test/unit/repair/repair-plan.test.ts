@@ -395,8 +395,11 @@ test('with quorum our agent gets only a new address, and a file that was put bac
   cluster.stop(cluster.node(2));
   assert.match(cluster.plan({ text }).blockers.join(), /has quorum\. Run the repair without the edit/);
   cluster.stop(cluster.node(1));
-  const healthy = new SimulatedCluster('agent', 3).evidence();
-  assert.match(findRemainingFaults(cluster.plan({ text }), cluster.evidence(), healthy).join(), /is not using the/);
+  const healthy = new SimulatedCluster('agent', 3).evidence().assessment;
+  assert.match(
+    findRemainingFaults(cluster.plan({ text }), cluster.evidence().assessment, healthy).join(),
+    /is not using the/,
+  );
   cluster.reboot();
   FAULTS['one address'](cluster, cluster.node(2));
   const moved = cluster.plan({ text: `${cluster.conf.replace('192.0.2.3', '192.0.2.103')}# edited\n` });

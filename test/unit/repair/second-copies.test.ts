@@ -1,17 +1,11 @@
-/** Which copy of a guest or resource is stopped, and what the final check of a repair says about those that remain. */
+/** Which copy of a guest or resource is stopped. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { finding } from '../../../agent/core/health/finding.ts';
-import {
-  known,
-  unreadable,
-  type PacemakerResource,
-  type PacemakerStatus,
-} from '../../../agent/core/health/observation/observation.ts';
+import type { PacemakerResource, PacemakerStatus } from '../../../agent/core/health/observation/observation.ts';
 import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { StoreEvidence } from '../../../agent/core/repair/evidence.ts';
 import { formatGuestStop } from '../../../agent/core/repair/guests.ts';
-import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
 import type { RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 import type { HostChange } from './simulated-host.ts';
@@ -38,11 +32,6 @@ function listCommands(
   const found = finding('running-twice', 'error', `${id} is running twice.`);
   const { causes } = withAssessedCauses(cluster.plan(request, evidence), [found], evidence);
   return (causes[0]?.commands ?? []).map(({ command, where }) => `${where}: ${command}`);
-}
-
-function listFaults(cluster: SimulatedCluster, change: HostChange): string[] {
-  const evidence = cluster.evidence(change);
-  return findRemainingFaults(cluster.plan({}, evidence), evidence, evidence);
 }
 
 function statusWith(resource: Partial<PacemakerResource>, isPaused = false): PacemakerStatus {
@@ -121,48 +110,4 @@ test('a resource that Pacemaker does not manage is stopped through its agent', (
     );
   const paused = splitOff(() => ({ pacemaker: statusWith({ nodes }, true) }));
   assert.deepEqual(listCommands(cluster, 'web', paused), [`n3: ${forceStop}`, 'n3: systemctl stop pacemaker']);
-});
-
-test('the final check fails while a guest runs twice or may do so, but not during its migration', () => {
-  const cluster = new SimulatedCluster('proxmox', 3);
-  const twice: HostChange = ({ hostname }) => ({ guests: hostname === 'n1' ? [] : ['vm:100'] });
-  assert.deepEqual(
-    listFaults(cluster, () => ({})),
-    [],
-  );
-  assert.equal(listFaults(cluster, twice)[0], 'vm:100 is still running twice: on n2 and n3.');
-  assert.deepEqual(
-    listFaults(cluster, (node) =>
-      node.hostname === 'n2'
-        ? { observation: { guests: known({ running: ['vm:100'], leaving: ['vm:100'] }, 0) } }
-        : twice(node),
-    ),
-    [],
-  );
-  assert.deepEqual(
-    listFaults(cluster, ({ hostname }) =>
-      hostname === 'n2' ? { observation: { guests: unreadable('timed out', 0) } } : {},
-    ),
-    ['The guests that run on n2 could not be read.'],
-  );
-});
-
-test('the final check fails while a resource runs twice, or is promoted in two partitions', () => {
-  const cluster = new SimulatedCluster('pacemaker', 3);
-  const nodes = ['n1', 'n3'];
-  const findTwice = (change: HostChange): string[] =>
-    listFaults(cluster, change).filter((text) => text.includes('twice'));
-  assert.deepEqual(
-    findTwice(() => ({ pacemaker: statusWith({ nodes }) })),
-    ['web is still running twice: on n1 and n3.'],
-  );
-  for (const allowed of [{ isClone: true, promotedOn: nodes }, { state: 'moving' } as const])
-    assert.deepEqual(
-      findTwice(() => ({ pacemaker: statusWith({ nodes, ...allowed }) })),
-      [],
-    );
-  assert.deepEqual(
-    findTwice(splitOff(() => ({ pacemaker: statusWith({ nodes, isClone: true, promotedOn: nodes }) }))),
-    ['web is still promoted twice: on n1 and n3.'],
-  );
 });

@@ -237,6 +237,24 @@ function assess(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[])
   return assessment;
 }
 
+/** Reads the hosts of a cluster again, without the facts that only a plan needs. */
+export async function assessAgain(fleet: Fleet, clusterId: string): Promise<Assessment> {
+  const read = async (host: RemoteHost): Promise<ObservedHost[]> => {
+    if (!(await responds(host))) return [];
+    const isRead = await withinOr(
+      host.reread().then(
+        () => true,
+        () => false,
+      ),
+      ALL_MS,
+      false,
+    );
+    return isRead && host.hostReport !== null ? [observedHostOf(host.hostReport)] : [];
+  };
+  const hosts = await Promise.all(findHosts(fleet, fleet.cluster(clusterId)).map(read));
+  return assess(fleet, clusterId, hosts.flat());
+}
+
 function describeDisarming(hosts: readonly RemoteHost[]): ClusterEvidence['disarming'] {
   const by = disarmMethodOf(hosts.flatMap(({ adopted }) => (adopted === null ? [] : adopted)));
   return { ...DISARM_COMMANDS[by], isPerNode: by === 'proxmox-services', warning: WHILE_DISARMED };

@@ -19,7 +19,7 @@ import { prepareProcedure, type HostStep } from '../adopted/membership/procedure
 import { HaHold } from '../proxmox/disarm.ts';
 import { until } from '../adopted/wait.ts';
 import type { DriverContext } from '../driver.ts';
-import { collectEvidence } from './collect-evidence.ts';
+import { collectEvidence, assessAgain } from './collect-evidence.ts';
 
 /** The commands limit their own waits. Pacemaker's unit allows 30 minutes for a stop, and SBD_DELAY_START delays its start. */
 const STEP_MS = 15 * 60_000;
@@ -98,7 +98,7 @@ export function startRepair(
         commits: true,
         run: () =>
           until(SETTLE_MS, async () => {
-            const faults = findRemainingFaults(plan, before, await collectEvidence(fleet, clusterId));
+            const faults = findRemainingFaults(plan, before.assessment, await assessAgain(fleet, clusterId));
             return faults.length === 0
               ? null
               : `All steps are done, but the cluster is not healthy. ${faults.join(' ')}`;
