@@ -21,6 +21,8 @@ export class HostLogin {
   /** A code that came after its login had given up. Only the next attempt gets it. */
   #lateCode: { readonly question: SecretQuestion; readonly value: string } | null = null;
   #isStopped = false;
+  /** The last attempt has asked the user for a code or a touch. */
+  #wasAttended = false;
 
   constructor(forget: (question: SecretQuestion) => void) {
     this.#forget = forget;
@@ -31,13 +33,24 @@ export class HostLogin {
     return this.#open !== null;
   }
 
+  /** The host has refused the keys, and they can be offered again without the user. A server that takes passwords then asks for one. */
+  mayOfferKeysAgain(state: ConnectionState): boolean {
+    if (state.kind === 'login-refused') return state.attended === undefined;
+    return state.kind === 'needs-credentials' && state.question.kind === 'password' && !this.#wasAttended;
+  }
+
   /** Makes one attempt to log in. `show` gets what it waits for. */
   async attend<T>(logIn: (attendant: Attendant) => Promise<T>, show: (state: LoginState) => void): Promise<T> {
     let lateCode = this.#lateCode;
     this.#lateCode = null;
+    this.#wasAttended = false;
     return logIn({
-      awaitsTouch: (key) => show({ kind: 'connecting', ...(key !== null && { hardwareKey: key }) }),
+      awaitsTouch: (key) => {
+        this.#wasAttended ||= key !== null;
+        show({ kind: 'connecting', ...(key !== null && { hardwareKey: key }) });
+      },
       ask: async (question, reason, over) => {
+        this.#wasAttended = true;
         if (lateCode !== null && sameQuestion(lateCode.question, question)) {
           const { value } = lateCode;
           lateCode = null;

@@ -223,9 +223,7 @@ export class RemoteHost {
   noteMembership(isWorking: boolean): void {
     const hasReturned = isWorking && this.#wasWorking === false;
     this.#wasWorking = isWorking;
-    const { connection } = this;
-    if (hasReturned && connection.kind === 'login-refused' && retryDelayMs(connection, 0, this.lab) !== null)
-      this.#pause.wake();
+    if (hasReturned && this.#login.mayOfferKeysAgain(this.connection)) this.#pause.wake();
   }
 
   /** `question` is the one the user answered: meanwhile the host may ask for another secret. */

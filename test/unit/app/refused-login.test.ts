@@ -4,9 +4,12 @@ import { test, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { err } from '../../../agent/core/result.ts';
 import { RemoteHost } from '../../../electron/host/fleet/remote-host.ts';
+import type { ConnectFailure } from '../../../electron/host/ssh/login-failures.ts';
+
+const REFUSED = { kind: 'login-refused', reason: 'Permission denied.' } as const;
 
 /** Resolves to a function that tells the host of its membership, and resolves to the number of logins so far. */
-async function refusingHost(t: TestContext, failure: { readonly attended?: string } = {}) {
+async function refusingHost(t: TestContext, failure: ConnectFailure) {
   let logins = 0;
   const ignore = (): void => undefined;
   const host = new RemoteHost({
@@ -15,7 +18,7 @@ async function refusingHost(t: TestContext, failure: { readonly attended?: strin
     labKnownHosts: null,
     connectSimulated: () => {
       logins += 1;
-      return Promise.resolve(err({ kind: 'login-refused', reason: 'Permission denied.', ...failure }));
+      return Promise.resolve(err(failure));
     },
     appKnownHosts: '',
     bundleDirectory: '',
@@ -42,14 +45,21 @@ async function refusingHost(t: TestContext, failure: { readonly attended?: strin
 }
 
 test('a refused login is retried once each time the node returns', async (t) => {
-  const note = await refusingHost(t);
+  const note = await refusingHost(t, REFUSED);
   assert.equal(await note(true, true), 1);
   assert.equal(await note(false, false), 1);
   assert.equal(await note(true, true), 2);
   assert.equal(await note(false, true), 3);
 });
 
+test('so is one for which the server has offered a password instead, but not one that waits for another secret', async (t) => {
+  const needing = (kind: 'password' | 'sudo') =>
+    refusingHost(t, { kind: 'needs-credentials', question: { kind, target: 'root@pve1' }, refused: false, reason: '' });
+  assert.equal(await (await needing('password'))(false, true), 2);
+  assert.equal(await (await needing('sudo'))(false, true), 1);
+});
+
 test('a login that needs a code or a touch waits for the user', async (t) => {
-  const note = await refusingHost(t, { attended: 'root@pve1' });
+  const note = await refusingHost(t, { ...REFUSED, attended: 'root@pve1' });
   assert.equal(await note(false, true), 1);
 });
