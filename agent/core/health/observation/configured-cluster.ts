@@ -91,9 +91,10 @@ export function readConfiguredCluster(texts: readonly string[], host: Host): Clu
   const { name, nodes, totem } = conf;
   const networks = totem.interfaces.flatMap(({ bindnetaddr }) => bindnetaddr ?? []);
   if (isExample(nodes, networks)) return null;
+  // Corosync also looks for its host name first (find_local_node in exec/totemconfig.c).
   const own =
-    nodes.find(({ addresses }) => addresses.some(({ address }) => host.addresses.includes(address))) ??
-    nodes.find((node) => shortName(proxmoxName(node) ?? '') === shortName(host.hostname));
+    nodes.find((node) => shortName(proxmoxName(node) ?? '') === shortName(host.hostname)) ??
+    nodes.find(({ addresses }) => addresses.some(({ address }) => host.addresses.includes(address)));
   const members = toMembers(nodes, own?.nodeId ?? 0);
   return {
     engine: 'corosync',
