@@ -1,6 +1,7 @@
 /** Runs all rules on a file. */
 import { visibleText } from '../visible-text.ts';
 import { applyEdits } from './edits.ts';
+import { remembered } from './remembered.ts';
 import { parse, parseUncached, type ConfDocument } from './syntax.ts';
 import { checkCharacters, explainByCharacters } from './rules/characters.ts';
 import { checkRings, forCorosync2 } from './rules/corosync2.ts';
@@ -131,6 +132,17 @@ export const findEngineErrors = (text: string, options: DiagnoseOptions = {}): D
   collectFindings(subjectOf(parse(text), options)).filter(
     ({ severity, rejectedBy }) => severity === 'error' && rejectedBy === undefined,
   );
+
+/** One repair plan validates the same few files dozens of times. */
+const rememberErrors = (dialect: Dialect) => remembered((text) => findEngineErrors(text, { dialect }), 16);
+const ENGINE_ERRORS: Readonly<Record<Dialect, (text: string) => readonly Diagnostic[]>> = {
+  bundled: rememberErrors('bundled'),
+  corosync2: rememberErrors('corosync2'),
+  corosync3: rememberErrors('corosync3'),
+};
+
+/** Like `findEngineErrors`, but it keeps its results for the last texts. */
+export const engineErrorsOf = (text: string, dialect: Dialect): readonly Diagnostic[] => ENGINE_ERRORS[dialect](text);
 
 /** An error that `after` has, and `before` does not. */
 export const findNewError = (

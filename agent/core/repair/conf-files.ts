@@ -1,18 +1,9 @@
 /** Validates, fixes and compares the copies of corosync.conf that a repair finds. */
+import { engineErrorsOf } from '../conf/diagnose.ts';
 import { changesBetween } from '../conf/difference.ts';
-import {
-  applyEdits,
-  configVersionOf,
-  diagnose,
-  findEngineErrors,
-  model,
-  parse,
-  plannedChanges,
-  setNodeKey,
-} from '../conf/index.ts';
+import { applyEdits, configVersionOf, diagnose, model, parse, plannedChanges, setNodeKey } from '../conf/index.ts';
 import { syntaxErrorOf, type Diagnostic, type Dialect } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
-import { remembered } from '../conf/remembered.ts';
 import { recoverRunningConf } from '../conf/running-conf.ts';
 import { fixSyntax, shortName } from '../health/observation/configured-cluster.ts';
 import { hostnameOf } from '../health/observation/observation.ts';
@@ -33,14 +24,6 @@ const findMissingProvider = (text: string, { dialect, kind }: ClusterEvidence): 
         ({ message, rule }) => rule === 'no-quorum' || message.includes('corosync_votequorum'),
       );
 
-/** One plan validates the same few files dozens of times. */
-const rememberErrors = (dialect: Dialect) => remembered((text) => findEngineErrors(text, { dialect }), 32);
-const ENGINE_ERRORS: Readonly<Record<Dialect, (text: string) => readonly Diagnostic[]>> = {
-  bundled: rememberErrors('bundled'),
-  corosync2: rememberErrors('corosync2'),
-  corosync3: rememberErrors('corosync3'),
-};
-
 /** Some of our rules are stricter than Corosync, so a file that `corosync -t` has accepted on a node has no errors. */
 export function findErrors(text: string, evidence: ClusterEvidence): Diagnostic[] {
   const { dialect, hosts } = evidence;
@@ -50,7 +33,7 @@ export function findErrors(text: string, evidence: ClusterEvidence): Diagnostic[
       diskConfOf(host) !== null &&
       haveSameSettings(diskConfOf(host) ?? '', text),
   );
-  const found = ENGINE_ERRORS[dialect](text);
+  const found = engineErrorsOf(text, dialect);
   const errors =
     isAccepted && syntaxErrorOf(found) === null
       ? []

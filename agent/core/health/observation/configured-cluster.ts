@@ -1,5 +1,6 @@
 /** Finds the cluster that a host's corosync.conf describes. A damaged file still makes the host a node, and never a standalone host. */
-import { applyEdits, findEngineErrors, model, parse, remembered, syntaxErrorOf } from '../../conf/index.ts';
+import { engineErrorsOf } from '../../conf/diagnose.ts';
+import { applyEdits, model, parse, remembered, syntaxErrorOf } from '../../conf/index.ts';
 import type { ConfNode, Dialect } from '../../conf/index.ts';
 import { proxmoxName } from '../../conf/named-node.ts';
 import { nodeId } from '../../totem/ids.ts';
@@ -15,7 +16,7 @@ const MAX_NODE_ID = 0xffffffff;
 export function fixSyntax(text: string, dialect: Dialect = 'corosync3'): string {
   let fixed = text;
   for (let round = 0; round < MAX_FIXES; round++) {
-    const fix = syntaxErrorOf(findEngineErrors(fixed, { dialect }))?.fix ?? null;
+    const fix = syntaxErrorOf(engineErrorsOf(fixed, dialect))?.fix ?? null;
     if (fix === null) break;
     fixed = applyEdits(fixed, fix.edits);
   }
