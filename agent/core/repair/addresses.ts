@@ -7,7 +7,7 @@ import { runtimeMembers } from '../health/readers/read-cmap.ts';
 import type { InterfaceAddress } from '../health/readers/machine-questions.ts';
 import type { RepairHost } from './evidence.ts';
 import { ownsAddress, loadedKeysOf, hasMember, addressesOf, engineOf } from './host.ts';
-import { rosterOf, nodeNames, type Member } from './roster.ts';
+import { rosterOf, causeOn, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
 type Address = InterfaceAddress;
@@ -115,10 +115,10 @@ export function fixAddresses(text: string, hosts: readonly RepairHost[]): { text
       if (changed.ok) fixed = changed.value;
     }
   }
-  if (moved.size === 0) return { text, causes: [] };
-  const nodes = nodeNames([...moved]);
-  const title = `corosync.conf has a wrong address for ${listed(nodes)}`;
-  return { text: fixed, causes: [{ kind: 'address-changed', nodes, title, details, advice: null }] };
+  return {
+    text: fixed,
+    causes: causeOn('address-changed', [...moved], 'corosync.conf has a wrong address for', details),
+  };
 }
 
 /** Checks the file that is about to be installed. */

@@ -9,7 +9,7 @@ import { engineAgeOf, clockOf } from '../health/observation/host-state.ts';
 import { splitAtHiddenKey } from './conf-files.ts';
 import { diskConfOf, isIn } from './host.ts';
 import type { RepairHost } from './evidence.ts';
-import { nodeNames, type Member } from './roster.ts';
+import { nodeNames, causeOn, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 
 export interface KeyRepair extends Findings {
@@ -67,7 +67,6 @@ export function planKey(text: string, members: readonly Member[], main: RankedPa
   const wrong = members.filter((member) => best === undefined || digestOf(member) !== digestOf(best));
   const repair = { source, isNew: best === undefined, receivers: wrong.filter((member) => member !== source) };
   const faulty = wrong.filter(({ node }) => node.cleared === undefined);
-  if (faulty.length === 0) return repair;
   const file = findKeyFile(text);
   const describeFault = ({ node: { key } }: Member): string => {
     if (key === null) return 'does not exist';
@@ -77,9 +76,7 @@ export function planKey(text: string, members: readonly Member[], main: RankedPa
   const details = [...Map.groupBy(faulty, describeFault)].map(
     ([fault, some]) => `${file} on ${listed(nodeNames(some))} ${fault}.`,
   );
-  const nodes = nodeNames(faulty);
-  const title = `The authkey is missing or different on ${listed(nodes)}`;
-  return { ...repair, causes: [{ kind: 'authkey', nodes, title, details, advice: null }] };
+  return { ...repair, causes: causeOn('authkey', faulty, 'The authkey is missing or different on', details) };
 }
 
 function planInlineKey(text: string, members: readonly Member[], main: RankedPartition | undefined): KeyRepair {
@@ -95,8 +92,7 @@ function planInlineKey(text: string, members: readonly Member[], main: RankedPar
     return { source: null, isNew: false, receivers: [], blockers: [blocker] };
   }
   const receivers = holders.filter(({ node }) => inlineKeyOf(node) !== inlineKeyOf(source.node));
-  const nodes = nodeNames(receivers);
   const details = [`totem.key in corosync.conf differs from the key on ${source.name}.`];
-  const cause = { kind: 'authkey', nodes, title: `The cluster key is different on ${listed(nodes)}`, details } as const;
-  return { source, isNew: false, receivers, causes: nodes.length === 0 ? [] : [{ ...cause, advice: null }] };
+  const causes = causeOn('authkey', receivers, 'The cluster key is different on', details);
+  return { source, isNew: false, receivers, causes };
 }

@@ -1,11 +1,10 @@
 /** Replaces a damaged config.db of our agent, on which pmxcfs does not start. */
-import { listed } from '../conf/named-node.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { isRunning, nameOf } from './host.ts';
-import type { RepairCause, RepairPlan } from './plan-types.ts';
-import { formatScript } from './script.ts';
-import { stepOn } from './step.ts';
+import type { RepairCause } from './plan-types.ts';
+import { causeOn } from './roster.ts';
+import { stepOn, type Draft } from './step.ts';
 
 const NO_SOURCE =
   'No reachable node has a working database. If none comes online, /etc/pve will be empty: run the repair again to restore the newest backup.';
@@ -14,41 +13,25 @@ const NO_SOURCE =
  * The node starts with an empty database, and the damaged one is kept beside it. That loses nothing: such a node cannot make /etc/pve
  * writable while a node that may have the files is absent (replica/agreement.ts).
  */
-export function withDamagedDatabases(plan: RepairPlan, evidence: ClusterEvidence): RepairPlan {
+export function withDamagedDatabases(plan: Draft, evidence: ClusterEvidence): Draft {
   const damaged = evidence.hosts.flatMap((node) => {
     const damage = valueOf(node.observation.agent)?.findings.find(({ id }) => id === 'database-damaged');
     return damage === undefined ? [] : { name: nameOf(node), node, damage };
   });
   if (damaged.length === 0) return plan;
   const names = damaged.map(({ name }) => name);
-  const cause: RepairCause = {
-    kind: 'database-damaged',
-    nodes: names,
-    title: `The database of /etc/pve is damaged on ${listed(names)}`,
-    details: damaged.map(({ damage, name }) => `${name}: ${damage.message}`),
-    advice: null,
-  };
+  const details = damaged.map(({ damage, name }) => `${name}: ${damage.message}`);
+  const found = causeOn('database-damaged', damaged, 'The database of /etc/pve is damaged on', details);
   const isSymptom = ({ kind, nodes }: RepairCause): boolean =>
     kind === 'service-stopped' && nodes.every((name) => names.includes(name));
-  const causes = [cause, ...plan.causes.filter((other) => !isSymptom(other))];
+  const causes = [...found, ...plan.causes.filter((other) => !isSymptom(other))];
   if (plan.steps.length === 0) return { ...plan, causes };
   const agent = evidence.agentProgram;
   const command = `${agent} service stop pmxcfs && ${agent} pmxcfs restore --from-cluster > /dev/null`;
-  const resets = damaged.map((host) =>
-    stepOn(
-      host,
-      { kind: 'reset-database' },
-      'Set the damaged database aside, so that the node resynchronizes from the others',
-      command,
-    ),
-  );
+  const title = 'Set the damaged database aside, so that the node resynchronizes from the others';
+  const resets = damaged.map((host) => stepOn(host, { kind: 'reset-database' }, title, command));
   const firstStart = plan.steps.findIndex(({ action }) => action.kind === 'start');
-  const steps = [
-    ...plan.steps.slice(0, Math.max(0, firstStart)),
-    ...resets,
-    ...plan.steps.slice(Math.max(0, firstStart)),
-  ].map((step, index) => ({ ...step, id: `${index + 1}-${step.action.kind}` }));
+  const steps = plan.steps.toSpliced(Math.max(0, firstStart), 0, ...resets);
   const hasSource = evidence.hosts.some((node) => isRunning(node, 'pmxcfs'));
-  const next = { ...plan, causes, steps, warnings: [...plan.warnings, ...(hasSource ? [] : [NO_SOURCE])] };
-  return { ...next, script: formatScript(evidence.name, next, evidence.hosts) };
+  return { ...plan, causes, steps, warnings: [...plan.warnings, ...(hasSource ? [] : [NO_SOURCE])] };
 }

@@ -6,9 +6,8 @@ import { valueOf, type EmptiedTree } from '../health/observation/observation.ts'
 import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { sharedConfOf, nameOf, isQuorate } from './host.ts';
-import type { RepairCause, RepairPlan } from './plan-types.ts';
-import { formatScript } from './script.ts';
-import { stepOn } from './step.ts';
+import type { RepairCause } from './plan-types.ts';
+import { stepOn, type Draft } from './step.ts';
 
 const TITLE = '/etc/pve has lost all its files';
 
@@ -30,7 +29,7 @@ function findNewestBackup(nodes: readonly RepairHost[]) {
   return offers.sort((a, b) => b.version.epoch - a.version.epoch || b.version.index - a.version.index)[0];
 }
 
-export function withEmptiedTree(plan: RepairPlan, evidence: ClusterEvidence): RepairPlan {
+export function withEmptiedTree(plan: Draft, evidence: ClusterEvidence): Draft {
   const nodes = evidence.hosts.filter((host) => emptiedOf(host) !== undefined);
   const [first] = nodes;
   if (first === undefined) return plan;
@@ -38,30 +37,23 @@ export function withEmptiedTree(plan: RepairPlan, evidence: ClusterEvidence): Re
   const others = plan.steps.filter(({ action }) => action.kind !== 'publish-file' || sharedConfOf(first) !== null);
   const steps = others.every(({ action }) => action.kind === 'back-up') ? [] : others;
   const causes = steps.length > 0 ? plan.causes : plan.causes.filter(({ advice }) => advice !== null);
-  const cause = { kind: 'tree-emptied', nodes: [], title: TITLE } as const;
-  const finish = (own: RepairCause, changes: Partial<RepairPlan>): RepairPlan => {
-    const next = { ...plan, steps, causes: [own, ...causes], ...changes };
-    return { ...next, script: next.steps.length === 0 ? '' : formatScript(evidence.name, next, evidence.hosts) };
+  const finish = (own: Partial<RepairCause>, changes: Partial<Draft> = {}): Draft => {
+    const cause = { kind: 'tree-emptied', nodes: [], title: TITLE, details: [], advice: null, ...own } as const;
+    return { ...plan, steps, causes: [cause, ...causes], ...changes };
   };
   if (nodes.some((host) => emptiedOf(host)?.backup === undefined))
-    return finish(
-      { ...cause, details: [], advice: null },
-      { steps: [], blockers: ['The nodes are still reading their backups. Check again in a moment.'] },
-    );
+    return finish({}, { steps: [], blockers: ['The nodes are still reading their backups. Check again in a moment.'] });
   const newest = findNewestBackup(nodes);
   if (newest === undefined) {
     const advice = `No reachable node has a backup. If you have a copy of config.db, run "${RESTORE_MISSING} FILE". The command below continues without the files. ${AFTER_ACCEPTING}`;
-    return finish({ ...cause, details: [], advice, commands: [{ where: nameOf(first), command: ACCEPT_EMPTY }] }, {});
+    return finish({ advice, commands: [{ where: nameOf(first), command: ACCEPT_EMPTY }] }, {});
   }
   const { file, files, madeMs, node } = newest;
   const name = nameOf(node);
   const age = describeAge(clockOf(node.observation) - madeMs);
   const details = [`The newest backup is on ${name}. It is ${age} old and has ${counted(files, 'file')}: ${file}`];
   if (plan.blockers.length > 0 || (steps.length === 0 && !isQuorate(node)))
-    return finish(
-      { ...cause, details, advice: `The restore needs a writable /etc/pve on ${name}. Fix the other causes first.` },
-      {},
-    );
+    return finish({ details, advice: `The restore needs a writable /etc/pve on ${name}. Fix the other causes first.` });
   const restore = stepOn(
     { name, node },
     { kind: 'restore-files' },
@@ -70,9 +62,9 @@ export function withEmptiedTree(plan: RepairPlan, evidence: ClusterEvidence): Re
   );
   const absent = plan.nodes.filter(({ state }) => state === 'unreachable').map((row) => row.name);
   return finish(
-    { ...cause, details, advice: null },
+    { details },
     {
-      steps: [...steps, { id: `${steps.length + 1}-restore-files`, ...restore }],
+      steps: [...steps, restore],
       warnings: [...plan.warnings, ...absent.map((other) => `${other} is unreachable, and may have a newer backup.`)],
       notes: [
         ...plan.notes,

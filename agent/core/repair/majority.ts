@@ -21,7 +21,7 @@ import {
   diskConfOf,
   sharedConfOf,
 } from './host.ts';
-import { listNodes, rosterOf, nodeNames, withoutNodes, type ListedNode, type Roster } from './roster.ts';
+import { listNodes, rosterOf, nodeNames, withoutNodes, countVotes, type ListedNode, type Roster } from './roster.ts';
 import type { Findings, MissingNodesChoice, RepairCause } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 
@@ -30,20 +30,23 @@ const presentOf = ({ members, remote }: Roster): ListedNode[] => [...members, ..
 /** The nodes that are present would have quorum after a start with this file. */
 export function reachesMajority(text: string, roster: Roster, hasQDeviceVote: boolean): boolean {
   const conf = model(parse(text));
-  const { device, expectedVotes, provider } = conf.quorum;
+  const { expectedVotes, provider } = conf.quorum;
   if (provider === null) return true;
-  const all = conf.nodelist.reduce((sum, { votes }) => sum + votes, device?.votes ?? 0);
+  const all = countVotes(text);
   const counting = hasQDeviceVote ? conf.quorum : { ...conf.quorum, device: null, expectedVotes: expectedVotes ?? all };
   return couldHaveQuorum({ ...conf, quorum: counting }, new Set(presentOf(roster).map(({ nodeId }) => nodeId)));
 }
 
-/** Returns all votes of the file if the node has quorum only because its expected votes were lowered, or else null. */
-export function findUnforcedVotes(host: RepairHost, text: string): number | null {
-  const { nodelist, quorum } = model(parse(text));
-  const all = nodelist.reduce((sum, { votes }) => sum + votes, quorum.device?.votes ?? 0);
-  const isListed = loadedKeysOf(host).has(`nodelist.node.${nodelist.length - 1}.nodeid`);
+/** Half of the votes are enough with two_node or auto_tie_breaker, and the expected votes are then unchanged. */
+export function isForced(host: RepairHost, text: string): boolean {
   const own = engineOf(host)?.quorum;
-  return own?.quorate === true && isListed && own.expectedVotes < all && !isMajority(own.totalVotes, all) ? all : null;
+  return own?.quorate === true && own.expectedVotes < countVotes(text) && !isMajority(own.totalVotes, countVotes(text));
+}
+
+/** Returns all votes of the file if the node has loaded its nodelist, and has quorum only by force. Otherwise null. */
+export function findUnforcedVotes(host: RepairHost, text: string): number | null {
+  const isListed = loadedKeysOf(host).has(`nodelist.node.${listNodes(text).length - 1}.nodeid`);
+  return isListed && isForced(host, text) ? countVotes(text) : null;
 }
 
 /** Like pcs, it sets two_node for a Pacemaker pair without a QDevice. */
@@ -120,7 +123,7 @@ export function planMajority(situation: Situation): Majority {
   const isHeldByQDevice =
     lowers && !hasQDeviceVote && evidence.dialect !== 'bundled' && device !== null && device.votes >= votes;
   const regainsByEdit = isLost && hasVotes && choice !== 'permanent';
-  const isForced = staysQuorate && restarts.anchor?.hasMajority === false && choice !== 'permanent';
+  const staysForced = staysQuorate && restarts.anchor?.hasMajority === false && choice !== 'permanent';
   return {
     willBeQuorate: hasVotes || lowers,
     expectedVotes: lowers ? votes : null,
@@ -149,7 +152,7 @@ export function planMajority(situation: Situation): Majority {
         : `${name} is powered off and will remain off until it can reach the other nodes.`,
     })),
     warnings: [
-      ...((lowers && choice === 'temporary') || (isForced && names.length > 0)
+      ...((lowers && choice === 'temporary') || (staysForced && names.length > 0)
         ? [
             `The reduced number of expected votes applies only until the cluster engine restarts or ${listed(names)} ${isOrAre(names)} back online. After a reboot, the cluster will be without quorum again.`,
           ]

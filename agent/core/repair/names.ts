@@ -1,12 +1,11 @@
 /** Finds the nodes on which a host name of the nodelist resolves wrongly. They get a line in /etc/hosts, and corosync.conf stays. */
 import { familyOf, plainAddress, specialOf } from '../conf/address.ts';
 import { isHostName } from '../conf/index.ts';
-import { listed } from '../conf/named-node.ts';
 import { runtimeMembers } from '../health/readers/read-cmap.ts';
 import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { isRunning, ownsAddress, loadedKeysOf } from './host.ts';
-import { listNodes, rosterOf, nodeNames, type ListedNode, type Member } from './roster.ts';
+import { listNodes, rosterOf, causeOn, type ListedNode, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 import { stepOn, type Step } from './step.ts';
 
@@ -110,14 +109,13 @@ export function planNames(fixes: readonly NameFix[], backupDirectory: string): F
   const lineOf = ({ address, hostname }: NameFix): string => `"${address} ${hostname}"`;
   const byName = [...Map.groupBy(fixes, ({ hostname }) => hostname)];
   return {
-    causes: byName.map(([hostname, some]) => {
-      const nodes = nodeNames(some.map(({ member }) => member));
+    causes: byName.flatMap(([hostname, some]) => {
       const details = some.map(
         (fix) =>
           `On ${fix.member.name}, ${hostname} ${fix.found === undefined ? 'does not resolve' : `resolves to ${fix.found}`}. /etc/hosts on ${fix.member.name} needs the line ${lineOf(fix)}.`,
       );
-      const title = `${hostname} does not resolve correctly on ${listed(nodes)}`;
-      return { kind: 'name-resolution', nodes, title, details, advice: null };
+      const members = some.map(({ member }) => member);
+      return causeOn('name-resolution', members, `${hostname} does not resolve correctly on`, details);
     }),
     confirmations: fixes.map((fix) => ({
       id: `hosts:${fix.member.name}:${fix.hostname}`,

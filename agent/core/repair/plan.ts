@@ -37,17 +37,21 @@ import { planQDevice } from './qdevice.ts';
 import { planRestarts } from './restarts.ts';
 import { formatScript } from './script.ts';
 import { checkServices, listNeededServices } from './services.ts';
+import type { Draft } from './step.ts';
 import { listSteps } from './steps.ts';
 import { describeStrays } from './strays.ts';
 import { surveyCluster, withNamesOf, type Survey } from './survey.ts';
 import { describeEdits } from './unloaded-edit.ts';
 
-const NOTHING_TO_DO = { steps: [], confirmations: [], script: '' } as const;
+const NOTHING_TO_DO = { steps: [], confirmations: [] } as const;
 
-export const planRepair = (all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan =>
-  withEmptiedTree(withDamagedDatabases(planCluster(all, request, backupDirectory), all), all);
+export function planRepair(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan {
+  const plan = withEmptiedTree(withDamagedDatabases(planCluster(all, request, backupDirectory), all), all);
+  const steps = plan.steps.map((step, index) => ({ id: `${index + 1}-${step.action.kind}`, ...step }));
+  return { ...plan, steps, script: formatScript(all.name, { ...plan, steps }, [all.hosts, all.qnetd ?? []].flat()) };
+}
 
-function planCluster(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan {
+function planCluster(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): Draft {
   const survey = surveyCluster(all, request.strayNodes ?? 'rejoin');
   const proposed = planWith(survey, { ...request, text: undefined }, backupDirectory);
   if (request.text === undefined || request.text === proposed.conf.text) return proposed;
@@ -86,7 +90,7 @@ function decideFile(survey: Survey, request: RepairRequest, draft: string, isEdi
   return { original, before, moved, lost, needsChoice, choice, removed, hosts, text };
 }
 
-function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: string, dropsQDevice = false): RepairPlan {
+function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: string, dropsQDevice = false): Draft {
   const { all, base, edits, strays } = surveyed;
   const { fileEdit = 'undo', strayNodes = 'rejoin' } = request;
   const wanted = request.text ?? (fileEdit === 'complete' ? edits[0]?.text : undefined);
@@ -196,8 +200,7 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
     steps,
   };
   const mustWait = split.isBlocking || hung.length > 0 || found.causes.some(({ kind }) => kind === 'unknown');
-  if (found.blockers.length > 0 || steps.length === 0 || mustWait) return { ...plan, ...NOTHING_TO_DO };
-  return { ...plan, script: formatScript(all.name, plan, [...all.hosts, ...(all.qnetd === null ? [] : [all.qnetd])]) };
+  return found.blockers.length > 0 || steps.length === 0 || mustWait ? { ...plan, ...NOTHING_TO_DO } : plan;
 }
 
 const describeFallback = (source: string): string =>
@@ -217,7 +220,7 @@ const combine = (parts: readonly Findings[]): Required<Findings> => ({
 function refuseFile(
   { all, base, edits, evidence, running }: Survey,
   text: string,
-): Omit<RepairPlan, 'backupDirectory' | 'fileEdit' | 'strayNodes'> {
+): Omit<Draft, 'backupDirectory' | 'fileEdit' | 'strayNodes'> {
   const problems = text.trim() === '' ? [] : findErrors(text, evidence);
   const [first] = problems;
   const reason =

@@ -1,13 +1,12 @@
 /** Finds what keeps a repair from running, or from reaching every node. */
 import { configVersionOf, diagnose } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
-import { listed } from '../conf/named-node.ts';
 import { warnOfOfflineNodes } from '../health/cluster/missed-change.ts';
 import { packageOf } from '../health/observation/host-state.ts';
 import { haveSameSettings } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { nameOf, isCorosyncSilent, listUnread, diskConfOf, engineOf } from './host.ts';
-import { nodeNames, type ListedNode, type Member } from './roster.ts';
+import { nodeNames, causeOn, type ListedNode, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 import type { Survey } from './survey.ts';
 
@@ -126,12 +125,11 @@ export const isRefusedByCorosync = ({ node }: Member, text: string): boolean =>
   node.startCheck?.isAccepted === false && diskConfOf(node) !== null && haveSameSettings(diskConfOf(node) ?? '', text);
 
 export function describeRefusals(members: readonly Member[]): RepairCause[] {
-  const nodes = nodeNames(members);
   const details = members.map(({ name, node }) => `${name}: ${node.startCheck?.message}`);
   const advice = 'Fix the reported error so that "corosync -t" succeeds on the node.';
-  const commands = nodes.map((where) => ({ where, command: 'corosync -t' }));
-  const title = `No known cause found: Corosync refuses to start on ${listed(nodes)}`;
-  return nodes.length === 0 ? [] : [{ kind: 'unknown', nodes, title, details, advice, commands }];
+  const commands = members.map(({ name }) => ({ where: name, command: 'corosync -t' }));
+  const title = 'No known cause found: Corosync refuses to start on';
+  return causeOn('unknown', members, title, details, advice).map((cause) => ({ ...cause, commands }));
 }
 
 export const describeNoQuorum = (members: readonly Member[]): RepairCause => ({

@@ -12,7 +12,7 @@ import { commandOn, stepOn, type NamedHost, type Step } from './step.ts';
 export const NODE_CERTIFICATES = '/etc/corosync/qdevice/net/nssdb';
 export const SERVER_CERTIFICATES = '/etc/corosync/qnetd/nssdb';
 
-export interface CertificateRepair {
+interface CertificateRepair {
   /** The certificate fault of each affected node, as a sentence. */
   readonly faults: ReadonlyMap<Member, string>;
   /** Empty when no node has a good certificate and the app cannot log in to the server. */

@@ -1,13 +1,12 @@
 /** Finds out why a QDevice does not vote, and whether it will after the repair. Also finds the rest of one that was half removed. */
 import { model, parse } from '../conf/index.ts';
-import { listed } from '../conf/named-node.ts';
 import { hasSystemd, runsDaemon } from '../health/observation/host-state.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { isRunning, UNITS, bootOf, isInstalled, hasQDeviceVote } from './host.ts';
-import { nodeNames, type Member } from './roster.ts';
-import type { Findings, RepairCause } from './plan-types.ts';
+import { nodeNames, causeOn, type Member } from './roster.ts';
+import type { Findings, ManualCommand } from './plan-types.ts';
 import { formatCertificateRemoval, planCertificates } from './qdevice-certificates.ts';
 import type { Restarts } from './restarts.ts';
 import { stepOn, type Step } from './step.ts';
@@ -42,19 +41,13 @@ function planLeftovers(members: readonly Member[], { kind }: ClusterEvidence, ba
   const left = members.filter(({ node }) => hasFailed(node) || (hasLeftovers && bootOf(node, 'qdevice') === 'enabled'));
   const wasUsed = hasLeftovers || kind === 'proxmox';
   if (kind === 'agent' || !wasUsed || left.length === 0) return NONE;
-  const nodes = nodeNames(left);
   const details = left.map(
     ({ name, node }) =>
       `corosync-qdevice.service on ${name} ${hasFailed(node) ? 'has failed' : 'starts at boot'}, but corosync.conf has no QDevice.`,
   );
   const affected = members.filter((member) => left.includes(member) || (member.node.certificates ?? null) !== null);
-  return {
-    ...NONE,
-    causes: [
-      { kind: 'qdevice', nodes, title: `The QDevice is only half removed on ${listed(nodes)}`, details, advice: null },
-    ],
-    steps: listRemovalSteps(affected, backupDirectory),
-  };
+  const causes = causeOn('qdevice', left, 'The QDevice is only half removed on', details);
+  return { ...NONE, causes, steps: listRemovalSteps(affected, backupDirectory) };
 }
 
 /** `base`: the file before the repair. */
@@ -78,16 +71,11 @@ export function planQDevice(
   }
   const silent = staying.filter(({ node }) => !hasQDeviceVote(node));
   const isVoting = silent.length < staying.length;
-  const report = (
-    some: readonly Member[],
-    detail: string,
-    advice: string | null,
-    commands: RepairCause['commands'] = [],
-  ): RepairCause[] => {
-    const nodes = nodeNames(some);
-    const title = `The QDevice is not voting for ${listed(nodes)}`;
-    return [{ kind: 'qdevice', nodes, title, details: [detail], advice, commands }];
-  };
+  const report = (some: readonly Member[], detail: string, advice?: string, commands: ManualCommand[] = []) =>
+    causeOn('qdevice', some, 'The QDevice is not voting for', [detail], advice).map((cause) => ({
+      ...cause,
+      commands,
+    }));
   if (silent.length === 0 && starting.length === 0) return { ...NONE, willVote: true };
 
   const weighted = nodelist.filter(({ votes }) => votes !== 1);
@@ -114,43 +102,38 @@ export function planQDevice(
       where,
       command: `${quote(evidence.agentProgram)} pvecm qdevice status`,
     }));
-    const causes =
-      silent.length === 0 ? [] : report(silent, `The QDevice is on ${device.host}.`, 'Its status shows why.', commands);
+    const causes = report(silent, `The QDevice is on ${device.host}.`, 'Its status shows why.', commands);
     return { ...NONE, willVote: silent.length === 0, causes };
   }
   const { faults, steps } = planCertificates(text, members, evidence, backupDirectory);
   const faulty = [...faults].filter(([{ node }]) => node.cleared === undefined);
-  const nodes = faulty.map(([{ name }]) => name);
-  const certificates: RepairCause = {
-    kind: 'qdevice',
-    nodes,
-    title: `The QDevice certificates are missing or do not match on ${listed(nodes)}`,
-    details: faulty.map(([{ name }, fault]) => `${name}: ${fault}`),
-    advice:
-      steps.length > 0
-        ? null
-        : `Add ${device.host} as a host, so that the repair can issue new certificates. If the QDevice is no longer wanted, delete the device section in the proposed corosync.conf.`,
-  };
+  const advice = `Add ${device.host} as a host, so that the repair can issue new certificates. If the QDevice is no longer wanted, delete the device section in the proposed corosync.conf.`;
+  const certificates = causeOn(
+    'qdevice',
+    faulty.map(([member]) => member),
+    'The QDevice certificates are missing or do not match on',
+    faulty.map(([{ name }, fault]) => `${name}: ${fault}`),
+    steps.length > 0 ? null : advice,
+  );
   if (faulty.length > 0 && steps.length === 0)
-    return { ...NONE, willVote: isVoting, isBlocked: true, causes: [certificates] };
+    return { ...NONE, willVote: isVoting, isBlocked: true, causes: certificates };
   const restarting = silent.filter(({ node }) => isRunning(node, 'qdevice'));
   const oldVotes = model(parse(base)).quorum.device?.votes ?? device.votes;
   const causes = startsServer
-    ? report(members, `corosync-qnetd is not running on ${qnetd.name}.`, null)
+    ? report(members, `corosync-qnetd is not running on ${qnetd.name}.`)
     : oldVotes !== device.votes
       ? report(
           members,
           `The ffsplit algorithm needs "votes: 1" in the device section, but the current value is ${oldVotes}.`,
-          null,
         )
-      : restarting.length > 0 && isEntitled && starting.length === 0 && faulty.length === 0
-        ? report(restarting, `The QDevice client is running, and ${device.host} accepts connections.`, null)
+      : isEntitled && starting.length === 0 && faulty.length === 0
+        ? report(restarting, `The QDevice client is running, and ${device.host} accepts connections.`)
         : [];
   return {
     willVote: isEntitled,
     startsServer,
     restarting: restarting.filter((member) => isEntitled || faults.has(member)),
-    causes: [...(faulty.length === 0 ? [] : [certificates]), ...causes],
+    causes: [...certificates, ...causes],
     steps,
   };
 }

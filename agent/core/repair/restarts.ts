@@ -12,8 +12,7 @@ import { haveSameSettings, listChanges } from './conf-files.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { planHandover, type Handover } from './handover.ts';
 import { isRunning, isIn, engineOf, hasQDeviceVote, resourcesOf, isQuorate } from './host.ts';
-import { nodeNames, withoutNodes, type Member, type Roster } from './roster.ts';
-import type { RepairCause } from './plan-types.ts';
+import { nodeNames, withoutNodes, causeOn, countVotes, type Member, type Roster } from './roster.ts';
 
 export interface Restarts extends Handover {
   /** The one partition that keeps running; null when Corosync starts on every node. */
@@ -92,8 +91,8 @@ export function planRestarts(situation: Situation): Restarts {
   const starting = members.filter((member) => !staying.includes(member));
   const notReloaded = oldKey.flatMap(membersOf).filter((member) => !key.receivers.includes(member));
   const causes = [
-    ...describe('address-changed', rebound, 'Corosync still uses an old address on', []),
-    ...describe('authkey', notReloaded, 'The authkey was replaced after Corosync had started on', []),
+    ...causeOn('address-changed', rebound, 'Corosync still uses an old address on'),
+    ...causeOn('authkey', notReloaded, 'The authkey was replaced after Corosync had started on'),
   ];
   // Corosync 3.1 reads the authkey again at a reload. Without that, the nodes that start could have another key than the running ones.
   const reloadsKey =
@@ -160,8 +159,7 @@ function spareMajority(
   const hasDeviceVote = staying.some(({ node }) => hasQDeviceVote(node));
   const present = [...staying, ...roster.remote.filter(({ nodeId }) => partition.nodeIds.includes(nodeId))];
   const votes = present.reduce((sum, { entry }) => sum + entry.votes, hasDeviceVote ? deviceVotes : 0);
-  const all = nodelist.reduce((sum, node) => sum + node.votes, deviceVotes);
-  const keepsQuorum = isMajority(votes, all) || (quorum.twoNode && nodelist.length === 2);
+  const keepsQuorum = isMajority(votes, countVotes(text)) || (quorum.twoNode && nodelist.length === 2);
   return staying.length > 0 && keepsQuorum ? { relisted, staying } : null;
 }
 
@@ -210,14 +208,4 @@ function findStopObstacles({ name, node }: Member, { agentProgram, kind }: Clust
       `${subject}, where Pacemaker is running. First run "${agentProgram} service stop pacemaker" on that node to move or shut down its HA guests. After the repair, run "${agentProgram} service start pacemaker".`,
     ];
   return [];
-}
-
-function describe(
-  kind: RepairCause['kind'],
-  members: readonly Member[],
-  title: string,
-  details: string[],
-): RepairCause[] {
-  const nodes = nodeNames(members);
-  return nodes.length === 0 ? [] : [{ kind, nodes, title: `${title} ${listed(nodes)}`, details, advice: null }];
 }

@@ -1,9 +1,10 @@
 /** The nodes of a corosync.conf with their hosts. health/cluster/identify.ts decides which host is which node. */
 import { model, parse, removeNode, type ConfNode } from '../conf/index.ts';
-import { proxmoxName } from '../conf/named-node.ts';
+import { proxmoxName, listed } from '../conf/named-node.ts';
 import { matchHosts } from '../health/cluster/identify.ts';
 import type { RepairHost } from './evidence.ts';
 import { hasMember, ownsAddress } from './host.ts';
+import type { CauseKind, RepairCause } from './plan-types.ts';
 
 export interface ListedNode {
   readonly name: string;
@@ -25,6 +26,24 @@ export interface Roster {
 
 export const nodeNames = (nodes: readonly { readonly name: string }[]): string[] => nodes.map(({ name }) => name);
 
+/** The cause of these nodes, if there are any. Their names complete the title. Without `advice`, the steps fix it. */
+export function causeOn(
+  kind: CauseKind,
+  some: readonly { readonly name: string }[],
+  title: string,
+  details: readonly string[] = [],
+  advice: string | null = null,
+): RepairCause[] {
+  const nodes = nodeNames(some);
+  return nodes.length === 0 ? [] : [{ kind, nodes, title: `${title} ${listed(nodes)}`, details, advice }];
+}
+
+/** All votes of the file, with those of the QDevice. */
+export function countVotes(text: string): number {
+  const { nodelist, quorum } = model(parse(text));
+  return nodelist.reduce((sum, { votes }) => sum + votes, quorum.device?.votes ?? 0);
+}
+
 export function listNodes(text: string): ListedNode[] {
   return model(parse(text)).nodelist.map((entry, index) => ({
     name: proxmoxName(entry) ?? `node ${entry.nodeId ?? index + 1}`,
@@ -40,12 +59,12 @@ export const withoutNodes = (text: string, nodes: readonly Pick<ListedNode, 'nod
   }, text);
 
 export function rosterOf(text: string, hosts: readonly RepairHost[]): Roster {
-  const listed = listNodes(text).map((node) => ({ ...node, addresses: node.entry.addresses }));
-  const found = matchHosts(listed, hosts, { owns: ownsAddress });
-  const others = listed.filter((entry) => !found.has(entry));
+  const nodes = listNodes(text).map((node) => ({ ...node, addresses: node.entry.addresses }));
+  const found = matchHosts(nodes, hosts, { owns: ownsAddress });
+  const others = nodes.filter((entry) => !found.has(entry));
   const isSeen = ({ nodeId }: ListedNode): boolean => [...found.values()].some((host) => hasMember(host, nodeId));
   return {
-    members: listed.flatMap((entry) => {
+    members: nodes.flatMap((entry) => {
       const node = found.get(entry);
       return node === undefined ? [] : { ...entry, node };
     }),

@@ -4,7 +4,7 @@ import { listed } from '../conf/named-node.ts';
 import { hasSystemd } from '../health/observation/host-state.ts';
 import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
-import { nodeNames, type Member } from './roster.ts';
+import { nodeNames, causeOn, type Member } from './roster.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
 export function describeService(service: ServiceName, { dialect, kind }: ClusterEvidence): string {
@@ -72,7 +72,6 @@ export function checkServices(
   const known = members.filter((member) => !areServicesUnknown(member));
   const local = members.filter(({ node }) => node.isLocalMode);
   const causes = needed.flatMap((service): RepairCause[] => {
-    const label = describeService(service, evidence);
     const masked = members.filter(({ node }) => bootOf(node, service) === 'masked');
     const stopped = known.filter((member) => {
       const { node } = member;
@@ -81,11 +80,8 @@ export function checkServices(
       if (service === 'corosync') return !isExplained(member);
       return service === 'pmxcfs' || isRunning(node, 'corosync');
     });
-    const describe = (kind: RepairCause['kind'], some: readonly Member[], state: string): RepairCause[] => {
-      const nodes = nodeNames(some);
-      const title = `${capitalize(label)} is ${state} on ${listed(nodes)}`;
-      return some.length === 0 ? [] : [{ kind, nodes, title, details: [], advice: null }];
-    };
+    const describe = (kind: RepairCause['kind'], some: readonly Member[], state: string): RepairCause[] =>
+      causeOn(kind, some, `${capitalize(describeService(service, evidence))} is ${state} on`);
     return [
       ...describe('service-masked', masked, 'masked'),
       ...describe('service-stopped', service === 'pmxcfs' ? local : [], 'running in local mode'),

@@ -1,8 +1,15 @@
 /** A step of a repair before it gets its place in the order. */
 import type { RepairHost } from './evidence.ts';
-import type { RepairStep } from './plan-types.ts';
+import type { RepairStep, RepairPlan, RepairAction } from './plan-types.ts';
+import type { Member } from './roster.ts';
 
 export type Step = Omit<RepairStep, 'id'>;
+
+/** A plan whose steps are not numbered yet. */
+export type Draft = Omit<RepairPlan, 'script' | 'steps'> & { readonly steps: readonly Step[] };
+
+/** A step that has its own wording, or an action whose command is in commands.ts. */
+export type Task = Step | { readonly member: Member; readonly action: RepairAction };
 
 export interface NamedHost {
   readonly name: string;

@@ -16,11 +16,11 @@ import { isRunning, diskConfOf, bootOf, isInstalled, sharedConfOf } from './host
 import { findUnforcedVotes, type Majority } from './majority.ts';
 import { listNodes, nodeNames, type Member } from './roster.ts';
 import type { Merge } from './merge.ts';
-import type { RepairAction, RepairStep } from './plan-types.ts';
+import type { RepairAction } from './plan-types.ts';
 import type { QDeviceRepair } from './qdevice.ts';
 import type { Restarts } from './restarts.ts';
 import { describeService, hasFilesInMountPoint, shouldEnable } from './services.ts';
-import { commandOn, stepOn, type Step } from './step.ts';
+import { commandOn, stepOn, type Step, type Task } from './step.ts';
 import { clearHaStep, planRejoinSteps, replaceDatabaseStep, type StraySteps } from './stray-steps.ts';
 import { findReference, listCopiedResources } from './strays.ts';
 import type { Survey } from './survey.ts';
@@ -40,9 +40,6 @@ interface Decisions extends CommandContext {
   /** The nodes that leave the cluster for good. */
   readonly removed: readonly string[];
 }
-
-/** A step that another file has worded, or an action whose command is in commands.ts. */
-type Task = Step | { readonly member: Member; readonly action: RepairAction };
 
 const on = (members: readonly Member[], action: RepairAction): Task[] => members.map((member) => ({ member, action }));
 const when = (condition: boolean, tasks: readonly Task[]): readonly Task[] => (condition ? tasks : []);
@@ -258,16 +255,10 @@ function withUndo(tasks: readonly Task[], toStep: (task: Task) => Step, decision
   });
 }
 
-export function listSteps(decisions: Decisions): RepairStep[] {
+export function listSteps(decisions: Decisions): Step[] {
   const { backupDirectory, disarming, evidence, key, members, nameSteps, qdevice, removed, survey, text } = decisions;
   const reference = findReference(members);
-  const strays = planRejoinSteps(survey.rejoining, {
-    evidence,
-    members,
-    reference,
-    stopped: survey.stopped,
-    backupDirectory,
-  });
+  const strays = planRejoinSteps(survey.rejoining, survey.stopped, decisions);
   const leaving = survey.strays.filter(
     (stray) =>
       evidence.kind === 'proxmox' &&
@@ -319,7 +310,7 @@ export function listSteps(decisions: Decisions): RepairStep[] {
     ...disarming.before,
     ...withUndo(changes, toStep, decisions),
     ...disarming.after,
-  ].map((step, index) => ({ id: `${index + 1}-${step.action.kind}`, ...step }));
+  ];
 }
 
 const BACKED_UP: Readonly<Record<ClusterEvidence['kind'], string>> = {

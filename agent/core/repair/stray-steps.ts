@@ -3,16 +3,16 @@ import { listed } from '../conf/named-node.ts';
 import { packageOf, hasSystemd } from '../health/observation/host-state.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
+import type { CommandContext } from './command-context.ts';
 import { CIB_FILE, controlUnit, STOP_PMXCFS_PROCESS } from './commands.ts';
-import type { ClusterEvidence, RepairHost, ServiceName } from './evidence.ts';
+import type { RepairHost, ServiceName } from './evidence.ts';
 import { DISK_FILE } from './file-causes.ts';
 import { formatGuestStops } from './guests.ts';
 import { isRunning, UNITS } from './host.ts';
 import type { Member } from './roster.ts';
 import { PVE_DATABASE } from './pve-database.ts';
-import { describeService } from './services.ts';
-import { commandOn, stepOn, type Step } from './step.ts';
-import { listConflictingGuests, type Stray } from './strays.ts';
+import { commandOn, stepOn, type Step, type Task } from './step.ts';
+import { listConflictingGuests, findReference, type Stray } from './strays.ts';
 
 /** In the order in which they stop. The step that replaces config.db stops pve-cluster itself. */
 export const listStoppedServices = (usesHa: boolean): ServiceName[] => [
@@ -130,33 +130,22 @@ export interface StraySteps {
   readonly first: readonly Step[];
   readonly preparations: readonly Step[];
   /** Steps that stop and clear the host. They run before Corosync starts on any node. */
-  readonly stops: readonly Step[];
+  readonly stops: readonly Task[];
   /** Steps that need quorum. They run last, so that they do not delay the resources. */
-  readonly last: readonly Step[];
+  readonly last: readonly Task[];
 }
 
-interface Situation {
-  readonly evidence: ClusterEvidence;
-  readonly members: readonly Member[];
-  readonly reference: Member | undefined;
-  readonly stopped: readonly ServiceName[];
-  readonly backupDirectory: string;
-}
-
-export function planRejoinSteps(strays: readonly Stray[], situation: Situation): StraySteps {
-  const { backupDirectory, evidence, members, reference, stopped } = situation;
+export function planRejoinSteps(
+  strays: readonly Stray[],
+  stopped: readonly ServiceName[],
+  { backupDirectory, evidence, members }: CommandContext & { readonly members: readonly Member[] },
+): StraySteps {
   const isProxmox = evidence.kind === 'proxmox';
-  const stopServices = (stray: Stray): Step[] =>
-    stopped
-      .filter((service) => service !== 'pmxcfs' && isRunning(stray.node, service))
-      .map((service) =>
-        stepOn(
-          stray,
-          { kind: 'stop', service },
-          `Stop ${describeService(service, evidence)}`,
-          controlUnit('stop', UNITS[service], hasSystemd(stray.node.observation)),
-        ),
-      );
+  const reference = findReference(members);
+  const control = (member: Stray, kind: 'start' | 'stop', services: readonly ServiceName[]): Task[] =>
+    services.flatMap((service) => (isRunning(member.node, service) ? { member, action: { kind, service } } : []));
+  const stopping = stopped.filter((service) => service !== 'pmxcfs');
+  const restarting = stopped.filter((service) => service.startsWith('ha-')).reverse();
   const stopGuests = (stray: Stray): Step[] => {
     const ids = listConflictingGuests(stray, reference);
     return ids.length === 0
@@ -177,17 +166,6 @@ export function planRejoinSteps(strays: readonly Stray[], situation: Situation):
             commandOn(reference, PACK_FILES),
           ),
         ];
-  const startHa = (stray: Stray): Step[] =>
-    (['ha-crm', 'ha-lrm'] as const)
-      .filter((service) => stopped.includes(service) && isRunning(stray.node, service))
-      .map((service) =>
-        stepOn(
-          stray,
-          { kind: 'start', service },
-          `Start ${UNITS[service]}`,
-          controlUnit('start', UNITS[service], true),
-        ),
-      );
   const updateCertificates = (stray: Stray): Step =>
     stepOn(stray, { kind: 'update-certificates' }, 'Update its certificates and SSH keys', UPDATE_CERTIFICATES);
   return {
@@ -196,12 +174,12 @@ export function planRejoinSteps(strays: readonly Stray[], situation: Situation):
       .map((stray) => clearHaStep(stray, false)),
     preparations: strays.flatMap(copyFiles),
     stops: strays.flatMap((stray) => [
-      ...stopServices(stray),
+      ...control(stray, 'stop', stopping),
       ...stopGuests(stray),
       ...(evidence.kind === 'pacemaker' ? [clearCib(stray)] : []),
     ]),
     last: isProxmox
-      ? strays.flatMap((stray) => [updateCertificates(stray), ...startHa(stray)])
+      ? strays.flatMap((stray) => [updateCertificates(stray), ...control(stray, 'start', restarting)])
       : strays.flatMap((stray) =>
           reference !== undefined && hasPcs(reference, 'pcs-known-hosts') && hasPcs(stray, 'pcs')
             ? listTokenSteps(stray, members)

@@ -6,9 +6,9 @@ import { hasSystemd, runsDaemon } from '../../health/observation/host-state.ts';
 import { isMajority } from '../../quorum/majority.ts';
 import { quote } from '../../shell-word.ts';
 import type { ClusterEvidence } from '../evidence.ts';
-import { findUnforcedVotes } from '../majority.ts';
+import { findUnforcedVotes, isForced } from '../majority.ts';
 import { isRunning, engineOf, isWatchdogArmed, isQuorate, hasMember } from '../host.ts';
-import { listNodes, nodeNames, type ListedNode, type Member } from '../roster.ts';
+import { listNodes, nodeNames, countVotes, type ListedNode, type Member } from '../roster.ts';
 import type { RepairCause } from '../plan-types.ts';
 
 export function formatStop({ node }: Member, text: string, { agentProgram, kind }: ClusterEvidence): string {
@@ -23,17 +23,6 @@ export function formatStop({ node }: Member, text: string, { agentProgram, kind 
   // With forced quorum, Pacemaker does not stop before it has fenced the other nodes.
   const votes = findUnforcedVotes(node, text);
   return `${votes === null ? '' : `corosync-quorumtool -e ${votes}; `}systemctl stop pacemaker corosync`;
-}
-
-function countVotes(text: string): number {
-  const { nodelist, quorum } = model(parse(text));
-  return nodelist.reduce((sum, { votes }) => sum + votes, quorum.device?.votes ?? 0);
-}
-
-/** Half of the votes are enough with two_node or auto_tie_breaker, and the expected votes are then unchanged. */
-function isForced({ node }: Member, text: string): boolean {
-  const own = engineOf(node)?.quorum;
-  return own !== undefined && own.expectedVotes < countVotes(text) && !isMajority(own.totalVotes, countVotes(text));
 }
 
 /** The QDevice counts, because the same fault may have cut these nodes off from it. */
@@ -81,7 +70,7 @@ export function guardSecondQuorum(members: readonly Member[], text: string, evid
   );
   // A node that the app cannot reach may be running behind the same fault.
   const unseen = listNodes(text).filter((node) => isOutside(node) && !members.some(({ name }) => name === node.name));
-  if (quorate.length === 0 || running.length === 0 || !quorate.every((member) => isForced(member, text))) return [];
+  if (quorate.length === 0 || running.length === 0 || !quorate.every(({ node }) => isForced(node, text))) return [];
   if (!canGainQuorum([...running, ...unseen], text)) return [];
   const nodes = nodeNames(running);
   return [

@@ -2,7 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import type { ClusterEvidence } from '../evidence.ts';
 import { isRunning, hasMember, isQuorate, isWatchdogArmed } from '../host.ts';
-import { nodeNames, type Member } from '../roster.ts';
+import { nodeNames, causeOn, type Member } from '../roster.ts';
 import type { Merge } from '../merge.ts';
 import type { Findings, RepairCause } from '../plan-types.ts';
 import type { Restarts } from '../restarts.ts';
@@ -48,30 +48,18 @@ export function describeSplit(
   const members = [...staying, ...starting];
   const isCutOff = (member: Member): boolean => members.some((other) => other !== member && isCut(member, other));
   const unexplained = isolated.filter((member) => !isCutOff(member));
-  const nodes = nodeNames(unexplained);
-  const unknown: RepairCause = {
-    kind: 'unknown',
-    nodes,
-    title: `No known cause found for ${listed(nodes)}`,
-    details: [
-      `${listed(nodes)} cannot reach ${listed(nodeNames(staying))}, although the configuration, the authkey and the addresses match.`,
-      ...(causes.length > 0 ? [] : [describeChecked([...unexplained, ...staying])]),
-    ],
-    advice:
-      'Check the switches, routers and firewalls between the nodes, for the UDP ports of Corosync in both directions.',
-  };
+  const details = [
+    `${listed(nodeNames(unexplained))} cannot reach ${listed(nodeNames(staying))}, although the configuration, the authkey and the addresses match.`,
+    ...(causes.length > 0 ? [] : [describeChecked([...unexplained, ...staying])]),
+  ];
+  const advice =
+    'Check the switches, routers and firewalls between the nodes, for the UDP ports of Corosync in both directions.';
+  const unknown = causeOn('unknown', unexplained, 'No known cause found for', details, advice);
   const isBlocking = members.some(isCutOff);
-  const isSplit = isBlocking || nodes.length > 0;
+  const isSplit = isBlocking || unknown.length > 0;
   // The command for a single link can also bring two nodes together.
   const stops = isSplit || causes.length > 0 ? guardSecondQuorum(members, text, evidence) : [];
   const unguarded = members.filter(({ name }) => !stops.some((cause) => cause.nodes.includes(name)));
-  return {
-    causes: [
-      ...stops,
-      ...(isSplit ? guardMerge(unguarded, merge, text, evidence) : []),
-      ...causes,
-      ...(nodes.length === 0 ? [] : [unknown]),
-    ],
-    isBlocking,
-  };
+  const guards = isSplit ? guardMerge(unguarded, merge, text, evidence) : [];
+  return { causes: [...stops, ...guards, ...causes, ...unknown], isBlocking };
 }
