@@ -17,6 +17,7 @@ import { runProgram, stderrOf } from './run-program.ts';
 import { connectSocket } from './socket-client.ts';
 import type { ServiceName, ServiceState, SupervisorControl } from './supervisor-control.ts';
 import { AGENT_PROGRAM } from './engine-preference.ts';
+import { createUnitReader, toServiceState } from './unit-states.ts';
 
 interface ChangeOptions {
   /** Leaves as it is whether the service starts at boot. */
@@ -25,7 +26,8 @@ interface ChangeOptions {
 
 export interface Services {
   readonly supervision: 'systemd' | 'self';
-  list(): Promise<ServiceState[]>;
+  /** With `maxAgeMs`, an earlier answer may be repeated for that long while nothing shows a change. */
+  list(maxAgeMs?: number): Promise<ServiceState[]>;
   start(name: ServiceName, options?: ChangeOptions): Promise<void>;
   stop(name: ServiceName, options?: ChangeOptions): Promise<void>;
   restart(name: ServiceName): Promise<void>;
@@ -190,16 +192,13 @@ function systemdServices(layout: NodeLayout, choice: () => EngineKind): Services
   };
   return {
     supervision: 'systemd',
-    list: async () => {
+    list: async (maxAgeMs = 0) => {
       const isBundled = choice() === BUNDLED;
-      const usual = [isBundled ? await engineState(layout) : await unitState('engine'), await unitState('pmxcfs')];
-      const others = [
-        ...(isBundled ? [] : [await unitState('qdevice')]),
-        await unitState('witness'),
-        await unitState('guests'),
-        ...(existsSync(metricsPortFile(layout)) ? [await unitState('metrics')] : []),
-      ];
-      return [...usual, ...others.filter(({ state }) => state !== 'stopped')];
+      const names: ServiceName[] = isBundled ? ['pmxcfs'] : ['engine', 'pmxcfs', 'qdevice'];
+      names.push('witness', 'guests');
+      if (existsSync(metricsPortFile(layout))) names.push('metrics');
+      const states = [...(isBundled ? [await engineState(layout)] : []), ...(await readStates(names, maxAgeMs))];
+      return states.filter(({ name, state }) => name === 'engine' || name === 'pmxcfs' || state !== 'stopped');
     },
     start: (name, options) => change('start', name, options),
     stop: (name, options) => change('stop', name, options),
@@ -220,32 +219,16 @@ function systemdServices(layout: NodeLayout, choice: () => EngineKind): Services
 const hasCorosyncUnit = async (): Promise<boolean> =>
   (await systemctl('show', '--property=Id,LoadState', COROSYNC)).trim() === `Id=${COROSYNC}\nLoadState=loaded`;
 
-async function unitState(name: ServiceName): Promise<ServiceState> {
-  const unit = UNITS[name];
-  const wanted = 'ActiveState,SubState,MainPID,NRestarts,Result,ConditionResult';
-  let shown: string;
+const readUnits = createUnitReader(systemctl);
+
+async function readStates(names: readonly ServiceName[], maxAgeMs: number): Promise<ServiceState[]> {
   try {
-    shown = await systemctl('show', unit, `--property=${wanted}`);
+    const found = await readUnits(
+      names.map((name) => UNITS[name]),
+      maxAgeMs,
+    );
+    return names.map((name, index) => toServiceState(name, UNITS[name], found[index] ?? new Map()));
   } catch (error) {
-    return { name, state: 'failed', pid: null, restarts: 0, reason: messageOf(error) };
+    return names.map((name) => ({ name, state: 'failed', pid: null, restarts: 0, reason: messageOf(error) }));
   }
-  const property = new Map(shown.split('\n').map((line) => line.split(/=(.*)/s, 2) as [string, string]));
-  const active = property.get('ActiveState');
-  const restarts = Number(property.get('NRestarts') ?? 0);
-  const pid = Number(property.get('MainPID') ?? 0);
-  if (active === 'active' || active === 'reloading') {
-    return { name, state: 'running', pid: pid > 0 ? pid : null, restarts, reason: null };
-  }
-  const failed = active === 'failed' || property.get('SubState') === 'auto-restart';
-  if (!failed) {
-    return {
-      name,
-      state: 'stopped',
-      pid: null,
-      restarts,
-      reason: property.get('ConditionResult') === 'no' ? 'not configured' : null,
-    };
-  }
-  const reason = `${unit} failed: ${property.get('Result') ?? 'unknown'}; see journalctl -u ${unit}`;
-  return { name, state: 'failed', pid: null, restarts, reason };
 }

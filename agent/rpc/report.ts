@@ -31,6 +31,8 @@ import type { ConfFile, RejectedConf, NodeReport, ServiceState } from './api.ts'
 
 /** A pmxcfs that takes longer hangs: the report then shows no file system, and does not wait for it. */
 const ANSWER_MS = 2_000;
+/** A call of systemctl costs more than all the rest of a report. */
+const SERVICES_MAX_AGE_MS = 30_000;
 
 /** Quorum as the tree has it. While pmxcfs tells nothing, what the engine says counts. */
 function presentEngine(
@@ -66,7 +68,7 @@ export async function composeReport(
           changeUnderWay(node.tree).catch(() => null),
         )
       : null,
-    node.services.list().catch(notSupervised),
+    node.services.list(SERVICES_MAX_AGE_MS).catch(notSupervised),
     isClustered
       ? withDeadline(
           node.clock,
