@@ -148,6 +148,9 @@ export async function overrideCorosyncUnit(): Promise<void> {
   await systemctl('daemon-reload');
 }
 
+/** The node has used Corosync as its engine, even if the agent's directory has been deleted since. */
+export const hasCorosyncOverride = (): boolean => existsSync(OVERRIDE);
+
 /** Returns false when there was none. */
 export function removeCorosyncOverride(): boolean {
   if (!existsSync(OVERRIDE)) return false;

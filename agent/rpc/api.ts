@@ -153,7 +153,7 @@ export interface NodeReport {
   readonly watchdog?: ArmedWatchdog;
   /** The same watchdog, also while the node has quorum. Missing from older agents. */
   readonly armedWatchdog?: ArmedWatchdog;
-  /** The input of the app's assessment. Missing from older agents, whose other fields the app converts. */
+  /** Only some earlier agents send it. The app reads the node over SSH, and converts the other fields. */
   readonly observation?: Observation;
 }
 

@@ -7,8 +7,7 @@ import { openApply } from '../changes/edit-conf/apply.ts';
 import { readOpenSummaries } from '../changes/set-aside/record.ts';
 import type { FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
-import { err, messageOf, ok } from '../core/result.ts';
-import { readTreeConf } from '../node/conf-write.ts';
+import { messageOf } from '../core/result.ts';
 import { hasRepairedConf } from '../node/repaired-conf.ts';
 import { readStandby } from '../node/standby.ts';
 import { nodeLayout } from '../os/layout.ts';
@@ -18,9 +17,6 @@ import { armedWatchdog, recentSbd } from '../pacemaker/fencing/own-sbd.ts';
 import type { Node } from '../node/node.ts';
 import { healthProblemOf, type HealthProblem } from '../core/health/node/reported.ts';
 import { STORE_FAILED } from '../core/health/node/store-fault.ts';
-import { knownOrAbsent } from '../core/health/observation/observation.ts';
-import { observeSelf } from '../inspect/observation/observe-self.ts';
-import { watchNode } from '../inspect/observation/watch-node.ts';
 import { presentStatus } from '../inspect/present-status.ts';
 import { changeUnderWay } from '../rollout/store.ts';
 import type { InspectNode } from '../inspect/inspect-node.ts';
@@ -55,8 +51,6 @@ export async function composeReport(
   }: Pick<NodeReport, 'load' | 'guests' | 'guestsWaiting'> & { firewallTrial(): FirewallTrial | null },
 ): Promise<NodeReport> {
   const isClustered = latest?.mode === 'cluster';
-  // The observation is read in parallel with the other facts, so a hung pmxcfs delays the report only once.
-  const sharedConf = latest === null ? null : withDeadline(node.clock, readTreeConf(node).then(ok, err));
   const summaries = isClustered ? readOpenSummaries(node.tree).catch(() => null) : null;
   const setAsideRead = summaries && withDeadline(node.clock, summaries);
   const [apply, firewallChange, underWay, services, standby] = await Promise.all([
@@ -86,9 +80,8 @@ export async function composeReport(
   const watchdog = status !== null && lacksVotes(status) ? await withDeadline(node.clock, armedWatchdog()) : null;
   const recent =
     status?.engine === 'corosync' ? await withDeadline(node.clock, recentSbd(node.clock.monotonic())) : null;
-  const sbd = recent === null || recent === 'late' || !recent.ok ? undefined : recent.value;
-  const armed = watchdogOfSbd(sbd ?? null);
-  const report: NodeReport = {
+  const armed = watchdogOfSbd(recent === null || recent === 'late' || !recent.ok ? null : recent.value);
+  return {
     hostname: nodeLayout().hostname,
     agentVersion: agentVersion(),
     os: node.packages.osName(),
@@ -113,18 +106,6 @@ export async function composeReport(
     ...(armed !== null && { armedWatchdog: armed }),
     ...measured,
   };
-  const readSharedConf = async (): Promise<string | null> => {
-    const read = (await sharedConf) ?? 'late';
-    if (read === 'late') throw new Error('pmxcfs is not responding');
-    if (!read.ok) throw read.error;
-    return read.value;
-  };
-  const observation = {
-    ...(await observeSelf(report, node.files, readSharedConf, report.clockMs)),
-    ...watchNode(report.engine, report.clockMs),
-    ...(sbd !== undefined && { sbd: knownOrAbsent(sbd, report.clockMs) }),
-  };
-  return { ...report, observation };
 }
 
 /** sbd follows Corosync alone: a /etc/pve that refuses writes for its own reasons resets no node. */

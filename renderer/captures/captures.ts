@@ -82,8 +82,8 @@ async function saveCapture({ id, name }: ClusterView): Promise<void> {
   toasts.withdraw(key);
 }
 
-/** Only a live cluster without our agent can be captured. */
+/** Only a live cluster can be captured. */
 export const listCaptureEntries = (cluster: ClusterView): MenuEntry[] =>
-  cluster.adopted === null || captureOf(cluster.id) !== null
+  cluster.simulated === true || captureOf(cluster.id) !== null
     ? []
     : [{ kind: 'item', text: 'Save as capture', icon: Camera, run: () => void saveCapture(cluster) }];

@@ -3,6 +3,7 @@ import { computed } from 'vue';
 import { isRepairable, type Action, type Finding } from '../../agent/core/health/finding.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
+import { installAgent } from '../hosts/host-menu.ts';
 import { reviewSetAside } from '../routing/set-aside-link.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
@@ -36,6 +37,10 @@ function offerFor(action: Action): Offer | null {
   switch (action.kind) {
     case 'bring-back':
       return offerRepair();
+    case 'install-agent': {
+      const host = fleet.host(cluster.members.find(({ nodeId }) => nodeId === action.nodeId)?.hostId ?? null);
+      return host && { text: 'Install the agent', changes: true, run: () => installAgent(host) };
+    }
     case 'recover-guests': {
       const ask = { kind: 'recover', nodeId: action.nodeId, name: action.name, alarm: finding.message } as const;
       return { text: 'Recover guests…', changes: true, run: () => dialogs.open({ kind: 'ha', clusterId, ask }) };

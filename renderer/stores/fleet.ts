@@ -36,11 +36,16 @@ export const useFleet = defineStore('fleet', () => {
   const startingDemo = computed(() =>
     lab.value?.starting === true && lab.value.demo?.failure === null ? lab.value.demo : null,
   );
+  /** The app cannot log in there, but a cluster has a node at its address. */
+  const isUnreadMember = ({ connection, id, report }: HostView): boolean =>
+    report === null &&
+    connection.kind !== 'connected' &&
+    clusters.value.some(({ members }) => members.some(({ hostId }) => hostId === id));
   /** Simulated hosts are offered to a simulated cluster only, and real ones to a real one. */
   const freeHosts = computed(() =>
     hosts.value
       .filter((host) => (host.clusterId === null || host.leftCluster) && !(host.lab && lab.value?.starting === true))
-      .filter(({ listedIn }) => listedIn === undefined && capture.value === null)
+      .filter((host) => host.listedIn === undefined && capture.value === null && !isUnreadMember(host))
       .filter((host) => cluster.value === null || host.simulated === cluster.value.simulated),
   );
 

@@ -3,6 +3,7 @@ import { BUNDLED } from '../../agent/core/conf/engines.ts';
 import { listNames } from '../../agent/core/conf/named-node.ts';
 import { counted } from '../../agent/core/counted.ts';
 import { listStoreFaults } from '../../agent/core/health/cluster/store-faults.ts';
+import { SEPARATE_CLONE } from '../../agent/core/health/faults/agent.ts';
 import type { VotesLeft } from '../../agent/core/quorum/failures.ts';
 import type {
   AdoptedCluster,
@@ -149,6 +150,11 @@ export const isOutdated = ({ clusterId, leftCluster }: HostView): boolean => clu
 /** For a host that was removed from its cluster while it was off; null for others. */
 export function removedWords(host: HostView): string | null {
   const left = host.report?.leftCluster ?? null;
+  if (host.cloneOf !== undefined) return `This host is probably a clone of ${host.cloneOf}. ${SEPARATE_CLONE}`;
+  // Its agent knows why the cluster does not list it, and what to do.
+  const { trouble } = host.report ?? {};
+  if (isOutdated(host) && left === null && trouble?.part === 'engine')
+    return `Not a cluster member: ${trouble.reason}.`;
   if (isOutdated(host) && host.adopted !== null)
     return 'No longer a cluster member. This host is not notified of its removal and keeps the old corosync.conf.';
   if (left?.state !== 'removed')

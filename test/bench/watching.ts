@@ -1,9 +1,9 @@
 /**
- * `npm run bench -- watching`: what an idle app costs a node without our agent, and how soon it shows a change of the membership.
+ * `npm run bench -- watching`: what an idle app costs a node, and how soon it shows a change of the membership.
  * The app logs in as a user with sudo rights. The peer is the same node without the app, in alternating spans, and for the delay
  * Corosync's own log. Proxmox VE has HA armed and a guest on each node.
  *
- *   --only pcs,proxmox    --seconds 120    --rounds 2    --pages (the pages Guests and High availability are open)
+ *   --only pcs,proxmox,agent-bundled,agent-corosync    --seconds 120    --rounds 2    --pages (the pages Guests and High availability are open)
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -17,15 +17,55 @@ import { HostApp } from '../../electron/host/app.ts';
 import { resetTarget } from '../apply-matrix/prepare.ts';
 import { buildScenario } from '../apply-matrix/scenario.ts';
 import type { Target, TargetNode } from '../apply-matrix/target.ts';
-import { whyNoHosts } from '../hosts/lab/host-lab.ts';
+import { COROSYNC_PACKAGES, installOnHosts } from '../hosts/agent-target.ts';
+import { whyNoHosts, HostLab } from '../hosts/lab/host-lab.ts';
+import { mapNodes, toTargetNode } from '../hosts/matrix-hosts.ts';
 import { PcsCluster } from '../hosts/pcs-cluster.ts';
 import { toPcsTarget } from '../hosts/pcs-target.ts';
 import { openProxmoxTarget } from '../hosts/proxmox-target.ts';
 import { median } from './ring-measures.ts';
 
+type Cluster = Pick<Target, 'close' | 'knownHostsFile' | 'nodes' | 'startScript'>;
+
+async function prepare(target: Target, state: 'ha-armed' | 'plain'): Promise<Cluster> {
+  try {
+    await resetTarget(target, buildScenario({ change: 'comment', fault: 'none', state }, target, 100));
+    return target;
+  } catch (error) {
+    await target.close();
+    throw error;
+  }
+}
+
+async function openAgents(engine: 'bundled' | 'corosync'): Promise<Cluster> {
+  const lab = await HostLab.up(3, engine === 'corosync' ? COROSYNC_PACKAGES : []);
+  try {
+    const [first, second, third] = lab.hosts;
+    assert.ok(first && second && third);
+    await installOnHosts(lab, lab.hosts, engine === 'corosync');
+    await first.run(`pvecm create lab --engine ${engine}`);
+    for (const host of [second, third]) {
+      await lab.allowLogin(host, first);
+      await host.run(`pvecm add ${first.address}`);
+    }
+    const nodes = mapNodes([first, second, third], (host) => toTargetNode(lab, host));
+    return {
+      nodes,
+      knownHostsFile: lab.knownHostsFile,
+      startScript: 'systemctl start corosync',
+      close: () => lab.down(),
+    };
+  } catch (error) {
+    await lab.down();
+    throw error;
+  }
+}
+
 const CLUSTERS = {
-  pcs: { open: async () => toPcsTarget(await PcsCluster.up()), state: 'plain' },
-  proxmox: { open: openProxmoxTarget, state: 'ha-armed' },
+  pcs: async () => prepare(await toPcsTarget(await PcsCluster.up()), 'plain'),
+  proxmox: async () => prepare(await openProxmoxTarget(), 'ha-armed'),
+  'agent-bundled': () => openAgents('bundled'),
+  'agent-corosync': () => openAgents('corosync'),
 } as const;
 
 const USER = 'observer';
@@ -47,7 +87,7 @@ printf %s ${quote(readFileSync(`${node.login.identityFile}.pub`, 'utf8'))} > ~${
 echo '${USER} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/${USER}`,
   );
 
-async function withApp<T>({ knownHostsFile, nodes }: Target, work: (app: HostApp) => Promise<T>): Promise<T> {
+async function withApp<T>({ knownHostsFile, nodes }: Cluster, work: (app: HostApp) => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
   const app = new HostApp({
     settingsDirectory: folder,
@@ -58,7 +98,7 @@ async function withApp<T>({ knownHostsFile, nodes }: Target, work: (app: HostApp
   });
   try {
     for (const { login } of nodes) await app.api.addHost({ ...login, user: USER });
-    const isSeen = (): boolean => app.snapshot().hosts.every(({ adopted }) => adopted !== null);
+    const isSeen = (): boolean => app.snapshot().hosts.every(({ clusterId }) => clusterId !== null);
     assert.ok(await until(isSeen, 90_000, 100), JSON.stringify(app.snapshot().hosts));
     return await work(app);
   } finally {
@@ -99,7 +139,7 @@ function openPages(app: HostApp, name: keyof typeof CLUSTERS): () => void {
 /** Resolves to the milliseconds from Corosync's log line on the first node to the app's snapshot. */
 async function measureDelay(
   app: HostApp,
-  { nodes: [first, , last] }: Target,
+  { nodes: [first, , last] }: Cluster,
   script: string,
   state: string,
 ): Promise<number> {
@@ -119,13 +159,11 @@ async function benchCluster(
   rounds: number,
   hasPages: boolean,
 ): Promise<void> {
-  const { open, state } = CLUSTERS[name];
-  const target = await open();
+  const target = await CLUSTERS[name]();
   // The pages ask the first node.
   const node = target.nodes[hasPages ? 0 : 1];
-  const print = (text: string): void => console.log(`${name.padEnd(8)}${text}`);
+  const print = (text: string): void => console.log(`${name.padEnd(16)}${text}`);
   try {
-    await resetTarget(target, buildScenario({ change: 'comment', fault: 'none', state }, target, 100));
     await Promise.all(target.nodes.map(addUser));
     const watched: Cost[] = [];
     const unwatched: Cost[] = [];
@@ -149,6 +187,8 @@ async function benchCluster(
       );
       print(`${(own - without).toFixed(2)} ${unit} (${own.toFixed(2)} with the app, ${without.toFixed(2)} without)`);
     }
+    // The bundled engine has no log line to compare with.
+    if (name === 'agent-bundled') return;
     const delays = await withApp(target, async (app) => {
       const times: number[] = [];
       for (let round = 0; round < rounds; round += 1) {
@@ -172,15 +212,15 @@ export async function benchWatching(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      only: { type: 'string', default: 'pcs,proxmox' },
+      only: { type: 'string', default: Object.keys(CLUSTERS).join() },
       seconds: { type: 'string', default: '120' },
       rounds: { type: 'string', default: '2' },
       pages: { type: 'boolean', default: false },
     },
   });
   const names = values.only.split(',');
-  const clusters = names.filter((name) => name === 'pcs' || name === 'proxmox');
-  if (clusters.length < names.length) throw new Error('--only takes pcs, proxmox or both');
+  const clusters = names.filter((name): name is keyof typeof CLUSTERS => Object.hasOwn(CLUSTERS, name));
+  if (clusters.length < names.length) throw new Error(`--only takes some of ${Object.keys(CLUSTERS).join(', ')}`);
   if (!/^[1-9]\d?$/.test(values.rounds)) throw new Error('--rounds takes a number from 1 to 99');
   if (!/^[1-9]\d{1,2}$/.test(values.seconds)) throw new Error('--seconds takes a number from 10 to 999');
   const why = whyNoHosts();

@@ -18,10 +18,10 @@ import type {
   HostView,
   Snapshot,
 } from '../../electron/host/api.ts';
-import { shownReport } from '../../electron/host/fleet/cluster-view.ts';
 import { capabilitiesOf } from '../../electron/host/drivers/capabilities.ts';
 import { driverOf } from '../../electron/host/drivers/pick-driver.ts';
 import { emptyClusters } from '../../electron/host/fleet/clusters.ts';
+import { shownReport } from '../../electron/host/fleet/shown-report.ts';
 
 export interface InventedCluster {
   readonly name: string;

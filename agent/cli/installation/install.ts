@@ -14,12 +14,12 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { agentVersion, isPackaged, programFolder } from '../../os/program.ts';
-import { overrideCorosyncUnit, systemctl, underSystemd } from '../../os/services.ts';
+import { overrideCorosyncUnit, systemctl, underSystemd, hasCorosyncOverride } from '../../os/services.ts';
 import { replaceFile } from '../../os/durable-file.ts';
 import { noteRestart } from '../../os/planned-restart.ts';
 import { connectSocket } from '../../os/socket-client.ts';
 import type { SupervisorControl } from '../../os/supervisor-control.ts';
-import { preferredEngine } from '../../os/engine-preference.ts';
+import { preferredEngine, hasEnginePreference, preferEngine } from '../../os/engine-preference.ts';
 import { eventLog } from '../../os/event-log.ts';
 import { whyForeign } from '../../os/check-owner.ts';
 import type { NodeLayout } from '../../os/layout.ts';
@@ -171,6 +171,8 @@ async function runUnderSystemd(folder: string, layout: NodeLayout, before: strin
     for (const unit of UNITS) replaceFile(join(UNIT_FOLDER, unit), readFileSync(join(folder, 'units', unit)));
     replaceFile(GENERATOR, readFileSync(join(folder, 'units', 'generator.sh')), 0o755);
   }
+  // The bundled engine could not rejoin a cluster that runs Corosync.
+  if (!hasEnginePreference(layout) && hasCorosyncOverride()) preferEngine(layout, 'corosync');
   if (preferredEngine(layout) === 'corosync') await overrideCorosyncUnit();
   await systemctl('daemon-reload');
   await systemctl('enable', '--quiet', ...UNITS);

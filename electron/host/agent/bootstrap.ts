@@ -36,6 +36,8 @@ interface InstalledAgent {
   readonly version: string | null;
   /** The Debian package ringmaster-agent owns it. */
   readonly packaged?: boolean;
+  /** It is a lab node that shares the processes and the files of its machine. */
+  readonly isRootless?: true;
   /** Software that manages the host, such as Proxmox VE. The agent is never installed beside it. */
   readonly foreign: ForeignSoftware | null;
 }
@@ -51,6 +53,7 @@ export async function detectAgent(connection: SshConnection): Promise<InstalledA
   const { stdout } = await runReading(() =>
     connection.exec(
       `uname -s; uname -m; readlink ${AGENT_HOME}/current && test -x ${AGENT_HOME}/current/ringmaster-agent && echo usable
+[ -z "\${RINGMASTER_ROOT:-}" ] || echo rootless
 echo ${SIGNS}
 ${SIGNS_SCRIPT}`,
     ),
@@ -65,6 +68,7 @@ ${SIGNS_SCRIPT}`,
     machine,
     version: version === '' ? null : version,
     packaged: target.includes('usr/lib/ringmaster/'),
+    ...(about.endsWith('rootless\n') && { isRootless: true }),
     foreign: foreignSoftware(found),
   };
 }

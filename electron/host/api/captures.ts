@@ -23,6 +23,6 @@ export interface CaptureCalls {
   /** Opens the outputs of that script. Further nodes of an open capture are added to it. Resolves to the cluster to show. */
   openCapture(files: readonly CaptureFile[]): Promise<{ clusterId: string }>;
   closeCapture(captureId: string): Promise<void>;
-  /** Runs the script on all hosts of a live cluster without our agent. Changes nothing. */
+  /** Runs the script on all hosts of a live cluster. Changes nothing. */
   saveCapture(clusterId: string): Promise<{ fileName: string; text: string }>;
 }

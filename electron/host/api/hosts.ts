@@ -180,6 +180,8 @@ export interface HostView {
   readonly clusterId: string | null;
   /** The cluster has removed it from its nodelist, but the host still has its old configuration. */
   readonly leftCluster: boolean;
+  /** It has the name and the cluster files of this node, which runs on another host. */
+  readonly cloneOf?: string;
   /** A cluster without our agent lists it as a node, although it is wiped, standalone or in another cluster. */
   readonly listedIn?: { readonly clusterId: string; readonly role: StrayRole };
   /** Set when Corosync is installed there without our agent. */

@@ -4,10 +4,11 @@
  */
 import { machineScript, STORAGE_SCRIPT } from '../../../agent/core/conf/index.ts';
 import { HIDE_KEY_SED } from '../../../agent/core/conf/inline-key.ts';
-import type { Question } from '../../../agent/core/health/readers/sections.ts';
+import { NO_FILE, type Question } from '../../../agent/core/health/readers/sections.ts';
 import { questionsFor, QUESTION_S } from '../../../agent/core/inspect/checkup/questions.ts';
 import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/core/inspect/observation/questions.ts';
 import { CAPTURE_HEADER } from '../../../agent/core/support-report/capture-format.ts';
+import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import packageFile from '../../../package.json' with { type: 'json' };
 import { listNetworkQuestions } from '../drivers/repair/network-questions.ts';
 import { listLookupQuestions, listStateQuestions } from '../drivers/repair/questions.ts';
@@ -74,6 +75,16 @@ function formatGroup(group: CaptureGroup, title: string, questions: readonly Que
   return `\n#### ${title}\n\n${lines.join('\n')}\n`;
 }
 
+/**
+ * Asks our agent for its report, as the app does. The agent ends with its input, so the loop keeps that open until grep has the answer.
+ * Some earlier agents append an observation, whose corosync.conf `hide_secrets` would not recognize.
+ */
+const AGENT_REPORT = String.raw`[ -x ${AGENT_PROGRAM} ] || exit ${NO_FILE}
+{
+  echo '{"t":"q","i":"report","m":"watch","a":[]}'
+  while sleep 1 && echo '{"t":"q","i":"alive","m":"hello","a":[]}'; do :; done
+} 2>/dev/null | ${AGENT_PROGRAM} rpc 2>/dev/null | grep -m 1 '^{"t":"s","i":"report"' | sed 's/,"observation":{"version".*/}}/'`;
+
 const INTRODUCTION = `#!/bin/sh
 # Collects the state of a cluster node for Ringmaster ${packageFile.version}. Run it as root on each node, at about the same time:
 #
@@ -99,6 +110,9 @@ echo "${CAPTURE_HEADER} ${CAPTURE_VERSION} $mark"
 ask capture/hostname 4 'uname -n'
 ask capture/start 4 'date +%s'
 ask capture/agent 4 '[ ! -e /var/lib/ringmaster/current ] || echo installed'
+ask capture/report 30 <<'END'
+${AGENT_REPORT}
+END
 ${[
   formatGroup('observation', 'The cluster as this node sees it', [...CLOCK_QUESTIONS, ...QUESTIONS], QUESTION_S),
   formatGroup('machine', 'Host checks of the editor', [machine], QUESTION_S),

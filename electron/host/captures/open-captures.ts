@@ -31,10 +31,11 @@ interface Capture {
   readonly checkups: Checkups;
 }
 
-function restrict(capabilities: Capabilities, alteration: string | null): Capabilities {
+/** `whyNoRepair`: null where the capture has the evidence for a repair. */
+function restrict(capabilities: Capabilities, whyNoRepair: string | null): Capabilities {
   const procedures = Object.entries(capabilities.procedures).map(([id, procedure]) => {
-    if (id === 'repair' && alteration !== null)
-      return [id, { title: procedure.title, unavailable: { reason: alteration } }];
+    if (id === 'repair' && whyNoRepair !== null)
+      return [id, { title: procedure.title, unavailable: { reason: whyNoRepair } }];
     const isKept = id === 'editConf' || id === 'repair' || procedure.unavailable?.isNeedless === true;
     return [id, isKept ? procedure : { title: procedure.title, unavailable: { reason: NOT_IN_CAPTURE } }];
   });
@@ -163,7 +164,11 @@ export class OpenCaptures {
         inspected: ignore,
         isUnwatched: () => true,
         changing: () => null,
-        capabilities: (cluster) => restrict(capabilitiesOf(driverOf(cluster)), describeEdits(nodes)),
+        capabilities: (cluster) =>
+          restrict(
+            capabilitiesOf(driverOf(cluster)),
+            describeEdits(nodes) ?? (cluster.adopted === null ? NOT_IN_CAPTURE : null),
+          ),
       },
     );
     const checkups = new Checkups({

@@ -38,9 +38,8 @@ function describeFailure({ connection, entry, nodeName }: RemoteHost, reason: st
 }
 
 export async function saveCapture(fleet: Fleet, clusterId: string): Promise<{ fileName: string; text: string }> {
-  const { adopted, members, name } = fleet.cluster(clusterId);
-  if (adopted === null)
-    throw new Error('Captures cover clusters without the Ringmaster agent. Create a support bundle instead.');
+  const { members, name, simulated } = fleet.cluster(clusterId);
+  if (simulated === true) throw new Error('A simulated cluster has no hosts on which the capture script could run.');
   const hosts = fleet
     .hosts()
     .filter((host) => host.clusterId === clusterId || members.some(({ hostId }) => hostId === host.id))

@@ -1,16 +1,15 @@
 /** A host of a capture. It has one observation, which never ages, and a connection that runs nothing. */
-import { isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
-import { statusOf } from '../../../agent/core/health/observation/observation.ts';
-import type { Answers } from '../../../agent/core/health/readers/sections.ts';
+import { valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
+import { textOf, type Answers } from '../../../agent/core/health/readers/sections.ts';
 import { readObservation, readSecrets } from '../../../agent/core/inspect/observation/read-observation.ts';
 import { visibleText } from '../../../agent/core/visible-text.ts';
-import { parseReport } from '../agent/received.ts';
-import type { ShownReport } from '../api.ts';
-import { adoptedNode } from '../inspect/adopted-cluster.ts';
+
+import type { NodeReport } from '../../../agent/rpc/api.ts';
+import { parseReport, unlessLimitExceeded } from '../agent/received.ts';
+import type { AgentState } from '../api/hosts.ts';
 import type { NodeCapture } from '../inspect/capture-file.ts';
 import { toReading, type HostReading } from '../inspect/host-reading.ts';
 import { withoutControlCharacters } from '../inspect/host-watcher.ts';
-import { summarize } from '../inspect/summary.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import type { HostReport } from './host-report.ts';
 import { RemoteHost } from './remote-host.ts';
@@ -39,8 +38,24 @@ function inspectCapture(capture: NodeCapture): HostReading {
   return toReading(withoutControlCharacters(observation), readSecrets(latest));
 }
 
+/** Null where no agent has answered. An answer that cannot be read counts as none, so the facts of the shell are still shown. */
+function readReport(capture: NodeCapture): NodeReport | null {
+  try {
+    const answer: unknown = JSON.parse(textOf(capture.answers('capture'), 'report') ?? 'null');
+    return typeof answer === 'object' && answer !== null && 'r' in answer ? parseReport(answer.r) : null;
+  } catch (error) {
+    return unlessLimitExceeded(null)(error);
+  }
+}
+
+function describeAgent({ installation }: Observation, report: NodeReport | null): AgentState {
+  if (report !== null) return { kind: 'running', version: report.agentVersion };
+  const isInstalled = valueOf(installation)?.isDeleted === false;
+  return isInstalled ? { kind: 'failed', reason: 'The agent did not respond during the capture.' } : { kind: 'absent' };
+}
+
 export class CapturedHost extends RemoteHost {
-  readonly #observed: { readonly reading: HostReading; readonly report: ShownReport } | null = null;
+  readonly #reading: HostReading | null = null;
 
   /** Throws LimitExceeded for an observation that no real host gives. */
   constructor(id: string, capture: NodeCapture) {
@@ -72,33 +87,41 @@ export class CapturedHost extends RemoteHost {
       return;
     }
     const reading = inspectCapture(capture);
-    const report = summarize(reading);
-    parseReport({ ...report, engine: statusOf(reading.observation) });
-    this.#observed = { reading, report };
+    const report = readReport(capture);
+    this.sources.takeReading(reading);
+    if (report !== null) this.sources.takeReport(report, endMs);
+    this.sources.beginReading()();
+    this.#reading = this.sources.complete(reading);
     this.connection = { kind: 'connected', sudo: false };
-    this.agent = { kind: 'absent' };
-    this.adopted = isCorosyncHost(reading.observation) ? reading : null;
-    this.adoptedNode = this.adopted && adoptedNode(reading.observation);
+    this.agent = describeAgent(reading.observation, report);
     this.reportedMs = endMs;
   }
 
-  override get hostReport(): HostReport | null {
-    if (this.#observed === null) return null;
-    const { reading, report } = this.#observed;
-    const times = { reportedMs: this.reportedMs, heardMs: Date.now() };
-    return { hostId: this.id, reachable: true, ...times, report, observation: reading.observation };
+  override get observation(): Observation | null {
+    return this.sources.observation;
   }
 
-  override get summary(): ShownReport | null {
-    return this.adopted === null ? null : (this.#observed?.report ?? null);
+  override get adopted(): HostReading | null {
+    return this.sources.adopted;
+  }
+
+  override get hostReport(): HostReport | null {
+    const { observation, report } = this;
+    if (observation === null) return null;
+    const heard = { hostId: this.id, reachable: true, reportedMs: this.reportedMs, heardMs: Date.now(), observation };
+    return report === null ? heard : { ...heard, report };
   }
 
   override get ssh(): SshConnection | null {
-    return this.#observed === null ? null : NO_CONNECTION;
+    return this.#reading === null ? null : NO_CONNECTION;
   }
 
   override get adoptedLive(): boolean {
     return this.adopted !== null;
+  }
+
+  override get answers(): boolean {
+    return this.#reading !== null;
   }
 
   override get filesOverSsh(): boolean {
@@ -106,6 +129,6 @@ export class CapturedHost extends RemoteHost {
   }
 
   override observe(): Promise<HostReading> {
-    return this.#observed === null ? refuse() : Promise.resolve(this.#observed.reading);
+    return this.#reading === null ? refuse() : Promise.resolve(this.#reading);
   }
 }

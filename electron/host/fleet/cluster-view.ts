@@ -8,15 +8,17 @@ import type { Reporter } from '../../../agent/core/health/cluster/identify.ts';
 import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/core/health/cluster/nodes.ts';
 import { listPlacements } from '../../../agent/core/health/cluster/workloads.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
-import { valueOf } from '../../../agent/core/health/observation/observation.ts';
+import { hasAgent, clockOf } from '../../../agent/core/health/observation/host-state.ts';
+import { valueOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
 import { partAfter } from '../../../agent/core/quorum/part-after.ts';
-import type { NodeReport, HealthProblem } from '../../../agent/rpc/api.ts';
+import type { HealthProblem } from '../../../agent/rpc/api.ts';
 import { formatRingId } from '../../../agent/core/totem/ids.ts';
-import type { CheckupState, ClusterMember, ClusterState, ConnectionState, ShownReport } from '../api.ts';
+import type { CheckupState, ClusterMember, ClusterState, ConnectionState } from '../api.ts';
 import { confTrial } from './conf-trial.ts';
 import { resetOf, whyDown } from './health.ts';
+import { armedWatchdogOf, diskVersionOf, troubleOn, openFirewallChangeOf, openApplyOf } from './host-facts.ts';
 import { observedHostOf, type HostReport, type ReportedHost } from './host-report.ts';
 import { memberLinks } from './member-links.ts';
 
@@ -39,14 +41,6 @@ export interface KnownHost {
 const OLD_MS = 10_000;
 
 export const isOld = (heardMs: number, nowMs: number): boolean => nowMs - heardMs > OLD_MS;
-
-export const shownReport = ({
-  guests: _,
-  engine: __,
-  findings: ___,
-  observation: ____,
-  ...own
-}: NodeReport): ShownReport => own;
 
 type Member = ReportedHost & Reporter;
 
@@ -143,12 +137,10 @@ export function clusterView(
       },
     };
   });
-  const told = isLive ? (report.fileSystem?.writability.kind ?? 'unknown') : 'unknown';
-  const [watchdog] = reachable
-    .flatMap((host) => host.report.armedWatchdog ?? [])
-    .sort((a, b) => a.timeoutS - b.timeoutS);
+  const told = isLive ? (report?.fileSystem?.writability.kind ?? 'unknown') : 'unknown';
+  const [watchdog] = reachable.flatMap((host) => armedWatchdogOf(host) ?? []).sort((a, b) => a.timeoutS - b.timeoutS);
   const fencing = clusterFencingOf(
-    reachable.map(({ observation, report }) => ({ name: report.hostname, observation })),
+    reachable.map(({ observation }) => ({ name: hostnameOf(observation), observation })),
   );
   const confirming = listConfirming(assessment);
   // Our agents read a trial from /etc/pve, where it never ends for a node that is cut off. Any other host tells of its own timer.
@@ -223,7 +215,7 @@ function describeNode(
       role,
       connection: host?.connection ?? null,
       agentFailed: host?.agentFailed === true,
-      isAdopted: primary.observation.agent.state !== 'known',
+      isAdopted: !hasAgent(primary.observation),
       engine: own?.status ?? null,
       trouble: own === null || isMistaken ? null : foundHealthProblem(own),
     });
@@ -239,9 +231,9 @@ function describeNode(
     ...(standby !== undefined && { standby }),
     ...(host?.changing && { changing: host.changing }),
     runningVersion: own === null || own.status.state.kind === 'down' ? null : own.status.configVersion,
-    diskVersion: own?.report.localConfigVersion ?? null,
+    diskVersion: own && diskVersionOf(own),
     trouble,
-    ...(own?.report.trouble?.part === 'machine' && { machineFault: own.report.trouble.reason }),
+    ...(own?.report?.trouble?.part === 'machine' && { machineFault: own.report.trouble.reason }),
     ...(findings.length > 0 && own !== null && { findings: ownFindings({ findings, name }) }),
   };
 }
@@ -252,17 +244,17 @@ const hearsNobody = ({ id, summary = '' }: Pick<Finding, 'id' | 'summary'>): boo
 
 /** The newest rejected corosync.conf, with the nodes that reject it. */
 function newestRejected(seen: readonly Member[]): ClusterState['rejectedConf'] {
-  const told = seen.flatMap(({ report }) => report.rejectedConf ?? []);
+  const told = seen.flatMap(({ report }) => report?.rejectedConf ?? []);
   const [newest] = told.toSorted((a, b) => (b.version ?? 0) - (a.version ?? 0) || b.sinceMs - a.sinceMs);
   if (newest === undefined) return null;
-  const same = seen.filter(({ report }) => report.rejectedConf?.version === newest.version);
-  return { ...newest, nodes: same.map(({ report }) => report.hostname).sort() };
+  const same = seen.filter(({ report }) => report?.rejectedConf?.version === newest.version);
+  return { ...newest, nodes: same.map(({ observation }) => hostnameOf(observation)).sort() };
 }
 
 /** The part that is down on a node. */
 function troubleOf({ faults: [first] }: AssessedNode, own: Member | null): ClusterMember['trouble'] {
   if (first?.part !== 'engine' && first?.part !== 'files') return null;
-  const told = own?.report.trouble;
+  const told = own && troubleOn(own);
   return { part: first.part, reason: sentence(told?.part === first.part ? told.reason : first.summary) };
 }
 
@@ -275,14 +267,15 @@ function withInterface(
 }
 
 /** The reporting node may have another clock than this computer. */
-const ownTime = (atMs: number, { report, reportedMs }: Member): number => atMs + reportedMs - report.clockMs;
+const ownTime = (atMs: number, { observation, report, reportedMs }: Member): number =>
+  atMs + reportedMs - (report?.clockMs ?? clockOf(observation));
 const byOwnClock = ({ atMs, reason }: Departure, from: Member): Departure => ({
   atMs: ownTime(atMs, from),
   reason,
 });
 
 function foundHealthProblem(from: Member): HealthProblem | null {
-  const { trouble = null } = from.report;
+  const trouble = troubleOn(from);
   return trouble === null || trouble.sinceMs === null
     ? trouble
     : { ...trouble, sinceMs: ownTime(trouble.sinceMs, from) };
@@ -303,16 +296,18 @@ const sentence = (words: string): string => (/[.!?]$/.test(words) ? words : `${w
 
 /** Returns the report of the node that would roll back first. */
 function openFirewallChange(seen: readonly Member[]): NonNullable<ClusterState['firewallChange']> | null {
-  const all = seen.flatMap(({ report: { firewallChange: open }, reportedMs: atMs }) =>
-    open === null || open === undefined ? [] : [{ ...open, atMs }],
-  );
+  const all = seen.flatMap((host) => {
+    const open = openFirewallChangeOf(host);
+    return open === null ? [] : [{ ...open, atMs: host.reportedMs }];
+  });
   const endOf = ({ atMs, remainingMs }: (typeof all)[number]): number => atMs + (remainingMs ?? Infinity);
   return all.toSorted((a, b) => endOf(a) - endOf(b))[0] ?? null;
 }
 
 /** Without quorum nobody can write the end of a trial into /etc/pve, but each node rolls back by its own clock. */
-function hasRolledBack({ report: { agentVersion, apply }, status: engine }: Member): boolean {
-  if (agentVersion === '' || apply === null || engine.quorum.quorate) return false;
+function hasRolledBack({ report, status: engine }: Member): boolean {
+  const apply = report?.apply ?? null;
+  if (apply === null || engine.quorum.quorate) return false;
   // A node that has ended its trial has no clock for it any more.
   const isOver = apply.remainingMs === 0 || (apply.remainingMs === null && apply.phase === 'confirm');
   return isOver && engine.configVersion !== apply.version;
@@ -320,9 +315,10 @@ function hasRolledBack({ report: { agentVersion, apply }, status: engine }: Memb
 
 /** The apply in progress, with the shortest remaining time of all nodes. */
 function openApply(seen: readonly Member[]): ClusterState['apply'] {
-  const all = seen.flatMap((host) =>
-    host.report.apply === null || hasRolledBack(host) ? [] : [{ ...host.report.apply, atMs: host.reportedMs }],
-  );
+  const all = seen.flatMap((host) => {
+    const open = openApplyOf(host);
+    return open === null || hasRolledBack(host) ? [] : [{ ...open, atMs: host.reportedMs }];
+  });
   const [first] = all;
   if (first === undefined) return null;
   const same = all.filter(({ id }) => id === first.id);

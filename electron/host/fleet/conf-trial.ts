@@ -7,6 +7,7 @@ import { evidenceTimeouts } from '../../../agent/core/health/baseline/timeouts.t
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { hasStoppedTimer } from '../../../agent/core/health/observation/stopped-timer.ts';
 import type { ClusterMember, ClusterState, ConfTrial } from '../api.ts';
+import { openApplyOf } from './host-facts.ts';
 import type { ReportedHost } from './host-report.ts';
 
 /** A host that answers now. */
@@ -41,14 +42,17 @@ export function confTrial(
   if (cluster.reportedBy === null) return nowMs < (known?.explainsUntilMs ?? 0) ? known : null;
   const reports = all.filter(({ observation }) => !hasStoppedTimer(observation));
   const isTimed = (host: TrialReport): boolean =>
-    (host.report.apply?.remainingMs ?? null) !== null || isTimerAtWork(host);
+    (openApplyOf(host)?.remainingMs ?? null) !== null || isTimerAtWork(host);
   // Nothing happens any more by itself. The finding of the stopped timer takes over.
   if (cluster.facts.stoppedTrial !== undefined && !reports.some(isTimed)) return null;
 
   const { id, author, leader, fromVersion, version, method, changes } = told;
-  const clocks = reports.flatMap(({ id: hostId, report: { apply: own }, reportedMs }) =>
-    own?.id === id && own.remainingMs !== null ? [{ hostId, endsMs: reportedMs + own.remainingMs }] : [],
-  );
+  const clocks = reports.flatMap((host) => {
+    const own = openApplyOf(host);
+    return own?.id === id && own.remainingMs !== null
+      ? [{ hostId: host.id, endsMs: host.reportedMs + own.remainingMs }]
+      : [];
+  });
   const takesPart = (one: ClusterMember): boolean =>
     known?.before.nodeIds.includes(one.nodeId) === true ||
     (known === null && one.state === 'member') ||
@@ -106,8 +110,8 @@ export function confTrial(
 
 function extraMsOf({ observation, report }: TrialReport): number {
   // Our agent knows the timeouts of its own engine.
-  const conf = observation.source === 'shell' ? valueOf(observation.diskConf) : null;
-  const membershipMs = conf === null ? report.apply?.membershipMs : evidenceTimeouts(conf).membershipMs;
+  const conf = report === null ? valueOf(observation.diskConf) : null;
+  const membershipMs = conf === null ? report?.apply?.membershipMs : evidenceTimeouts(conf).membershipMs;
   return (membershipMs ?? 0) - MEASURED_MEMBERSHIP_MS;
 }
 
@@ -136,16 +140,14 @@ function phaseOf(
     if (!hasClock && isWaitingInVain) return 'stalled';
     if (!isLoaded) return apply.phase;
     // A node starts its clock before it loads the file, and stops it when it has rolled back.
-    return wasBack ||
-      !hasClock ||
-      reports.some(({ report }) => report.apply?.id === apply.id && report.apply.remainingMs === 0)
+    return wasBack || !hasClock || reports.map(openApplyOf).some((own) => own?.id === apply.id && own.remainingMs === 0)
       ? 'revert'
       : apply.phase;
   }
   if (known === null) return null;
   const isReverted = reports.some(({ observation }) => valueOf(observation.trial)?.decided === 'reverted');
   // While pmxcfs restarts, an agent cannot read the record of the apply.
-  const isSilent = reports.every(({ report }) => report.agentVersion !== '' && report.fileSystem === null);
+  const isSilent = reports.every(({ report }) => report?.fileSystem === null);
   if (isSilent) return wasBack || (known.rollsBackAtMs ?? Infinity) <= nowMs ? 'revert' : known.phase;
   const isKept = !wasBack && !isReverted && quorum.quorate && configVersion === known.version;
   if (isKept || isWaitingInVain) return null;

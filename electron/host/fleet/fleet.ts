@@ -1,7 +1,7 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
 import { randomBytes } from 'node:crypto';
 import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
-import type { Observation } from '../../../agent/core/health/observation/observation.ts';
+import { valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import { messageOf } from '../../../agent/core/result.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
@@ -19,7 +19,7 @@ import type {
 import type { HostReading } from '../inspect/host-reading.ts';
 import { TraySetting } from '../settings.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
-import { isOld, shownReport } from './cluster-view.ts';
+import { isOld } from './cluster-view.ts';
 import { emptyClusters, wasRemoved } from './clusters.ts';
 import { DemoRuns, isOfDemo } from './demo-runs.ts';
 import { FleetSettings, type ListedHosts } from './fleet-settings.ts';
@@ -30,7 +30,7 @@ import { sameQuestion } from '../ssh/credentials.ts';
 import type { CommandListener, SentCommand } from '../ssh/observed-connection.ts';
 import { SharedSessions } from '../ssh/sessions.ts';
 import { observedHostOf } from './host-report.ts';
-import { connectionOf, findRoles, withAdopted } from './host-state.ts';
+import { connectionOf, findRoles, withAdopted, reportOf, findAdoptedNode } from './host-state.ts';
 import { paceOf } from './pace.ts';
 import { RemoteHost } from './remote-host.ts';
 
@@ -127,11 +127,11 @@ export class Fleet {
       connection: connectionOf(host),
       ...(host.newLogin !== null && { newLogin: host.newLogin }),
       agent: host.agent,
-      report: host.report === null ? host.summary : shownReport(host.report),
+      report: reportOf(host),
       clusterId: this.#clusters.clusterOf(host.id),
       leftCluster: isRemoved(host.id),
       ...findRoles(host, clusters),
-      adopted: host.adopted === null ? null : host.adoptedNode,
+      adopted: findAdoptedNode(host, clusters),
       foreign: host.foreign,
       filesOverSsh: host.filesOverSsh,
       lab: host.lab,
@@ -168,7 +168,7 @@ export class Fleet {
       const members = this.#views.flatMap((view) => view.members);
       for (const host of hostsNow) {
         const member = members.find(({ hostId }) => hostId === host.id);
-        host.nodeName = member?.name ?? host.summary?.hostname ?? host.nodeName;
+        host.nodeName = member?.name ?? valueOf(host.observation?.system)?.hostname ?? host.nodeName;
         if (member !== undefined) host.noteMembership(member.state === 'member' && member.trouble === null);
       }
     }

@@ -4,6 +4,7 @@ import { STRAY_STATES } from '../../../agent/core/health/cluster/identify.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { HealthProblem } from '../../../agent/rpc/api.ts';
 import type { ClusterMember, ConnectionState, MemberDown } from '../api.ts';
+import { expiringWatchdogOf } from './host-facts.ts';
 import type { ReportedHost } from './host-report.ts';
 
 type Reset = Pick<ClusterMember, 'hasVotes' | 'resetsAtMs'>;
@@ -15,18 +16,15 @@ const OVERDUE_MS = 30_000;
  * Neither sbd nor Proxmox VE resets a node that has had no quorum since its start (ever_had_quorum in sbd-pacemaker.c,
  * wait_for_agent_lock in LRM.pm). So the countdown begins only with a loss that this app has seen.
  */
-export function resetOf(
-  before: Reset | undefined,
-  { isLive, observation, report }: ReportedHost,
-  nowMs: number,
-): Reset {
+export function resetOf(before: Reset | undefined, host: ReportedHost, nowMs: number): Reset {
+  const { isLive, observation } = host;
   const known = before?.resetsAtMs;
   if (!isLive) return known !== undefined && nowMs < known ? { resetsAtMs: known } : {};
   if (observation.engine.state === 'unreadable')
     return { hasVotes: before?.hasVotes === true, ...(known !== undefined && { resetsAtMs: known }) };
   const engine = statusOf(observation);
-  const { watchdog } = report;
-  if (watchdog === undefined) {
+  const watchdog = expiringWatchdogOf(host);
+  if (watchdog === null) {
     // A report may lack quorum for the sake of /etc/pve alone, which resets no node.
     const hasVotes =
       engine !== null && engine.state.kind !== 'down' && engine.quorum.totalVotes >= engine.quorum.quorum;

@@ -21,8 +21,10 @@ export class HostLogin {
   /** A code that came after its login had given up. Only the next attempt gets it. */
   #lateCode: { readonly question: SecretQuestion; readonly value: string } | null = null;
   #isStopped = false;
-  /** The last attempt has asked the user for a code or a touch. */
+  /** The last attempt has asked for a code or a touch. */
   #wasAttended = false;
+  /** Why the last attempt has failed; null during an attempt, and after a success. */
+  #failure: ConnectFailure | null = null;
 
   constructor(forget: (question: SecretQuestion) => void) {
     this.#forget = forget;
@@ -33,20 +35,33 @@ export class HostLogin {
     return this.#open !== null;
   }
 
-  /** The host has refused the keys, and they can be offered again without the user. A server that takes passwords then asks for one. */
-  mayOfferKeysAgain(state: ConnectionState): boolean {
-    if (state.kind === 'login-refused') return state.attended === undefined;
-    return state.kind === 'needs-credentials' && state.question.kind === 'password' && !this.#wasAttended;
+  /** The server has refused the keys, with or without offering a password login. Another attempt asks nothing of the user. */
+  get mayRetryKeys(): boolean {
+    const failure = this.#failure;
+    if (failure?.kind === 'login-refused') return failure.attended === undefined;
+    return this.#offeredPassword !== null && !this.hasUntriedPassword;
+  }
+
+  /** The user has entered the password while an attempt without it was running. */
+  get hasUntriedPassword(): boolean {
+    return this.#offeredPassword !== null && this.secrets.read(this.#offeredPassword) !== null;
+  }
+
+  get #offeredPassword(): Exclude<SecretQuestion, { kind: 'code' }> | null {
+    const failure = this.#failure;
+    const isOffered = failure?.kind === 'needs-credentials' && !failure.refused && !this.#wasAttended;
+    return isOffered && failure.question.kind === 'password' ? failure.question : null;
   }
 
   /** Makes one attempt to log in. `show` gets what it waits for. */
   async attend<T>(logIn: (attendant: Attendant) => Promise<T>, show: (state: LoginState) => void): Promise<T> {
     let lateCode = this.#lateCode;
     this.#lateCode = null;
+    this.#failure = null;
     this.#wasAttended = false;
     return logIn({
       awaitsTouch: (key) => {
-        this.#wasAttended ||= key !== null;
+        this.#wasAttended = true;
         show({ kind: 'connecting', ...(key !== null && { hardwareKey: key }) });
       },
       ask: async (question, reason, over) => {
@@ -105,6 +120,7 @@ export class HostLogin {
   /** Forgets a secret that was refused, and returns the state of the connection after this failure. */
   failed(failure: ConnectFailure, before: ConnectionState): ConnectionState {
     this.#presentedKey = null;
+    this.#failure = failure;
     switch (failure.kind) {
       case 'unreachable':
         return { ...failure, sinceMs: before.kind === 'unreachable' ? before.sinceMs : Date.now() };

@@ -1,11 +1,8 @@
-/** The input of the cluster views: what each host has told, whether through our agent or through a shell. Pure. */
+/** The input of the cluster views: the observation of each host, and the report of its agent if it has one. Pure. */
 import type { ObservedHost } from '../../../agent/core/health/cluster/identify.ts';
 import { observeAgent } from '../../../agent/core/health/observation/from-agent.ts';
-import { inspectionOf } from '../../../agent/core/health/observation/inspection.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
-import type { ShownReport } from '../api.ts';
-import { summarize } from '../inspect/summary.ts';
 
 interface Heard {
   readonly hostId: string;
@@ -18,27 +15,36 @@ interface Heard {
 
 export interface AgentHostReport extends Heard {
   readonly report: NodeReport;
-  readonly observation?: undefined;
+  /** Missing where no shell has read the host. */
+  readonly observation?: Observation | undefined;
 }
 
 interface ShellHostReport extends Heard {
-  readonly report: ShownReport;
+  readonly report?: undefined;
   readonly observation: Observation;
 }
 
 /** The last report of a host, and whether the host is still reachable. */
 export type HostReport = AgentHostReport | ShellHostReport;
 
-export type ReportedHost = ObservedHost & Pick<ShellHostReport, 'heardMs' | 'report' | 'reportedMs'>;
+export interface ReportedHost extends ObservedHost, Pick<Heard, 'heardMs' | 'reportedMs'> {
+  /** Null where no agent has reported. */
+  readonly report: NodeReport | null;
+}
 
-/** For the reports of older agents. */
 const converted = new WeakMap<NodeReport, Observation>();
 
+/** Some earlier agents send an observation of their own. */
+export function observeReport(report: NodeReport, reportedMs: number): Observation {
+  const observation = report.observation ?? converted.get(report) ?? observeAgent(report, reportedMs);
+  converted.set(report, observation);
+  return observation;
+}
+
 export function observedHostOf(host: HostReport): ReportedHost {
-  const { heardMs, hostId: id, reachable: isLive, report, reportedMs } = host;
-  if (host.observation !== undefined) return { id, isLive, observation: host.observation, report, reportedMs, heardMs };
-  const observation = host.report.observation ?? converted.get(host.report) ?? observeAgent(host.report, reportedMs);
-  converted.set(host.report, observation);
+  const { heardMs, hostId: id, reachable: isLive, report = null, reportedMs } = host;
+  const observation =
+    host.report === undefined ? host.observation : (host.observation ?? observeReport(host.report, reportedMs));
   return { id, isLive, observation, report, reportedMs, heardMs };
 }
 
@@ -49,6 +55,5 @@ export function hostReportOf(
   isLive: boolean,
 ): ShellHostReport & { readonly lab: false } {
   const { atMs } = observation;
-  const report = summarize(inspectionOf(observation));
-  return { hostId, reachable: isLive, reportedMs: atMs, heardMs: atMs, report, observation, lab: false };
+  return { hostId, reachable: isLive, reportedMs: atMs, heardMs: atMs, observation, lab: false };
 }

@@ -8,6 +8,8 @@ import {
   withPrefixes,
   type Machine,
 } from '../../../agent/core/conf/index.ts';
+import { hostnameOf } from '../../../agent/core/health/observation/observation.ts';
+import { addressesOf } from '../../../agent/core/health/observation/host-state.ts';
 import { textOf } from '../../../agent/core/health/readers/sections.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { FACTS, readFacts } from '../../../agent/core/rollout/record.ts';
@@ -25,9 +27,10 @@ export async function machinesOf(fleet: Fleet, clusterId: string, names: readonl
   const machineOf = async (member: ClusterMember): Promise<Machine> => {
     const { nodeId, name, hostId } = member;
     const host = hostId === null ? null : fleet.host(hostId);
-    if (host === null || host.summary === null) return fromTree(member, reporter);
-    const { hostname, addresses } = host.summary;
-    const known = { nodeId, name, hostname, addresses, isCurrent: host.answers };
+    const observation = host?.observation ?? null;
+    if (host === null || observation === null) return fromTree(member, reporter);
+    const addresses = host.report?.addresses ?? addressesOf(observation);
+    const known = { nodeId, name, hostname: hostnameOf(observation), addresses, isCurrent: host.answers };
     if (!host.answers) return known;
     const output = await withinOr(askOverSsh(host, names), ASK_MS, '');
     return {

@@ -1,30 +1,21 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
+import type { Change } from '../../../agent/core/inspect/observation/questions.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { isProxmox, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
-import { statusOf } from '../../../agent/core/health/observation/observation.ts';
+import { statusOf, valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { messageOf, ok } from '../../../agent/core/result.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
-import type {
-  AdoptedNode,
-  AgentState,
-  ConnectionState,
-  ForeignSoftware,
-  HostAddress,
-  LoginState,
-  SecretQuestion,
-  ShownReport,
-} from '../api.ts';
-import { adoptedNode } from '../inspect/adopted-cluster.ts';
+import type { AgentState, ConnectionState, ForeignSoftware, HostAddress, LoginState, SecretQuestion } from '../api.ts';
 import { bootstrapAgent, detectAgent, isUpgrade, readManifest, returnToAgent } from '../agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../agent/client.ts';
-import { LimitExceeded, parseReport, unlessLimitExceeded } from '../agent/received.ts';
+import { LimitExceeded, unlessLimitExceeded } from '../agent/received.ts';
 import type { HostReading } from '../inspect/host-reading.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
 import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
 import type { NodeCapture } from '../inspect/capture-file.ts';
 import { HostWatcher } from '../inspect/host-watcher.ts';
-import { summarize } from '../inspect/summary.ts';
+import { HostSources } from './host-sources.ts';
 import { AgentPulse, newsIn, newsInObservation, paceOf } from './pace.ts';
 import { shownName } from './host-names.ts';
 import { HostLogin } from './host-login.ts';
@@ -36,6 +27,7 @@ import { limitEvents } from './agent-events.ts';
 import { connectOptionsOf, type RemoteHostOptions } from './host-options.ts';
 import type { HostReport } from './host-report.ts';
 import { outlastSilence } from './outlast-silence.ts';
+import { pollBesideAgent, type Polling } from './poll-beside-agent.ts';
 import { interruptibleWait, retryDelayMs } from './reconnect.ts';
 
 type Login = Awaited<ReturnType<typeof openConnection>>;
@@ -65,18 +57,12 @@ export class RemoteHost {
   /** A second login that needs the user, beside the open connection. */
   newLogin: LoginState | null = null;
   agent: AgentState = { kind: 'unknown' };
-  /** The last report of its agent. */
-  report: NodeReport | null = null;
   /** When the report arrived, in milliseconds since 1970. */
   reportedMs = 0;
   /** When the agent last answered at all, or Corosync without an agent. */
   heardMs = 0;
-  /** The last inspection of a host without an agent; null where Corosync is not installed, or the agent runs. */
-  adopted: HostReading | null = null;
   /** Software that manages the host, such as Proxmox VE; null when there is none. */
   foreign: ForeignSoftware | null = null;
-  /** The summary of `adopted` for the page. */
-  adoptedNode: AdoptedNode | null = null;
 
   readonly #options: RemoteHostOptions;
   readonly #pause = interruptibleWait();
@@ -89,9 +75,16 @@ export class RemoteHost {
   readonly secrets: Secrets = this.#login.secrets;
   #stopped = false;
   #watcher: HostWatcher | null = null;
-  /** The last inspection, also of a host without Corosync. */
-  #observed: { readonly reading: HostReading; readonly report: ShownReport } | null = null;
-  #news = '';
+  #polling: Polling | null = null;
+  /** What the shell and the agent have told. */
+  protected readonly sources = new HostSources();
+  /** The observation comes from the shell alone, because the host has no agent, or one that has stopped reporting. */
+  #isShellOnly = false;
+  #isAgentless = false;
+  /** `agent` has failed by itself, and not in an installation. */
+  #hasAgentEnded = false;
+  readonly #news = { agent: '', shell: '' };
+
   #wasWorking: boolean | null = null;
 
   constructor(options: RemoteHostOptions) {
@@ -110,26 +103,36 @@ export class RemoteHost {
     return { ...this.entered, name: shownName(this.entered, this.nodeName) };
   }
 
-  /** Its name, addresses and open changes, with or without an agent. Null on a host with neither an agent nor Corosync. */
-  get summary(): ShownReport | null {
-    return this.adopted === null ? this.report : (this.#observed?.report ?? null);
+  /** The last report of its agent. */
+  get report(): NodeReport | null {
+    return this.sources.report;
+  }
+
+  /** Null until the shell or the agent has answered. */
+  get observation(): Observation | null {
+    return this.#isShellOnly || this.report !== null ? this.sources.observation : null;
+  }
+
+  /** The last reading of a host that has Corosync, and no trace of our agent. */
+  get adopted(): HostReading | null {
+    return this.#isShellOnly ? this.sources.adopted : null;
   }
 
   /** The last status of its cluster engine, with or without an agent. */
   get engine(): EngineStatus | null {
-    return (this.adopted && statusOf(this.adopted.observation)) ?? this.report?.engine ?? null;
+    return this.observation && statusOf(this.observation);
   }
 
   get hostReport(): HostReport | null {
-    const heard = { hostId: this.id, reportedMs: this.reportedMs, heardMs: this.vouchedMs };
-    if (this.#observed === null) return this.report && { ...heard, reachable: this.reachable, report: this.report };
-    const { reading, report } = this.#observed;
-    return { ...heard, reachable: this.#isWatched, report, observation: reading.observation };
+    const { observation, report } = this;
+    if (observation === null) return null;
+    const heard = { hostId: this.id, reportedMs: this.reportedMs, heardMs: this.vouchedMs, observation };
+    return report === null ? { ...heard, reachable: this.#isWatched } : { ...heard, reachable: this.reachable, report };
   }
 
-  /** Runs scripts that change nothing in the session that watches the host. Null with an agent, or without a connection. */
+  /** Runs scripts that change nothing in the session that watches the host. Null without that session. */
   get watcher(): Pick<HostWatcher, 'ask' | 'exec'> | null {
-    return this.#client === null && this.#observed !== null ? this.#watcher : null;
+    return this.observation === null ? null : this.#watcher;
   }
 
   /** The connected agent. */
@@ -144,12 +147,12 @@ export class RemoteHost {
 
   /** The agent answers, so the report is current. */
   get reachable(): boolean {
-    return this.#client !== null && this.connection.kind === 'connected' && !this.silent;
+    return this.#client !== null && this.connection.kind === 'connected' && !this.silent && !this.#isShellOnly;
   }
 
-  /** The connection is open, but the agent does not answer: the host or the network hangs. */
+  /** The connection is open, but neither the agent nor the shell answers: the host or the network hangs. */
   get silent(): boolean {
-    return this.#client !== null && this.#pulse?.isSilent === true;
+    return this.#client !== null && this.#pulse?.isSilent === true && !this.#isWatched;
   }
 
   /** The date by which its report ages. A pause of the app or of the demo does not make the report of a reachable agent old. */
@@ -164,7 +167,7 @@ export class RemoteHost {
 
   get #isWatched(): boolean {
     const fresh = Date.now() - this.reportedMs < STALE_MS;
-    return fresh && this.#client === null && this.connection.kind === 'connected' && this.agent.kind !== 'refused';
+    return fresh && this.#isShellOnly && this.connection.kind === 'connected' && this.agent.kind !== 'refused';
   }
 
   /** The agent answers, or Corosync where there is none. */
@@ -189,11 +192,11 @@ export class RemoteHost {
   /** The same for any host. */
   async observe(): Promise<HostReading> {
     if (this.#ssh === null) throw new Error(notConnected(this.entry.name));
-    // A host with an agent is not watched, and keeps no session.
+    // A lab node may not be watched, and then keeps no session.
     const ignore = (): void => undefined;
     const watcher = this.#watcher ?? new HostWatcher(this.#ssh, { observed: ignore, softwareChanged: ignore });
     try {
-      return await watcher.inspect();
+      return this.sources.complete(await watcher.inspect());
     } finally {
       if (watcher !== this.#watcher) watcher.close();
     }
@@ -223,7 +226,7 @@ export class RemoteHost {
   noteMembership(isWorking: boolean): void {
     const hasReturned = isWorking && this.#wasWorking === false;
     this.#wasWorking = isWorking;
-    if (hasReturned && this.#login.mayOfferKeysAgain(this.connection)) this.#pause.wake();
+    if (hasReturned && this.#login.mayRetryKeys) this.#pause.wake();
   }
 
   /** `question` is the one the user answered: meanwhile the host may ask for another secret. */
@@ -299,7 +302,8 @@ export class RemoteHost {
       this.#installing = null;
       this.#pause.wake();
     }
-    this.report = null;
+    this.sources.dropReport();
+    this.sources.dropReading();
     this.#setAgent({ kind: 'absent' });
   }
 
@@ -307,7 +311,7 @@ export class RemoteHost {
     this.#stopped = true;
     this.#login.stop();
     this.#client?.close();
-    this.#watcher?.close();
+    this.#stopWatching();
     this.#ssh?.close();
     this.#pause.wake();
   }
@@ -331,12 +335,16 @@ export class RemoteHost {
         if (opened.error.kind !== failed) failures = 0;
         failed = opened.error.kind;
         // A retry requested during this attempt is done: another would send a wrong password twice.
-        this.#pause.forget();
-        const woken = await this.#pause.wait(retryDelayMs(opened.error, failures, this.lab));
+        if (!this.#login.hasUntriedPassword) this.#pause.forget();
+        // Where the keys have worked before, a request for the password is no reason to wait for the user.
+        const isPassing = this.#login.mayRetryKeys && this.observation !== null;
+        const woken = await this.#pause.wait(
+          retryDelayMs(isPassing ? { kind: 'login-refused' } : opened.error, failures, this.lab),
+        );
         failures = woken ? 0 : failures + 1;
         continue;
       }
-      if (failures > 0 || this.summary !== null) this.#options.events.logged('notice', 'Reconnected.');
+      if (failures > 0 || this.observation !== null) this.#options.events.logged('notice', 'Reconnected.');
       failures = 0;
       next = await this.#use(this.#observe(opened.value));
       if (next === null && !this.#stopped) await this.#pause.wait(200);
@@ -397,54 +405,75 @@ export class RemoteHost {
       if (this.simulated) return await this.#listen(ssh).then(async () => void (await this.#pause.wait(300)));
       const found = await unlessSilent(ssh.silence, detectAgent(ssh), CONNECTION_CLOSED);
       this.foreign = found.foreign;
+      this.#isAgentless = found.version === null;
       if (found.version === null) return await this.#watch(ssh, lost);
-      this.#stopWatching();
       const show = (doing: string, fraction: number): void => this.#setAgent({ kind: 'installing', doing, fraction });
       if (this.lab && (await upgradeLabAgent(ssh, found.version, this.#options.bundleDirectory, show))) return;
+      if (found.isRootless === true) {
+        // Its shell would describe the machine that runs the lab.
+        this.#stopWatching();
+        this.sources.dropReading();
+      } else this.#polling ??= pollBesideAgent((changes) => this.#poll(ssh, changes));
       await this.#listen(ssh);
       await this.#pause.wait(300);
     } catch (error) {
       if (lost()) return;
       if (this.ssh === null) return void (await this.#pause.wait(5000));
       const kind = error instanceof LimitExceeded ? 'refused' : 'failed';
-      this.#setAgent({ kind, reason: messageOf(error) });
+      this.#setAgent({ kind, reason: messageOf(error) }, true);
       await this.#pause.wait(5000);
     }
   }
 
   /** Watches a host without an agent. Returns when it may have got one: from the start of the lab, from this app, or from a colleague. */
   async #watch(ssh: SshConnection, lost: () => boolean): Promise<void> {
-    const events = {
-      observed: (facts: HostReading) => this.#takeReading(facts),
-      softwareChanged: () => this.#pause.wake(),
-    };
-    const watcher = this.lab ? null : (this.#watcher ??= new HostWatcher(ssh, events));
+    this.#stopPolling();
     for (;;) {
       // A failed poll of a busy host is ignored; its last observation then ages.
-      await watcher?.poll().catch(unlessLimitExceeded(null));
+      if (!this.lab) await this.#poll(ssh, []).catch(unlessLimitExceeded(null));
       // Keep the reason of a failed installation.
-      if (this.agent.kind !== 'failed') this.#setAgent({ kind: 'absent' });
+      if (this.agent.kind !== 'failed' || this.#hasAgentEnded) this.#setAgent({ kind: 'absent' });
       const pauseMs = this.lab ? LAB_SEARCH_MS : paceOf(this.#options).inspectMs;
       if (lost() || this.#stopped || (await this.#pause.wait(pauseMs)) || this.lab) return;
     }
   }
 
+  async #poll(ssh: SshConnection, changes: readonly Change[]): Promise<void> {
+    this.#watcher ??= new HostWatcher(ssh, {
+      observed: (reading) => this.#takeReading(reading),
+      softwareChanged: () => void (this.#client === null && this.#pause.wake()),
+      isAgentReporting: () => this.reachable,
+    });
+    const finish = this.sources.beginReading();
+    await this.#watcher.poll(changes);
+    if (finish()) this.#options.events.changed();
+  }
+
+  #stopPolling(): void {
+    this.#polling?.stop();
+    this.#polling = null;
+  }
+
   #stopWatching(): void {
+    this.#stopPolling();
     this.#watcher?.close();
     this.#watcher = null;
   }
 
   #takeReading(reading: HostReading): void {
-    const report = summarize(reading);
-    // The limits for an agent's report hold here too.
-    parseReport({ ...report, engine: statusOf(reading.observation) });
-    const wasAnswering = this.#isWatched;
-    this.#observed = { reading, report };
-    this.report = null;
-    this.adopted = isCorosyncHost(reading.observation) ? reading : null;
-    this.adoptedNode = this.adopted && adoptedNode(reading.observation);
+    const wasAnswering = this.reachable || this.#isWatched;
+    this.sources.takeReading(reading);
+    // The process of a deleted agent goes on reporting, but nothing that it starts works.
+    if (valueOf(reading.observation.installation)?.isDeleted === true && this.#installing === null)
+      this.#client?.close();
+    const hasFailed = this.agent.kind === 'failed' || this.#pulse?.isSilent === true;
+    if (this.#isAgentless || (hasFailed && Date.now() - this.heardMs > GIVES_UP_MS)) {
+      this.#isShellOnly = true;
+      this.sources.dropReport();
+    }
     if (this.adopted !== null) this.#options.events.inspected(reading);
-    this.#noteNews(newsInObservation(reading.observation), wasAnswering);
+    if (this.#isShellOnly) this.heardMs = this.reportedMs = Date.now();
+    this.#noteNews('shell', `${this.#isShellOnly} ${newsInObservation(reading.observation)}`, wasAnswering);
   }
 
   async #listen(ssh: SshConnection): Promise<void> {
@@ -469,9 +498,7 @@ export class RemoteHost {
     try {
       const report = await client.watch();
       this.#client = client;
-      this.#news = '';
-      this.adopted = null;
-      this.#observed = null;
+      this.#news.agent = '';
       const { version } = client.greeting;
       this.agent = {
         kind: 'running',
@@ -482,7 +509,7 @@ export class RemoteHost {
       for (const entry of await client.events(PAST_EVENTS)) events.event(entry);
       const reason = await client.closed;
       if (reason instanceof LimitExceeded) throw reason;
-      if (this.#installing === null) this.#setAgent({ kind: 'failed', reason: reason.message });
+      if (this.#installing === null) this.#setAgent({ kind: 'failed', reason: reason.message }, true);
     } finally {
       limited.stop();
       this.#pulse.stop();
@@ -493,17 +520,18 @@ export class RemoteHost {
   }
 
   #takeReport(report: NodeReport): void {
-    const wasAnswering = this.answers;
-    this.report = report;
-    this.#noteNews(newsIn(report), wasAnswering);
+    const wasAnswering = this.answers && this.report !== null;
+    this.heardMs = this.reportedMs = Date.now();
+    this.#isShellOnly = false;
+    const changes = this.sources.takeReport(report, this.reportedMs);
+    this.#polling?.announce(changes);
+    this.#noteNews('agent', newsIn(report), wasAnswering);
   }
 
-  #noteNews(news: string, wasAnswering: boolean): void {
-    const before = this.#news;
-    this.#news = news;
-    this.reportedMs = Date.now();
-    this.heardMs = this.reportedMs;
-    this.#options.events[wasAnswering && this.#news === before ? 'measured' : 'changed']();
+  #noteNews(source: 'agent' | 'shell', news: string, wasAnswering: boolean): void {
+    const isSame = wasAnswering && this.#news[source] === news;
+    this.#news[source] = news;
+    this.#options.events[isSame ? 'measured' : 'changed']();
   }
 
   #connect(show: (state: LoginState) => void, isNewLogin = false): ReturnType<typeof openConnection> {
@@ -537,7 +565,8 @@ export class RemoteHost {
     this.#options.events.changed();
   }
 
-  #setAgent(state: AgentState): void {
+  #setAgent(state: AgentState, hasEnded = false): void {
+    this.#hasAgentEnded = hasEnded;
     const isSame = state.kind === 'absent' && this.agent.kind === 'absent';
     this.agent = state;
     this.#options.events[isSame ? 'measured' : 'changed']();

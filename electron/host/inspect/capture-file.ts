@@ -132,8 +132,11 @@ function readNode(file: string, all: Answers, edited: readonly string[]): NodeCa
   const areNamesValid = [hostname, address ?? hostname].every((name) => /^[\w:][\w.:%-]{0,252}$/.test(name));
   if (!areNamesValid || !(startMs > 0 && endMs > 0 && Math.max(startMs, endMs) < 1e14))
     throw new Error(`${file} is damaged: its host name or its time is missing or invalid.`);
-  if (text('capture/agent') === 'installed')
-    throw new Error(`${hostname} runs the Ringmaster agent, which captures do not cover. Run "pvecm report" there.`);
+  // An earlier script does not tell our agent from Proxmox VE.
+  if (text('capture/agent') === 'installed' && !all.has('observation/installation'))
+    throw new Error(
+      `${hostname} runs the Ringmaster agent, which this capture does not cover. Save the capture script again, and run that.`,
+    );
   const reason = text('app/unreachable') ?? text('app/not-connected');
   return {
     hostname,

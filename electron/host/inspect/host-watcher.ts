@@ -1,4 +1,5 @@
-/** Keeps the observation of a host without our agent up to date, over one connection. agent/inspect/observation decides what to ask. */
+/** Keeps the observation of a host up to date, over one connection. agent/core/inspect/observation decides what to ask. */
+import { hasAgent } from '../../../agent/core/health/observation/host-state.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { Answers, Question } from '../../../agent/core/health/readers/sections.ts';
 import { pickQuestions, type Change } from '../../../agent/core/inspect/observation/questions.ts';
@@ -24,6 +25,8 @@ interface WatcherEvents {
   observed(reading: HostReading): void;
   /** A package was installed or removed. That may be our agent. */
   softwareChanged(): void;
+  /** Our agent is reporting the changes of the ring, the services and /etc/pve, so the watcher need not look for them. */
+  isAgentReporting?(): boolean;
 }
 
 interface Contact {
@@ -48,11 +51,12 @@ export class HostWatcher {
     this.#events = events;
   }
 
-  /** Reads what may have changed. Rejects when the host does not respond. */
-  async poll(): Promise<HostReading> {
-    const reading = await this.#schedule(false);
+  /** Reads what may have changed, and what `changes` concern. Rejects when the host does not respond. */
+  async poll(changes: readonly Change[] = []): Promise<HostReading> {
+    const reading = await this.#schedule(false, changes);
     // Only a poll starts the follower, so one that fails at once cannot cause a loop.
-    if (reading.observation.engine.state === 'known') (await this.#open()).followQuorum();
+    if (reading.observation.engine.state === 'known' && !hasAgent(reading.observation))
+      (await this.#open()).followQuorum();
     return reading;
   }
 
@@ -79,12 +83,12 @@ export class HostWatcher {
     const open = (): Promise<ShellSession> =>
       this.#isClosed
         ? Promise.reject(new Error(HOST_SILENT))
-        : ShellSession.open(this.#ssh, () => void this.#schedule(false, 'ring').catch(() => undefined));
+        : ShellSession.open(this.#ssh, () => void this.#schedule(false, ['ring']).catch(() => undefined));
     this.#session = this.#session?.then((session) => (session.isOpen ? session : open()), open) ?? open();
     return this.#session;
   }
 
-  #schedule(isThorough: boolean, change?: Change): Promise<HostReading> {
+  #schedule(isThorough: boolean, changes: readonly Change[] = []): Promise<HostReading> {
     const next: Contact = this.#next ?? {
       isThorough,
       changes: new Set(),
@@ -96,7 +100,7 @@ export class HostWatcher {
     this.#next = next;
     this.#running = next.result.catch(() => undefined);
     next.isThorough ||= isThorough;
-    if (change !== undefined) next.changes.add(change);
+    for (const change of changes) next.changes.add(change);
     return next.result;
   }
 
@@ -120,12 +124,13 @@ export class HostWatcher {
         readSecrets(answers),
       );
     // Pacemaker and pmxcfs are slow to answer while the membership changes, so that is shown before they are asked.
-    if (announced.has('ring') && last !== null) {
+    const isReported = this.#events.isAgentReporting?.() === true;
+    if (announced.has('ring') && last !== null && !isReported) {
       await ask(MEMBERSHIP_QUESTIONS);
       const early = read();
       if (early.observation.engine.state === 'known' && !this.#isClosed) this.#events.observed(early);
     }
-    const contact = { answers, last: last?.observation ?? null, nowMs: Date.now() };
+    const contact = { answers, last: last?.observation ?? null, nowMs: Date.now(), isReported };
     const signs = listSignQuestions(contact, isThorough || announced.size > 0);
     await askTwice(signs);
     const changes = new Set([...announced, ...findChanges(this.#answers, contact)]);

@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { runsPacemaker, isQuorateHost } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { NO_FILE } from '../../../agent/core/health/readers/sections.ts';
@@ -20,8 +20,8 @@ import { conf, recorded } from './recorded-cluster.ts';
 const TIMED_OUT = 124;
 
 /** A host whose shell gives these answers. A number is an exit code, and a list has one answer for each time. */
-function watchedHost(answers: Record<string, number | string | (number | string)[]>) {
-  const host = { answers, asked: [] as string[], sessions: 0, wake: (): void => undefined };
+function watchedHost(answers: Record<string, number | string | (number | string)[]>, isAgentReporting = () => false) {
+  const host = { answers, asked: [] as string[], script: '', sessions: 0, wake: (): void => undefined };
   const open = (): Promise<OpenedCommand> => {
     host.sessions += 1;
     const stdin = new PassThrough();
@@ -29,6 +29,7 @@ function watchedHost(answers: Record<string, number | string | (number | string)
     let mark = '';
     host.wake = () => void stdout.write(`${mark} wake\n`);
     stdin.setEncoding('utf8').on('data', (script: string) => {
+      host.script += script;
       mark ||= /=[0-9a-f]{24}=/.exec(script)?.[0] ?? '';
       for (const [, name = ''] of script.matchAll(/(?:\bask '?|= begin )([a-z][a-z-]+)[' ;]/g)) {
         host.asked.push(name);
@@ -42,7 +43,10 @@ function watchedHost(answers: Record<string, number | string | (number | string)
     const closed = once(stdin, 'end').then(() => 0);
     return Promise.resolve({ stdin, stdout, stderr: new PassThrough(), closed, close: () => undefined });
   };
-  const watcher = new HostWatcher({ open }, { observed: () => undefined, softwareChanged: () => undefined });
+  const watcher = new HostWatcher(
+    { open },
+    { observed: () => undefined, softwareChanged: () => undefined, isAgentReporting },
+  );
   return { host, watcher };
 }
 
@@ -69,6 +73,46 @@ test('an idle host is only checked for signs of a change, in one session', async
     [host.sessions, host.asked.filter((name) => !name.endsWith('-signs'))],
     [1, ['uptime', 'load', 'ha-node', 'trial-timer']],
   );
+});
+
+/** Polls an idle host for a minute, and resolves to the questions that started a program of Corosync or read /etc/pve. */
+async function listCostlyQuestions(
+  t: TestContext,
+  { host, watcher }: ReturnType<typeof watchedHost>,
+): Promise<string[]> {
+  t.after(() => watcher.close());
+  t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
+  for (const _ of [1, 2]) await watcher.poll();
+  host.asked.length = 0;
+  for (let second = 3; second < 60; second += 3) {
+    t.mock.timers.tick(3000);
+    await watcher.poll();
+  }
+  return host.asked.filter((name) => /^(quorum|cmap|stats|links|ring-signs|pmxcfs-signs|tree-.*)$/.test(name));
+}
+
+test('an idle Corosync 2 is only asked for its counters', async (t) => {
+  // The names of the keys are those of corosync_totem_stats_updater in exec/main.c of Corosync 2.
+  const counters = ['srp.operational_entered (u64) = 2', 'srp.mcast_retx (u64) = 0', 'rrp.0.faulty (u8) = 0'];
+  const cmap = `${recorded('knet.cmap')}\n${counters.map((line) => `runtime.totem.pg.mrp.${line}\n`).join('')}`;
+  const old = watchedHost({
+    ...member(),
+    cmap,
+    stats: 1,
+    'corosync-version': "Corosync Cluster Engine, version '2.4.6'",
+  });
+  assert.deepEqual(
+    await listCostlyQuestions(t, old),
+    Array.from({ length: 4 }, () => 'ring-signs'),
+  );
+  assert.match(old.host.script, /corosync-cmapctl -g runtime\S+operational_entered .*rrp\.0\.faulty\n/);
+  assert.doesNotMatch(old.host.script, /-m stats -g/);
+});
+
+test('beside an agent that reports, neither the ring nor /etc/pve is polled', async (t) => {
+  const ours = watchedHost({ ...member(), installation: 'program\ncorosync', 'tree-mount': 'ringmaster' }, () => true);
+  assert.deepEqual(await listCostlyQuestions(t, ours), ['stats']);
+  assert.doesNotMatch(ours.host.script, /^follow_quorum$/m);
 });
 
 test('a file that was missing is read as soon as it appears', async (t) => {

@@ -79,7 +79,10 @@ describe('a capture', () => {
         open(node.replace('capture/hostname\nhp1', () => `capture/hostname\n${name}`)),
         /is damaged/,
       );
-    await assert.rejects(open(node.replace('capture/agent\n', '$&installed')), /runs the Ringmaster agent/);
+    await assert.rejects(
+      open(node.replace('capture/agent\n', '$&installed').replaceAll('observation/installation', 'observation/other')),
+      /runs the Ringmaster agent/,
+    );
     await assert.rejects(open(node + ' '.repeat(17 << 20)), /larger than 16 MiB/);
     const packed = gzipSync(Buffer.alloc(17 << 20), { level: 1 }).toString('base64');
     await assert.rejects(app.api.openCapture([{ name: 'a', gzip: packed }]), /larger than 16 MiB/);

@@ -2,7 +2,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { reportFault } from '../faults/fault.ts';
-import { listObserved } from '../cluster/hosts.ts';
+import { isAgentCluster } from '../cluster/hosts.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { findDoubleStarts } from '../cluster/workloads.ts';
 import { RUNNING_TWICE } from './ha-faults.ts';
@@ -10,7 +10,7 @@ import type { Probe } from './check.ts';
 
 /** During a backup or migration our agent handles a guest outside of Pacemaker, whose status then proves nothing. */
 const listDoubleStarts = (facts: Facts) =>
-  listObserved(facts).length === 0 && facts.partitions.length < 2 ? [] : findDoubleStarts(facts);
+  isAgentCluster(facts) && facts.partitions.length < 2 ? [] : findDoubleStarts(facts);
 
 export const probeDoubleStarts: Probe = (facts) =>
   [

@@ -2,7 +2,6 @@
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { haFindings } from '../checkup/ha-rules.ts';
-import { listObserved } from '../cluster/hosts.ts';
 import { finding } from '../finding.ts';
 import { findPacemakerStatus } from '../cluster/workloads.ts';
 import { answerFor, type Probe } from './check.ts';
@@ -12,7 +11,7 @@ const CRM_MON = 'crm_mon --one-shot --inactive';
 export const probePacemaker: Probe = (facts) => {
   const [main] = facts.partitions;
   const status = main?.quorate === true ? findPacemakerStatus(main) : null;
-  if (status === null || listObserved(facts).length === 0) return [];
+  if (status === null) return [];
   const { dc, isPaused, isQuorate } = status.value;
   if (dc === null || !isQuorate) {
     const summary = dc === null ? 'Pacemaker has no DC' : 'Pacemaker has no quorum';

@@ -7,7 +7,7 @@ import { runChecks } from '../checks/run-checks.ts';
 import type { Finding } from '../finding.ts';
 import type { EngineStatus } from '../observation/engine-status.ts';
 import { describeApply, describeFirewallChange, observeAgent, type AgentReport } from '../observation/from-agent.ts';
-import { isProxmox } from '../observation/host-state.ts';
+import { isProxmox, hasAgent } from '../observation/host-state.ts';
 import { hostnameOf, valueOf, type Observation } from '../observation/observation.ts';
 import { hasStoppedTimer, TIMER_STOPPED } from '../observation/stopped-timer.ts';
 import { isFinished } from '../observation/trial-state.ts';
@@ -134,8 +134,8 @@ function clusterFacts(
     nodes,
     detours,
     ...withStoreFaults(votes, nodes, primary),
-    deciding: decidingOn(engine, agent !== null),
-    hasFiles: agent !== null || reporters.some(({ observation }) => isProxmox(observation)),
+    deciding: decidingOn(engine, hasAgent(primary.observation)),
+    hasFiles: reporters.some(({ observation }) => hasAgent(observation) || isProxmox(observation)),
     apart: pairsApart(detours, members, linksDown),
     linksDown,
     witnessAway: isQDeviceAway(quorum),

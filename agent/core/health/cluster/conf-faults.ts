@@ -1,11 +1,18 @@
-/** Finds the copies of corosync.conf with which a host without our agent cannot start or rejoin, and the remedy for them. */
+/** Finds the copies of corosync.conf with which a host cannot start or rejoin, and the remedy for them. */
 import { findEngineErrors, remembered, syntaxErrorOf } from '../../conf/index.ts';
 import { HIDDEN_KEY } from '../../conf/inline-key.ts';
 import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
 import { REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
 import { quote } from '../../shell-word.ts';
-import { corosyncMajorOf, isProxmox, isQuorateHost, listMemberIds, runsDaemon } from '../observation/host-state.ts';
+import {
+  corosyncMajorOf,
+  isProxmox,
+  isQuorateHost,
+  listMemberIds,
+  runsDaemon,
+  hasAgent,
+} from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import type { Facts, HostFacts } from './facts.ts';
 import { listAnswering, isProxmoxCluster } from './hosts.ts';
@@ -29,7 +36,11 @@ export const describeFirstError = remembered((text): string | null => {
 export function listInvalidCopies(host: Observation): { path: string; fault: string }[] {
   const major = corosyncMajorOf(host);
   if (major === 3 && host.diskConf.state === 'absent') return [{ path: LOCAL_CONF, fault: 'is missing.' }];
-  const copies = { [LOCAL_CONF]: valueOf(host.diskConf), [SHARED_CONF]: valueOf(host.sharedConf) };
+  // Our agent rejects an invalid file in /etc/pve, and reports that.
+  const copies = {
+    [LOCAL_CONF]: valueOf(host.diskConf),
+    [SHARED_CONF]: hasAgent(host) ? null : valueOf(host.sharedConf),
+  };
   // Corosync 2 has a more tolerant parser.
   return Object.entries(major === 3 ? copies : {}).flatMap(([path, text]) => {
     const fault = typeof text === 'string' ? describeSyntaxError(text) : null;
@@ -52,6 +63,8 @@ export function describeCorrection(facts: Facts, { name, observation: host }: Ho
   const outdated = findOutdatedNodes(facts);
   if (outdated?.names.includes(name) === true) return outdated.remedy;
   const byHand = `${USE_REPAIR} By hand:`;
+  if (hasAgent(host))
+    return `The agent restores the last file that worked. If it does not, check "pvecm status" there. ${USE_REPAIR}`;
   if (!isProxmox(host)) {
     const command = findCopyCommand(host, []);
     return `${byHand} correct ${LOCAL_CONF}, check it with "corosync -t", and copy it to the other nodes${command === null ? '' : ` with "${command}"`}. Then start Corosync where it is not running.`;
@@ -69,7 +82,10 @@ interface OutdatedNodes {
 /** Outside Proxmox VE, the offline nodes that lack the file of the quorate nodes. An apply reaches only the online ones. */
 export function findOutdatedNodes(facts: Facts): OutdatedNodes | null {
   const confOf = ({ observation }: HostFacts): string | null => valueOf(observation.diskConf);
-  const hosts = listAnswering(facts).filter((host) => !isProxmox(host.observation) && confOf(host) !== null);
+  // Our agent fetches the file of its cluster by itself.
+  const hosts = listAnswering(facts).filter(
+    (host) => !isProxmox(host.observation) && !hasAgent(host.observation) && confOf(host) !== null,
+  );
   const quorate = hosts.filter(({ observation }) => isQuorateHost(observation));
   const [source] = quorate;
   if (source === undefined || hasInvalidCopy(source.observation)) return null;

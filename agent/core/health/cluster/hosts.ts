@@ -1,15 +1,16 @@
 /** Selects and groups the hosts of a cluster for the checks and the catalogue. */
-import { isProxmox } from '../observation/host-state.ts';
+import { isProxmox, hasAgent } from '../observation/host-state.ts';
 import type { Facts, HostFacts } from './facts.ts';
 
-/** Also those that no longer answer, with their last observation. The report of our agent lacks most facts, so it does not count. */
-export const listObserved = ({ hosts }: Facts): HostFacts[] =>
-  hosts.filter(({ observation }) => observation.source === 'shell');
+/** Also those that no longer answer, with their last observation. */
+export const listObserved = ({ hosts }: Facts): readonly HostFacts[] => hosts;
 
 export const listAnswering = (facts: Facts): HostFacts[] => listObserved(facts).filter(({ isLive }) => isLive);
 
 export const isProxmoxCluster = (facts: Facts): boolean =>
   listAnswering(facts).some(({ observation }) => isProxmox(observation));
+
+export const isAgentCluster = ({ hosts }: Facts): boolean => hosts.some(({ observation }) => hasAgent(observation));
 
 export const namesOf = (hosts: readonly { readonly name: string }[]): string[] => hosts.map(({ name }) => name);
 

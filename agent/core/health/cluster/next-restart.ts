@@ -10,7 +10,9 @@ const cache = new WeakMap<Observation, string[]>();
 /** Empty where the two cannot be compared. Corosync 2 has other keys. */
 export function listUnloadedKeys(host: Observation): string[] {
   const conf = valueOf(host.diskConf);
-  if (corosyncMajorOf(host) !== 3 || conf === null || host.engine.state !== 'known') return [];
+  // Our agent also has a status for a Corosync that is down.
+  const isRunning = host.engine.state === 'known' && host.runningConf.state === 'known';
+  if (corosyncMajorOf(host) !== 3 || conf === null || !isRunning) return [];
   const keys = cache.get(host) ?? findDrift(conf, runningKeysOf(host));
   cache.set(host, keys);
   return keys;

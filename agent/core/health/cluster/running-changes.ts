@@ -25,8 +25,9 @@ export function listReportedChanges(nodes: readonly AssessedNode[]): RunningChan
 }
 
 function ofAgent({ agent }: Observation): RunningChange[] {
-  const { underWay = null } = valueOf(agent) ?? {};
-  return underWay === null ? [] : [{ title: null, effects: ['files', 'membership'], nodes: null }];
+  const { isLoading = false, underWay = null } = valueOf(agent) ?? {};
+  const effects = ALL_EFFECTS.filter((effect) => isLoading || effect !== 'restart');
+  return underWay === null ? [] : [{ title: null, effects, nodes: null }];
 }
 
 /** A timer that has reported on its rollback arms HA in its next round. One that waits for a node may wait for ever, and explains nothing. */

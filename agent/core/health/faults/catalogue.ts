@@ -6,6 +6,7 @@ import type { Facts } from '../cluster/facts.ts';
 import { listAnswering } from '../cluster/hosts.ts';
 import { TIMER_STOPPED_FAULT } from '../cluster/stopped-trial.ts';
 import type { Finding } from '../finding.ts';
+import { AGENT_FAULTS } from './agent.ts';
 import { NODE_FAULTS } from './reported-by-nodes.ts';
 import { MISSING_FACT_FAULTS } from './missing-facts.ts';
 import { CHANGE_FAULTS } from './changes.ts';
@@ -28,6 +29,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...HA_FAULTS,
   ...PROXMOX_HA_FAULTS,
   TIMER_STOPPED_FAULT,
+  ...AGENT_FAULTS,
   ...SERVICE_FAULTS,
   ...CONF_FAULTS,
   ...KEY_FAULTS,

@@ -4,7 +4,7 @@ import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { visibleLine } from '../../visible-text.ts';
-import { listAnswering, listObserved, groupsBy } from '../cluster/hosts.ts';
+import { listAnswering, listObserved, groupsBy, isAgentCluster } from '../cluster/hosts.ts';
 import { finding, type Finding } from '../finding.ts';
 import {
   canApply,
@@ -16,7 +16,14 @@ import {
 } from '../cluster/conf-faults.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { valueOf, statusOf, type Observation } from '../observation/observation.ts';
-import { runsDaemon, clusterConfOf, runningKeysOf, corosyncMajorOf } from '../observation/host-state.ts';
+import {
+  runsDaemon,
+  clusterConfOf,
+  runningKeysOf,
+  corosyncMajorOf,
+  hasAgent,
+  isQuorateHost,
+} from '../observation/host-state.ts';
 import { onNodes, type Occurrence, type Fault } from './fault.ts';
 import { listUnloadedKeys, whyRestartFails } from '../cluster/next-restart.ts';
 import { strandedOf } from '../cluster/stranded.ts';
@@ -55,11 +62,15 @@ function findInvalidFiles(hosts: readonly HostFacts[], facts: Facts): Occurrence
   });
 }
 
-/** An apply does not help a stranded node, and advice to apply or load an invalid file would spread its error. */
+/**
+ * An apply does not help a stranded node, and advice to apply or load an invalid file would spread its error. A node that does not
+ * answer may have got the file since, and our agent fetches it before its node rejoins.
+ */
 function listComparable(facts: Facts): HostFacts[] {
   const stranded = strandedOf(listAnswering(facts)).map(({ node }) => node);
-  return listObserved(facts).filter(
-    (host) => !stranded.includes(host) && !(host.isLive && hasInvalidCopy(host.observation)),
+  const isRejoining = ({ observation }: HostFacts): boolean => hasAgent(observation) && !isQuorateHost(observation);
+  return listAnswering(facts).filter(
+    (host) => !stranded.includes(host) && !hasInvalidCopy(host.observation) && !isRejoining(host),
   );
 }
 
@@ -72,6 +83,8 @@ const findUninstalledCopies = (facts: Facts): Occurrence[] =>
     if (shared === null || conf === null || shared === conf) return [];
     const tree = versionOf(shared) ?? 0;
     const local = versionOf(conf) ?? 0;
+    // Our agent installs a file from /etc/pve in a trial, or reports why it has rejected it.
+    if (hasAgent(observation) && tree >= local) return [];
     const how =
       tree === local
         ? `differs from /etc/pve/corosync.conf (both version ${local})`
@@ -162,7 +175,7 @@ function findUnloadedFiles(facts: Facts): Occurrence[] {
       ({ isLive, observation }) => isLive && !hasInvalidCopy(observation) && whyRestartFails(observation) === null,
     )
     .map((host) => ({ ...host, versions: compareVersions(host.observation) }));
-  const remedy = listObserved(facts).length === 0 || canApply(facts) ? APPLY_FILE : NO_APPLY;
+  const remedy = isAgentCluster(facts) || canApply(facts) ? APPLY_FILE : NO_APPLY;
   const outdated = hosts.flatMap(({ name, observation, versions }) => {
     if (versions === null) return [];
     const message = `${observation.source === 'agent' ? 'The cluster engine' : 'Corosync'} on ${name} is running version ${versions.running}, but the file on disk is version ${versions.disk}.`;

@@ -4,6 +4,7 @@ import type { Finding } from '../finding.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { listed } from '../../conf/named-node.ts';
 import { groupsBy } from '../cluster/hosts.ts';
+import { usesBundledEngine } from '../observation/host-state.ts';
 import { onNodes, reportFault, type Occurrence } from './fault.ts';
 import { NO_KEY } from '../readers/machine-questions.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -49,10 +50,11 @@ function findInvalidKeys(hosts: Hosts): Occurrence[] {
         : `The key file has ${bytes} bytes, but needs ${MIN_KEY_LENGTH}.`;
     return { name: host.name, text };
   });
+  const engine = hosts.some(({ observation }) => usesBundledEngine(observation)) ? 'The cluster engine' : 'Corosync';
   return onNodes(findDifferingKeys(hosts).length > 0 ? [] : invalid, (names) => ({
-    message: `The authkey is missing or too short on ${names}. Corosync cannot start without a valid key.`,
+    message: `The authkey is missing or too short on ${names}. ${engine} cannot start without a valid key.`,
     evidence: invalid.map(({ name, text }) => ({ node: name, text })),
-    remedy: `Do not restart Corosync or reboot yet. ${USE_REPAIR} By hand: restore the authkey from a backup, or from a node that still has it.`,
+    remedy: `Do not restart ${engine.replace('The', 'the')} or reboot yet. ${USE_REPAIR} By hand: restore the authkey from a backup, or from a node that still has it.`,
   }));
 }
 
@@ -69,11 +71,17 @@ export const KEY_FAULTS = [
   {
     ...KEY,
     id: 'keys-differ',
-    explains: ['node-absent'],
+    explains: ['node-absent', 'node-wrong-key', 'node-bad-key'],
     explanation: 'The nodes have different cluster keys. A node with another key cannot rejoin after a restart.',
     find: findDifferingKeys,
   },
-  { ...KEY, id: 'key-invalid', explanation: 'The authkey is missing or too short.', find: findInvalidKeys },
+  {
+    ...KEY,
+    id: 'key-invalid',
+    explains: ['node-bad-key'],
+    explanation: 'The authkey is missing or too short.',
+    find: findInvalidKeys,
+  },
 ];
 
 export const checkKeys = (hosts: Hosts): Finding[] =>

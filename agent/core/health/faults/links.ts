@@ -1,7 +1,7 @@
 /** Faults of the links between the nodes. */
 import { listed } from '../../conf/named-node.ts';
 import { CHANGE_ADDRESS_ON_PROXMOX, REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
-import { listAnswering } from '../cluster/hosts.ts';
+import { listAnswering, isAgentCluster } from '../cluster/hosts.ts';
 import {
   runsDaemon,
   clusterConfOf,
@@ -22,9 +22,10 @@ const MAX_EVIDENCE = 6;
 
 export const linkSubject = (link: number): string => `link ${link}`;
 
+/** Our agent reports a missing address itself. */
 const listStrangeAddresses = (hosts: readonly HostFacts[]): StrangeAddress[] =>
   hosts.flatMap(({ name, nodeId, observation }) =>
-    nodeId === null || !runsDaemon(observation, 'corosync')
+    nodeId === null || observation.agent.state === 'known' || !runsDaemon(observation, 'corosync')
       ? []
       : strangeAddresses(clusterConfOf(observation) ?? '', [{ nodeId, name, observation }]),
   );
@@ -38,6 +39,7 @@ function describeAddressFix(facts: Facts, nodeId: number): string {
   const hosts = listAnswering(facts).map(({ observation }) => observation);
   const isOnline = quorum.quorate && nodes.some((node) => node.nodeId === nodeId && node.state !== 'away');
   if (isOnline || hosts.some((host) => corosyncMajorOf(host) !== 3)) return 'Otherwise correct corosync.conf.';
+  if (isAgentCluster(facts)) return `Otherwise corosync.conf needs the new address. ${USE_REPAIR}`;
   const byHand = hosts.some(isProxmox)
     ? quorum.quorate
       ? CHANGE_ADDRESS_ON_PROXMOX

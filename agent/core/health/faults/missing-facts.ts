@@ -3,8 +3,8 @@ import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { valueOf } from '../observation/observation.ts';
 import { findPacemakerStatus } from '../cluster/workloads.ts';
-import { listGaps, runsDaemon } from '../observation/host-state.ts';
-import { namesOf, isProxmoxCluster, listObserved } from '../cluster/hosts.ts';
+import { listGaps, runsDaemon, hasAgent } from '../observation/host-state.ts';
+import { namesOf, isProxmoxCluster, listObserved, isAgentCluster } from '../cluster/hosts.ts';
 import { onNodes, type Occurrence, type Fault } from './fault.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 
@@ -15,15 +15,17 @@ export function isQuorumUnknown(nodes: Facts['nodes']): boolean {
   return unknown.length > 0 && 2 * countVotes(unknown) >= countVotes(nodes);
 }
 
-function describeUnknownState({ cluster, nodes }: Facts): Occurrence {
+function describeUnknownState(facts: Facts): Occurrence {
+  const { cluster, nodes } = facts;
+  const engine = isAgentCluster(facts) ? 'the cluster engine' : 'Corosync';
   const { connected = [], unseen = [] } = Object.groupBy(
     nodes.filter(({ role }) => role === 'unknown'),
     ({ host }) => (host?.isLive === true ? 'connected' : 'unseen'),
   );
   const seen = nodes.filter(({ host, role }) => host?.isLive === true && role === undefined);
   const reasons = [
-    [seen, cluster.reporter.engine === 'down' ? 'Corosync is not running on' : 'there is no quorum on'] as const,
-    [connected, 'Corosync is not responding on'] as const,
+    [seen, cluster.reporter.engine === 'down' ? `${engine} is not running on` : 'there is no quorum on'] as const,
+    [connected, `${engine} is not responding on`] as const,
     [unseen, 'this app is not connected to'] as const,
   ].flatMap(([some, reason]) => (some.length === 0 ? [] : `${reason} ${listed(namesOf(some))}`));
   return {
@@ -35,10 +37,17 @@ function describeUnknownState({ cluster, nodes }: Facts): Occurrence {
   };
 }
 
+/** A fault of our agent explains what the tools on its node do not answer. */
+const withoutAgentFaults = (hosts: readonly HostFacts[]): HostFacts[] =>
+  hosts.filter(
+    ({ findings, observation }) =>
+      !hasAgent(observation) || (observation.agent.state === 'known' && findings.length === 0),
+  );
+
 function findMissingEvidence(hosts: readonly HostFacts[], facts: Facts): string | undefined {
   const [main] = facts.partitions;
   if (main?.quorate !== true || hosts.length === 0) return undefined;
-  const [gap] = hosts.flatMap(({ name, observation }) =>
+  const [gap] = withoutAgentFaults(hosts).flatMap(({ name, observation }) =>
     listGaps(observation, ['engine', 'processes', 'diskConf', 'sharedConf']).map(
       (fact) => `${name} has not reported ${fact}`,
     ),
@@ -88,8 +97,11 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     id: 'unreachable',
     explanation: 'The app has lost its connection to a node.',
     find: (_hosts, facts) =>
-      listObserved(facts).flatMap(({ isLive, name }) =>
-        isLive ? [] : { message: `${name} is unreachable. Its last known state is shown.`, nodes: [name] },
+      // The other agents report the state of a node with our agent.
+      listObserved(facts).flatMap(({ isLive, name, observation }) =>
+        isLive || hasAgent(observation)
+          ? []
+          : { message: `${name} is unreachable. Its last known state is shown.`, nodes: [name] },
       ),
   },
   {
@@ -97,7 +109,7 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     id: 'gaps',
     explanation: 'Some commands on a node have failed or timed out.',
     find: (hosts) =>
-      hosts.flatMap(({ name, observation }) => {
+      withoutAgentFaults(hosts).flatMap(({ name, observation }) => {
         const gaps = runsDaemon(observation, 'corosync') ? listGaps(observation) : [];
         return gaps.length === 0
           ? []
@@ -109,7 +121,8 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     id: 'unseen',
     explanation: 'A node of the cluster is not in the app’s list of hosts.',
     find(_hosts, facts) {
-      if (!facts.hasHostList || listObserved(facts).length === 0) return [];
+      // Our agents compare their files among themselves.
+      if (!facts.hasHostList || isAgentCluster(facts)) return [];
       const unseen = facts.nodes.filter(
         ({ entry, host, state }) => host === undefined && (entry === undefined || state === 'member'),
       );

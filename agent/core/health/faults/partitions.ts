@@ -5,7 +5,7 @@ import { loweredVotes } from '../../quorum/absent-votes.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { isProxmoxCluster, namesOf } from '../cluster/hosts.ts';
 import type { Partition } from '../cluster/partitions.ts';
-import { corosyncMajorOf, managerOfHost } from '../observation/host-state.ts';
+import { corosyncMajorOf, managerOfHost, hasAgent } from '../observation/host-state.ts';
 import type { Fault } from './fault.ts';
 import { hostnameOf, valueOf, statusOf } from '../observation/observation.ts';
 
@@ -73,7 +73,11 @@ export const PARTITION_FAULTS: readonly Fault[] = [
     explanation: 'corosync.conf has no quorum provider, so no votes are counted.',
     find(all, facts) {
       const hosts = all.filter(
-        ({ observation }) => corosyncMajorOf(observation) !== 1 && valueOf(observation.engine)?.quorum.quorum === 0,
+        // Our agent runs no file without a provider, and reports an engine that is down with no votes.
+        ({ observation }) =>
+          !hasAgent(observation) &&
+          corosyncMajorOf(observation) !== 1 &&
+          valueOf(observation.engine)?.quorum.quorum === 0,
       );
       if (hosts.length === 0) return [];
       const isAlone = hosts.every(({ observation }) => managerOfHost(observation) === 'plain');

@@ -4,6 +4,7 @@ import { describeStoreFaults, adviseOnStoreFaults } from '../node/store-fault.ts
 import { listStoreFaults } from '../cluster/store-faults.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { strandedOf } from '../cluster/stranded.ts';
+import { lacksAgent } from './agent.ts';
 import { onNodes, type Fault } from './fault.ts';
 import type { Evidence } from '../finding.ts';
 import {
@@ -13,6 +14,8 @@ import {
   managerOfHost,
   runningKeysOf,
   isProxmox,
+  hasAgent,
+  usesBundledEngine,
 } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { findOutdatedNodes, hasInvalidCopy, describeCorrection, describeFirstError } from '../cluster/conf-faults.ts';
@@ -21,6 +24,12 @@ import type { Facts, HostFacts } from '../cluster/facts.ts';
 /** Advises a plain start only where nothing is known to prevent it. */
 function describeStart(facts: Facts, host: HostFacts): string {
   const { name, observation } = host;
+  if (
+    observation.software.state === 'known' &&
+    corosyncMajorOf(observation) === null &&
+    valueOf(observation.units)?.['corosync'] === undefined
+  )
+    return 'Corosync is not installed there. Install it, or remove the node from the cluster.';
   const outdated = findOutdatedNodes(facts);
   if (outdated?.names.includes(name) === true)
     return `corosync.conf differs from the cluster’s version. ${outdated.remedy}`;
@@ -36,10 +45,12 @@ function describeStart(facts: Facts, host: HostFacts): string {
 const seenOn = (hosts: readonly HostFacts[], text: string): Evidence[] =>
   hosts.map(({ name }) => ({ node: name, text }));
 
-/** The package alone does not make a Pacemaker cluster. */
+/** The package alone does not make a Pacemaker cluster. Our agent switches HA off by disabling the service, and keeps the CIB. */
 const usesPacemaker = (host: Observation): boolean =>
   runsDaemon(host, 'pacemakerd') === true ||
-  (managerOfHost(host) === 'pacemaker' && valueOf(host.cib)?.hasResources === true);
+  (managerOfHost(host) === 'pacemaker' &&
+    valueOf(host.cib)?.hasResources === true &&
+    !(hasAgent(host) && valueOf(host.units)?.['pacemaker']?.boot !== 'enabled'));
 
 const hasQDevice = ({ diskConf }: Observation): boolean | null =>
   diskConf.state === 'known' ? deviceOf(diskConf.value) !== null : null;
@@ -90,7 +101,11 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     explains: ['node-failed', 'node-absent'],
     explanation: 'Corosync is not running on a node.',
     find(hosts, facts) {
-      const stopped = hosts.filter(({ observation }) => runsDaemon(observation, 'corosync') === false);
+      // Our agent knows why its engine is down, and faults/agent.ts reports an agent that cannot tell.
+      const stopped = hosts.filter(
+        ({ observation: host }) =>
+          runsDaemon(host, 'corosync') === false && !hasAgent(host) && !lacksAgent(host, facts),
+      );
       // A stranded node needs more than a start, so it is kept apart from the others.
       const stranded = stopped.length === 0 ? [] : strandedOf(hosts).map(({ node }) => node);
       const groups = Map.groupBy(stopped, (host) => (stranded.includes(host) ? null : describeStart(facts, host)));
@@ -208,7 +223,8 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     explanation: 'A cluster service is masked. It keeps running, but systemd cannot start it again.',
     find: (hosts) =>
       Object.entries({
-        corosync: () => true,
+        corosync: (host: Observation) => !usesBundledEngine(host),
+        'ringmaster-pmxcfs': hasAgent,
         'corosync-qdevice': hasQDevice,
         pacemaker: usesPacemaker,
         'pve-cluster': isProxmox,

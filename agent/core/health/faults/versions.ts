@@ -1,9 +1,15 @@
 /** Nodes that run different programs, or different versions of one. */
 import { listed } from '../../conf/named-node.ts';
 import type { Facts } from '../cluster/facts.ts';
-import { groupsBy, listObserved, type Group } from '../cluster/hosts.ts';
+import { groupsBy, listObserved, isAgentCluster, type Group } from '../cluster/hosts.ts';
 import { finding, type Finding, type Severity } from '../finding.ts';
-import { corosyncMajorOf, packageOf, managerOfHost } from '../observation/host-state.ts';
+import {
+  corosyncMajorOf,
+  packageOf,
+  managerOfHost,
+  usesBundledEngine,
+  corosyncVersionOf,
+} from '../observation/host-state.ts';
 import type { Fault } from './fault.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 
@@ -33,7 +39,7 @@ export const mixedWithinRelease = (groups: readonly Group[]): Finding[] =>
 const groupHosts = (facts: Facts, read: (host: Observation) => string | null): Group[] =>
   groupsBy(listObserved(facts), ({ observation }) => read(observation));
 
-const corosyncVersionOf = ({ software }: Observation): string | null => valueOf(software)?.corosync ?? null;
+const usedVersionOf = (host: Observation): string | null => (usesBundledEngine(host) ? null : corosyncVersionOf(host));
 
 const VERSIONS = {
   check: 'reboot',
@@ -67,7 +73,7 @@ export const VERSION_FAULTS: readonly Fault[] = [
     find(_hosts, facts) {
       const majors = listMajors(facts);
       if (majors.length < 2) return [];
-      const message = `The nodes have different major versions of Corosync (${listed(majors)}): ${groupWords(groupHosts(facts, corosyncVersionOf))}. These releases are incompatible.`;
+      const message = `The nodes have different major versions of Corosync (${listed(majors)}): ${groupWords(groupHosts(facts, usedVersionOf))}. These releases are incompatible.`;
       const text =
         'Bring all nodes to the same release in one maintenance window. Until then the cluster cannot be changed from this app.';
       return { message, remedy: { text, command: 'corosync -v' } };
@@ -78,8 +84,7 @@ export const VERSION_FAULTS: readonly Fault[] = [
     id: 'mixed-corosync',
     severity: 'info',
     explanation: 'The nodes have different minor versions of Corosync.',
-    find: (_hosts, facts) =>
-      listMajors(facts).length > 1 ? [] : mixedWithinRelease(groupHosts(facts, corosyncVersionOf)),
+    find: (_hosts, facts) => (listMajors(facts).length > 1 ? [] : mixedWithinRelease(groupHosts(facts, usedVersionOf))),
   },
   mixed(
     'mixed-proxmox',
@@ -99,7 +104,8 @@ export const VERSION_FAULTS: readonly Fault[] = [
     explanation: 'Some nodes run Proxmox VE or Pacemaker, and others do not.',
     find(_hosts, facts) {
       const groups = groupHosts(facts, (host) => MANAGERS[managerOfHost(host)]);
-      return groups.length < 2
+      // Our agent installs Pacemaker on one node after the other.
+      return groups.length < 2 || isAgentCluster(facts)
         ? []
         : { message: `The nodes are managed by different software: ${groupWords(groups)}.` };
     },

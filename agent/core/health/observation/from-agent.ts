@@ -1,4 +1,4 @@
-/** Turns the state of a node with our agent into an observation. The agent does that itself, and the app for older agents. */
+/** Turns the state of a node with our agent into an observation. The app adds it to what a shell has read there. */
 import { findingsIn, type ReportedState } from '../node/reported.ts';
 import type { InterfaceAddress, MachineLoad } from '../readers/machine-questions.ts';
 import type { EngineStatus } from './engine-status.ts';
@@ -15,7 +15,7 @@ export interface AgentReport extends Omit<ReportedState, 'engine'> {
   readonly fileSystem: AgentFacts['fileSystem'];
   readonly localConfigVersion: number | null;
   readonly underWay?: string | null;
-  readonly apply?: { readonly version: number; readonly author: string } | null;
+  readonly apply?: { readonly version: number; readonly author: string; readonly phase?: string } | null;
   readonly firewallChange?: { readonly author: string; readonly leader: string } | null;
   readonly load?: MachineLoad;
   readonly guests?: NonNullable<AgentFacts['guestCounts']>;
@@ -40,6 +40,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     diskVersion: report.localConfigVersion,
     fileSystem: report.fileSystem,
     underWay: report.underWay ?? trial,
+    ...(apply && apply.phase !== 'confirm' && { isLoading: true as const }),
     guestCounts: report.guests ?? null,
     ...(report.setAside !== undefined && { setAside: report.setAside }),
   };
@@ -52,6 +53,42 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     engine: knownOrAbsent(engine, atMs),
     standby: ifReported(report.standby),
     agent: known(agent, atMs),
+  };
+}
+
+/** These describe the files and processes, which the agent changes. */
+const CHANGED_BY_AGENT = [
+  'diskConf',
+  'sharedConf',
+  'keyDigest',
+  'keyBytes',
+  'runningConf',
+  'processes',
+  'units',
+  'pmxcfs',
+] as const;
+
+/**
+ * Puts the facts of the agent's report, `own`, on top of those of the shell. Unless `isCurrent`, the agent has reported a change since
+ * the shell read the host. The files from before it would contradict the report, so they count as unknown.
+ */
+export function withAgentFacts(shell: Observation, own: Observation, isCurrent: boolean): Observation {
+  const { agent, atMs, engine, source, standby, system } = own;
+  const outdated = CHANGED_BY_AGENT.map((name) => [name, unreadable(NOT_COLLECTED, atMs)] as const);
+  return {
+    ...shell,
+    ...(!isCurrent && Object.fromEntries(outdated)),
+    // A node that has left its cluster may still have the file.
+    ...(engine.state === 'absent' && { configured: engine }),
+    // The agent does not list the addresses of an interface without a carrier.
+    addresses: isCurrent && shell.addresses.state === 'known' ? shell.addresses : own.addresses,
+    load: own.load.state === 'known' ? own.load : shell.load,
+    atMs: Math.max(atMs, shell.atMs),
+    source,
+    system,
+    engine,
+    standby,
+    agent,
   };
 }
 

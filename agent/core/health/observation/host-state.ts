@@ -1,4 +1,5 @@
 /** Answers common questions about a host from its observation. Null means that the observation does not tell. */
+import { BUNDLED } from '../../quorum/engine-kind.ts';
 import type { InterfaceAddress } from '../readers/machine-questions.ts';
 import { valueOf, type Observation } from './observation.ts';
 import { majorOf, type AdoptedManager, type Major } from './versions.ts';
@@ -7,9 +8,15 @@ import { NOT_COLLECTED } from './observation.ts';
 export const packageOf = ({ software }: Pick<Observation, 'software'>, name: string): string | null =>
   valueOf(software)?.packages[name] ?? null;
 
-/** The major version of its Corosync. */
-export const corosyncMajorOf = (host: Pick<Observation, 'software'>): Major | null =>
-  majorOf(valueOf(host.software)?.corosync ?? packageOf(host, 'corosync'));
+/** The host has our agent, or what is left of it. The agent need not answer. */
+export const hasAgent = ({ agent }: Pick<Observation, 'agent'>): boolean => agent.state !== 'absent';
+
+export const usesBundledEngine = ({ installation }: Pick<Observation, 'installation'>): boolean =>
+  valueOf(installation)?.engine === BUNDLED;
+
+/** The major version of its Corosync. Null also where that is installed beside the bundled engine. */
+export const corosyncMajorOf = (host: Pick<Observation, 'installation' | 'software'>): Major | null =>
+  usesBundledEngine(host) ? null : majorOf(valueOf(host.software)?.corosync ?? packageOf(host, 'corosync'));
 
 export const hasSystemd = ({ system }: Observation): boolean => valueOf(system)?.hasSystemd === true;
 
@@ -48,10 +55,10 @@ export const addressesOf = ({ addresses }: Observation): readonly InterfaceAddre
 /** Requests to /etc/pve time out. */
 export const hasHungMount = ({ pmxcfs }: Observation): boolean => valueOf(pmxcfs)?.hangs === true;
 
-/** The software that manages the cluster. Proxmox VE is known by its mounted /etc/pve or its programs. */
+/** The software that manages the cluster. Proxmox VE is known by its programs, or by an /etc/pve that is not our agent's. */
 export function managerOfHost(host: Observation): AdoptedManager {
   const isInstalled = Boolean(valueOf(host.software)?.proxmox) || packageOf(host, 'pve-cluster') !== null;
-  if (isInstalled || host.pmxcfs.state === 'known') return 'proxmox';
+  if (!hasAgent(host) && (isInstalled || host.pmxcfs.state === 'known')) return 'proxmox';
   return runsDaemon(host, 'pacemakerd') === true || packageOf(host, 'pacemaker') !== null ? 'pacemaker' : 'plain';
 }
 

@@ -1,8 +1,9 @@
 /**
- * What is known about one host, as plain JSON without secrets. agent/inspect/observation collects it with a shell, and
- * from-agent.ts converts the report of our agent. It keeps the files apart from the running state.
+ * What is known about one host, as plain JSON without secrets. agent/core/inspect/observation collects it with a shell, and
+ * from-agent.ts adds the report of our agent. It keeps the files apart from the running state.
  */
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
+import { BUNDLED } from '../../quorum/engine-kind.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
 import type { SetAsideSummary } from '../set-aside.ts';
 import type { NodeFinding } from '../node/fault.ts';
@@ -154,14 +155,24 @@ export interface AgentFacts {
   } | null;
   /** A sentence about the open change of the cluster. */
   readonly underWay: string | null;
+  /** That change is being loaded or rolled back, so it may restart services. */
+  readonly isLoading?: true;
   /** The number of guests of each node that has some; null when it is unknown. */
   readonly guestCounts: readonly { readonly node: string; readonly guests: number }[] | null;
   /** The merges whose discarded changes are not dismissed. Missing when that is unknown, and from older agents. */
   readonly setAside?: readonly SetAsideSummary[] | undefined;
 }
 
+export interface Installation {
+  /** The engine that the node has chosen. */
+  readonly engine: EngineStatus['engine'];
+  /** Only its mount or its unit is left. */
+  readonly isDeleted: boolean;
+}
+
 export interface Observation {
   readonly version: 1;
+  /** Who has told the status of the engine. Our agent reports few other facts, and a shell adds the rest. */
   readonly source: 'agent' | 'shell';
   /** The last contact. It found no sign that the facts have changed since they were read. */
   readonly atMs: number;
@@ -213,6 +224,9 @@ export interface Observation {
 
   /** The apply or firewall change for which the app has started a rollback timer on this host. */
   readonly trial: Fact<TrialState>;
+  /** What a shell finds of our agent. Missing in older recordings. */
+  readonly installation?: Fact<Installation>;
+  /** Unreadable where the agent is installed, but does not report. */
   readonly agent: Fact<AgentFacts>;
 }
 
@@ -227,7 +241,9 @@ export function statusOf(observation: Observation): EngineStatus | null {
   return { ...configured.value, state, ringId: null, links: [], quorum: NO_VOTES };
 }
 
-function whyNoEngine({ engine, processes, units }: Observation): string {
+function whyNoEngine({ configured, engine, processes, units }: Observation): string {
+  if (valueOf(configured)?.engine === BUNDLED)
+    return engine.state === 'unreadable' ? engine.reason : 'pmxcfs is not running';
   if (engine.state === 'unreadable') return 'Corosync is not responding';
   if (valueOf(processes)?.includes('corosync') === true) return 'Corosync is still running its example configuration';
   return valueOf(units)?.['corosync']?.state === 'failed' ? 'corosync.service has failed' : 'Corosync is not running';

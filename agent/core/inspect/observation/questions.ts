@@ -8,6 +8,7 @@ import { READ_STATS } from '../../health/readers/read-cmap.ts';
 import { NO_FILE, readFile, type Question } from '../../health/readers/sections.ts';
 import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
 import { READ_CIB_S, READ_PUBLIC_CIB } from '../../pacemaker/read-cib.ts';
+import { AGENT_TRACES } from './installation.ts';
 import { HOST_SETTINGS, SBD_DETAILS } from './settings.ts';
 
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
@@ -28,7 +29,7 @@ export interface ObservationQuestion extends Question {
 
 const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 sbd pve-cluster pve-ha-manager pve-manager';
 export const UNITS =
-  'corosync corosync-qdevice corosync-qnetd pacemaker sbd dlm pve-cluster pve-ha-crm pve-ha-lrm watchdog-mux'.split(
+  'corosync corosync-qdevice corosync-qnetd pacemaker sbd dlm pve-cluster pve-ha-crm pve-ha-lrm watchdog-mux ringmaster-pmxcfs'.split(
     ' ',
   );
 const DAEMONS = 'corosync-qdevice corosync-qnetd pacemakerd sbd dlm_controld pmxcfs watchdog-mux';
@@ -115,6 +116,7 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   { name: 'runs-for', command: 'ps -o etimes= -C corosync', after: ['services'], isExpensive: true, needs: 'corosync' },
   { name: 'now', command: 'date +%s; cat /proc/uptime', after: ['services'] },
   { name: 'system', command: 'uname -n; [ ! -d /run/systemd/system ] || echo systemd', after: ['files', 'services'] },
+  { name: 'installation', command: AGENT_TRACES, after: ['software', 'files', 'services'], isExpensive: true },
   { name: 'conf', command: readFile(LOCAL_CONF), after: ['files'] },
   { name: 'key', command: KEY_DIGEST, after: ['files'] },
   { name: 'trial', command: TRIAL, after: ['files'] },

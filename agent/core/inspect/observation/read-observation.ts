@@ -31,6 +31,7 @@ import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
 import { messageOf } from '../../result.ts';
+import { readInstallation, adaptToAgent } from './installation.ts';
 import { findLinksInUse } from './link-traffic.ts';
 import { findLocalNode, readEngine } from './read-engine.ts';
 import { readCfgTool, readQuorumTool } from './read-tools.ts';
@@ -77,6 +78,10 @@ class Reader {
     return unreadable(whyFailed(this.#answers.get(name)), this.timeOf(name));
   }
 
+  isLate(name: string): boolean {
+    return this.#answers.get(name)?.kind === 'late';
+  }
+
   hasEnded(name: string): boolean {
     return this.#answers.get(name)?.kind === 'said';
   }
@@ -117,7 +122,16 @@ export function readObservation(
     hostSettings: read.fact('host-settings', readHostSettings),
     cabling: read.fact('cabling', readCabling),
   };
-  const facts = { ...host, ...files, ...corosync, ...settings, ...readHa(read, { ...host, ...files, ...corosync }) };
+  const installation = read.fact('installation', readInstallation);
+  // The /etc/pve of our agent has no HA of Proxmox VE.
+  const ha = readHa(read, {
+    ...host,
+    ...files,
+    ...corosync,
+    ...(installation.state === 'known' && { pmxcfs: absent(nowMs) }),
+  });
+  const found = { ...host, ...files, ...corosync, ...settings, ...ha, installation, agent: absent(nowMs) };
+  const facts = { ...found, ...adaptToAgent(found) };
   const withAges = Object.entries(facts).map(([name, fact]) => {
     const before = previous?.[name as keyof typeof facts];
     const isSame =
@@ -126,7 +140,7 @@ export function readObservation(
       (before.value === fact.value || JSON.stringify(before.value) === JSON.stringify(fact.value));
     return [name, isSame ? { ...before, atMs: fact.atMs } : fact];
   });
-  return { version: 1, source: 'shell', atMs: nowMs, ...facts, ...Object.fromEntries(withAges), agent: absent(nowMs) };
+  return { version: 1, source: 'shell', atMs: nowMs, ...facts, ...Object.fromEntries(withAges) };
 }
 
 export const readSecrets = (answers: TimedAnswers): Secrets => ({
@@ -147,9 +161,11 @@ function readHost(read: Reader, previous: Observation | null): Host {
   const former = previous === null ? null : valueOf(previous.clock)?.counters;
   const [hostname = '', systemd] = words(read.text('system'));
   const processes = read.fact('running', (text) => [...new Set(words(text))].sort());
-  // The mount of a pmxcfs that has died stays, and has no files.
+  // The mount of a pmxcfs that has died stays, and has no files. pidof does not find the pmxcfs of our agent.
   const isDead =
-    valueOf(processes)?.includes('pmxcfs') === false && (read.text('tree-conf') ?? read.text('tree-members')) === null;
+    valueOf(processes)?.includes('pmxcfs') === false &&
+    !read.isLate('tree-members') &&
+    (read.text('tree-conf') ?? read.text('tree-members')) === null;
   const isMounted = read.text('tree-mount') !== null && !isDead;
   const members = [...(read.text('tree-members') ?? '').matchAll(/"id": *(\d+), *"online": *(\d)/g)];
   const offline = members.flatMap(([, id, online]) => (online === '0' ? Number(id) : []));

@@ -11,6 +11,8 @@ import {
   corosyncMajorOf,
   runsPacemaker,
   runningKeysOf,
+  hasAgent,
+  usesBundledEngine,
 } from '../../health/observation/host-state.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
@@ -22,16 +24,23 @@ import type { Change, ObservationQuestion } from './questions.ts';
 import type { TimedAnswers } from './read-observation.ts';
 
 /** Pacemaker logs every change of the CIB on every node. */
-export const PACEMAKER_LOG = '/var/log/pacemaker/pacemaker.log';
+const PACEMAKER_LOG = '/var/log/pacemaker/pacemaker.log';
 
 /** A change of one of these files, or of a file in one of these folders, is a sign. */
 const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
-  software: ['/var/lib/dpkg/status', '/usr/bin', '/usr/sbin', '/var/lib/ringmaster/current'],
+  software: [
+    '/var/lib/dpkg/status',
+    '/usr/bin',
+    '/usr/sbin',
+    '/var/lib/ringmaster/current',
+    '/var/lib/ringmaster/current/ringmaster-agent',
+  ],
   files: [
     '/etc/corosync/*',
     `${TRIAL_DIRECTORY}/*`,
     CONFIGURATION_FILE,
     '/etc/hostname',
+    '/var/lib/ringmaster/engine',
     ...SBD_FILES,
     '/var/lib/pcsd/known-hosts',
     '/etc/csync2',
@@ -66,16 +75,30 @@ const PMXCFS_SIGNS: Question = {
   command: `$limit head -c 1M ${TREE_CONF} /etc/pve/.members /etc/pve/ha/crm_commands /etc/pve/ha/resources.cfg /etc/pve/ha/manager_status`,
 };
 
+const hasPmxcfs = (host: Observation): boolean => isProxmox(host) || hasAgent(host);
+
 const RING_SIGNS = 'ring-signs';
 const COUNTERS = ['operational_entered', 'mcast_retx', 'mcast_rx', 'mcast_tx'].map((name) => `stats.srp.${name}`);
 
 const listKnetLinks = ({ statistics }: Observation) => valueOf(statistics)?.links ?? [];
 
+/** Corosync 2 has no map of statistics, but keeps these counters and the state of its rings among its runtime keys. */
+const OLD_COUNTER = /^runtime\.totem\.pg\.mrp\.(srp\.(operational_entered|mcast_(retx|rx|tx))|rrp\.\d+\.faulty)$/;
+const listOldCounters = (last: Observation): string[] =>
+  [...runningKeysOf(last).keys()].filter((key) => OLD_COUNTER.test(key));
+
 // shellcheck allow SC2154 limit: The preamble of the session sets it.
 function ringSigns(last: Observation): Question {
   const connected = listKnetLinks(last).map(({ link, peer }) => `stats.knet.node${peer}.link${link}.connected`);
-  const keys = [...COUNTERS, ...connected].join(' ');
-  return { name: RING_SIGNS, isInline: true, command: `$limit corosync-cmapctl -m stats -g ${keys}` };
+  const old = listOldCounters(last);
+  const keys = old.length > 0 ? `-g ${old.join(' ')}` : `-m stats -g ${[...COUNTERS, ...connected].join(' ')}`;
+  return { name: RING_SIGNS, isInline: true, command: `$limit corosync-cmapctl ${keys}` };
+}
+
+function hasOneLink(last: Observation): boolean {
+  const links = listKnetLinks(last);
+  const rings = listOldCounters(last).filter((key) => key.endsWith('.faulty'));
+  return links.length > 0 ? links.every(({ link }) => link === 0) : rings.length === 1;
 }
 
 /** Corosync reports a change of membership by itself, but not the failure of a redundant link. Seconds. */
@@ -90,6 +113,8 @@ export interface Contact {
   /** Null at the first contact. */
   readonly last: Observation | null;
   readonly nowMs: number;
+  /** Our agent reports the changes of the ring, the services and /etc/pve, so these need no signs. */
+  readonly isReported?: boolean;
 }
 
 const isOlder = ({ answers, nowMs }: Contact, name: string, seconds: number): boolean =>
@@ -100,21 +125,20 @@ export function listSignQuestions(contact: Contact, isThorough: boolean): Questi
   const { last } = contact;
   const isDue = (name: string, seconds: number): boolean =>
     isThorough || contact.answers.get(name)?.kind === 'late' || isOlder(contact, name, seconds);
-  const links = last === null ? [] : listKnetLinks(last);
-  const hasOneLink = links.length > 0 && links.every(({ link }) => link === 0);
-  const checksRing = isDue(RING_SIGNS, hasOneLink ? SINGLE_LINK_SIGNS_EVERY_S : SIGNS_EVERY_S);
+  if (last === null || contact.isReported === true) return [...CLOCK_QUESTIONS, FILE_SIGNS];
+  const checksRing = isDue(RING_SIGNS, hasOneLink(last) ? SINGLE_LINK_SIGNS_EVERY_S : SIGNS_EVERY_S);
   return [
     ...CLOCK_QUESTIONS,
     FILE_SIGNS,
-    ...(last !== null && runsCorosync(last) && checksRing ? [ringSigns(last)] : []),
-    ...(last !== null && isProxmox(last) && isDue(PMXCFS_SIGNS.name, SIGNS_EVERY_S) ? [PMXCFS_SIGNS] : []),
+    ...(runsCorosync(last) && checksRing ? [ringSigns(last)] : []),
+    ...(hasPmxcfs(last) && isDue(PMXCFS_SIGNS.name, SIGNS_EVERY_S) ? [PMXCFS_SIGNS] : []),
   ];
 }
 
 const textOf = (answer: Answer | undefined): string => (answer?.kind === 'said' ? answer.text : `${answer?.kind}`);
 
 /** `before`: the answers of the last contact. */
-export function findChanges(before: TimedAnswers, { answers, last }: Contact): Set<Change> {
+export function findChanges(before: TimedAnswers, { answers, isReported, last }: Contact): Set<Change> {
   const differs = (name: string, isRelevant: (line: string) => boolean = () => true): boolean => {
     // The HA manager writes the fields of its status in a random order, and gives each service a new uid in every round.
     const [old, now] = [before, answers].map((all) =>
@@ -135,7 +159,7 @@ export function findChanges(before: TimedAnswers, { answers, last }: Contact): S
   if (changes.has('services')) changes.add('ring');
   const isTraffic = (line: string): boolean => /mcast_[rt]x /.test(line);
   const ring = answers.get(RING_SIGNS);
-  // Corosync 1 and 2 have no statistics to go by.
+  // Corosync 1 has no counters to go by.
   const isBlind = ring !== before.get(RING_SIGNS) && (ring?.kind !== 'said' || ring.code !== 0);
   if (isBlind || differs(RING_SIGNS, (line) => !isTraffic(line))) changes.add('ring');
   // An idle Pacemaker sends no messages.
@@ -143,18 +167,18 @@ export function findChanges(before: TimedAnswers, { answers, last }: Contact): S
   // A busy pmxcfs often has a request waiting, but rarely at two contacts in a row.
   const isWaiting = [before, answers].every((all) => /^waiting [1-9]/m.test(textOf(all.get(FILE_SIGNS.name))));
   if (differs(PMXCFS_SIGNS.name) || isWaiting) changes.add('pmxcfs');
-  for (const change of last === null ? [] : listUnsettled(last)) changes.add(change);
+  for (const change of last === null ? [] : listUnsettled(last, isReported === true)) changes.add(change);
   return changes;
 }
 
 /** These states can end without a sign. */
-function listUnsettled(observation: Observation): Change[] {
+function listUnsettled(observation: Observation, isReported: boolean): Change[] {
   const { diskConf, engine, pacemaker, processes, sharedConf, units } = observation;
   const isStarting = Object.values(valueOf(units) ?? {}).some(({ state }) => state.endsWith('ing'));
   const holds = {
-    services: !hasSystemd(observation) || isStarting || processes.state === 'unreadable',
+    services: (!isReported && (!hasSystemd(observation) || isStarting)) || processes.state === 'unreadable',
     files: diskConf.state === 'unreadable',
-    ring: engine.state === 'unreadable',
+    ring: engine.state === 'unreadable' && !usesBundledEngine(observation),
     pacemaker: pacemaker.state === 'unreadable',
     pmxcfs: hasHungMount(observation) || sharedConf.state === 'unreadable',
   };
@@ -165,11 +189,13 @@ function isUseless({ name, needs }: ObservationQuestion, last: Observation, chan
   if (changes.has('software')) return false;
   const mayHaveStarted = changes.has('services') || changes.has('ring');
   if (name === 'objects' && corosyncMajorOf(last) !== 1) return true;
+  if (name === 'stats' && listOldCounters(last).length > 0) return true;
+  if ((needs === 'corosync' || needs === 'pacemaker') && usesBundledEngine(last)) return !changes.has('services');
   if (name === 'links' && listKnetLinks(last).length > 0) return true;
   if (name === 'cib' && isProxmox(last)) return true;
   if (needs === 'corosync') return !runsCorosync(last) && !mayHaveStarted;
   if (needs === 'pacemaker') return isProxmox(last) || (!runsPacemaker(last) && !mayHaveStarted);
-  return needs !== undefined && !isProxmox(last);
+  return needs !== undefined && !(name.startsWith('tree-') ? hasPmxcfs(last) : isProxmox(last));
 }
 
 /** True if a question must be repeated because its answer can change unnoticed: after a reload, a QDevice vote or `systemctl reset-failed`. */
@@ -180,6 +206,8 @@ function isAwaited({ name }: Question, contact: Contact, last: Observation, isTh
   // A guest runs twice only if two readings overlap in time, so a new list is soon confirmed.
   if (name === 'guests')
     return guests.state === 'known' && guests.value.running.length > 0 && guests.atMs - guests.sinceMs < 10_000;
+  // Some releases of Corosync 2 do not have the state of their rings among the counters.
+  if (name === 'links') return listOldCounters(last).length > 0 && !hasOneLink(last) && isOlder(contact, name, 24);
   if (name === 'cib')
     return runsPacemaker(last) && standby.state === 'unreadable' && isOlder(contact, name, SIGNS_EVERY_S);
   if (name === 'cmap') {
@@ -190,7 +218,7 @@ function isAwaited({ name }: Question, contact: Contact, last: Observation, isTh
     );
   }
   const device = valueOf(engine)?.quorum.witness;
-  if (name !== 'quorum' || device === undefined) return false;
+  if (name !== 'quorum' || device === undefined || contact.isReported === true) return false;
   return isOlder(contact, name, device.members.every(({ votes }) => votes) ? 15 : 3);
 }
 

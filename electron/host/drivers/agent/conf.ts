@@ -6,6 +6,7 @@ import type { ApplyHealth } from '../../../../agent/core/health/baseline/compare
 import type { AgentClient } from '../../agent/client.ts';
 import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import { author } from '../../author.ts';
+import { openCapturedConf } from '../../captures/captured-conf.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
@@ -54,6 +55,8 @@ export async function applyHealth({ fleet }: DriverContext, clusterId: string): 
 export async function openConf(context: DriverContext, clusterId: string): Promise<OpenedConf> {
   const { fleet } = context;
   const { members, name } = fleet.cluster(clusterId);
+  if (members.some(({ hostId }) => hostId !== null && fleet.host(hostId).capture !== null))
+    return openCapturedConf(fleet, clusterId);
   const wasApplying = isApplyingConf(context, clusterId);
   const member = memberOf(fleet, clusterId);
   const { highestVersion, tree } = await member.readConf(true);

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import type { HaNodeFacts } from '../../../../agent/core/health/cluster/proxmox-ha.ts';
+import { statusOf, hostnameOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { Say } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { Check } from '../../api.ts';
@@ -26,8 +27,8 @@ const ARM_MS = 180_000;
 
 async function inspectHa(links: readonly RemoteHost[]): Promise<HaNodeFacts[]> {
   const facts = links.length === 1 ? await links[0]?.inspect() : null;
-  if (facts?.treeMounted !== true || facts.status !== null) return inspectNodes(links);
-  return [{ name: facts.hostname.replace(/\..*/, ''), observation: facts.observation }];
+  if (facts?.observation.pmxcfs.state !== 'known' || statusOf(facts.observation) !== null) return inspectNodes(links);
+  return [{ name: hostnameOf(facts.observation).replace(/\..*/, ''), observation: facts.observation }];
 }
 
 export const waitUntilArmed = (links: readonly RemoteHost[], withinMs = ARM_MS): Promise<void> =>

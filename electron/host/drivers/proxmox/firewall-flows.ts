@@ -32,6 +32,7 @@ import {
   type FilesOf,
 } from '../../../../agent/core/firewall/rules/shadowed-given.ts';
 import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import type { Survey, SurveyedNode } from '../adopted/survey.ts';
@@ -67,7 +68,10 @@ export async function flowsOf(fleet: Fleet, clusterId: string, conf: string, rea
   const names = [...new Set([...namesOfFlows(conf), ...namesOfServers(services)])];
   const machines = names.length === 0 ? [] : await machinesOf(fleet, clusterId, names);
   const own = new Map(
-    members.map(({ hostId, name }) => [name, hostId === null ? [] : (fleet.host(hostId).summary?.addresses ?? [])]),
+    members.map(({ hostId, name }) => [
+      name,
+      hostId === null ? [] : (valueOf(fleet.host(hostId).observation?.addresses) ?? []),
+    ]),
   );
   const facts: FlowFacts = {
     conf,

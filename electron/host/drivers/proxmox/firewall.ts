@@ -2,6 +2,7 @@
 import { networkOf } from '../../../../agent/core/conf/index.ts';
 import { flowsForEditor } from '../../../../agent/core/firewall/rules/flows.ts';
 import { reached } from '../../../../agent/core/firewall/rules/reaches.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -17,7 +18,7 @@ const STATUS = 'LC_ALL=C timeout 20 pve-firewall status';
 const CLUSTER_FILE = 'firewall/cluster.fw';
 
 const addressesOf = (fleet: Fleet, hostId: string | null) =>
-  fleet.hosts().find(({ id }) => id === hostId)?.report?.addresses ?? [];
+  (hostId === null ? null : valueOf(fleet.host(hostId).observation?.addresses)) ?? [];
 
 export async function firewallState(fleet: Fleet, clusterId: string): Promise<FirewallState> {
   const { members, reportedBy } = fleet.cluster(clusterId);

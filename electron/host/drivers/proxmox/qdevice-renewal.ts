@@ -2,6 +2,7 @@
 import { deviceOf, withoutDevice } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { renewDevice, whyNotRenewed } from '../../../../agent/core/conf/predicted-conf.ts';
+import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';
@@ -51,8 +52,9 @@ async function planLogin(
     .hosts()
     .map(({ id }) => fleet.host(id))
     .find(
-      ({ entry, ssh, summary }) =>
-        ssh !== null && [entry, ...(summary?.addresses ?? [])].some((known) => isSameAddress(known.address, address)),
+      ({ entry, observation, ssh }) =>
+        ssh !== null &&
+        [entry, ...(valueOf(observation?.addresses) ?? [])].some((known) => isSameAddress(known.address, address)),
     );
   const host = server === undefined || server.ssh === null ? null : new TrialHost(server.entry.name, 0, server.ssh);
   const trusted = await findTrustedNode([first, ...others], address, host);

@@ -1,0 +1,103 @@
+/** Faults of our agent that it cannot report itself. The app finds them over SSH. */
+import { BUNDLED } from '../../conf/engines.ts';
+import type { Facts, HostFacts } from '../cluster/facts.ts';
+import { shortName } from '../observation/configured-cluster.ts';
+import { addressesOf, corosyncMajorOf, hasAgent, runsCorosync } from '../observation/host-state.ts';
+import { hostnameOf, statusOf, valueOf, type Observation } from '../observation/observation.ts';
+import type { Fault, Occurrence } from './fault.ts';
+
+/** The agent may have been deleted without a trace. Only a node with Corosync can be a member without it. */
+export function lacksAgent(host: Observation, { hosts }: Pick<Facts, 'hosts'>): boolean {
+  if (hasAgent(host)) return host.agent.state !== 'known' && valueOf(host.installation)?.isDeleted === true;
+  const ours = hosts.flatMap(({ observation }) => (hasAgent(observation) ? observation : []));
+  if (ours.length === 0 || host.installation?.state !== 'absent' || runsCorosync(host)) return false;
+  return corosyncMajorOf(host) === null || ours.every((other) => statusOf(other)?.engine === BUNDLED);
+}
+
+const offerInstallation = ({ name, nodeId }: HostFacts, text: string): NonNullable<Occurrence['remedy']> =>
+  nodeId === null ? text : { text, action: { kind: 'install-agent', nodeId, name } };
+
+export const SEPARATE_CLONE =
+  'Give it a unique name with "hostnamectl set-hostname NAME", and then run "pvecm leave" there.';
+
+/** A copy of a node's disk is a second host with that node's name and id. */
+function findClones({ nodes, unlisted }: Facts): Occurrence[] {
+  return unlisted.filter(hasAgent).flatMap((host) => {
+    const name = shortName(hostnameOf(host));
+    const original = nodes.find((node) => node.name === name && node.host?.isLive === true);
+    if (original?.host === undefined || statusOf(host)?.localNode !== original.nodeId) return [];
+    const own = addressesOf(original.host.observation);
+    const at = addressesOf(host).find(({ address }) => !own.some((other) => other.address === address))?.address;
+    // One machine may have been added as two hosts.
+    if (at === undefined) return [];
+    return {
+      message: `A second host at ${at} has the name and the cluster files of ${name}, so it is probably a clone.`,
+      summary: `${name} has a clone`,
+      remedy: `The clone can start the guests of ${name} a second time. ${SEPARATE_CLONE}`,
+    };
+  });
+}
+
+const OF_AGENT = {
+  needs: ['installation'],
+  impact: 'redundancy',
+  during: ['host'],
+  explains: ['node-absent', 'node-failed', 'node-silent', 'node-trouble', 'state-unknown'],
+  fix: 'remedy',
+} as const;
+
+export const AGENT_FAULTS: readonly Fault[] = [
+  {
+    ...OF_AGENT,
+    id: 'agent-missing',
+    check: 'reboot',
+    severity: 'error',
+    explanation: 'The Ringmaster agent was deleted from a node, so its cluster services cannot start again.',
+    find: (hosts, facts) =>
+      hosts
+        .filter(({ observation }) => lacksAgent(observation, facts))
+        .map((host) => ({
+          message: `The Ringmaster agent is missing on ${host.name}, so its cluster services cannot start.`,
+          summary: `The agent is missing on ${host.name}`,
+          nodes: [host.name],
+          evidence: [{ node: host.name, text: '/var/lib/ringmaster/current/ringmaster-agent does not exist.' }],
+          remedy: offerInstallation(
+            host,
+            'Install the agent. The node then rejoins, and gets /etc/pve from the other nodes.',
+          ),
+        })),
+  },
+  {
+    ...OF_AGENT,
+    id: 'agent-silent',
+    check: 'management',
+    severity: 'warning',
+    explanation: 'The app can log in to a node, but the Ringmaster agent there does not start or does not respond.',
+    find: (hosts) =>
+      hosts
+        .filter(
+          ({ observation: { agent, installation } }) =>
+            agent.state === 'unreadable' && valueOf(installation)?.isDeleted === false,
+        )
+        .map((host) => ({
+          message: `The Ringmaster agent on ${host.name} is not responding, although SSH works.`,
+          summary: `The agent on ${host.name} is not responding`,
+          nodes: [host.name],
+          remedy: offerInstallation(
+            host,
+            'Run "pvecm status" there, and check the load and the free space of the node. If that command fails too, install the agent again.',
+          ),
+        })),
+  },
+  {
+    id: 'clone',
+    check: 'quorum',
+    needs: [],
+    severity: 'warning',
+    impact: 'advice',
+    during: ['membership'],
+    explanation: 'A host was copied from the disk of a node, and still has the identity of that node.',
+    fix: 'remedy',
+    find: (_hosts, facts) => findClones(facts),
+  },
+];

@@ -1,0 +1,94 @@
+/** Holds what the shell and the agent have last told of one host, and combines both into its observation. */
+import { withAgentFacts } from '../../../agent/core/health/observation/from-agent.ts';
+import { hasAgent, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
+import { statusOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
+import type { Change } from '../../../agent/core/inspect/observation/questions.ts';
+import type { NodeReport } from '../../../agent/rpc/api.ts';
+import { parseReport } from '../agent/received.ts';
+import { toReading, type HostReading } from '../inspect/host-reading.ts';
+import { observeReport } from './host-report.ts';
+import { showObservation } from './shown-report.ts';
+
+/** When this differs, the files and processes that the shell has read may contradict the report. */
+const describeFiles = ({ engine, fileSystem, leftCluster, localConfigVersion, underWay }: NodeReport): string =>
+  JSON.stringify([
+    engine && [engine.engine, engine.configVersion, engine.state.kind === 'down'],
+    [fileSystem?.mode, leftCluster, localConfigVersion, typeof underWay],
+  ]);
+
+const describeRing = ({ addresses, engine }: NodeReport): string =>
+  JSON.stringify([addresses, engine?.ringId, engine?.links.map(({ state }) => state)]);
+
+const FILE_CHANGES: readonly Change[] = ['files', 'services', 'ring', 'pmxcfs'];
+
+export class HostSources {
+  #reading: HostReading | null = null;
+  #agent: { readonly report: NodeReport; readonly atMs: number } | null = null;
+  /** The last report that changed the files, until a reading that began after it has ended. */
+  #unread: NodeReport | null = null;
+  #observation: Observation | null = null;
+
+  /** Null while no agent has reported, and after it has stopped doing so on a host that still answers. */
+  get report(): NodeReport | null {
+    return this.#agent?.report ?? null;
+  }
+
+  get observation(): Observation | null {
+    const shell = this.#reading?.observation ?? null;
+    if (this.#agent === null) return shell;
+    const own = observeReport(this.#agent.report, this.#agent.atMs);
+    return (this.#observation ??= shell === null ? own : withAgentFacts(shell, own, this.#unread === null));
+  }
+
+  /** The reading of a host that has Corosync, and no trace of our agent. */
+  get adopted(): HostReading | null {
+    const reading = this.#agent === null ? this.#reading : null;
+    return reading !== null && isCorosyncHost(reading.observation) && !hasAgent(reading.observation) ? reading : null;
+  }
+
+  /** Adds the agent's facts to a reading that has just been made. */
+  complete(reading: HostReading): HostReading {
+    if (this.#agent === null) return reading;
+    const own = observeReport(this.#agent.report, this.#agent.atMs);
+    return toReading(withAgentFacts(reading.observation, own, true), reading.secrets);
+  }
+
+  /** Throws LimitExceeded for an observation that no real host gives. */
+  takeReading(reading: HostReading): void {
+    parseReport({ ...showObservation(reading.observation), engine: statusOf(reading.observation) });
+    this.#reading = reading;
+    this.#observation = null;
+  }
+
+  /** Returns the changes after which the shell should read the host again. */
+  takeReport(report: NodeReport, atMs: number): readonly Change[] {
+    const before = this.report;
+    this.#agent = { report, atMs };
+    this.#observation = null;
+    if (before !== null && describeFiles(before) === describeFiles(report))
+      return describeRing(before) === describeRing(report) ? [] : ['ring'];
+    this.#unread = report;
+    return FILE_CHANGES;
+  }
+
+  /** Call it before a reading begins, and call its result when the reading has ended. That returns true if the observation changes. */
+  beginReading(): () => boolean {
+    const unread = this.#unread;
+    return () => {
+      if (unread === null || this.#unread !== unread) return false;
+      this.#unread = null;
+      this.#observation = null;
+      return true;
+    };
+  }
+
+  dropReport(): void {
+    this.#agent = null;
+    this.#unread = null;
+  }
+
+  dropReading(): void {
+    this.#reading = null;
+    this.#observation = null;
+  }
+}

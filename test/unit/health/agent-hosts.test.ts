@@ -1,0 +1,132 @@
+/** Hosts with our agent, as the app sees them through the shell and the agent's report together. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setConfigVersion } from '../../../agent/core/conf/index.ts';
+import { isProxmox } from '../../../agent/core/health/observation/host-state.ts';
+import { valueOf } from '../../../agent/core/health/observation/observation.ts';
+import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { NodeReport } from '../../../agent/rpc/api.ts';
+import type { HostReport } from '../../../electron/host/fleet/host-report.ts';
+import { HostSources } from '../../../electron/host/fleet/host-sources.ts';
+import { conf, NAMES, observe, pacemaker, said } from '../adopted/recorded-cluster.ts';
+import { report, view } from '../app/node-reports.ts';
+
+type Answers = Record<string, Answer | string>;
+
+const FILE = setConfigVersion(conf, 3);
+const UNMOUNTED = { 'tree-mount': said('', 1) };
+
+function reportOf(local: number, ring = [1, 2, 3]): NodeReport {
+  const base = report({ local, ring, name: 'payroll', net: '10.243.114' });
+  const engine = base.engine ?? assert.fail();
+  const members = engine.members.map((member) => ({ ...member, name: `db${member.nodeId}` }));
+  return { ...base, hostname: `db${local}`, engine: { ...engine, members } };
+}
+
+const read = (id: number, more: Answers = {}) =>
+  observe({
+    system: `db${id} systemd`,
+    addresses: `2: eth0    inet 10.243.114.${id}/24 scope global eth0\n`,
+    installation: 'program\nmount\nunit\n',
+    conf: FILE,
+    key: `${'a'.repeat(64)}  -\nbytes 256`,
+    'tree-mount': 'ringmaster /etc/pve fuse',
+    'tree-conf': FILE,
+    'tree-members': '{}',
+    ...more,
+  });
+
+function hostOf(id: number, more: Answers = {}, told: NodeReport | null = reportOf(id), hostId = `h${id}`): HostReport {
+  const sources = new HostSources();
+  if (told !== null) sources.takeReport(told, 1000);
+  const finish = sources.beginReading();
+  sources.takeReading(read(id, more));
+  finish();
+  const heard = {
+    hostId,
+    reachable: true,
+    reportedMs: 1000,
+    heardMs: 1000,
+    observation: sources.observation ?? assert.fail(),
+  };
+  return told === null ? heard : { ...heard, report: told };
+}
+
+const idsOf = (...hosts: HostReport[]): string[] => view(...hosts).findings.map(({ id }) => id);
+const withoutThird = (): HostReport[] => [1, 2].map((id) => hostOf(id, {}, reportOf(id, [1, 2])));
+
+test('a mounted /etc/pve does not make a host with our agent one of Proxmox VE', () => {
+  for (const installation of ['program\nmount\n', 'mount\n']) {
+    const sources = new HostSources();
+    sources.takeReading(read(1, { installation }));
+    assert.deepEqual([isProxmox(sources.observation ?? assert.fail()), sources.adopted], [false, null]);
+  }
+  assert.equal(isProxmox(read(1, { installation: '' }).observation), true);
+  const { findings, health } = view(...NAMES.map((_, index) => hostOf(index + 1)));
+  assert.deepEqual([health.label, findings], ['Healthy', []]);
+});
+
+test('the rules for keys and units fire on a host with our agent', () => {
+  const key = `${'b'.repeat(64)}  -\nbytes 256`;
+  assert.deepEqual(idsOf(hostOf(1), hostOf(2), hostOf(3, { key })), ['keys-differ']);
+  const masked = (unit: string): Answers => ({ units: `Id=${unit}.service\nLoadState=masked\nUnitFileState=masked\n` });
+  assert.deepEqual(idsOf(hostOf(1), hostOf(2), hostOf(3, masked('ringmaster-pmxcfs'))), ['masked']);
+  // The bundled engine does not need Corosync.
+  assert.deepEqual(idsOf(hostOf(1), hostOf(2), hostOf(3, masked('corosync'))), []);
+});
+
+test('files that were read before the agent reported a change are unknown until they are read again', () => {
+  const sources = new HostSources();
+  sources.takeReport(reportOf(1), 0);
+  sources.beginReading()();
+  sources.takeReading(read(1));
+  const finishEarlier = sources.beginReading();
+  assert.deepEqual(sources.takeReport({ ...reportOf(1), clockMs: 5 }, 5), []);
+  assert.ok(sources.takeReport({ ...reportOf(1), localConfigVersion: 4 }, 10).includes('files'));
+  finishEarlier();
+  assert.equal(sources.observation?.diskConf.state, 'unreadable');
+  sources.beginReading()();
+  assert.equal(valueOf(sources.observation.diskConf), FILE);
+});
+
+test('a deleted agent is one finding that offers its installation, with or without traces', () => {
+  for (const installation of ['unit\n', '']) {
+    const { findings, members } = view(...withoutThird(), hostOf(3, { ...UNMOUNTED, installation }, null));
+    assert.deepEqual(
+      findings.map(({ id, nodes, remedy }) => [id, nodes, remedy?.action?.kind]),
+      [['agent-missing', ['db3'], 'install-agent']],
+    );
+    assert.doesNotMatch(JSON.stringify([findings, members]), /start corosync|pve-cluster/);
+  }
+});
+
+test('a node whose agent does not report stays a member, and the cluster is not healthy', () => {
+  const { findings, health, members } = view(hostOf(1), hostOf(2), hostOf(3, {}, null));
+  assert.deepEqual(
+    [findings.map(({ id }) => id), members[2]?.state, health.isSound],
+    [['agent-silent'], 'member', false],
+  );
+});
+
+test('a second host with the name and the id of a node is a clone, whichever the app lists first', () => {
+  const addresses = [{ interface: 'eth0', address: '10.243.114.9', prefix: 24, family: 4 } as const];
+  const clone = hostOf(
+    3,
+    { addresses: '2: eth0    inet 10.243.114.9/24 scope global eth0\n' },
+    { ...reportOf(3, [3]), addresses },
+    'copy',
+  );
+  const { findings, members } = view(clone, hostOf(1), hostOf(2), hostOf(3));
+  assert.equal(members[2]?.hostId, 'h3');
+  assert.match(findings.find(({ id }) => id === 'clone')?.message ?? '', /second host at 10\.243\.114\.9 .* of db3/);
+});
+
+test('a guest that the agent has taken from Pacemaker for a backup or a migration raises no alarm', () => {
+  const idsWith = (resource: string): string[] => {
+    const answers = pacemaker({ on: '', resource });
+    const monitor = answers['monitor']?.kind === 'said' ? answers['monitor'].text.replace('"app"', '"vm-100"') : '';
+    return idsOf(...[1, 2, 3].map((id) => hostOf(id, { ...answers, monitor, installation: 'program\ncorosync\n' })));
+  };
+  assert.deepEqual(idsWith('managed="false" failed="true"'), []);
+  assert.notDeepEqual(idsWith('managed="true" failed="true"'), []);
+});
