@@ -1,9 +1,11 @@
 /** Follows the node's event file, also when it is rotated. */
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, openSync, readSync, statSync, watch, type FSWatcher } from 'node:fs';
+import { dirname } from 'node:path';
 import { eventFile, eventFiles, type LoggedEvent } from '../os/event-log.ts';
 import type { NodeLayout } from '../os/layout.ts';
 
-const POLL_MS = 200;
+/** The watch of the folder ends unnoticed when the folder is replaced, and the system may have no watch left (inotify(7)). */
+const POLL_MS = 2000;
 
 /** Calls `onEvent` for each new event. Returns the function that stops it. */
 export function tailEvents(layout: NodeLayout, onEvent: (event: LoggedEvent) => void): () => void {
@@ -36,8 +38,20 @@ export function tailEvents(layout: NodeLayout, onEvent: (event: LoggedEvent) => 
     if (now.size < offset) offset = 0;
     if (now.size > offset) take(file);
   };
-  const timer = setInterval(look, POLL_MS);
-  return () => clearInterval(timer);
+  const watcher = watchFolder(dirname(file), look);
+  const timer = setInterval(look, watcher === null ? POLL_MS / 10 : POLL_MS);
+  return () => {
+    clearInterval(timer);
+    watcher?.close();
+  };
+}
+
+function watchFolder(folder: string, onChange: () => void): FSWatcher | null {
+  try {
+    return watch(folder, onChange).on('error', () => undefined);
+  } catch {
+    return null;
+  }
 }
 
 function readFrom(path: string, offset: number): { text: string; end: number } {

@@ -20,6 +20,7 @@ import { FolderPages } from '../changes/edit-files/folder-pages.ts';
 import { createCluster } from '../changes/create/create.ts';
 import { readLinkHistory } from '../metrics/link-history-files.ts';
 import { NodeEngine } from '../node/node-engine.ts';
+import { lastTurnOfPmxcfs } from '../os/engine-in-pmxcfs.ts';
 import { agentVersion } from '../os/program.ts';
 import { installProcedure } from '../node/packages/install.ts';
 import { carryOut } from '../guests/carry-out.ts';
@@ -68,13 +69,14 @@ import { FOLDER } from '../core/tree/file-calls.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
 import { withCallEffects } from './call-effects.ts';
 import { tailEvents } from './event-tail.ts';
+import { Heartbeat } from './heartbeat.ts';
 import { composeReport, confFile } from './report.ts';
 
 /** Changes within this time make one report: a membership change alone causes several. */
 const COALESCE_MS = 50;
 /** Each of N nodes reports on N nodes, so that those of a large cluster collect changes for longer. */
 const MAX_COALESCE_MS = 1_000;
-/** The state of services and files is polled, so it is at most this old. */
+/** The state of services and files is polled, so it is at most this old unless the node is idle (heartbeat.ts). */
 const REPORT_EVERY_MS = 2_000;
 const MAX_REPORT_EVERY_MS = 10_000;
 const FIRST_STATUS_MS = 5_000;
@@ -122,17 +124,28 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     if (reporting) return soon();
     reporting = true;
     try {
-      events().report(await report());
+      const made = await report();
+      pace.noteReport(made, monotonicMs());
+      events().report(made);
     } finally {
       reporting = false;
     }
   };
   const coalesceMs = (): number =>
     Math.min(MAX_COALESCE_MS, COALESCE_MS * slowdownFor((engine.status()?.members.length ?? 1) - 1) ** 2);
-  const soon = (): void => {
+  const pace = new Heartbeat(monotonicMs());
+  const schedule = (): void => {
     if (watching) due ??= setTimeout(() => void push(), coalesceMs());
   };
-  let heartbeat = setInterval(soon, REPORT_EVERY_MS - COALESCE_MS);
+  const soon = (): void => {
+    pace.noteChange(monotonicMs());
+    schedule();
+  };
+  const beat = (): void => {
+    // A pmxcfs that hangs sends no notification.
+    if (pace.isDue(monotonicMs()) || Date.now() - (lastTurnOfPmxcfs(layout) ?? 0) > REPORT_EVERY_MS) schedule();
+  };
+  let heartbeat = setInterval(beat, REPORT_EVERY_MS - COALESCE_MS);
 
   const watchTree = (): void =>
     tree.watch(
@@ -213,7 +226,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     },
     reportEvery: (ms) => {
       clearInterval(heartbeat);
-      heartbeat = setInterval(soon, Math.min(Math.max(ms, REPORT_EVERY_MS), MAX_REPORT_EVERY_MS) - COALESCE_MS);
+      heartbeat = setInterval(beat, Math.min(Math.max(ms, REPORT_EVERY_MS), MAX_REPORT_EVERY_MS) - COALESCE_MS);
       soon();
     },
     events: async (limit) => readEvents(layout, limit),

@@ -1,7 +1,8 @@
-/** The agent asks systemd for its services only when one may have changed. */
+/** The agent of an idle node asks systemd less often, and makes fewer reports. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createUnitReader } from '../../../agent/os/unit-states.ts';
+import { Heartbeat } from '../../../agent/rpc/heartbeat.ts';
 
 test('an answer is repeated until a unit starts or stops, but not to a procedure, or for a unit in transition', async () => {
   const systemd = { calls: 0, sign: 1, state: 'active' };
@@ -29,4 +30,17 @@ test('an answer is repeated until a unit starts or stops, but not to a procedure
       ['active', 4],
     ],
   );
+});
+
+test('an idle node reports at every third beat, and one in a change at each', () => {
+  const countReports = (underWay: string | null): number => {
+    const pace = new Heartbeat(0);
+    const beats = Array.from({ length: 60 }, (_, index) => 2000 * index).filter((nowMs) => {
+      if (!pace.isDue(nowMs)) return false;
+      pace.noteReport({ underWay }, nowMs);
+      return true;
+    });
+    return beats.filter((nowMs) => nowMs >= 60_000).length;
+  };
+  assert.deepEqual([countReports(null), countReports('A change is open.')], [10, 30]);
 });

@@ -1,0 +1,31 @@
+/** Decides when the agent reports although nothing has told it of a change. A report costs about 10 ms, so an idle node makes fewer. Pure. */
+import type { NodeReport } from './api.ts';
+
+/** A node is idle when nothing has changed for this time. */
+const IDLE_AFTER_MS = 20_000;
+/** Three beats of two seconds, less their jitter. */
+const IDLE_REPORT_MS = 5_500;
+
+export class Heartbeat {
+  #changedMs: number;
+  #reportedMs = -Infinity;
+
+  /** All times are those of a monotonic clock. */
+  constructor(nowMs: number) {
+    this.#changedMs = nowMs;
+  }
+
+  noteChange(nowMs: number): void {
+    this.#changedMs = nowMs;
+  }
+
+  /** A fault or a running change may end without any notification. */
+  noteReport({ findings = [], underWay = null }: Pick<NodeReport, 'findings' | 'underWay'>, nowMs: number): void {
+    this.#reportedMs = nowMs;
+    if (findings.length > 0 || underWay !== null) this.#changedMs = nowMs;
+  }
+
+  isDue(nowMs: number): boolean {
+    return nowMs - this.#changedMs < IDLE_AFTER_MS || nowMs - this.#reportedMs >= IDLE_REPORT_MS;
+  }
+}
