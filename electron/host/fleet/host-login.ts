@@ -61,7 +61,7 @@ export class HostLogin {
     this.#wasAttended = false;
     return logIn({
       awaitsTouch: (key) => {
-        this.#wasAttended = true;
+        this.#wasAttended ||= key !== null;
         show({ kind: 'connecting', ...(key !== null && { hardwareKey: key }) });
       },
       ask: async (question, reason, over) => {

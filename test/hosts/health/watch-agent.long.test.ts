@@ -70,6 +70,7 @@ for (const engine of [BUNDLED, 'corosync'] as const)
       } finally {
         clearInterval(timer);
       }
+      if (alarms.size > 0) console.log([...alarms].join('\n'));
       assert.deepEqual([...alarms], []);
     }
 

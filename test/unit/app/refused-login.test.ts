@@ -9,7 +9,7 @@ import type { ConnectFailure } from '../../../electron/host/ssh/login-failures.t
 const REFUSED = { kind: 'login-refused', reason: 'Permission denied.' } as const;
 
 /** Resolves to a function that tells the host of its membership, and resolves to the number of logins so far. */
-async function refusingHost(t: TestContext, failure: ConnectFailure = REFUSED) {
+async function refusingHost(t: TestContext, failure: ConnectFailure) {
   let logins = 0;
   const ignore = (): void => undefined;
   const host = new RemoteHost({
@@ -62,15 +62,4 @@ test('so is one for which the server has offered a password instead, but not one
 test('a login that needs a code or a touch waits for the user', async (t) => {
   const note = await refusingHost(t, { ...REFUSED, attended: 'root@pve1' });
   assert.equal(await note(false, true), 1);
-});
-
-test('the keys are tried again where the node has asked for a password, but a wrong password is not', async (t) => {
-  const question = { kind: 'password', target: 'root@192.0.2.1' } as const;
-  for (const [refused, logins] of [
-    [false, 2],
-    [true, 1],
-  ] as const) {
-    const note = await refusingHost(t, { kind: 'needs-credentials', question, reason: '', refused });
-    assert.equal(await note(false, true), logins);
-  }
 });

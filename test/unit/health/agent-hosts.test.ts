@@ -6,6 +6,7 @@ import { isProxmox } from '../../../agent/core/health/observation/host-state.ts'
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
+import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { HostReport } from '../../../electron/host/fleet/host-report.ts';
 import { HostSources } from '../../../electron/host/fleet/host-sources.ts';
 import { conf, NAMES, observe, pacemaker, said } from '../adopted/recorded-cluster.ts';
@@ -129,4 +130,23 @@ test('a guest that the agent has taken from Pacemaker for a backup or a migratio
   };
   assert.deepEqual(idsWith('managed="false" failed="true"'), []);
   assert.notDeepEqual(idsWith('managed="true" failed="true"'), []);
+});
+
+test('the quorum that a new cluster or its second node still lacks is no alarm, but that of a failed node is', () => {
+  const levelOf = (first: NodeReport, changing: string): string | undefined => {
+    const entries = [1, 2].map((id) => ({
+      id: `h${id}`,
+      address: `10.0.0.${id}`,
+      connection: null,
+      changing: `h${id}` === changing ? 'Join' : null,
+    }));
+    const heard = { hostId: 'h1', reachable: true, reportedMs: 0, heardMs: 0, report: first };
+    return clusterView('c', 'c', [heard], entries, null, 0)?.health.level;
+  };
+  const starting = report({ local: 1, nodes: 1, state: { kind: 'down', reason: 'starting' }, files: false });
+  const alone = report({ local: 1, nodes: 2, ring: [1] });
+  assert.deepEqual(
+    [levelOf(starting, 'h1'), levelOf(alone, 'h2'), levelOf(alone, 'h1')],
+    ['notice', 'notice', 'read-only'],
+  );
 });

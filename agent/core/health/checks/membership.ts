@@ -38,6 +38,17 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const failed = away.filter(({ inStandby, isChanging }) => inStandby !== true && isChanging !== true).length;
   const withDown = (word: string): string => (failed === 0 ? word : `${word}. ${counted(failed, 'node')} down`);
   const why = whyHalted(cluster);
+  // A new cluster has no quorum until its engine runs, and neither has a single node until the second one has joined.
+  const isPlanned = nodes.some(({ isChanging }) => isChanging) && away.every(({ isChanging }) => isChanging);
+  if (why !== null && isPlanned && cluster.writeFault === undefined) {
+    const pause = hasFiles ? '/etc/pve is read-only' : 'services that need quorum are paused';
+    return {
+      level: 'notice',
+      label: 'Changing',
+      survives: 0,
+      headline: `A change is in progress, and ${pause} until it has finished.`,
+    };
+  }
   if (why !== null) {
     const headline = `${hasFiles ? 'Read-only' : 'Services that need quorum are paused'}${why}.`;
     return { level: 'read-only', label: withDown(hasFiles ? 'Read-only' : 'No quorum'), survives: 0, headline };

@@ -2,8 +2,8 @@
 import { fault, type NodeFinding } from '../node/fault.ts';
 import { storeFinding, type StoreFault } from '../node/store-fault.ts';
 import type { MemberStatus } from '../observation/engine-status.ts';
-import { lacksSharedConf } from '../observation/host-state.ts';
-import { valueOf, statusOf, type NodeStandby, type Observation } from '../observation/observation.ts';
+import { lacksSharedConf, hasAgent } from '../observation/host-state.ts';
+import { valueOf, statusOf, whyNoEngine, type NodeStandby, type Observation } from '../observation/observation.ts';
 import { findStoreFault } from './find-store-fault.ts';
 import { findStray, matchHosts, roleOf, type ObservedHost, type Reporter, type StrayRole } from './identify.ts';
 import type { Partition } from './partitions.ts';
@@ -72,6 +72,8 @@ export function faultsOf(host: Observation): readonly NodeFinding[] {
   const status = statusOf(host);
   if (status?.state.kind === 'down' && engine.state !== 'unreadable')
     return [fault('engine', 'failed', status.state.reason)];
+  if (status !== null && hasAgent(host) && pmxcfs.state === 'absent')
+    return [fault('files', 'trouble', 'pmxcfs is not running')];
   if (status === null || !lacksSharedConf(host)) return [];
   if (pmxcfs.state === 'absent')
     return [fault('files', 'trouble', 'pve-cluster is not running: systemctl start pve-cluster')];
@@ -105,7 +107,7 @@ export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonl
         : undefined;
     const entry = entries.find(({ id }) => id === (host ?? stray)?.id) ?? (host === undefined ? atAddress : undefined);
     const own = host?.isLive === true ? host.observation : null;
-    const isSilent = own?.engine.state === 'unreadable';
+    const isSilent = own !== null && own.engine.state === 'unreadable';
     const isUnseen = own === null ? entry?.contact !== 'unreachable' : isSilent;
     const isUnknown =
       primary.observation.source === 'shell' &&
@@ -114,8 +116,7 @@ export function assessNodes<R extends Reporter>(scene: Scene<R>, listed: readonl
       isUnseen &&
       !partitions.some(({ nodeIds }) => nodeIds.includes(nodeId));
     const faults = [...(own === null ? [] : faultsOf(own))];
-    if (isSilent && state === 'absent' && !isUnknown)
-      faults.unshift(fault('engine', 'silent', 'Corosync is not responding'));
+    if (isSilent && state === 'absent' && !isUnknown) faults.unshift(fault('engine', 'silent', whyNoEngine(own)));
     // The peers of a node see whether its pmxcfs takes part, also when the app cannot log in there.
     const lacksPmxcfs = isQuorate && views.length > 0 && views.every((offline) => offline.includes(nodeId));
     if (faults.length === 0 && state === 'member' && primary.isLive && lacksPmxcfs)

@@ -241,7 +241,7 @@ export function statusOf(observation: Observation): EngineStatus | null {
   return { ...configured.value, state, ringId: null, links: [], quorum: NO_VOTES };
 }
 
-function whyNoEngine({ configured, engine, processes, units }: Observation): string {
+export function whyNoEngine({ configured, engine, processes, units }: Observation): string {
   if (valueOf(configured)?.engine === BUNDLED)
     return engine.state === 'unreadable' ? engine.reason : 'pmxcfs is not running';
   if (engine.state === 'unreadable') return 'Corosync is not responding';
