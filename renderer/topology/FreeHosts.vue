@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { GripVertical, HousePlug, LoaderCircle, LogIn, Plus, Rotate3d, Wrench } from '@lucide/vue';
 import { computed, ref } from 'vue';
+import { findRemoteNode } from '../../agent/core/health/topology/remote-nodes.ts';
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { hostGuestsEntries } from '../guests/host-guests.ts';
@@ -41,8 +42,12 @@ const usable = (host: HostView): boolean =>
   !isOutdated(host) &&
   fleet.operationOn(host.id) === null;
 const joinable = (host: HostView): boolean => cluster !== null && usable(host) && whyNotJoin(host, cluster) === null;
-/** A host that is joining stands on the ring. */
-const shown = computed(() => fleet.freeHosts.filter(({ id }) => fleet.operationOn(id)?.kind !== 'join'));
+const isRemoteNode = ({ host }: HostView): boolean =>
+  fleet.clusters.some(({ topology }) => findRemoteNode(topology, [host.name, host.address]) !== undefined);
+/** A host that is joining stands on the ring, and a remote node beside it. */
+const shown = computed(() =>
+  fleet.freeHosts.filter((host) => fleet.operationOn(host.id)?.kind !== 'join' && !isRemoteNode(host)),
+);
 const ready = computed(() => fleet.freeHosts.filter(joinable));
 const several = computed(() => cluster?.capabilities.joinSeveral === true && ready.value.length > 1);
 const ticked = ref<readonly string[]>([]);

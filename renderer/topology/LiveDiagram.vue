@@ -15,6 +15,7 @@ import type { BrokenPair } from '../words/member-links.ts';
 import { ghostKey, linkKey, listLiveNodes, listLiveSegments, nodeKey } from './live-parts.ts';
 import NodeLines from './NodeLines.vue';
 import type { Failure } from './outcome.ts';
+import RemoteNodes from './RemoteNodes.vue';
 import RingCentre from './RingCentre.vue';
 
 /** The diagram of a running cluster, with what runs on its nodes and with the hosts that are joining it. */
@@ -157,6 +158,7 @@ defineExpose({ wordless: computed(() => (diagram.value?.hasCards === false ? nod
       test-id="legend-link"
       @pick="pick"
     />
+    <RemoteNodes v-if="cluster.topology.remoteNodes?.length" :nodes="cluster.topology.remoteNodes" />
     <p v-if="cluster.topology.pause !== null || stopped !== ''" class="notes small-text" data-testid="ha-notes">
       <strong v-if="cluster.topology.pause !== null" class="note">{{ cluster.topology.pause }}</strong>
       <span v-if="stopped !== ''" class="note breaks"><strong>Not running:</strong> {{ stopped }}</span>

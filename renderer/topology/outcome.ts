@@ -1,5 +1,6 @@
 /** Says what would happen if nodes, a link or hardware failed now. Pure. */
 import { listNames } from '../../agent/core/conf/named-node.ts';
+import { listFindings } from '../../agent/core/health/checks/check.ts';
 import { listStoreFaults } from '../../agent/core/health/cluster/store-faults.ts';
 import { describeStoreFaults } from '../../agent/core/health/node/store-fault.ts';
 import {
@@ -174,6 +175,8 @@ export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): 
   if (!quorum.quorate || quorum.quorum === 0 || health.level === 'split-brain' || asOfMs !== null || members.length < 2)
     return [];
   const { haGaps, survives } = health;
+  // A resource that is pinned or unmanaged raises no alarm, but it stops with its node.
+  const unprotected = listFindings(health.checks, 'off').find(({ check }) => check === 'recovery')?.summary;
   const links = linksOf(cluster);
   const faults = listStoreFaults(cluster.facts.nodes);
   const note = faults.length === 0 ? null : `${listNames(faults)} cannot store changes to /etc/pve.`;
@@ -181,8 +184,10 @@ export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): 
   const text = survives > 1 ? `Any ${survives} nodes, one at a time` : isWhole ? 'Any one node' : 'One more node';
   return [
     survives > 0 && haGaps.length > 0
-      ? { text, answer: 'quorum only', note: 'HA recovery may fail.' }
-      : { text, answer: survives === 0 ? 'no' : 'yes', ...(note !== null && { note }) },
+      ? { text, answer: 'quorum only', note: `${haGaps[0]?.summary ?? 'HA recovery may fail'}.` }
+      : survives > 0 && unprotected !== undefined
+        ? { text, answer: 'quorum only', note: `${unprotected}.` }
+        : { text, answer: survives === 0 ? 'no' : 'yes', ...(note !== null && { note }) },
     ...links.map((link): Survival => ({
       text: links.length === 1 ? 'The only link' : `Link ${link}`,
       answer: isTolerated(outcomeOf(cluster, broken, { ...NO_FAILURE, link })) ? 'yes' : 'no',

@@ -1,4 +1,5 @@
 /** Decides whether a procedure can be used on a cluster, and gives the reason when it cannot. Pure. */
+import { describeRemoteKind, findRemoteNode } from '../../agent/core/health/topology/remote-nodes.ts';
 import type { ClusterView, HostView, ProcedureId } from '../../electron/host/api.ts';
 
 /** The reason and the native command; null when this type of cluster has the procedure. */
@@ -34,7 +35,12 @@ export function whyNotCreate({ filesOverSsh, foreign }: HostView): string | null
 }
 
 /** Why a standalone host cannot join this cluster; null when the preflight may decide. */
-export function whyNotJoin({ foreign }: HostView, { adopted, capabilities }: ClusterView): string | null {
+export function whyNotJoin(
+  { foreign, host }: HostView,
+  { adopted, capabilities, name, topology }: ClusterView,
+): string | null {
+  const remote = findRemoteNode(topology, [host.name, host.address]);
+  if (remote !== undefined) return `This host is a ${describeRemoteKind(remote)} of ${name}.`;
   if (adopted?.readOnly !== undefined) return adopted.readOnly;
   return foreign === null || capabilities.joinProxmoxHosts
     ? null

@@ -37,7 +37,6 @@ function findPacemakerProblems({ corosync, pacemaker }: NodeReading): string[] {
     ...['address', 'app'].flatMap((id) => when(!isIn(id, 'Started'), `${id} is not started`)),
     ...when(!isIn('db', 'Promoted'), 'db is not promoted'),
     ...resources.flatMap(({ id, isFailed }) => when(isFailed, `${id} has failed`)),
-    ...resources.flatMap(({ id, isManaged }) => when(!isManaged && !isInMaintenance, `${id} is unmanaged`)),
   ];
 }
 

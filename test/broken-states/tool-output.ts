@@ -59,7 +59,6 @@ interface Pacemaker {
     readonly role: string;
     readonly nodes: readonly string[];
     readonly isFailed: boolean;
-    readonly isManaged: boolean;
   }[];
 }
 
@@ -150,7 +149,6 @@ function parsePacemaker(xml: string): Pacemaker | null {
       role: attribute(element, 'role'),
       nodes: findAll(element, /<node name="([^"]*)"/g),
       isFailed: attribute(element, 'failed') === 'true',
-      isManaged: attribute(element, 'managed') === 'true',
     })),
   };
 }

@@ -129,7 +129,7 @@ export function seenIn(element: Element): ResourceStatus {
     if (is('blocked')) return 'blocked';
     const pending = PENDING[valueOf(element, 'pending')] ?? PENDING[valueOf(element, 'role')];
     if (pending !== undefined) return pending;
-    if (is('failed')) return 'failed';
+    if (is('failed') && !is('failure_ignored')) return 'failed';
     return is('active') ? 'running' : 'stopped';
   };
   return {

@@ -7,6 +7,8 @@ import { quote } from '../shell-word.ts';
 import { isFencingEnabled } from '../conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
 import { configurationIn, fenceDevices, isDevice, pairsIn } from './configuration.ts';
+import type { Constraints } from '../health/observation/pacemaker-facts.ts';
+import { readConstraints } from './constraints.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 /** The copy of the configuration that Pacemaker keeps on the disk of every node. */
@@ -33,7 +35,7 @@ const pick = (pairs: ReadonlyMap<string, string>, names: string): Record<string,
 const PUBLIC_ATTRIBUTES = [
   'id|id-ref|name|uname|type|class|provider|template|role|interval|timeout|on-fail|enabled',
   'crm_feature_set|validate-with|admin_epoch|epoch|num_updates|have-quorum|dc-uuid|in_ccm|crmd|join|expected',
-  '(with-)?rsc(-role|-pattern)?|(first|then)(-action)?|kind|symmetrical|sequential|score|node|ticket|loss-policy',
+  '(with-)?rsc(-role|-pattern)?|(first|then)(-action)?|kind|symmetrical|sequential|require-all|action|score|node|ticket|loss-policy',
   'attribute|operation|boolean-op|devices|index|target(-pattern|-attribute)?|replicas|promoted-max',
 ].join('|');
 const QUOTED = `("[^"]*"|'[^']*')`;
@@ -64,6 +66,7 @@ interface CibSummary {
   readonly serviceAddresses: readonly string[];
   readonly options: CibOptions;
   readonly fenceDevices: ReturnType<typeof fenceDevices>;
+  readonly constraints: Constraints;
   /** The nodes in standby. Null when the CIB was read from the disk, because that file lacks temporary standbys. */
   readonly standby: readonly NodeStandby[] | null;
 }
@@ -94,6 +97,7 @@ export function summarizeCib(text: string): CibSummary {
       },
     },
     fenceDevices: fenceDevices(configuration),
+    constraints: readConstraints(root),
     standby: isLive ? listStandby([...nodes, ...allIn(root, 'transient_attributes')]) : null,
   };
 }

@@ -3,7 +3,7 @@ import { NO_FORECAST, type FailureForecast, type NodeLoss } from '../../../agent
 import { failureScript, readFailureForecast } from '../../../agent/core/pacemaker/simulate-failure.ts';
 import { forecastScript, readForecast } from '../../../agent/core/pacemaker/stop-forecast.ts';
 import { sanitized } from '../agent/received.ts';
-import type { ClusterMember, StopDetails } from '../api.ts';
+import type { ClusterMember, ClusterView, StopDetails } from '../api.ts';
 import { askMembers, type Member } from './ask-members.ts';
 
 /** `isExpected`: Pacemaker is known to run, so a member without it is no answer. Elsewhere it runs on all nodes or on none. */
@@ -25,10 +25,14 @@ export async function askForecast(
 /** Asks what Pacemaker would do if nodes failed. `isExpected`: Pacemaker is known to run. */
 export async function askFailureForecast(
   members: readonly Member[],
+  { topology }: Pick<ClusterView, 'topology'>,
   loss: NodeLoss,
   isExpected: boolean,
 ): Promise<FailureForecast> {
-  const forecast = await askMembers(members, failureScript(loss), readFailureForecast);
+  const unfenceable = topology.nodes.flatMap(({ fencing, nodeId }) => (fencing?.isMissing === true ? nodeId : []));
+  const forecast = await askMembers(members, failureScript(loss), (printed) =>
+    readFailureForecast(printed, loss, unfenceable),
+  );
   if (forecast === null && isExpected) throw new Error('Pacemaker is not responding on any connected node.');
   return sanitized(forecast ?? NO_FORECAST);
 }

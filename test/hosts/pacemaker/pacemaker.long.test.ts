@@ -84,7 +84,10 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     assert.ok(await until(() => cluster()?.checkup.isOld === true, 30_000, 200), 'no new health check is due');
     const { findings } = await app.api.checkUp(id);
     await hp1.run('crm_resource --resource dummy --clear');
-    assert.match(findings.find((found) => found.id === 'ha-not-running')?.message ?? '', /^dummy should be running/);
+    assert.match(
+      findings.find((found) => found.id === 'ha-not-running')?.message ?? '',
+      /^dummy is not running: dummy is banned from/,
+    );
 
     const stoppedOn = () =>
       cluster()

@@ -100,7 +100,7 @@ export function pacemaker(scene: PacemakerScene = {}): Record<string, Answer> {
     running: said('corosync\npacemakerd\n'),
     packages: said('corosync 3.1.7-1 install ok installed\npacemaker 2.1.5-1 install ok installed\n'),
     cib: said(`<cib><configuration><crm_config><cluster_property_set>${pairs.join('')}</cluster_property_set></crm_config>
-</configuration><status><node_state id="1"/></status></cib>`),
+<resources><primitive id="power" class="stonith" type="fence_ipmilan"/></resources></configuration><status><node_state id="1"/></status></cib>`),
     monitor: said(`<pacemaker-result><summary><current_dc present="${dc !== ''}" name="${dc}" with_quorum="true"/>
 <cluster_options ${options}/></summary><nodes>${nodes.join('')}</nodes><resources>
 <resource id="app" resource_agent="ocf:pacemaker:Dummy" ${resource.includes('managed') ? '' : 'managed="true"'} ${resource} ${state}</resource></resources></pacemaker-result>`),

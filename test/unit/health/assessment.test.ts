@@ -43,11 +43,12 @@ const idsOf = ({ findings }: ClusterState): string[] =>
 test('Healthy needs a DC, and every resource in its requested state', () => {
   assert.equal(assess(all(pacemaker())).health.label, 'Healthy');
   assert.equal(assess(all(pacemaker({ on: '', resource: 'target_role="Stopped"' }))).health.label, 'Healthy');
+  const unmanaged = assess(all(pacemaker({ resource: 'managed="false"' })));
+  assert.deepEqual([unmanaged.health.label, unmanaged.findings[0]?.summary], ['Healthy', 'app is unmanaged']);
   for (const [answers, words] of [
     [pacemaker({ dc: '' }), /no DC/],
-    [pacemaker({ on: '' }), /^app should be running/],
-    [pacemaker({ resource: 'failed="true"' }), /\bHA resource app has failed\./],
-    [pacemaker({ resource: 'managed="false"' }), /^app is unmanaged/],
+    [pacemaker({ on: '' }), /^app is not running/],
+    [pacemaker({ resource: 'failed="true"' }), /^app is not running: app has failed\./],
     [pacemaker({ options: 'maintenance-mode="true"' }), /maintenance mode/],
     [{ ...pacemaker(), monitor: { kind: 'late' } }, /unknown: no node has reported the status of Pacemaker/],
   ] as const) {
@@ -75,7 +76,9 @@ test('a key that is lost or cut on all nodes alike is an error, and so Repair is
 });
 
 test('a card says that sbd fences its node only while sbd is running', () => {
-  const cib = said('<cib><configuration><crm_config/><nodes/><resources/></configuration><status/></cib>');
+  const cib =
+    said(`<cib><configuration><crm_config><cluster_property_set><nvpair name="stonith-watchdog-timeout" value="10"/>
+</cluster_property_set></crm_config></configuration><status/></cib>`);
   const findFencing = (sbd: Answer) => assess(all({ ...pacemaker(), cib, sbd })).topology.nodes[0]?.fencing?.text;
   assert.deepEqual([said('sbd-runs\nsbd-file\n'), said('sbd-file\n'), { kind: 'late' } as const].map(findFencing), [
     'sbd',

@@ -131,7 +131,7 @@ const UNRELATED: Readonly<Record<string, readonly [Moment, RegExp]>> = {
     /^Degraded/,
   ],
   'quorum is lost': [[{ ...pcs, quorum: partition([1]) }, null, null], /quorum are paused/],
-  'a resource fails': [[failed, failed, failed], /HA resource app has failed/],
+  'a resource fails': [[failed, failed, failed], /^app is not running: app has failed/],
   'the file of another node is damaged': [
     [{ ...pcs, conf: said(conf.replace('}\n', '')) }, pcs, pcs],
     /on db1 has a syntax error/,

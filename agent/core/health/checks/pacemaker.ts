@@ -1,73 +1,113 @@
-/** The third and fourth checks on Pacemaker: its resources run, and would recover. */
+/** The third and fourth checks on Pacemaker: its resources run, and would recover. This file has the faults of Pacemaker as a whole. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { haFindings } from '../checkup/ha-rules.ts';
-import { finding } from '../finding.ts';
-import { findPacemakerStatus } from '../cluster/workloads.ts';
-import { answerFor, type Probe } from './check.ts';
+import { isService } from '../../pacemaker/workloads.ts';
+import type { Facts } from '../cluster/facts.ts';
+import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';
+import { onNodes, reportFault } from '../faults/fault.ts';
+import { pacemakerFault } from '../faults/pacemaker.ts';
+import type { Finding } from '../finding.ts';
+import type { Probe } from './check.ts';
+import { HA_PAUSED, HA_STOPPED, NO_DC } from './ha-faults.ts';
+import { checkFencing } from './pacemaker-fencing.ts';
+import { checkRecovery } from './pacemaker-recovery.ts';
+import { checkRunning } from './pacemaker-running.ts';
+import { idsOf, listSome, SHOW_STATUS } from './pacemaker-words.ts';
 
-const CRM_MON = 'crm_mon --one-shot --inactive';
-
-export const probePacemaker: Probe = (facts) => {
-  const [main] = facts.partitions;
-  const status = main?.quorate === true ? findPacemakerStatus(main) : null;
-  if (status === null) return [];
-  const { dc, isPaused, isQuorate } = status.value;
-  if (dc === null || !isQuorate) {
-    const summary = dc === null ? 'Pacemaker has no DC' : 'Pacemaker has no quorum';
-    const remedy = {
-      text: 'An election takes up to a minute. If this lasts, check "journalctl -b -u pacemaker".',
-      command: CRM_MON,
-    };
-    return [finding('no-dc', 'warning', `${summary}, so it does not start or recover resources.`, { summary, remedy })];
-  }
-  // Without a name in corosync.conf, Pacemaker calls a node differently.
-  const nodes = status.value.nodes.map(({ name, nodeId, state }) => ({
-    name: facts.nodes.find((node) => node.nodeId === nodeId)?.name ?? name,
-    state: state === 'unclean' ? 'pending' : state,
-  }));
-  const resources = status.value.resources.map((resource) => ({ ...resource, name: resource.id }));
-  const found = haFindings(
-    { isPaused, isQuorate, nodes, resources, checks: [] },
-    // running-changes.ts decides whether a change explains maintenance mode.
-    { ...facts.cluster, underWay: [] },
-    [],
+function findStoppedNodes({ status }: PacemakerCluster, { cluster }: Facts): Finding[] {
+  const members = cluster.nodes.filter(({ inStandby, state }) => state !== 'away' && inStandby !== true);
+  const stateOf = (nodeId: number): string => status.nodes.find((node) => node.nodeId === nodeId)?.state ?? 'offline';
+  return Object.entries({ offline: 'is not running', pending: 'has not joined the cluster' }).flatMap(
+    ([state, cause]) => {
+      const stopped = members.filter(({ nodeId }) => stateOf(nodeId) === state);
+      return onNodes(stopped, (names) => ({
+        message: `Pacemaker ${cause} on ${names}, so HA cannot start or recover resources there.`,
+        evidence: stopped.map(({ name }) => ({
+          node: name,
+          text: 'The node is a cluster member, but HA does not list it as online.',
+        })),
+        remedy: { text: 'Find out why the service stopped, and start it.', command: 'systemctl status pacemaker' },
+      })).map((found) => reportFault(HA_STOPPED, found));
+    },
   );
-  const unmanaged = isPaused ? [] : nodes.flatMap(({ name, state }) => (state === 'maintenance' ? name : []));
-  if (unmanaged.length > 0) {
-    const summary = `${listed(unmanaged)} ${isOrAre(unmanaged)} in maintenance mode`;
-    const remedy = 'When maintenance is finished, turn off maintenance mode.';
-    found.push(
-      finding('ha-paused', 'warning', `${summary}: HA does not recover resources there.`, { summary, remedy }),
-    );
+}
+
+/** On other clusters Pacemaker may know a node by another name than corosync.conf. */
+function findRenamedNodes({ nameOf, observationOf, status }: PacemakerCluster): Finding[] {
+  const renamed = status.nodes
+    .filter(
+      ({ name }) => observationOf(name)?.agent.state === 'known' && nameOf(name).toLowerCase() !== name.toLowerCase(),
+    )
+    .map(({ name }) => ({ name: nameOf(name), text: `crm_mon calls this node ${name}.` }));
+  return onNodes(renamed, (names) => ({
+    message: `Pacemaker does not list ${names} under the expected node name.`,
+    evidence: renamed.map(({ name, text }) => ({ node: name, text })),
+    remedy: 'If a node was renamed, run "pvecm ha pause" and "pvecm ha resume" to update its name in Pacemaker.',
+  })).map((found) => reportFault(pacemakerFault('ha-node-renamed'), found));
+}
+
+function findSwitchedOff({ nameOf, status, workloads }: PacemakerCluster): Finding[] {
+  const remedy = 'When maintenance is finished, turn off maintenance mode.';
+  if (status.isPaused) {
+    const message = 'HA is in maintenance mode: it does not recover failed resources.';
+    return [reportFault(HA_PAUSED, { message, summary: 'Maintenance mode', remedy })];
   }
-  const ignored =
-    isPaused || unmanaged.length > 0
-      ? []
-      : resources.flatMap(({ id, isManaged, isWanted }) => (isWanted && !isManaged ? id : []));
-  if (ignored.length > 0) {
-    const summary = `${listed(ignored)} ${isOrAre(ignored)} unmanaged`;
-    const remedy = 'When maintenance is finished, let Pacemaker manage the resources again.';
+  const found: Finding[] = [];
+  const paused = status.nodes.flatMap(({ name, state }) => (state === 'maintenance' ? name : []));
+  if (paused.length > 0) {
+    const summary = `${listed(paused.map(nameOf))} ${isOrAre(paused)} in maintenance mode`;
+    const subjects = idsOf(workloads.filter(({ nodes }) => nodes.some((node) => paused.includes(node))));
+    const message = `${summary}: HA does not recover resources there.`;
+    found.push(reportFault(HA_PAUSED, { message, summary, remedy, subjects: [...paused, ...subjects] }));
+  }
+  if (status.stopsAll === true) {
+    const summary = 'All resources are stopped';
+    const text = 'To start them again, run "crm_attribute --name stop-all-resources --delete".';
+    const message = `${summary}, because stop-all-resources is set.`;
+    found.push(reportFault(pacemakerFault('all-resources-stopped'), { message, summary, remedy: text }));
+  }
+  // crm_mon also calls a blocked resource unmanaged.
+  const unmanaged = workloads.filter(
+    (workload) =>
+      isService(workload) &&
+      workload.isWanted &&
+      !workload.isManaged &&
+      workload.state !== 'blocked' &&
+      !workload.nodes.some((node) => paused.includes(node)),
+  );
+  for (const [isInMaintenance, same] of Map.groupBy(unmanaged, (workload) => workload.isInMaintenance === true)) {
+    const subjects = idsOf(same);
+    const summary = `${listSome(subjects)} ${isOrAre(subjects)} ${isInMaintenance ? 'in maintenance mode' : 'unmanaged'}`;
+    const attribute = isInMaintenance ? 'maintenance' : 'is-managed or maintenance';
     found.push(
-      finding('ha-paused', 'warning', `${summary}: Pacemaker does not recover unmanaged resources.`, {
+      reportFault(pacemakerFault('resource-unmanaged'), {
+        message: `${summary}: Pacemaker does not recover ${subjects.length === 1 ? 'it' : 'them'}.`,
         summary,
-        remedy,
+        subjects,
+        remedy: `To end this, remove the meta attribute ${attribute} from the resource, or from its group or clone.`,
       }),
     );
   }
-  const unpromoted = resources.filter(
-    ({ isManaged, isWanted, needsPromotion, promotedOn, state }) =>
-      needsPromotion && isWanted && isManaged && state === 'running' && promotedOn.length === 0,
-  );
-  if (unpromoted.length > 0) {
-    const ids = unpromoted.map(({ id }) => id);
-    const summary = `${listed(ids)} ${isOrAre(ids)} not promoted`;
-    const remedy = { text: 'Check the promotion scores and the constraints.', command: CRM_MON };
-    found.push(finding('ha-not-running', 'warning', `${summary} on any online node.`, { summary, remedy }));
+  return found;
+}
+
+export const probePacemaker: Probe = (facts) => {
+  const cluster = findPacemaker(facts);
+  if (cluster === null) return [];
+  const { dc, isPaused, isQuorate, resources } = cluster.status;
+  if (dc === null || !isQuorate) {
+    const summary = dc === null ? 'Pacemaker has no DC' : 'Pacemaker has no quorum';
+    const text = 'An election takes up to a minute. If this lasts, check "journalctl -b -u pacemaker".';
+    const message = `${summary}, so it does not start or recover resources.`;
+    return [reportFault(NO_DC, { message, summary, remedy: { text, command: SHOW_STATUS } })];
   }
-  const running = resources.flatMap(({ id, isFenceDevice, state }) =>
-    state === 'running' && !isFenceDevice ? id : [],
-  );
-  const disabled = resources.flatMap(({ id, isFenceDevice, isWanted }) => (isWanted || isFenceDevice ? [] : id));
-  return [...found, ...answerFor('workloads', 'yes', running), ...answerFor('workloads', 'off', disabled)];
+  if (resources.length === 0) return checkFencing(cluster);
+  return [
+    ...findStoppedNodes(cluster, facts),
+    ...findRenamedNodes(cluster),
+    ...findSwitchedOff(cluster),
+    ...checkRunning(cluster),
+    ...checkFencing(cluster),
+    ...(isPaused ? [] : checkRecovery(cluster)),
+  ];
 };

@@ -10,6 +10,8 @@ import { probeReboot } from './reboot.ts';
 import { probeManagement } from './management.ts';
 import { probeProxmoxHa } from './proxmox-ha.ts';
 import { probePacemaker } from './pacemaker.ts';
+import { probePacemakerBoot } from './pacemaker-boot.ts';
+import { probePcsd } from './pcsd.ts';
 import { probeDoubleStarts } from './double-starts.ts';
 import { probeConfiguration } from './configuration.ts';
 import { probeQuorum } from './quorum.ts';
@@ -22,7 +24,9 @@ const PROBES: readonly Probe[] = [
   probePacemaker,
   probeProxmoxHa,
   probeManagement,
+  probePcsd,
   probeReboot,
+  probePacemakerBoot,
 ];
 
 interface CheckedCluster {

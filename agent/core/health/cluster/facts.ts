@@ -111,7 +111,7 @@ export interface Facts {
   /** The changes that the app, our agents or the rollback timers are making. */
   readonly changes: readonly RunningChange[];
   /** The findings of the last assessment. A command has none. */
-  readonly shownBefore: readonly Pick<Finding, 'id' | 'nodes'>[];
+  readonly shownBefore: readonly Pick<Finding, 'fault' | 'id' | 'nodes' | 'subjects'>[];
 }
 
 /**

@@ -7,6 +7,7 @@ import { listAnswering } from '../cluster/hosts.ts';
 import { TIMER_STOPPED_FAULT } from '../cluster/stopped-trial.ts';
 import type { Finding } from '../finding.ts';
 import { AGENT_FAULTS } from './agent.ts';
+import { PACEMAKER_FAULTS } from './pacemaker.ts';
 import { NODE_FAULTS } from './reported-by-nodes.ts';
 import { MISSING_FACT_FAULTS } from './missing-facts.ts';
 import { CHANGE_FAULTS } from './changes.ts';
@@ -27,6 +28,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...PARTITION_FAULTS,
   TREE_EMPTIED,
   ...HA_FAULTS,
+  ...PACEMAKER_FAULTS,
   ...PROXMOX_HA_FAULTS,
   TIMER_STOPPED_FAULT,
   ...AGENT_FAULTS,

@@ -13,6 +13,7 @@ import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
 import type { Cabling } from '../topology/cabling.ts';
 import type { EngineStatus } from './engine-status.ts';
+import type { Constraints, PcsdStates, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
 import type { CibFencing, HostSettings, SbdDetails } from './settings.ts';
 import type { TrialState } from './trial-state.ts';
 
@@ -67,7 +68,7 @@ interface Statistics {
   readonly linksInUse?: readonly number[];
 }
 
-export interface PacemakerResource {
+export interface PacemakerResource extends ResourceDetails {
   readonly id: string;
   readonly isFenceDevice: boolean;
   readonly isClone: boolean;
@@ -88,7 +89,7 @@ export interface FailedAction {
   readonly reason: string;
 }
 
-export interface PacemakerStatus {
+export interface PacemakerStatus extends StatusDetails {
   readonly dc: string | null;
   readonly isQuorate: boolean;
   /** Maintenance mode is on. */
@@ -116,6 +117,7 @@ interface Cib {
   readonly draftedConf: string | null;
   /** Only from a running Pacemaker. */
   readonly options?: CibOptions;
+  readonly constraints?: Constraints;
   /** `targets` is empty where the device itself tells which nodes it can fence. */
   readonly fenceDevices?: readonly { readonly id: string; readonly targets: readonly string[] }[];
 }
@@ -216,6 +218,8 @@ export interface Observation {
   /** The guests of Proxmox VE that have a process on this host: `vm:100`. `leaving`: those that it is migrating away. */
   readonly guests: Fact<{ readonly running: readonly string[]; readonly leaving: readonly string[] }>;
   readonly pacemaker: Fact<PacemakerStatus>;
+  readonly scheduler?: Fact<SchedulerForecast>;
+  readonly pcsd?: Fact<PcsdStates>;
   readonly sbd: Fact<SbdState & { readonly hasTimeoutOption: boolean }>;
   /** Only a shell collects these two. */
   readonly sbdDetails?: Fact<SbdDetails>;

@@ -2,7 +2,9 @@
 import type { Assessment } from '../cluster/assess.ts';
 import type { AssessedNode } from '../cluster/nodes.ts';
 import { findPacemakerStatus, listPlacements, type Placement } from '../cluster/workloads.ts';
-import { valueOf, type FailedAction, type PacemakerStatus } from '../observation/observation.ts';
+import { findCoverage, type Coverage } from '../checks/pacemaker-fencing.ts';
+import { readLiveCib } from '../cluster/pacemaker.ts';
+import { valueOf, type FailedAction, type Observation, type PacemakerStatus } from '../observation/observation.ts';
 
 interface NodeResource {
   /** The id of a resource, or `vm:100`. */
@@ -21,7 +23,18 @@ export interface NodeServices {
   readonly failures: readonly FailedAction[];
 }
 
+/** A remote or guest node of Pacemaker. It runs resources, but has neither Corosync nor a vote. */
+export interface RemoteNode extends NodeServices {
+  readonly name: string;
+  /** The resource that runs a guest node; null for a remote node. */
+  readonly container: string | null;
+  /** `online`, `standby`, `offline` and the like. */
+  readonly state: string;
+}
+
 interface Services {
+  /** Missing on other clusters than Pacemaker's. */
+  readonly remoteNodes?: readonly RemoteNode[];
   readonly pause: string | null;
   readonly stopped: readonly string[];
   ofNode(node: AssessedNode): NodeServices;
@@ -29,66 +42,57 @@ interface Services {
 
 const NOTHING: NodeServices = { role: null, mode: null, fencing: null, resources: [], failures: [] };
 
-function findPacemakerFencing(
-  { reporters }: Assessment,
-  { host }: AssessedNode,
-  name: string,
-  status: PacemakerStatus,
-): NodeServices['fencing'] {
-  const cib = reporters
-    .flatMap(({ isLive, observation }) => (isLive ? (valueOf(observation.cib) ?? []) : []))
-    .find(({ options }) => options);
-  if (cib?.options === undefined) return null;
-  if (!cib.options.isFencingEnabled)
+function describeCoverage(coverage: Coverage): NodeServices['fencing'] {
+  if (coverage.kind === 'missing') return { text: 'No fence device', detail: coverage.reason, isMissing: true };
+  if (coverage.kind === 'disabled')
     return { text: 'Fencing disabled', detail: 'Fencing is disabled in the cluster properties.', isMissing: true };
-  const enabled = status.resources.filter(({ isFenceDevice, isWanted }) => isFenceDevice && isWanted);
-  const devices = enabled.flatMap(({ id }) => {
-    const targets = cib.fenceDevices?.find((device) => device.id === id)?.targets ?? [];
-    return targets.length === 0 || targets.includes(name) ? { id, isListed: targets.length > 0 } : [];
-  });
-  const sbd = host?.isLive === true ? host.observation.sbd : undefined;
-  const names = [...devices.map(({ id }) => id), ...(valueOf(sbd)?.runs === true ? ['sbd'] : [])];
-  if (names.length === 0)
-    return sbd !== undefined && sbd.state !== 'unreadable'
-      ? {
-          text: 'No fence device',
-          detail: 'No enabled fence device lists this node, and it does not run sbd.',
-          isMissing: true,
-        }
-      : null;
-  const unsure = devices.filter(({ isListed }) => !isListed).map(({ id }) => id);
+  if (coverage.kind !== 'covered') return null;
+  const { devices, unsure } = coverage;
   const caveat = unsure.length === 0 ? '' : ` Only ${unsure.join(', ')} itself knows whether it covers this node.`;
-  return { text: names.join(', '), detail: `Fenced by ${names.join(', ')}.${caveat}`, isMissing: false };
+  return { text: devices.join(', '), detail: `Fenced by ${devices.join(', ')}.${caveat}`, isMissing: false };
 }
 
 function describePacemaker(assessment: Assessment, main: PacemakerStatus, placements: readonly Placement[]): Services {
+  const cib = assessment.reporters.flatMap(({ isLive, observation }) => (isLive ? readLiveCib(observation) : []))[0];
+  const describe = (status: PacemakerStatus, name: string, observation: Observation | null): NodeServices => {
+    const { state } = status.nodes.find((node) => node.name === name) ?? {};
+    const resources = placements.flatMap(({ id, nodes, promotedOn }): NodeResource | [] => {
+      const resource = status.resources.find((candidate) => candidate.id === id);
+      if (!nodes.includes(name) || resource?.isFenceDevice === true) return [];
+      // The state of a clone is that of its worst instance, which may be on another node.
+      const change = resource?.isClone === false && resource.state !== 'running' ? resource.state : null;
+      const unmanaged = resource?.isManaged === false && !status.isPaused ? 'unmanaged' : null;
+      return { id, note: promotedOn.includes(name) ? 'promoted' : (change ?? unmanaged) };
+    });
+    return {
+      role: null,
+      mode: state === 'maintenance' || state === 'unclean' || state === 'pending' ? state : null,
+      fencing: describeCoverage(findCoverage({ cib, status, observationOf: () => observation }, name)),
+      resources,
+      failures: (status.failedActions ?? []).filter((failure) => failure.node === name),
+    };
+  };
   const isPlaced = (wanted: string): boolean => placements.some(({ id, nodes }) => id === wanted && nodes.length > 0);
   // A resource may still run on a node that is not fenced yet, and without a DC nobody knows what runs.
   const knowsAll = main.dc !== null && main.nodes.every(({ state }) => state !== 'unclean' && state !== 'pending');
+  const off = assessment.verdict.checks
+    .flatMap(({ results }) => results)
+    .flatMap(({ answer, check, subjects }) => (check === 'workloads' && answer === 'off' ? subjects : []));
   return {
     pause: main.isPaused ? 'Maintenance mode' : null,
-    stopped: main.resources.flatMap(({ id, isWanted }) => (knowsAll && isWanted && !isPlaced(id) ? id : [])),
-    ofNode(node) {
+    stopped: main.resources.flatMap(({ bundle, id, isWanted }) =>
+      knowsAll && isWanted && !isPlaced(id) && !off.includes(bundle ?? id) ? id : [],
+    ),
+    remoteNodes: main.nodes.flatMap(({ name, nodeId, state }) =>
+      nodeId === null ? { ...describe(main, name, null), name, container: main.containers?.[name] ?? null, state } : [],
+    ),
+    ofNode({ host, name: ours, nodeId }) {
       // Each partition has its own DC, and knows only its own nodes.
-      const partition = assessment.partitions.find(({ nodeIds }) => nodeIds.includes(node.nodeId));
+      const partition = assessment.partitions.find(({ nodeIds }) => nodeIds.includes(nodeId));
       const own = partition && findPacemakerStatus(partition)?.value;
-      const status = own ?? main;
-      const { name = node.name, state } = status.nodes.find(({ nodeId }) => nodeId === node.nodeId) ?? {};
-      const resources = placements.flatMap(({ id, nodes, promotedOn }): NodeResource | [] => {
-        const resource = status.resources.find((candidate) => candidate.id === id);
-        if (!nodes.includes(name) || resource?.isFenceDevice === true) return [];
-        // The state of a clone is that of its worst instance, which may be on another node.
-        const change = resource?.isClone === false && resource.state !== 'running' ? resource.state : null;
-        const unmanaged = resource?.isManaged === false && !status.isPaused ? 'unmanaged' : null;
-        return { id, note: promotedOn.includes(name) ? 'promoted' : (change ?? unmanaged) };
-      });
-      return {
-        role: own?.dc === name ? 'DC' : null,
-        mode: state === 'maintenance' || state === 'unclean' || state === 'pending' ? state : null,
-        fencing: findPacemakerFencing(assessment, node, name, status),
-        resources,
-        failures: (status.failedActions ?? []).filter((failure) => failure.node === name),
-      };
+      const { name = ours } = (own ?? main).nodes.find((node) => node.nodeId === nodeId) ?? {};
+      const services = describe(own ?? main, name, host?.isLive === true ? host.observation : null);
+      return { ...services, role: own?.dc === name ? 'DC' : null };
     },
   };
 }

@@ -10,7 +10,7 @@ import { valueOf } from '../observation/observation.ts';
 import { dialectOf } from '../observation/versions.ts';
 import type { NodeCabling } from './cabling.ts';
 import { findCabling } from './node-cabling.ts';
-import { describeServices, type NodeServices } from './services.ts';
+import { describeServices, type NodeServices, type RemoteNode } from './services.ts';
 
 interface NodeTopology extends NodeServices {
   readonly nodeId: number;
@@ -27,6 +27,7 @@ export interface Topology {
   /** The resources that should run, and run on no reachable node. */
   readonly stopped: readonly string[];
   readonly nodes: readonly NodeTopology[];
+  readonly remoteNodes?: readonly RemoteNode[];
 }
 
 /** Recovering a file from its keys is too slow for every second. */

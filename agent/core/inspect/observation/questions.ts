@@ -9,6 +9,8 @@ import { NO_FILE, readFile, type Question } from '../../health/readers/sections.
 import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
 import { READ_CIB_S, READ_PUBLIC_CIB } from '../../pacemaker/read-cib.ts';
 import { AGENT_TRACES } from './installation.ts';
+import { CRM_MON } from '../../pacemaker/scheduler.ts';
+import { PACEMAKER_QUESTIONS, type ScheduledQuestion } from './pacemaker-questions.ts';
 import { HOST_SETTINGS, SBD_DETAILS } from './settings.ts';
 
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
@@ -17,7 +19,7 @@ export const TREE_CONF = '/etc/pve/corosync.conf';
 /** The kinds of change on a host that signs.ts detects. */
 export type Change = 'software' | 'files' | 'services' | 'ring' | 'pacemaker' | 'pmxcfs' | 'guests';
 
-export interface ObservationQuestion extends Question {
+export interface ObservationQuestion extends Question, Partial<Pick<ScheduledQuestion, 'isDue'>> {
   /** These changes make the answer old. */
   readonly after: readonly Change[];
   /** It is also asked at this interval, in seconds, because not every change gives a sign. */
@@ -85,9 +87,6 @@ for file in ${formatContainerEvents('*')}; do
 done
 [ ! -e /var/log/pve/tasks/active ] || sed -n 's/^[^ ]*:qmigrate:\\([0-9]*\\):[^ ]* [01]$/leaving vm:\\1/p' /var/log/pve/tasks/active`;
 
-/** Older versions know only --as-xml. */
-const CRM_MON = 'crm_mon --one-shot --inactive --output-as=xml 2>/dev/null || crm_mon --inactive --as-xml';
-
 /** These cost no process, and are asked at every contact. */
 export const CLOCK_QUESTIONS: readonly Question[] = [
   { name: 'uptime', isInline: true, command: 'read -r line < /proc/uptime && echo "$line"' },
@@ -137,6 +136,7 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
     seconds: 8,
     needs: 'pacemaker',
   },
+  ...PACEMAKER_QUESTIONS,
   software('os', '. /etc/os-release 2>/dev/null; printf %s "${PRETTY_NAME:-$(uname -sr)}"'),
   software('corosync-version', 'corosync -v'),
   software('pve-version', 'pveversion'),

@@ -28,6 +28,8 @@ import { knetLinks, missedSchedules, readCmap, readObjects, ringStatistics } fro
 import { NO_FILE, textOf, type Answer } from '../../health/readers/sections.ts';
 import { readSbd } from '../../pacemaker/fencing/sbd.ts';
 import { summarizeCib } from '../../pacemaker/read-cib.ts';
+import { readSchedulerForecast } from '../../pacemaker/scheduler.ts';
+import { readPcsdStates } from './pacemaker-questions.ts';
 import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
 import { messageOf } from '../../result.ts';
@@ -121,6 +123,8 @@ export function readObservation(
     sbdDetails: read.fact('sbd-details', readSbdDetails),
     hostSettings: read.fact('host-settings', readHostSettings),
     cabling: read.fact('cabling', readCabling),
+    scheduler: read.fact('scheduler', readSchedulerForecast),
+    pcsd: read.fact('pcsd', readPcsdStates),
   };
   const installation = read.fact('installation', readInstallation);
   // The /etc/pve of our agent has no HA of Proxmox VE.
@@ -259,7 +263,11 @@ function readFiles(read: Reader, host: Host): Files {
     return {
       hasResources: text.includes('<primitive '),
       draftedConf: hasLeft ? null : draftConfFromCib(text),
-      ...(summary?.standby && { options: summary.options, fenceDevices: summary.fenceDevices }),
+      ...(summary?.standby && {
+        options: summary.options,
+        fenceDevices: summary.fenceDevices,
+        constraints: summary.constraints,
+      }),
     };
   };
   const cib = read.fact('cib', parseCib, `cib ${hasLeft}`);

@@ -227,9 +227,10 @@ const LIVE: readonly Change[] = ['files', 'services', 'ring', 'pacemaker', 'pmxc
 /** The questions that follow the signs. `isThorough`: all but the expensive ones are asked in any case. */
 export function listDueQuestions(contact: Contact, changes: ReadonlySet<Change>, isThorough: boolean): Question[] {
   const { answers, last } = contact;
-  if (last === null) return [...QUESTIONS];
+  if (last === null) return QUESTIONS.filter((question) => question.isDue?.(contact) ?? true);
   const assumed = isThorough ? new Set([...changes, ...LIVE]) : changes;
   return QUESTIONS.filter((question) => {
+    if (question.isDue !== undefined) return question.isDue(contact);
     const { after, everyS = DEFAULT_EVERY_S, isExpensive = false, name } = question;
     if (isUseless(question, last, assumed)) return false;
     const hasFailed = answers.get(name)?.kind === 'late' || answers.get(name)?.kind === 'cut';

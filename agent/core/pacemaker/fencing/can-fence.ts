@@ -1,7 +1,9 @@
 /** Decides whether Pacemaker can fence a node. Pure. */
 import { isFencingEnabled } from '../../conf/watchdogs/fencing-properties.ts';
 import { fenceDevices, readConfiguration, watchdogWaitOf } from '../configuration.ts';
-import { allIn, readXml, valueOf } from '../xml.ts';
+import type { Constraints } from '../../health/observation/pacemaker-facts.ts';
+import { readConstraints } from '../constraints.ts';
+import { readXml } from '../xml.ts';
 
 export interface FenceTarget {
   readonly name: string;
@@ -48,18 +50,17 @@ export function judgeFenceability(cib: string, { fencerOutput, name, sbd }: Fenc
       kind: 'no-device',
       staticDevices: all.flatMap(({ id, targets }) => (targets.length > 0 && !targets.includes(name) ? id : [])),
     };
-  const levels = findLevels(cib, name);
+  const levels = listLevels(readConstraints(readXml(cib, 'The CIB')).fencingLevels, name);
   return levels.length === 0 || levels.some((level) => level.every((id) => devices.includes(id)))
     ? { kind: 'fenceable', devices }
     : { kind: 'no-level' };
 }
 
 /** The devices of each fencing level of a node. Levels for its name win over those for a pattern. */
-function findLevels(cib: string, name: string): string[][] {
-  const levels = allIn(readXml(cib, 'The CIB'), 'fencing-level');
-  const named = levels.filter((level) => valueOf(level, 'target') === name);
-  const applying = named.length > 0 ? named : levels.filter((level) => matches(valueOf(level, 'target-pattern'), name));
-  return applying.map((level) => valueOf(level, 'devices').split(','));
+export function listLevels(levels: Constraints['fencingLevels'], name: string): (readonly string[])[] {
+  const named = levels.filter(({ target }) => target === name);
+  const applying = named.length > 0 ? named : levels.filter(({ pattern }) => matches(pattern, name));
+  return applying.map(({ devices }) => devices);
 }
 
 /** A POSIX pattern that JavaScript cannot read counts as a match, which can only keep the node in standby. */

@@ -20,6 +20,7 @@ import {
   type Resolved,
 } from './new-node-addresses.ts';
 import { checkJoinNetwork } from './reach-members.ts';
+import { checkRemoteNode } from './remote-node-check.ts';
 import { surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import { TrialHost } from './trial/trial-host.ts';
 
@@ -96,6 +97,7 @@ export async function describeNewNodes(
       numericAddresses: chosen.map((entry) => ({ link: entry.link, address: entry.numeric })),
     };
     const ofHost = [
+      ...(await checkRemoteNode(survey.view, host, [name, link.entry.name, sshAddress])),
       corosyncCheck(survey, facts, name),
       freeCheck(facts, name),
       ...checkName(name, [...nodelist, ...nodes]),

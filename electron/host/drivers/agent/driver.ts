@@ -63,7 +63,8 @@ export const agentDriver: ClusterDriver = {
   applyHealth,
   confHistory: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confHistory(),
   expectVotes: ({ fleet }, _clusterId, hostId, votes) => expectVotesOn(fleet, hostId, votes),
-  forecastFailure: ({ fleet }, clusterId, loss) => askFailureForecast(listShells(fleet, clusterId), loss, false),
+  forecastFailure: ({ fleet }, clusterId, loss) =>
+    askFailureForecast(listShells(fleet, clusterId), fleet.cluster(clusterId), loss, false),
   askBeforeStop: async ({ fleet }, clusterId, node) => {
     const [details, rrd] = await Promise.all([
       askForecast(listShells(fleet, clusterId), node, false),

@@ -20,7 +20,8 @@ export const corosyncAloneDriver: ClusterDriver = {
   type: 'corosync',
   expectVotes: expectVotesThrough('corosync-quorumtool -e'),
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, false),
-  forecastFailure: ({ fleet }, clusterId, loss) => askFailureForecast(membersOf(fleet, clusterId), loss, false),
+  forecastFailure: ({ fleet }, clusterId, loss) =>
+    askFailureForecast(membersOf(fleet, clusterId), fleet.cluster(clusterId), loss, false),
   haState: async () => NO_HA,
   standby: standbyThrough(requestPacemakerStandby),
 
@@ -35,7 +36,8 @@ export const pacemakerDriver: ClusterDriver = {
   type: 'pacemaker',
   traits: { ...adoptedDriver.traits, standbyBy: 'Pacemaker' },
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, true),
-  forecastFailure: ({ fleet }, clusterId, loss) => askFailureForecast(membersOf(fleet, clusterId), loss, true),
+  forecastFailure: ({ fleet }, clusterId, loss) =>
+    askFailureForecast(membersOf(fleet, clusterId), fleet.cluster(clusterId), loss, true),
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   haControl: {
     clearHaError,

@@ -1,0 +1,32 @@
+/** A part of the sixth check: Pacemaker starts at boot, unless the administrator starts the cluster by hand. Pure. */
+import type { Facts } from '../cluster/facts.ts';
+import { hasAgent, hasSystemd, runsPacemaker } from '../observation/host-state.ts';
+import { valueOf } from '../observation/observation.ts';
+import { namesOf } from '../cluster/hosts.ts';
+import { onNodes, reportFault } from '../faults/fault.ts';
+import { pacemakerFault } from '../faults/pacemaker.ts';
+import type { Probe } from './check.ts';
+
+/** The unit of Pacemaker starts Corosync, so crmsh enables only that one. */
+const listBootStates = ({ nodes }: Facts) =>
+  nodes.flatMap(({ host, name }) => {
+    if (host?.isLive !== true || !runsPacemaker(host.observation) || !hasSystemd(host.observation)) return [];
+    const { boot } = valueOf(host.observation.units)?.['pacemaker'] ?? {};
+    return boot === undefined || hasAgent(host.observation) ? [] : { name, boot };
+  });
+
+export const probePacemakerBoot: Probe = (facts) => {
+  const states = listBootStates(facts);
+  const enabled = states.filter(({ boot }) => boot === 'enabled');
+  const disabled = states.filter(({ boot }) => boot === 'disabled');
+  if (enabled.length === 0) {
+    const message = 'The cluster services are disabled at boot, so an administrator starts them after a reboot.';
+    return disabled.length === 0 ? [] : [{ check: 'reboot', answer: 'off', subjects: namesOf(disabled), message }];
+  }
+  return onNodes(disabled, (names) => ({
+    message: `Pacemaker does not start at boot on ${names}, although it does on the other nodes.`,
+    summary: `Pacemaker is disabled at boot on ${names}`,
+    evidence: disabled.map(({ name }) => ({ node: name, text: 'pacemaker.service is disabled.' })),
+    remedy: `Run "systemctl enable pacemaker" on ${names}, or disable it on all nodes if you start the cluster by hand.`,
+  })).map((found) => reportFault(pacemakerFault('pacemaker-disabled'), found));
+};

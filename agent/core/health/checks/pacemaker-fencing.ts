@@ -1,0 +1,215 @@
+/** A part of the fourth check: Pacemaker can fence each node. It also reports the nodes that wait for their fencing now. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import { propertyName, readWatchdogWait } from '../../conf/watchdogs/fencing-properties.ts';
+import { isOrAre } from '../../counted.ts';
+import { listLevels } from '../../pacemaker/fencing/can-fence.ts';
+import { isService, withGuestNodes } from '../../pacemaker/workloads.ts';
+import type { PacemakerCluster } from '../cluster/pacemaker.ts';
+import { reportFault } from '../faults/fault.ts';
+import { pacemakerFault } from '../faults/pacemaker.ts';
+import type { Finding } from '../finding.ts';
+import { valueOf } from '../observation/observation.ts';
+import {
+  describeCleanup,
+  describeFailure,
+  idsOf,
+  listFailures,
+  listSome,
+  quoteFailures,
+  SHOW_STATUS,
+} from './pacemaker-words.ts';
+
+export type Coverage =
+  | { readonly kind: 'unknown' | 'disabled' }
+  /** `unsure`: the devices without a host list. Only they themselves know their nodes, and watching does not log in to them. */
+  | { readonly kind: 'covered'; readonly devices: readonly string[]; readonly unsure: readonly string[] }
+  /** `reason` is a sentence. */
+  | { readonly kind: 'missing'; readonly reason: string };
+
+const SHOW_HISTORY = "stonith_admin --history '*' --verbose";
+
+export function findCoverage(
+  cluster: Pick<PacemakerCluster, 'cib' | 'observationOf' | 'status'>,
+  node: string,
+): Coverage {
+  const { cib, status } = cluster;
+  if (cib?.fenceDevices === undefined) return { kind: 'unknown' };
+  if (!cib.options.isFencingEnabled) return { kind: 'disabled' };
+  const container = status.containers?.[node];
+  // Pacemaker fences a guest node by restarting its resource.
+  if (container !== undefined) return { kind: 'covered', devices: [container], unsure: [] };
+  const { fencing } = cib.options;
+  const agentOf = (id: string): string => fencing?.devices.find((device) => device.id === id)?.agent ?? '';
+  // Pacemaker ignores the case of a node's name.
+  const listing = cib.fenceDevices.filter(
+    ({ targets }) => targets.length === 0 || targets.some((target) => target.toLowerCase() === node.toLowerCase()),
+  );
+  const peers = status.nodes.filter(({ name, nodeId }) => name !== node && nodeId !== null);
+  // The fencer uses a device that has failed, but not one that is disabled, or banned from its node.
+  const isUsable = (id: string): boolean => {
+    const { isWanted = true, parents = [] } = status.resources.find((resource) => resource.id === id) ?? {};
+    const bans = (status.bans ?? []).filter(({ resource }) => resource === id || parents.includes(resource));
+    return isWanted && (peers.length === 0 || peers.some(({ name }) => !bans.some((ban) => ban.node === name)));
+  };
+  const devices = listing.filter(({ id }) => isUsable(id) && agentOf(id) !== 'fence_watchdog');
+  const watchdogs = cib.fenceDevices.filter(({ id }) => agentOf(id) === 'fence_watchdog');
+  const sbd = cluster.observationOf(node)?.sbd;
+  const runsSbd = sbd === undefined || sbd.state === 'unreadable' ? null : valueOf(sbd)?.runs === true;
+  // An older agent does not report the properties.
+  const usesWatchdog = fencing === undefined ? runsSbd !== false : readWatchdogWait(fencing) !== 0;
+  const hasWatchdog = usesWatchdog && runsSbd !== false && watchdogs.every((device) => listing.includes(device));
+  const usable = [
+    ...devices.map(({ id }) => id),
+    ...(hasWatchdog ? ['watchdog', ...watchdogs.map(({ id }) => id)] : []),
+  ];
+  const levels = listLevels(cib.constraints?.fencingLevels ?? [], node);
+  if (usable.length === 0) {
+    const unusable = listing.flatMap(({ id }) => (isUsable(id) ? [] : id));
+    const reason =
+      unusable.length > 0
+        ? `${listed(unusable)} ${isOrAre(unusable)} disabled, or banned from all other nodes.`
+        : `No fence device lists ${node}${usesWatchdog && runsSbd === false ? ', and sbd is not running there' : ''}.`;
+    return { kind: 'missing', reason };
+  }
+  if (devices.length === 0 && runsSbd === null) return { kind: 'unknown' };
+  if (levels.length > 0 && !levels.some((level) => level.every((id) => usable.includes(id))))
+    return { kind: 'missing', reason: `Each fencing level of ${node} has a device that cannot fence it.` };
+  return {
+    kind: 'covered',
+    devices: [...devices.map(({ id }) => id), ...(runsSbd === true || hasWatchdog ? ['sbd'] : [])],
+    unsure: devices.flatMap(({ id, targets }) => (targets.length === 0 ? id : [])),
+  };
+}
+
+/** `waiting`: the resources that are down until `awaited` are fenced. */
+export function reportUnclean(
+  cluster: PacemakerCluster,
+  waiting: readonly string[],
+  awaited: readonly string[],
+): Finding[] {
+  const { nameOf, status, usesPcs } = cluster;
+  const unclean = status.nodes.flatMap(({ name, state }) =>
+    state === 'unclean' && !status.containers?.[name] ? name : [],
+  );
+  const failed = unclean.filter((node) => status.unfenced?.includes(node));
+  const nodes = failed.length > 0 ? failed : unclean.length > 0 ? unclean : [...new Set(awaited)];
+  if (failed.length === 0 && waiting.length === 0) return [];
+  const names = listed(nodes);
+  const confirm = nodes.map((node) => `"${usesPcs ? 'pcs stonith confirm' : 'stonith_admin --confirm'} ${node}"`);
+  const byHand = `power off ${names} by hand. Only after you have verified that ${nodes.length === 1 ? 'it is' : 'they are'} off, run ${listed(confirm)}. Confirming a node that still runs can corrupt shared data.`;
+  const stops = (status.failedActions ?? []).filter(
+    ({ node, operation }) => operation === 'stop' && nodes.includes(node),
+  );
+  const errors = failed.map((node) => ({
+    node: nameOf(node),
+    text: `Failed fencing action: ${status.fencingErrors?.[node] ?? 'Pacemaker gives no reason'}`,
+  }));
+  const down = `${listSome(waiting)} ${isOrAre(waiting)} down`;
+  const summary =
+    failed.length > 0 ? `Fencing of ${names} has failed` : `${down} until ${names} ${isOrAre(nodes)} fenced`;
+  const failure =
+    waiting.length === 0
+      ? `${summary}, so Pacemaker cannot recover resources.`
+      : `${down}, because fencing of ${names} has failed.`;
+  return [
+    reportFault(pacemakerFault(failed.length > 0 ? 'fencing-failed' : 'awaiting-fencing'), {
+      message: [failed.length > 0 ? failure : `${summary}.`, ...stops.slice(0, 1).map(describeFailure)].join(' '),
+      summary,
+      nodes: nodes.map(nameOf),
+      ...(waiting.length > 0 ? { subjects: [...waiting, ...nodes.map(nameOf)] } : { impact: 'redundancy' }),
+      evidence: [...errors, ...quoteFailures(cluster, stops)],
+      remedy: {
+        text: `${failed.length > 0 ? 'Repair the fence device, or' : 'Wait for the fencing. If it does not finish,'} ${byHand}`,
+        command: SHOW_HISTORY,
+      },
+    }),
+  ];
+}
+
+function findUnfenceable(cluster: PacemakerCluster, setUp: string): Finding[] {
+  const { cib, nameOf, status } = cluster;
+  const bare = status.nodes.flatMap(({ name }) => {
+    const coverage = findCoverage(cluster, name);
+    return coverage.kind === 'missing' ? { name, node: nameOf(name), text: coverage.reason } : [];
+  });
+  if (bare.length === 0) return [];
+  const nodes = bare.map(({ node }) => node);
+  const hosts = withGuestNodes(
+    status,
+    bare.map(({ name }) => name),
+  );
+  const exposed = cluster.workloads.filter(({ isClone, lostOn = [], nodes: own, promotedOn }) =>
+    [...(isClone ? promotedOn : own), ...lostOn].some((node) => hosts.includes(node)),
+  );
+  const subjects = [...nodes, ...idsOf(exposed.filter(isService))];
+  const evidence = bare.map(({ node, text }) => ({ node, text }));
+  const lacksSbd = bare.some(({ text }) => text.includes('sbd is not running'));
+  const hasNone = cib?.fenceDevices?.length === 0 && !lacksSbd;
+  const message = hasNone
+    ? 'Pacemaker has no way to fence a node, so it cannot recover resources.'
+    : `Pacemaker cannot fence ${listSome(nodes)}, so it would not recover ${nodes.length === 1 ? 'its' : 'their'} resources.`;
+  const text = lacksSbd
+    ? 'Start sbd on the affected nodes. The sbd service starts together with Corosync.'
+    : 'Give each node an enabled fence device that has the name of the node in pcmk_host_list or pcmk_host_map.';
+  const remedy = { text: hasNone ? setUp : text, command: `stonith_admin --list ${nodes[0]}` };
+  return [reportFault(pacemakerFault('node-unfenceable'), { message, nodes, subjects, evidence, remedy })];
+}
+
+function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
+  const broken = cluster.workloads.filter(
+    ({ isFenceDevice, isManaged, isWanted, nodes, state }) =>
+      isFenceDevice && isWanted && isManaged && nodes.length === 0 && state === 'failed',
+  );
+  if (broken.length === 0) return [];
+  const ids = idsOf(broken);
+  const failures = listFailures(cluster, ids);
+  const summary = `The fence ${ids.length === 1 ? 'device' : 'devices'} ${listSome(ids)} ${isOrAre(ids)} not working`;
+  const text = `Check the address and the password of the device, then run ${describeCleanup({ ...cluster, usesPcs: false }, ids)}.`;
+  return [
+    reportFault(pacemakerFault('fence-device-failed'), {
+      message: [`${summary}.`, ...failures.slice(0, 1).map(describeFailure)].join(' '),
+      summary,
+      evidence: quoteFailures(cluster, failures),
+      remedy: { text, command: SHOW_STATUS },
+    }),
+  ];
+}
+
+function findPastFailures({ nameOf, status }: PacemakerCluster): Finding[] {
+  const names = status.nodes.flatMap(({ name, state }) =>
+    state !== 'unclean' && status.unfenced?.includes(name) ? name : [],
+  );
+  if (names.length === 0) return [];
+  const text = `Repair the fence device and test it. "stonith_admin --cleanup --history '*'" then clears the history.`;
+  return [
+    reportFault(pacemakerFault('last-fencing-failed'), {
+      message: `The last attempt to fence ${listed(names)} failed.`,
+      nodes: names.map(nameOf),
+      evidence: names.map((node) => ({
+        node: nameOf(node),
+        text: status.fencingErrors?.[node] ?? 'The fencing history ends with a failure.',
+      })),
+      remedy: { text, command: SHOW_HISTORY },
+    }),
+  ];
+}
+
+export function checkFencing(cluster: PacemakerCluster): Finding[] {
+  const { cib, nameOf, status, workloads } = cluster;
+  if (cib === undefined) return [];
+  const property = propertyName(cib.options.fencing ?? { properties: {} }, 'enabled');
+  const setUp = `Configure a fence device for every node, test it, and set ${property}=true.`;
+  const resources = workloads.filter(isService).length;
+  const found = cib.options.isFencingEnabled
+    ? [...findUnfenceable(cluster, setUp), ...findBrokenDevices(cluster), ...findPastFailures(cluster)]
+    : [
+        reportFault(pacemakerFault('fencing-disabled'), {
+          message:
+            'Fencing is disabled in Pacemaker: if a node is isolated, its resources may run twice and corrupt their data.',
+          evidence: [{ node: nameOf(status.dc ?? ''), text: `${property} is false. Resources: ${resources}.` }],
+          remedy: { text: setUp, command: SHOW_STATUS },
+        }),
+      ];
+  // Without resources, nothing depends on fencing yet.
+  return resources > 0 ? found : found.map((fault) => ({ ...fault, severity: 'info', impact: 'advice' }));
+}

@@ -1,0 +1,282 @@
+/** The third check on Pacemaker: each resource that should run, runs. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import { isOrAre } from '../../counted.ts';
+import { diagnose, isSwitchedOff, type Diagnosis, type Scene } from '../../pacemaker/why-stopped.ts';
+import { applyTransition, isService, willServe, type Workload } from '../../pacemaker/workloads.ts';
+import type { PacemakerCluster } from '../cluster/pacemaker.ts';
+import { reportFault, type Fault, type Occurrence } from '../faults/fault.ts';
+import { pacemakerFault } from '../faults/pacemaker.ts';
+import type { Finding } from '../finding.ts';
+import { answerFor, type CheckResult } from './check.ts';
+import { HA_FAILED, HA_NOT_RUNNING } from './ha-faults.ts';
+import { reportUnclean } from './pacemaker-fencing.ts';
+import {
+  adviseOnObstacles,
+  describeCleanup,
+  describeFailure,
+  describeObstacles,
+  distinct,
+  findMainObstacle,
+  idsOf,
+  listFailures,
+  listSome,
+  quoteFailures,
+  quoteObstacles,
+  SHOW_SCORES,
+  SHOW_STATUS,
+} from './pacemaker-words.ts';
+
+export const isServing = ({ needsPromotion }: Workload, place: Pick<Workload, 'nodes' | 'promotedOn'>): boolean =>
+  (needsPromotion ? place.promotedOn : place.nodes).length > 0;
+
+const isChanging = ({ state }: Workload): boolean => state === 'starting' || state === 'stopping' || state === 'moving';
+
+/** Says where Pacemaker is about to start or promote it. An unclean node holds that up, and may do so for ever. */
+function describeStart({ forecast, status }: PacemakerCluster, workload: Workload): string | null {
+  if (forecast?.isCurrent !== true || status.nodes.some(({ state }) => state === 'unclean')) return null;
+  const outcome = applyTransition(workload, forecast.next);
+  if (!willServe(workload, outcome)) return null;
+  return outcome.promotedOn.length > 0
+    ? `Pacemaker is promoting it on ${listed(outcome.promotedOn)}.`
+    : `Pacemaker is starting it on ${listed(outcome.nodes)}.`;
+}
+
+function describeOff({ lacksPromotion, reason, root }: Diagnosis, workload: Workload): string {
+  const subject = root === workload ? 'It' : `It depends on ${root.id}, which`;
+  if (reason.kind === 'ticket') return `${subject} needs the ticket ${reason.ticket}, and this site does not have it.`;
+  return `${subject} is ${reason.kind === 'unmanaged' ? 'unmanaged and stopped' : lacksPromotion ? 'set to stay unpromoted' : 'disabled'}.`;
+}
+
+const describeDown = (ids: readonly string[]): string => `${listSome(ids)} ${isOrAre(ids)} not running`;
+
+/** `rest`: the words after the state of the resources, which begin with their punctuation. */
+type Explanation = Omit<Occurrence, 'message'> & { readonly fault: Fault; readonly rest: string };
+
+function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation {
+  const failures = listFailures(cluster, root.ids);
+  const stop = failures.find(({ operation }) => operation === 'stop');
+  const [failure = failures[0]] = stop === undefined ? [] : [stop];
+  const cleanup = describeCleanup(cluster, [root.cibId]);
+  const words = failure === undefined ? '' : ` ${describeFailure(failure)}`;
+  const evidence = quoteFailures(cluster, failures);
+  if (stop === undefined)
+    return {
+      fault: HA_FAILED,
+      rest: `: ${root.id} has failed, and Pacemaker is blocked from recovering it.${words}`,
+      evidence,
+      remedy: {
+        text: `Fix the cause, and make sure that ${root.id} runs on one node at most. Then run ${cleanup}.`,
+        command: SHOW_STATUS,
+      },
+    };
+  return {
+    fault: pacemakerFault('stop-failed'),
+    rest: `: ${root.id} failed to stop on ${stop.node}, so Pacemaker starts it nowhere else.${words}`,
+    evidence,
+    remedy: {
+      text: `Fix the cause, and stop what is left of ${root.id} on ${stop.node} by hand. Only then run ${cleanup}.`,
+      command: SHOW_STATUS,
+    },
+  };
+}
+
+/** No entry fits, so the finding quotes Pacemaker. */
+function explainOther(cluster: PacemakerCluster, { lacksPromotion, root }: Diagnosis, known: string): Explanation {
+  const { forecast, nameOf, status } = cluster;
+  const failures = listFailures(cluster, root.ids);
+  const [failure] = failures;
+  const scores = forecast?.refused[root.cibId];
+  const said = [
+    ...(forecast === null ? [] : applyTransition(root, forecast.next).reasons).map(
+      (reason) => `blocked due to ${reason}`,
+    ),
+    ...(scores === undefined ? [] : [`its scores are ${scores}`]),
+  ];
+  const evidence = [
+    ...quoteFailures(cluster, failures),
+    ...said.map((text) => ({ node: nameOf(status.dc ?? ''), text: `crm_simulate on ${root.id}: ${text}.` })),
+  ];
+  if (failure !== undefined || root.state === 'failed') {
+    const text = `Fix the cause, then run ${describeCleanup(cluster, [root.cibId])}.`;
+    const rest = `: ${root.id} has failed.${failure === undefined ? '' : ` ${describeFailure(failure)}`}`;
+    return { fault: HA_FAILED, rest, evidence, remedy: { text, command: SHOW_STATUS } };
+  }
+  const cause = lacksPromotion
+    ? 'no instance has a promotion score that allows it'
+    : `Pacemaker finds no node for ${root.id}`;
+  const pending = (root.lostOn ?? []).length > 0 ? `Pacemaker no longer monitors ${listed(root.lostOn ?? [])}` : null;
+  const isSure = forecast !== null;
+  return {
+    fault: lacksPromotion ? pacemakerFault('not-promoted') : HA_NOT_RUNNING,
+    // Without the scheduler's answer, Pacemaker may be about to start it.
+    severity: isSure ? 'error' : 'warning',
+    rest: `${pending !== null || isSure ? `: ${pending ?? cause}` : ' on any online node'}.${known && ` Also, ${known}.`}`,
+    evidence,
+    remedy: { text: 'Check the scores and the constraints.', command: SHOW_SCORES },
+  };
+}
+
+function explain(cluster: PacemakerCluster, diagnosis: Diagnosis): Explanation {
+  const { reason, root } = diagnosis;
+  if (root.state === 'blocked') return explainBlocked(cluster, root);
+  if (reason.kind !== 'placement') return explainOther(cluster, diagnosis, '');
+  const { isComplete, obstacles } = reason;
+  if (!isComplete || obstacles.length === 0) return explainOther(cluster, diagnosis, describeObstacles(obstacles));
+  const main = findMainObstacle(obstacles);
+  const [failure] = main === 'fail-count' ? listFailures(cluster, root.ids) : [];
+  return {
+    fault: pacemakerFault(main === 'fail-count' ? main : main === 'ban' ? 'resource-banned' : 'no-eligible-node'),
+    rest: `: ${describeObstacles(obstacles)}.${failure === undefined ? '' : ` ${describeFailure(failure)}`}`,
+    evidence: quoteObstacles(cluster, obstacles),
+    remedy: { text: adviseOnObstacles(cluster, obstacles), command: SHOW_STATUS },
+  };
+}
+
+interface Outage extends Diagnosis {
+  readonly workload: Workload;
+}
+
+function reportOutage(cluster: PacemakerCluster, first: Outage, all: readonly Outage[]): Finding[] {
+  const { fault, rest, ...details } = explain(cluster, first);
+  const { lacksPromotion, root } = first;
+  const subjects = distinct(all.map(({ workload }) => workload.id));
+  const dependents = subjects.filter((id) => id !== root.id);
+  const summary =
+    root.state === 'blocked'
+      ? `${listSome(subjects)} ${isOrAre(subjects)} blocked`
+      : lacksPromotion
+        ? `${root.id} is not promoted${dependents.length === 0 ? '' : `, and ${describeDown(dependents)}`}`
+        : describeDown(subjects);
+  const found = reportFault(fault, { ...details, message: `${summary}${rest}`, summary, subjects });
+  if (dependents.length === 0) return [found];
+  const message = `${listSome(dependents)} ${dependents.length === 1 ? 'depends' : 'depend'} on ${root.id}.`;
+  return [{ ...found, effects: [reportFault(pacemakerFault('dependency-down'), { message, subjects: dependents })] }];
+}
+
+/** A clone that still serves has lost redundancy, unless an administrator has banned it from that node. */
+function findFailedInstances(cluster: PacemakerCluster, clone: Workload): Finding[] {
+  const { status } = cluster;
+  const isOnline = (node: string): boolean =>
+    status.nodes.some(({ name, state }) => name === node && state === 'online');
+  const counts = (status.exhausted ?? []).filter(
+    ({ node, resource }) => clone.ids.includes(resource) && isOnline(node) && !clone.nodes.includes(node),
+  );
+  const failures = listFailures(cluster, clone.ids);
+  const nodes = distinct((clone.state === 'blocked' ? [...counts, ...failures] : counts).map(({ node }) => node));
+  if (nodes.length === 0) return [];
+  const summary = `${clone.id} has failed on ${listSome(nodes)}`;
+  return [
+    reportFault(pacemakerFault('clone-instance-failed'), {
+      message: [
+        `${summary}, and Pacemaker does not start it there again.`,
+        ...failures.slice(0, 1).map(describeFailure),
+      ].join(' '),
+      summary,
+      subjects: [clone.id],
+      evidence: quoteFailures(cluster, failures),
+      remedy: { text: `Fix the cause, then run ${describeCleanup(cluster, [clone.cibId])}.`, command: SHOW_STATUS },
+    }),
+  ];
+}
+
+/** The connection to a guest node is down whenever its VM is, and the VM has a finding of its own then. */
+function findLostRemoteNodes(cluster: PacemakerCluster, scene: Scene): Finding[] {
+  const { awaitsForecast, status, workloads } = cluster;
+  return status.nodes.flatMap(({ name, nodeId, state }) => {
+    const connection = workloads.find(({ cibId }) => cibId === name);
+    if (nodeId !== null || connection === undefined || (state !== 'offline' && state !== 'unclean')) return [];
+    const container = workloads.find(({ cibId }) => cibId === status.containers?.[name]);
+    const failures = listFailures(cluster, connection.ids);
+    const isStarting =
+      isChanging(connection) ||
+      (awaitsForecast && !cluster.wasReported(name, 'remote-node-lost')) ||
+      describeStart(cluster, connection) !== null;
+    const isExpected = container?.nodes.length === 0 || isSwitchedOff(diagnose(scene, connection).reason);
+    if (isExpected || (failures.length === 0 && isStarting)) return [];
+    const summary = `The ${container === undefined ? 'remote' : 'guest'} node ${name} is offline`;
+    return reportFault(pacemakerFault('remote-node-lost'), {
+      message: [`${summary}: Pacemaker has no connection to it.`, ...failures.slice(0, 1).map(describeFailure)].join(
+        ' ',
+      ),
+      summary,
+      nodes: [name],
+      subjects: [name],
+      evidence: quoteFailures(cluster, failures),
+      remedy: {
+        text: `Start pacemaker_remote on ${name}, and check that the cluster nodes reach its port (3121 by default). Then run ${describeCleanup(cluster, [name])}.`,
+        command: SHOW_STATUS,
+      },
+    });
+  });
+}
+
+/** Gives the resources with the same answer one result, because the page gets all results each second. */
+export function mergeResults(results: readonly CheckResult[]): CheckResult[] {
+  return [...Map.groupBy(results, ({ answer, message }) => `${answer} ${message}`).values()].flatMap((same) =>
+    same.slice(0, 1).map((first) => ({ ...first, subjects: same.flatMap(({ subjects }) => subjects) })),
+  );
+}
+
+export function checkRunning(cluster: PacemakerCluster): (CheckResult | Finding)[] {
+  const { awaitsForecast, cib, status, workloads } = cluster;
+  const scene: Scene = { status, workloads, constraints: cib?.constraints, lost: [], placeOf: (workload) => workload };
+  const outages: Outage[] = [];
+  const answer = (workload: Workload): CheckResult[] => {
+    const say = (word: 'off' | 'unknown' | 'yes', message: string) =>
+      answerFor('workloads', word, [workload.id], message);
+    if (isServing(workload, workload) && (workload.isClone || workload.state !== 'blocked'))
+      return say('yes', `It is running on ${listSome(workload.nodes)}.`);
+    const isBlocked = workload.state === 'blocked';
+    const diagnosis: Diagnosis = isBlocked
+      ? { root: workload, lacksPromotion: false, reason: { kind: 'placement', obstacles: [], isComplete: false } }
+      : diagnose(scene, workload);
+    const { reason, root } = diagnosis;
+    if (root.state !== 'blocked' && isSwitchedOff(reason)) return say('off', describeOff(diagnosis, workload));
+    if (status.stopsAll === true && !isBlocked) return say('off', 'stop-all-resources is set.');
+    const start = describeStart(cluster, workload);
+    if (start !== null && !isBlocked) return say('unknown', start);
+    const isAwaited =
+      awaitsForecast && !cluster.wasReported(workload.id, HA_FAILED.id, HA_NOT_RUNNING.id, 'not-promoted');
+    const isCertain = root.state === 'blocked' || (reason.kind === 'placement' ? reason.isComplete : true);
+    if (!isCertain && (isChanging(root) || isAwaited || describeStart(cluster, root) !== null))
+      return say('unknown', 'Pacemaker is starting or moving resources.');
+    outages.push({ ...diagnosis, workload });
+    return [];
+  };
+  const services = workloads.filter(isService);
+  const answers = mergeResults(services.flatMap(answer));
+  const waiting = outages.flatMap(({ reason, workload }) =>
+    reason.kind === 'fencing' ? { nodes: reason.nodes, workload } : [],
+  );
+  const others = outages.filter(({ reason }) => reason.kind !== 'fencing');
+  const lostRemotes = findLostRemoteNodes(cluster, scene);
+  const isRemoteLost = ({ root }: Outage): boolean => lostRemotes.some(({ nodes }) => nodes.includes(root.id));
+  const stranded = others.filter(isRemoteLost);
+  return [
+    ...answers,
+    ...reportUnclean(
+      cluster,
+      idsOf(waiting.map(({ workload }) => workload)),
+      waiting.flatMap(({ nodes }) => nodes),
+    ),
+    ...[
+      ...Map.groupBy(
+        others.filter((outage) => !isRemoteLost(outage)),
+        ({ root }) => root,
+      ).values(),
+    ].flatMap((same) => same.slice(0, 1).flatMap((first) => reportOutage(cluster, first, same))),
+    ...lostRemotes.map((found) => withStranded(found, stranded)),
+    ...services
+      .filter((clone) => clone.isClone && isServing(clone, clone))
+      .flatMap((clone) => findFailedInstances(cluster, clone)),
+  ];
+}
+
+/** Adds the resources that can run only on the lost remote node. */
+function withStranded(lost: Finding, outages: readonly Outage[]): Finding {
+  const subjects = outages.flatMap(({ root, workload }) => (lost.nodes.includes(root.id) ? workload.id : []));
+  if (subjects.length === 0) return lost;
+  const summary = describeDown(subjects);
+  const message = `${summary}, because ${listed(lost.nodes)} is offline and no other node is allowed.`;
+  return { ...lost, effects: [reportFault(pacemakerFault('no-eligible-node'), { message, summary, subjects })] };
+}

@@ -1,0 +1,100 @@
+/** Describes the obstacles and the failed actions of Pacemaker resources, and what removes them. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import { isOrAre } from '../../counted.ts';
+import { OBSTACLES, type Obstacle } from '../../pacemaker/why-stopped.ts';
+import type { Workload } from '../../pacemaker/workloads.ts';
+import type { PacemakerCluster } from '../cluster/pacemaker.ts';
+import type { Evidence } from '../finding.ts';
+import type { FailedAction } from '../observation/observation.ts';
+
+export const SHOW_STATUS = 'crm_mon --one-shot --inactive --failcounts';
+export const SHOW_SCORES = 'crm_simulate --live-check --show-scores';
+
+const MAX_NAMES = 4;
+
+export const distinct = (names: readonly string[]): string[] => [...new Set(names)];
+
+export const listSome = (names: readonly string[]): string =>
+  listed(names.length > MAX_NAMES ? [...names.slice(0, MAX_NAMES - 1), `${names.length - MAX_NAMES + 1} more`] : names);
+
+export const idsOf = (workloads: readonly Workload[]): string[] => workloads.map(({ id }) => id);
+
+const NODE_STATES: Readonly<Record<string, string>> = {
+  standby: 'in standby',
+  maintenance: 'in maintenance mode',
+  unclean: 'not fenced yet',
+};
+
+function describeObstacle({ detail, kind, resource }: Obstacle, nodes: readonly string[]): string {
+  const names = listSome(nodes);
+  const clauses = {
+    'fail-count': `${resource} has reached its failure limit on ${names}`,
+    ban: `${resource} is banned from ${names}`,
+    condition: `the rule ${detail} keeps ${resource} off ${names}`,
+    unavailable: `${names} ${isOrAre(nodes)} ${NODE_STATES[detail] ?? detail}`,
+    constraint: `constraints keep ${resource} off ${names}`,
+  };
+  return clauses[kind];
+}
+
+/** A clause without a full stop, with the obstacles that are easiest to remove first. */
+export function describeObstacles(obstacles: readonly Obstacle[]): string {
+  const sorted = obstacles.toSorted((a, b) => OBSTACLES.indexOf(a.kind) - OBSTACLES.indexOf(b.kind));
+  const clauses = [...Map.groupBy(sorted, (obstacle) => describeObstacle(obstacle, [])).values()].flatMap((same) =>
+    same.slice(0, 1).map((first) => describeObstacle(first, distinct(same.map(({ node }) => node)))),
+  );
+  return clauses.length < 2 ? clauses.join('') : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`;
+}
+
+export const findMainObstacle = (obstacles: readonly Obstacle[]): Obstacle['kind'] | undefined =>
+  OBSTACLES.find((kind) => obstacles.some((obstacle) => obstacle.kind === kind));
+
+export const listFailures = ({ status }: PacemakerCluster, ids: readonly string[]): FailedAction[] =>
+  (status.failedActions ?? []).filter(({ resource }) => ids.includes(resource.replace(/:\d+$/, '')));
+
+export const quoteFailures = ({ nameOf }: PacemakerCluster, failures: readonly FailedAction[]): Evidence[] =>
+  failures.map(({ node, operation, reason, resource }) => ({
+    node: nameOf(node),
+    text: `Failed action: ${resource} ${operation}: ${reason}`,
+  }));
+
+export const describeFailure = ({ node, operation, reason, resource }: FailedAction): string =>
+  `The ${operation} of ${resource} on ${node} failed: ${reason.replace(/\.?$/, '.')}`;
+
+export function quoteObstacles(cluster: PacemakerCluster, obstacles: readonly Obstacle[]): Evidence[] {
+  const counted = obstacles.flatMap(({ kind, resource }) => (kind === 'fail-count' ? resource : []));
+  return [
+    ...quoteFailures(cluster, listFailures(cluster, counted)),
+    ...obstacles
+      .filter(({ kind }) => kind !== 'fail-count' && kind !== 'unavailable')
+      .map(({ detail, node, resource }) => ({
+        node: cluster.nameOf(node),
+        text: `${detail} keeps ${resource} off this node.`,
+      })),
+  ];
+}
+
+const quoteAll = (commands: readonly string[]): string => listed(distinct(commands).map((command) => `"${command}"`));
+
+export const describeCleanup = ({ usesPcs }: PacemakerCluster, ids: readonly string[]): string =>
+  quoteAll(ids.map((id) => (usesPcs ? `pcs resource cleanup ${id}` : `crm_resource --cleanup --resource ${id}`)));
+
+/** A cleanup does not remove a ban, and "clear" does not reset a fail count. */
+export function adviseOnObstacles(cluster: PacemakerCluster, obstacles: readonly Obstacle[]): string {
+  const of = (wanted: Obstacle['kind']): Obstacle[] => obstacles.filter(({ kind }) => kind === wanted);
+  const clear = of('ban').map(({ resource }) =>
+    cluster.usesPcs ? `pcs resource clear ${resource}` : `crm_resource --clear --resource ${resource}`,
+  );
+  const failed = of('fail-count').map(({ resource }) => resource);
+  const steps = {
+    'fail-count': `Fix the cause of the failures, then reset the fail counts with ${describeCleanup(cluster, failed)}.`,
+    ban: `If the bans are no longer needed, remove them with ${quoteAll(clear)}. Pacemaker may then move the resources.`,
+    condition: 'Check the node attribute or the time that the rule tests.',
+    unavailable: `Bring ${listSome(distinct(of('unavailable').map(({ node }) => node)))} back online.`,
+    constraint: 'Change the constraints so that they allow another node.',
+  };
+  const kinds = OBSTACLES.filter((kind) => of(kind).length > 0);
+  return (kinds.length > 1 ? kinds.filter((kind) => kind !== 'constraint') : kinds)
+    .map((kind) => steps[kind])
+    .join(' ');
+}

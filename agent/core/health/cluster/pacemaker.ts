@@ -1,0 +1,80 @@
+/** Gathers what the hosts with quorum know about Pacemaker: its status, its CIB and the forecast of its scheduler. Pure. */
+import { listWorkloads, type Workload } from '../../pacemaker/workloads.ts';
+import { valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
+import type { SchedulerForecast } from '../observation/pacemaker-facts.ts';
+import type { Facts } from './facts.ts';
+import { findPacemakerStatus } from './workloads.ts';
+
+export interface PacemakerCluster {
+  readonly status: PacemakerStatus;
+  readonly workloads: readonly Workload[];
+  readonly cib: ReturnType<typeof readLiveCib>[number] | undefined;
+  /** The newest one. `isCurrent`: its host has seen no change since. */
+  readonly forecast: (SchedulerForecast & { readonly isCurrent: boolean }) | null;
+  /** The status has just changed, and the scheduler is about to be asked again. */
+  readonly awaitsForecast: boolean;
+  readonly usesPcs: boolean;
+  /** The last assessment had one of these faults about this resource. It stays until the scheduler has answered again. */
+  wasReported(resource: string, ...ids: readonly string[]): boolean;
+  /** Converts Pacemaker's name of a node to ours. They differ where corosync.conf has no names. */
+  nameOf(node: string): string;
+  /** Null for a node that does not respond. */
+  observationOf(node: string): Observation | null;
+}
+
+const FORECAST_WAIT_MS = 40_000;
+
+/** Only the CIB of a running Pacemaker has options. */
+export function readLiveCib({ cib }: Observation) {
+  return cib.state === 'known' && cib.value.options !== undefined ? [{ ...cib.value, options: cib.value.options }] : [];
+}
+
+const changedAtMs = ({ cib, pacemaker }: Observation): number =>
+  Math.max(...[cib, pacemaker].map((fact) => (fact.state === 'known' ? fact.sinceMs : 0)));
+
+/** Null without quorum, and where no Pacemaker responds. */
+export function findPacemaker({ nodes, partitions: [main], shownBefore }: Facts): PacemakerCluster | null {
+  const newest = main?.quorate === true ? findPacemakerStatus(main) : null;
+  if (main === undefined || newest === null) return null;
+  const status = newest.value;
+  const observations = main.reporters
+    .map(({ observation }) => observation)
+    .filter(({ pacemaker }) => valueOf(pacemaker)?.dc === status.dc)
+    .sort((a, b) => changedAtMs(b) - changedAtMs(a));
+  const text = JSON.stringify(status);
+  const [forecast = null] = observations
+    .flatMap((observation) => {
+      const { pacemaker, scheduler } = observation;
+      if (scheduler?.state !== 'known') return [];
+      const hasSameStatus = valueOf(pacemaker) === status || JSON.stringify(valueOf(pacemaker)) === text;
+      return {
+        ...scheduler.value,
+        atMs: scheduler.atMs,
+        isCurrent: hasSameStatus && scheduler.atMs >= changedAtMs(observation),
+      };
+    })
+    .sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent) || b.atMs - a.atMs);
+  const findNode = (node: string) => {
+    const { nodeId } = status.nodes.find(({ name }) => name === node) ?? {};
+    return nodes.find((candidate) => candidate.nodeId === nodeId);
+  };
+  const isYoung = (observation: Observation): boolean =>
+    observation.scheduler !== undefined &&
+    observation.scheduler.atMs < changedAtMs(observation) &&
+    observation.atMs - changedAtMs(observation) < FORECAST_WAIT_MS;
+  return {
+    status,
+    workloads: listWorkloads(status),
+    cib: observations.flatMap(readLiveCib)[0],
+    forecast,
+    awaitsForecast: forecast?.isCurrent !== true && observations.some(isYoung),
+    usesPcs: observations.some(({ software }) => valueOf(software)?.toolSigns.includes('pcs')),
+    wasReported: (resource, ...ids) =>
+      shownBefore.some(({ fault = '', subjects }) => ids.includes(fault) && subjects?.includes(resource)),
+    nameOf: (node) => findNode(node)?.name ?? node,
+    observationOf(node) {
+      const { host } = findNode(node) ?? {};
+      return host?.isLive === true ? host.observation : null;
+    },
+  };
+}

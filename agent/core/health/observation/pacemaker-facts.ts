@@ -1,0 +1,97 @@
+/** The facts that say why a Pacemaker resource is not running, and where it would go. Older recordings have none of them. */
+
+export interface ResourceDetails {
+  /** The ids of the group, clone and bundle around it, the nearest first. */
+  readonly parents?: readonly string[];
+  readonly bundle?: string;
+  /** Pacemaker has created it for a bundle, or it is the connection to a remote or guest node. */
+  readonly purpose?: 'container' | 'address' | 'connection';
+  /** The member of its group that starts before it. */
+  readonly follows?: string;
+  /** The nodes on which it was last seen, and which Pacemaker no longer monitors. */
+  readonly lostOn?: readonly string[];
+  /** Its meta attribute `maintenance` is set. Pacemaker reports this since 2.1.6. */
+  readonly isInMaintenance?: true;
+}
+
+/** A location constraint that now gives a node a negative score. */
+export interface Ban {
+  readonly id: string;
+  readonly resource: string;
+  readonly node: string;
+  readonly isPromotedOnly: boolean;
+}
+
+export interface StatusDetails {
+  readonly bans?: readonly Ban[];
+  /** The fail counts that have reached migration-threshold. */
+  readonly exhausted?: readonly { readonly resource: string; readonly node: string }[];
+  /** The tickets that are granted, and not in standby. */
+  readonly tickets?: readonly string[];
+  /** The resource that runs each guest node. */
+  readonly containers?: Readonly<Record<string, string>>;
+  /** The exit reason of the last failed fencing of each node, where the fencer has given one. */
+  readonly fencingErrors?: Readonly<Record<string, string>>;
+  /** stop-all-resources is set. */
+  readonly stopsAll?: true;
+  /** symmetric-cluster is false, so a resource runs only where a constraint allows it. */
+  readonly isOptIn?: true;
+}
+
+/** A mandatory constraint between two resources. */
+export interface Dependency {
+  readonly id: string;
+  readonly kind: 'after' | 'with' | 'apart';
+  readonly resource: string;
+  readonly other: string;
+  /** It applies only to the promoted role of `resource`. */
+  readonly isPromotedOnly: boolean;
+  /** It needs the promoted role of `other`. */
+  readonly needsPromoted: boolean;
+}
+
+export interface Constraints {
+  readonly dependencies: readonly Dependency[];
+  readonly tickets: readonly { readonly resource: string; readonly ticket: string; readonly isPromotedOnly: boolean }[];
+  /** The location constraints without a negative score. `resource` is null for a pattern, and `node` for a rule. */
+  readonly allowed: readonly { readonly resource: string | null; readonly node: string | null }[];
+  /** The ids of the location constraints and rules that depend on the time or on a node attribute, such as that of ping. */
+  readonly conditional: readonly string[];
+  /** `target` is a name, and `pattern` a regular expression. A level for a node attribute has neither. */
+  readonly fencingLevels: readonly {
+    readonly target: string;
+    readonly pattern: string;
+    readonly devices: readonly string[];
+  }[];
+}
+
+/** One line of the transition summary of crm_simulate(8). */
+export interface PlannedAction {
+  /** `Start`, `Stop`, `Move`, `Promote` and the like. */
+  readonly verb: string;
+  readonly resource: string;
+  readonly from: string;
+  readonly to: string;
+  /** The resource has the promoted role afterwards. */
+  readonly isPromoted: boolean;
+  readonly isBlocked: boolean;
+  /** The scheduler's words after "due to"; empty without any. */
+  readonly reason: string;
+}
+
+export interface Transition {
+  readonly actions: readonly PlannedAction[];
+  readonly fenced: readonly string[];
+}
+
+export interface SchedulerForecast {
+  /** What Pacemaker is about to do. */
+  readonly next: Transition;
+  /** The scores of the resources that no node accepts: `n1: -INFINITY, n2: -INFINITY`. */
+  readonly refused: Readonly<Record<string, string>>;
+  /** What it would do if a node failed. A node is missing if it runs nothing, or if the time has run out. */
+  readonly losses: Readonly<Record<string, Transition>>;
+}
+
+/** The state of each node, as pcs on this host sees it. */
+export type PcsdStates = Readonly<Record<string, 'online' | 'offline' | 'unauthenticated'>>;

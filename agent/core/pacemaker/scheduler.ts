@@ -1,0 +1,135 @@
+/**
+ * Asks crm_simulate(8) what Pacemaker does next, and what it would do if a node failed. It reads the text of the transition summary,
+ * because Pacemaker 2.0 has no XML there, and because only the text has the scheduler's reasons. Pure.
+ */
+import type { PlannedAction, SchedulerForecast, Transition } from '../health/observation/pacemaker-facts.ts';
+import { NO_FILE } from '../health/readers/sections.ts';
+import { quote } from '../shell-word.ts';
+
+/**
+ * The history of the operations is most of the output, and it hides the fail count of a resource that has none on a node. Versions
+ * before 2.0.4 cannot leave it out, and print an error in XML for the option.
+ */
+export const CRM_MON = `if status=$(crm_mon --one-shot --inactive --output-as=xml --exclude=operations 2>/dev/null); then printf '%s\\n' "$status"; else crm_mon --inactive --as-xml; fi`;
+
+const FOLDER = '/var/lib/pacemaker/cib';
+const PRIVATE_MOUNTS = 'unshare --mount --propagation private';
+
+/**
+ * Runs `script` with a copy of the CIB in $CIB_file. crm_simulate always writes its input to a file, even from a pipe, and leaves it
+ * behind when it is killed. That file has the passwords of the fence devices. So it goes to a tmpfs that only these processes see.
+ */
+export const withCibCopy = (script: string): string =>
+  `timeout -k 1 6 cibadmin --query | ${PRIVATE_MOUNTS} sh -c ${quote(`mount -n -t tmpfs -o mode=700 tmpfs ${FOLDER} || exit
+export CIB_shadow_dir=${FOLDER} CIB_file=${FOLDER}/copy
+cat > "$CIB_file" && [ -s "$CIB_file" ] || exit
+${script}`)}`;
+
+/** No simulation begins after this many seconds, so a large cluster gets an answer for some of its nodes only. */
+const BUDGET_S = 9;
+const SIMULATION_S = 6;
+export const SCHEDULER_S = 23;
+
+const VERBS = 'Start|Stop|Move|Migrate|Recover|Restart|Promote|Demote|Re-promote|Fence';
+
+/** Prints the summary, and the scores of each resource that no node accepts. */
+// shellcheck skip: This is an awk program.
+const SUMMARIZE = String.raw`/^(native_color|pcmk__(native_allocate|primitive_assign)): / {
+  if ($7 ~ /^-/) scores[$2] = scores[$2] ", " $6 " " $7; else fits[$2] = 1
+  next
+}
+/^[ *]*(${VERBS}) / { print }
+END { for (id in scores) if (!(id in fits)) print "refused " id " " substr(scores[id], 3) }`;
+
+/** Prints the type and the name of each online node that runs something. A guest node fails with its host. */
+// shellcheck skip: This is a sed program.
+const BUSY_NODES = String.raw`/ id_as_resource=/d; / online="true"/s/.*<node name="\([^"]*\)".* resources_running="[1-9][0-9]*".* type="\([a-z]*\)".*/\2 \1/p`;
+
+/** --node-fail has no effect on a remote node, so its connection fails instead. */
+export const ASK_SCHEDULER = `{ command -v crm_simulate && pidof pacemakerd; } >/dev/null || exit ${NO_FILE}
+${withCibCopy(`end=$(($(date +%s) + ${BUDGET_S}))
+simulate() {
+  title=$1; shift
+  printed=$(timeout -k 1 ${SIMULATION_S} crm_simulate --xml-file "$CIB_file" --run "$@" 2>/dev/null) || return
+  echo "= $title"; printf '%s\\n' "$printed" | awk ${quote(SUMMARIZE)}
+}
+grep -m 1 -o '<cib [^>]*' "$CIB_file" | grep -oE ' (admin_epoch|epoch|num_updates)="[0-9]*"' | tr -d '\\n'; echo
+simulate next --show-scores || { echo 'crm_simulate returned no result'; exit 1; }
+{ ${CRM_MON}; } 2>/dev/null | sed -n ${quote(BUSY_NODES)} | while read -r type node; do
+  [ "$(date +%s)" -lt "$end" ] || break
+  if [ "$type" = remote ]; then
+    host=$(crm_resource --locate --quiet --resource "$node" 2>/dev/null) &&
+      simulate "loss $node" --op-inject "\${node}_asyncmon_0@$host=1"
+  else
+    simulate "loss $node" --node-fail "$node"
+  fi </dev/null
+done
+echo '= times'; times`)}`;
+
+const ROLE = /^(Started|Stopped|Promoted|Unpromoted|Master|Slave)$/;
+const ACTION = new RegExp(
+  String.raw`^[ *]*(${VERBS}) +(\S+) +\( *([^()]*?) *\)(?: +due to (.*?))?( +\(?blocked\)?)?\s*$`,
+);
+
+function readSide(text: string) {
+  const words = text.split(/ +/);
+  return { role: words.find((word) => ROLE.test(word)), node: words.find((word) => !ROLE.test(word)) };
+}
+
+/** The details are `n1`, `n1 -> n2`, `Promoted n1`, `Unpromoted -> Promoted n2` or `Unpromoted n1 -> Promoted n2`. */
+function readAction(line: string): PlannedAction | [] {
+  const [, verb, copy, details = '', reason = '', blocked] = ACTION.exec(line) ?? [];
+  if (verb === undefined || copy === undefined || verb === 'Fence') return [];
+  const [first = '', second = first] = details.split(/ *-> */);
+  const before = readSide(first);
+  const after = readSide(second);
+  return {
+    verb,
+    resource: copy.replace(/:\d+$/, ''),
+    from: before.node ?? after.node ?? '',
+    to: after.node ?? before.node ?? '',
+    isPromoted: verb !== 'Stop' && /^(Promoted|Master)$/.test(after.role ?? before.role ?? ''),
+    isBlocked: blocked !== undefined,
+    reason,
+  };
+}
+
+/** `printed`: the text of "crm_simulate --run". With --show-scores it has neither headings nor bullets. */
+export function readTransition(printed: string): Transition {
+  const lines = printed.split('\n');
+  return {
+    actions: lines.flatMap(readAction),
+    fenced: lines.flatMap((line) => /^[ *]*Fence \(\w+\) (\S+)/.exec(line)?.[1] ?? []),
+  };
+}
+
+/** Throws when the scheduler has not answered. */
+export function readSchedulerForecast(printed: string): SchedulerForecast {
+  const sections = printed.split(/^= /m).slice(1);
+  const next = sections.find((section) => section.startsWith('next\n'));
+  if (next === undefined) throw new Error('crm_simulate returned no result');
+  const refused = [...next.matchAll(/^refused (\S+) (.*)$/gm)].flatMap(([, id = '', scores = '']) =>
+    // A clone has more instances than nodes that take one, so that is no fault.
+    id.includes(':') ? [] : [[id, scores] as const],
+  );
+  const losses = sections.flatMap((section) => {
+    const node = /^loss (\S+)/.exec(section)?.[1];
+    return node === undefined ? [] : [[node, readTransition(section)] as const];
+  });
+  return {
+    next: readTransition(next),
+    refused: Object.fromEntries(refused.toSorted(([a], [b]) => a.localeCompare(b))),
+    losses: Object.fromEntries(losses),
+  };
+}
+
+/** The processor time that the answer has cost, in seconds. */
+export const readCostS = (printed: string): number =>
+  [...(printed.split(/^= times$/m)[1] ?? '').matchAll(/(\d+)m([\d.]+)s/g)].reduce(
+    (sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds),
+    0,
+  );
+
+/** `text` begins with the root element of a CIB, or with an answer of the scheduler. */
+export const readCibVersion = (text: string): string =>
+  ['admin_epoch', 'epoch', 'num_updates'].map((name) => new RegExp(` ${name}="(\\d+)"`).exec(text)?.[1]).join('.');

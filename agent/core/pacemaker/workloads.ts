@@ -1,0 +1,98 @@
+/** Presents the resources of Pacemaker as administrators see them, and applies a transition of the scheduler to them. Pure. */
+import type { PacemakerResource, PacemakerStatus } from '../health/observation/observation.ts';
+import type { Transition } from '../health/observation/pacemaker-facts.ts';
+
+/** A resource, or a bundle with all its parts. */
+export interface Workload extends PacemakerResource {
+  /** Its id in the CIB. The app calls the resource vm-100 of our agent vm:100. */
+  readonly cibId: string;
+  /** The ids by which a constraint, a fail count or a failed action can refer to it. */
+  readonly ids: readonly string[];
+  /** The ids of the resources whose actions start and stop it. */
+  readonly instances: readonly string[];
+  /** The containers of a bundle. */
+  readonly containers?: readonly string[];
+}
+
+const toCibId = (id: string): string => id.replace(':', '-');
+
+function describeBundle(id: string, parts: readonly PacemakerResource[]): Workload | [] {
+  const inner = parts.filter(({ purpose }) => purpose === undefined);
+  const serving = inner.length > 0 ? inner : parts.filter(({ purpose }) => purpose === 'container');
+  const main = serving.find(({ nodes }) => nodes.length > 0) ?? serving[0];
+  if (main === undefined) return [];
+  const isStarting = main.nodes.length === 0 && parts.some(({ state }) => state === 'starting');
+  return {
+    ...main,
+    id,
+    cibId: id,
+    ids: [id, ...parts.map((part) => part.id)],
+    instances: serving.map((part) => part.id),
+    containers: parts.flatMap((part) => (part.purpose === 'container' ? part.id : [])),
+    state: isStarting ? 'starting' : main.state,
+    nodes: serving.flatMap(({ nodes }) => nodes),
+    lostOn: parts.flatMap(({ lostOn = [] }) => lostOn),
+  };
+}
+
+/** Includes the fence devices, and the connections to remote and guest nodes. */
+export function listWorkloads({ resources }: PacemakerStatus): Workload[] {
+  const bundles = Map.groupBy(resources, ({ bundle }) => bundle);
+  return resources.flatMap((resource) => {
+    const { bundle, id, parents = [] } = resource;
+    const cibId = toCibId(id);
+    if (bundle === undefined) return { ...resource, cibId, ids: [id, cibId, ...parents], instances: [cibId] };
+    const parts = bundles.get(bundle) ?? [];
+    return parts[0] === resource ? describeBundle(bundle, parts) : [];
+  });
+}
+
+export const isService = ({ isFenceDevice, purpose }: PacemakerResource): boolean =>
+  !isFenceDevice && purpose !== 'connection';
+
+/** These nodes, and the guest nodes that run on them. */
+export function withGuestNodes({ containers = {}, resources }: PacemakerStatus, nodes: readonly string[]): string[] {
+  const isHosted = (container: string): boolean =>
+    resources.some(({ id, nodes: hosts }) => id === container && hosts.some((host) => nodes.includes(host)));
+  return [...nodes, ...Object.entries(containers).flatMap(([guest, container]) => (isHosted(container) ? guest : []))];
+}
+
+export interface Outcome {
+  readonly nodes: readonly string[];
+  readonly promotedOn: readonly string[];
+  /** The nodes on which the transition starts it. */
+  readonly startedOn: readonly string[];
+  /** The scheduler's reasons for stopping or blocking it. */
+  readonly reasons: readonly string[];
+}
+
+const LEAVES = /^(Stop|Move|Migrate|Recover|Restart)$/;
+const STARTS = /^(Start|Move|Migrate|Recover|Restart)$/;
+
+/** The agent of a promotable clone sets its promotion score only after its start, so new instances count as promotable. */
+export const willServe = ({ needsPromotion }: Workload, { nodes, promotedOn, startedOn }: Outcome): boolean =>
+  nodes.length > 0 && (!needsPromotion || promotedOn.length > 0 || nodes.every((node) => startedOn.includes(node)));
+
+/** `lost`: the nodes that have failed. What ran there is gone, even if Pacemaker cannot confirm that. */
+export function applyTransition(workload: Workload, { actions }: Transition, lost: readonly string[] = []): Outcome {
+  const own = actions.filter(({ resource }) => workload.instances.includes(resource));
+  const done = own.filter(({ isBlocked }) => !isBlocked);
+  const left = [...lost, ...done.flatMap(({ from, verb }) => (LEAVES.test(verb) ? from : []))];
+  const demoted = [...left, ...done.flatMap(({ from, verb }) => (verb === 'Demote' ? from : []))];
+  const startedOn = done.flatMap(({ to, verb }) => (STARTS.test(verb) ? to : []));
+  const promoted = done.flatMap(({ isPromoted, to }) => (isPromoted ? to : []));
+  const nodes = [...new Set([...workload.nodes.filter((node) => !left.includes(node)), ...startedOn, ...promoted])];
+  // The resource in a bundle may start only in a later transition, when its container has a node.
+  if (nodes.length === 0 && workload.containers !== undefined) {
+    const hosts = actions.flatMap(({ isBlocked, resource, to, verb }) =>
+      !isBlocked && STARTS.test(verb) && workload.containers?.includes(resource) ? to : [],
+    );
+    if (hosts.length > 0) return { nodes: hosts, promotedOn: [], startedOn: hosts, reasons: [] };
+  }
+  return {
+    nodes,
+    promotedOn: [...new Set([...workload.promotedOn.filter((node) => !demoted.includes(node)), ...promoted])],
+    startedOn,
+    reasons: [...new Set(own.flatMap(({ reason }) => reason || []))],
+  };
+}

@@ -1,0 +1,287 @@
+/** Answers the checks of workloads and recovery with the real crm_mon and crm_simulate. They read a file in place of a cluster. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, test } from 'node:test';
+import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
+import { pickQuestions } from '../../../agent/core/inspect/observation/questions.ts';
+import { failureScript, readFailureForecast } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { runProgram } from '../../../agent/os/run-program.ts';
+import { answerOf, assessAnswers, listFaults } from '../../unit/health/pacemaker-answers.ts';
+
+let ids = 0;
+const pairs = (set: string, values: Readonly<Record<string, string | number>>): string =>
+  `<${set} id="n${ids++}">${Object.entries(values)
+    .map(([name, value]) => `<nvpair id="n${ids++}" name="${name}" value="${value}"/>`)
+    .join('')}</${set}>`;
+const meta = (values: Readonly<Record<string, string | number>>): string => pairs('meta_attributes', values);
+const dummy = (id: string, inside = ''): string =>
+  `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy">${inside}</primitive>`;
+const location = (id: string, resource: string, node: string, score: string | number): string =>
+  `<rsc_location id="${id}" rsc="${resource}" node="${node}" score="${score}"/>`;
+const ban = (resource: string, node: string): string =>
+  location(`cli-ban-${resource}-on-${node}`, resource, node, '-INFINITY');
+const avoid = (resource: string, ...nodes: string[]): string =>
+  nodes.map((node) => location(`avoid-${resource}-${node}`, resource, node, '-INFINITY')).join('');
+const DISABLED = (): string => meta({ 'target-role': 'Stopped' });
+const SERVICE = `<group id="service">${dummy('vip')}${dummy('app')}</group>`;
+const ON_DB1 = location('home', 'service', 'db1', 100);
+const database = (): string =>
+  `<clone id="db-clone">${meta({ promotable: 'true', 'migration-threshold': 1 })}${dummy('db')}</clone>`;
+const REMOTE =
+  '<primitive id="edge" class="ocf" provider="pacemaker" type="remote">' +
+  meta({ 'migration-threshold': 1 }) +
+  '</primitive>';
+
+interface Cluster {
+  readonly resources: string;
+  readonly constraints?: string;
+  readonly topology?: string;
+  readonly properties?: Readonly<Record<string, string>>;
+  /** The nodes that the fence device lists. */
+  readonly fenced?: string;
+  readonly attributes?: readonly Readonly<Record<string, string | number>>[];
+  /** Shell commands that run after the resources have started. `settle` carries out a transition. */
+  readonly later?: string;
+}
+
+const canRun = existsSync('/usr/sbin/crm_simulate') && process.getuid?.() === 0;
+
+describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacemaker-cli-utils' }, () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-cib-'));
+  writeFileSync(join(folder, 'pidof'), '#!/bin/sh\n', { mode: 0o755 });
+  const file = join(folder, 'cluster.xml');
+  const shell = (script: string): Promise<string> =>
+    runProgram('sh', ['-c', `PATH=${folder}:$PATH:/usr/sbin\n${script}`], {
+      env: { CIB_file: file },
+      timeoutMs: 120_000,
+    });
+  after(() => rmSync(folder, { recursive: true }));
+
+  async function assess({
+    attributes = [],
+    constraints = '',
+    fenced = 'db1 db2 db3 edge',
+    later = '',
+    ...cluster
+  }: Cluster) {
+    const [head = ''] = (await shell('cibadmin --empty')).split('>');
+    const state = (id: number): string =>
+      `<node_state id="${id}" uname="db${id}" in_ccm="true" crmd="online" join="member" expected="member">
+      <transient_attributes id="${id}">${pairs('instance_attributes', attributes[id - 1] ?? {})}</transient_attributes></node_state>`;
+    const power = `<primitive id="power" class="stonith" type="fence_ipmilan">${pairs('instance_attributes', { pcmk_host_list: fenced })}</primitive>`;
+    writeFileSync(
+      file,
+      `${head} have-quorum="1" dc-uuid="1"><configuration>
+      <crm_config>${pairs('cluster_property_set', cluster.properties ?? {})}</crm_config>
+      <nodes>${[1, 2, 3].map((id) => `<node id="${id}" uname="db${id}"/>`).join('')}</nodes>
+      <resources>${power}${cluster.resources}</resources><constraints>${constraints}</constraints>${cluster.topology ?? ''}
+      </configuration><status>${[1, 2, 3].map(state).join('')}</status></cib>`,
+    );
+    await shell(`set -e
+      settle() { crm_simulate --xml-file "$CIB_file" --in-place "$@" >/dev/null; }
+      inject() { crm_simulate --xml-file "$CIB_file" --save-input "$CIB_file.new" "$@" >/dev/null; mv "$CIB_file.new" "$CIB_file"; }
+      settle; settle; ${later}`);
+    const answers: Record<string, string> = {};
+    for (const { command, name } of pickQuestions('cib', 'monitor', 'scheduler')) answers[name] = await shell(command);
+    return assessAnswers(answers);
+  }
+
+  async function whatIf(nodeId: number, unfenceable: readonly number[] = [], isQuorate = true): Promise<string[]> {
+    const loss = { lost: [{ name: 'other name', nodeId }], isQuorate };
+    const { effects = [] } = readFailureForecast(await shell(failureScript(loss)), loss, unfenceable) ?? {};
+    return effects.map(({ fate, name, reason = '', to }) => `${name} ${fate} ${to.join()}${reason}`.trim());
+  }
+
+  test('a healthy cluster says where each resource would go, and the simulation leaves no file', async () => {
+    const before = readdirSync('/var/lib/pacemaker/cib');
+    const cluster = await assess({
+      resources: SERVICE + database(),
+      constraints: ON_DB1 + location('next', 'service', 'db3', 50),
+      attributes: [{ 'master-db': 100 }, { 'master-db': 10 }],
+    });
+    assert.deepEqual(listFaults(cluster), []);
+    assert.equal(answerOf(cluster, 'recovery', 'app'), 'yes: If db1 failed, it would start on db3.');
+    assert.equal(answerOf(cluster, 'recovery', 'db'), 'yes: If db1 failed, it would be promoted on db2.');
+    assert.deepEqual(await whatIf(1), ['vip moves db3', 'app moves db3', 'db promoted db2']);
+    assert.deepEqual(await whatIf(1, [], false), ['vip stops', 'app stops', 'db stops']);
+    assert.deepEqual(readdirSync('/var/lib/pacemaker/cib'), before);
+  });
+
+  test('what an administrator has switched off raises no alarm', async () => {
+    const cluster = await assess({
+      resources: `${dummy('old', DISABLED())}${dummy('report')}${dummy('beside')}${dummy('geo')}${dummy('geo-app')}${dummy('last')}
+        <group id="batch">${dummy('fs', DISABLED())}${dummy('job')}</group><clone id="cache-clone">${dummy('cache')}</clone>${database()}`,
+      constraints: `<rsc_order id="o1" first="old" then="report"/><rsc_colocation id="c1" rsc="beside" with-rsc="batch" score="INFINITY"/>
+        <rsc_ticket id="t1" rsc="geo" ticket="site"/><rsc_ticket id="t2" rsc="db-clone" rsc-role="Promoted" ticket="site" loss-policy="demote"/>
+        <rsc_order id="o2" first="db-clone" first-action="promote" then="geo-app" then-action="start"/>${avoid('cache-clone', 'db3')}
+        <rsc_order id="o3"><resource_set id="s1"><resource_ref id="geo"/><resource_ref id="last"/></resource_set></rsc_order>`,
+      attributes: [{ 'master-db': 100 }],
+    });
+    assert.deepEqual([listFaults(cluster), describeTopology(cluster).stopped], [[], []]);
+    assert.deepEqual(
+      ['report', 'job', 'beside', 'db', 'geo-app', 'last'].map((id) => answerOf(cluster, 'workloads', id)),
+      [
+        'off: It depends on old, which is disabled.',
+        'off: It depends on fs, which is disabled.',
+        'off: It depends on fs, which is disabled.',
+        'off: It needs the ticket site, and this site does not have it.',
+        'off: It depends on db, which needs the ticket site, and this site does not have it.',
+        'off: It depends on geo, which needs the ticket site, and this site does not have it.',
+      ],
+    );
+  });
+
+  test('a resource that is about to start is no alarm', async () => {
+    const cluster = await assess({
+      resources: dummy('web', DISABLED()),
+      constraints: location('home', 'web', 'db2', 100),
+      later: 'crm_resource --resource web --meta --delete-parameter target-role >/dev/null',
+    });
+    assert.deepEqual(
+      [listFaults(cluster), answerOf(cluster, 'workloads', 'web')],
+      [[], 'unknown: Pacemaker is starting it on db2.'],
+    );
+  });
+
+  test('bans and a standby that stop a service are one error, which leads the headline', async () => {
+    const cluster = await assess({
+      resources: SERVICE,
+      constraints: ban('service', 'db1') + ban('service', 'db2'),
+      attributes: [{}, {}, { standby: 'on' }],
+    });
+    const message = 'vip and app are not running: service is banned from db1 and db2, and db3 is in standby.';
+    assert.deepEqual(listFaults(cluster), [`error resource-banned: ${message}`]);
+    assert.ok(cluster.verdict.headline.startsWith(message), cluster.verdict.headline);
+    assert.equal(cluster.findings[0]?.effects?.[0]?.message, 'app depends on vip.');
+    assert.match(cluster.findings[0]?.remedy?.text ?? '', /"crm_resource --clear --resource service"/);
+  });
+
+  test('bans, fail counts and rules prevent a failover, and a permanent constraint is no alarm', async () => {
+    const banned = await assess({ resources: SERVICE, constraints: ban('service', 'db2') + ban('service', 'db3') });
+    assert.deepEqual(listFaults(banned), [
+      'warning failover-banned: vip and app cannot fail over from db1: service is banned from db2 and db3.',
+    ]);
+    assert.equal((await whatIf(1))[1], 'app stops No other node takes it: service is banned from db2 and db3.');
+
+    const counts = { 'fail-count-app#start_0': 'INFINITY' };
+    const failed = await assess({ resources: SERVICE, constraints: ON_DB1, attributes: [{}, counts, counts] });
+    assert.match(
+      listFaults(failed).join(),
+      /^warning failover-fail-count: .*app cannot fail over from db1: app has reached its failure limit on db2 and db3\.$/,
+    );
+
+    const rule =
+      '<rule id="no-ping" score="-INFINITY"><expression id="e" attribute="pingd" operation="not_defined"/></rule>';
+    const cut = await assess({
+      resources: SERVICE,
+      constraints: `<rsc_location id="ping" rsc="service">${rule}</rsc_location>`,
+      attributes: [{ pingd: 1 }],
+    });
+    assert.match(listFaults(cut).join(), /^warning no-failover: .* the rule \S*ping keeps service off db2 and db3\.$/);
+
+    const pinned = await assess({ resources: SERVICE, constraints: avoid('service', 'db2', 'db3') });
+    assert.match(listFaults(pinned).join(), /^info resource-pinned: vip and app cannot fail over from db1/);
+    assert.deepEqual([pinned.verdict.haGaps, answerOf(pinned, 'recovery', 'app').split(':')[0]], [[], 'off']);
+  });
+
+  test('a cause that no entry knows still fails the check, in the words of the scheduler', async () => {
+    const cluster = await assess({
+      resources: dummy('big'),
+      properties: { 'node-health-strategy': 'migrate-on-red' },
+      attributes: [1, 2, 3].map(() => ({ '#health-disk': 'red' })),
+    });
+    assert.deepEqual(listFaults(cluster), [
+      'error ha-not-running: big is not running: Pacemaker finds no node for big.',
+    ]);
+    assert.match(cluster.findings[0]?.evidence[0]?.text ?? '', /its scores are db1: -INFINITY, db2: -INFINITY/);
+  });
+
+  test('a promotable clone needs a promoted instance, and another one that can take over', async () => {
+    const alone = await assess({ resources: database(), attributes: [{ 'master-db': 100 }] });
+    assert.deepEqual(listFaults(alone), [
+      'warning no-failover: db cannot fail over from db1: Pacemaker would promote no other instance of db.',
+    ]);
+    const none = await assess({
+      resources: database() + dummy('vip'),
+      constraints: '<rsc_colocation id="c" rsc="vip" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>',
+    });
+    assert.match(listFaults(none).join(), /^error not-promoted: db is not promoted, and vip is not running: [^,]*$/);
+    const replica = await assess({
+      resources: database(),
+      attributes: [{ 'master-db': 100 }, { 'master-db': 10 }],
+      later: 'settle --op-inject db_start_0@db3=1',
+    });
+    assert.match(listFaults(replica).join(), /^warning clone-instance-failed: db has failed on db3/);
+  });
+
+  test('a failed stop without fencing is blocked, and not unmanaged', async () => {
+    const cluster = await assess({
+      resources: SERVICE,
+      constraints: ON_DB1,
+      properties: { 'stonith-enabled': 'false' },
+      later: 'inject --op-inject app_stop_0@db1=1',
+    });
+    assert.match(cluster.verdict.headline, /^app is blocked: app failed to stop on db1/);
+    assert.deepEqual(cluster.findings.map(({ fault }) => fault).slice(0, 2), ['stop-failed', 'fencing-disabled']);
+    assert.doesNotMatch(listFaults(cluster).join(), /unmanaged/);
+  });
+
+  test('a service on an unclean node is down until that node is fenced', async () => {
+    const cluster = await assess({
+      resources: SERVICE,
+      constraints: location('home', 'service', 'db3', 100),
+      later: 'inject --node-fail db3',
+    });
+    assert.deepEqual(listFaults(cluster), ['error awaiting-fencing: vip and app are down until db3 is fenced.']);
+  });
+
+  test('a node that no device or no level covers gets no promise of a failover', async () => {
+    const cluster = await assess({ resources: SERVICE, constraints: ON_DB1, fenced: 'db1.example.org DB2 db3' });
+    assert.deepEqual(listFaults(cluster), [
+      'error node-unfenceable: Pacemaker cannot fence db1, so it would not recover its resources.',
+    ]);
+    assert.match(answerOf(cluster, 'recovery', 'app'), /^no: /);
+    assert.equal(
+      (await whatIf(1, [1]))[1],
+      'app stops Pacemaker cannot fence db1, so it does not recover the resource.',
+    );
+    const topology =
+      '<fencing-topology><fencing-level id="l" index="1" target="db2" devices="power,gone"/></fencing-topology>';
+    assert.match(listFaults(await assess({ resources: SERVICE, topology })).join(), /cannot fence db2,/);
+  });
+
+  test('remote nodes, guest nodes and bundles are part of the cluster', async () => {
+    const bundle = `<bundle id="web"><podman image="web" replicas="2"/><network control-port="3122"/>${dummy('httpd')}</bundle>`;
+    const cluster = await assess({
+      resources: REMOTE + dummy('worker') + dummy('vm', meta({ 'remote-node': 'guest' })) + dummy('inner') + bundle,
+      constraints:
+        location('l1', 'worker', 'edge', 100) +
+        location('l2', 'inner', 'guest', 100) +
+        location('l3', 'worker', 'db2', 50),
+    });
+    assert.deepEqual(listFaults(cluster), []);
+    assert.deepEqual(
+      describeTopology(cluster).remoteNodes?.map(
+        ({ container, name, resources }) => `${name} ${container} ${resources.map(({ id }) => id)}`,
+      ),
+      ['edge null worker', 'guest vm inner', 'web-0 web-podman-0 httpd', 'web-1 web-podman-1 httpd'],
+    );
+    assert.equal(answerOf(cluster, 'recovery', 'worker'), 'yes: If edge failed, it would start on db2.');
+    assert.deepEqual(
+      ['inner', 'web'].map((id) => answerOf(cluster, 'recovery', id).split(':')[0]),
+      ['yes', 'yes'],
+    );
+  });
+
+  test('a lost remote node is named, with the resources that only it may run', async () => {
+    const cluster = await assess({
+      resources: REMOTE + dummy('worker'),
+      constraints: avoid('worker', 'db1', 'db2', 'db3'),
+      later: 'for node in db1 db2 db3; do settle --op-inject edge_start_0@$node=1; done',
+    });
+    assert.match(listFaults(cluster).join('\n'), /^error remote-node-lost: The remote node edge is offline[^\n]*$/);
+    assert.match(cluster.verdict.headline, /^worker is not running, because edge is offline/);
+  });
+});

@@ -1,0 +1,25 @@
+/** Assesses the recorded cluster "payroll" with the answers of a Pacemaker. */
+import assert from 'node:assert/strict';
+import { assessCluster, type Assessment } from '../../../agent/core/health/cluster/assess.ts';
+import type { CheckId } from '../../../agent/core/health/finding.ts';
+import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
+
+/** `answers`: the output for each question, which all three nodes give. */
+export function assessAnswers(answers: Readonly<Record<string, string>>): Assessment {
+  const all = { running: 'corosync\npacemakerd\n', ...answers };
+  const told = Object.fromEntries(Object.entries(all).map(([name, text]) => [name, said(text)]));
+  const hosts = NAMES.map((id) => ({ id, isLive: true, observation: facts(id, told).observation }));
+  return assessCluster({ hosts }) ?? assert.fail('no cluster');
+}
+
+/** The findings about Pacemaker, each as `severity fault: message`. */
+export const listFaults = ({ findings }: Assessment): string[] =>
+  findings
+    .filter(({ check }) => check !== 'quorum' && check !== 'configuration')
+    .map(({ fault, message, severity }) => `${severity} ${fault}: ${message}`);
+
+export function answerOf({ verdict }: Assessment, check: CheckId, subject: string): string {
+  const results = verdict.checks.find(({ id }) => id === check)?.results ?? [];
+  const { answer = 'none', message = '' } = results.find(({ subjects }) => subjects.includes(subject)) ?? {};
+  return `${answer}: ${message}`;
+}
