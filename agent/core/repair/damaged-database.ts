@@ -15,12 +15,13 @@ const NO_SOURCE =
  */
 export function withDamagedDatabases(plan: Draft, evidence: ClusterEvidence): Draft {
   const damaged = evidence.hosts.flatMap((node) => {
-    const damage = valueOf(node.observation.agent)?.findings.find(({ id }) => id === 'database-damaged');
+    const reported = valueOf(node.observation.agent)?.findings.find(({ id }) => id === 'database-damaged');
+    const damage = reported?.message ?? node.agent?.damage;
     return damage === undefined ? [] : { name: nameOf(node), node, damage };
   });
   if (damaged.length === 0) return plan;
   const names = damaged.map(({ name }) => name);
-  const details = damaged.map(({ damage, name }) => `${name}: ${damage.message}`);
+  const details = damaged.map(({ damage, name }) => `${name}: ${damage}`);
   const found = causeOn('database-damaged', damaged, 'The database of /etc/pve is damaged on', details);
   const isSymptom = ({ kind, nodes }: RepairCause): boolean =>
     kind === 'service-stopped' && nodes.every((name) => names.includes(name));

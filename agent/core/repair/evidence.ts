@@ -55,6 +55,8 @@ interface AgentDetails {
   readonly isOlder: boolean;
   /** Its copy of /etc/pve; null if it could not be read. */
   readonly copy: CopyReport | null;
+  /** Why the database of its stopped pmxcfs cannot be opened. The agent itself reports that only after a failed start. */
+  readonly damage?: string | undefined;
 }
 
 /** The facts that no observation has. */

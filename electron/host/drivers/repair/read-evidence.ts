@@ -14,7 +14,7 @@ import type { RepairFacts } from '../../../../agent/core/repair/evidence.ts';
 import { UNITS } from '../../../../agent/core/repair/host.ts';
 import { visibleText } from '../../../../agent/core/visible-text.ts';
 import type { NodeReport } from '../../../../agent/rpc/api.ts';
-import { readCib, readCopy, readPveStore } from './read-stores.ts';
+import { readCib, readCopy, readDamage, readPveStore } from './read-stores.ts';
 
 /** A repair is unsafe without these. */
 const ESSENTIAL: Readonly<Record<string, string>> = {
@@ -79,6 +79,8 @@ function readAgent(report: NodeReport, answers: Answers, observation: Observatio
     hasRepairedConf: hasRepairedConf === true,
     isOlder: hasRepairedConf === undefined,
     copy: readCopy(answers.get('copy'), fileSystem?.version),
+    // The command opens a duplicate, which may be inconsistent while pmxcfs writes to the original.
+    damage: runs('pmxcfs') ? undefined : readDamage(answers.get('copy')),
   };
 }
 

@@ -10,6 +10,7 @@ import { configurationIn } from '../../../../agent/core/pacemaker/configuration.
 import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/core/pacemaker/xml.ts';
 import type { StoredHa, StoreEntry, StoreEvidence } from '../../../../agent/core/repair/evidence.ts';
 import type { CopyReport } from '../../../../agent/core/replica/copy-report.ts';
+import { visibleText } from '../../../../agent/core/visible-text.ts';
 
 interface ReadStore {
   readonly store: StoreEvidence;
@@ -82,6 +83,13 @@ export function readCopy(answer: Answer | undefined, reported = { epoch: 0, inde
   } catch {
     return null;
   }
+}
+
+/** Reads the error of `pmxcfs describe` for a damaged database. */
+export function readDamage(answer: Answer | undefined): string | undefined {
+  if (answer?.kind !== 'said' || answer.code === 0) return undefined;
+  const [, reason] = /config\.db is damaged \((.*)\)\. Run "pmxcfs check"/s.exec(answer.text) ?? [];
+  return reason === undefined ? undefined : `config.db is damaged (${visibleText(reason.replaceAll('\n', ' '))}).`;
 }
 
 /** Pacemaker writes these by itself. */
