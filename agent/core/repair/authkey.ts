@@ -7,7 +7,7 @@ import type { RankedPartition } from '../health/cluster/partitions.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import { engineAgeOf, clockOf } from '../health/observation/host-state.ts';
 import { splitAtHiddenKey } from './conf-files.ts';
-import { diskConfOf, isIn } from './host.ts';
+import { diskConfOf, isIn, loadedKeysOf } from './host.ts';
 import type { RepairHost } from './evidence.ts';
 import { nodeNames, causeOn, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
@@ -27,8 +27,9 @@ export const hasHiddenKey = (text: string): boolean =>
   text.split('\n').some((line) => line.includes(HIDDEN_KEY) && /^\s*(totem\.)?key\b/.test(line));
 
 /** The running Corosync may still use the previous key. All times are whole seconds, and the age may have been read a moment earlier. */
-export function isKeyNewerThanProcess({ key, observation }: RepairHost): boolean {
-  const age = engineAgeOf(observation);
+export function isKeyNewerThanProcess(host: RepairHost): boolean {
+  const { key, observation } = host;
+  const age = loadedKeysOf(host).size > 0 ? engineAgeOf(observation) : null;
   return (
     key !== null && age !== null && clockOf(observation) > 0 && key.changedAt > clockOf(observation) / 1000 - age + 2
   );

@@ -101,7 +101,7 @@ export function chooseConf(
       collect(
         nodes,
         'Generated from the node list in the CIB, with default settings and no additional links or QDevice',
-        ({ observation }) => valueOf(observation.cib)?.draftedConf ?? null,
+        ({ agent, observation }) => (agent === null && valueOf(observation.cib)?.draftedConf) || null,
       ),
     );
   if (chosen === undefined) return { text: '', source: 'No node has a corosync.conf.', isAgreed: false };

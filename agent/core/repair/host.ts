@@ -5,7 +5,8 @@ import type { RankedPartition } from '../health/cluster/partitions.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
 import type { EngineStatus } from '../health/observation/engine-status.ts';
 import { hasSystemd, listGaps, listMemberIds, runningKeysOf, runsDaemon } from '../health/observation/host-state.ts';
-import { hostnameOf, valueOf } from '../health/observation/observation.ts';
+import { hostnameOf, valueOf, statusOf } from '../health/observation/observation.ts';
+import { BUNDLED } from '../quorum/engine-kind.ts';
 import { visibleText } from '../visible-text.ts';
 import type { RepairFacts, RepairHost, ServiceName, StoredHa } from './evidence.ts';
 
@@ -43,9 +44,12 @@ export const hasMember = (host: ObservedHost, nodeId: number): boolean => member
 export const isIn = (partition: RankedPartition | null | undefined, { id }: ObservedHost): boolean =>
   partition?.reporters.some((host) => host.id === id) === true;
 
+/** A Corosync or Pacemaker beside the bundled engine is no part of the cluster. */
+const hasBundledEngine = ({ observation }: ObservedHost): boolean => statusOf(observation)?.engine === BUNDLED;
+
 /** Empty for the bundled engine, and for a Corosync that runs no cluster. */
 export const loadedKeysOf = (host: ObservedHost): ReadonlyMap<string, string> =>
-  engineOf(host) ? runningKeysOf(host.observation) : new Map();
+  engineOf(host) && !hasBundledEngine(host) ? runningKeysOf(host.observation) : new Map();
 
 export function hasQDeviceVote(host: ObservedHost): boolean {
   const engine = engineOf(host);
@@ -72,8 +76,10 @@ export const ownsAddress = (host: RepairHost, address: string): boolean =>
   addressesOf(host).some((own) => plainAddress(own.address) === plainAddress(host.resolved.get(address) ?? address));
 
 /** Whether the service runs now; null if it is not installed. */
-export function isActive({ agent, observation }: RepairHost, service: ServiceName): boolean | null {
-  if (agent !== null) return agent.services[service] ?? null;
+export function isActive(host: RepairHost, service: ServiceName): boolean | null {
+  const { agent, observation } = host;
+  if (agent !== null)
+    return service === 'pacemaker' && hasBundledEngine(host) ? null : (agent.services[service] ?? null);
   const unit = valueOf(observation.units)?.[UNITS[service]];
   // The HA daemons are Perl programs, which the list of processes does not have.
   if (service.startsWith('ha-'))
@@ -92,7 +98,8 @@ export const isRunning = (host: RepairHost, service: ServiceName): boolean =>
 /** Null without systemd. Our agent enables its units itself, but it cannot start a masked one. */
 export function bootOf(host: RepairHost, service: ServiceName): 'enabled' | 'disabled' | 'masked' | null {
   const { agent, observation } = host;
-  const boot = hasSystemd(observation) ? (valueOf(observation.units)?.[UNITS[service]]?.boot ?? '') : '';
+  const isUnit = hasSystemd(observation) && (agent === null || (service !== 'pmxcfs' && !hasBundledEngine(host)));
+  const boot = isUnit ? (valueOf(observation.units)?.[UNITS[service]]?.boot ?? '') : '';
   if (boot.startsWith('masked')) return isInstalled(host, service) ? 'masked' : null;
   return agent === null && (boot === 'enabled' || boot === 'disabled') ? boot : null;
 }

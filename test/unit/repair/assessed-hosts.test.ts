@@ -82,3 +82,14 @@ test('a file that could not be read is not called missing', () => {
   assert.deepEqual([causes, steps, nodes[1]?.disk, nodes[1]?.shared], [[], [], null, null]);
   assert.match(blockers.join(), /^n2: Could not read \/etc\/corosync\/corosync\.conf: timed out\./);
 });
+
+test('a Corosync beside the bundled engine is no part of the cluster, whether it runs or is masked', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  const evidence = cluster.evidence(({ ring, services }) => ({
+    ring: ring && { ...ring, cmap: null },
+    services: { ...services, corosync: { isRunning: true, boot: 'masked' } },
+    observation: { runningConf: known({ 'totem.version': '2', 'totem.cluster_name': 'debian' }, 0) },
+  }));
+  const { causes, steps } = cluster.plan({}, evidence);
+  assert.deepEqual([causes, steps], [[], []]);
+});

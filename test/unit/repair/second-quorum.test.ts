@@ -86,15 +86,16 @@ test('the cause says what would run twice, and what a watchdog or DLM changes', 
 });
 
 test('on our agent, Pacemaker stops before the engine, and the bundled engine needs no cmap', () => {
-  const guard = findGuard(forced('agent'), ({ hostname, ring, services }) => ({
+  const guard = findGuard(forced('agent'), ({ hostname, services }) => ({
     hasSystemd: hostname !== 'n3',
-    ring: ring && { ...ring, cmap: null },
     services: { ...services, pacemaker: { isRunning: true, boot: null } },
   }));
   assert.deepEqual(listStops(guard), [
     'n2: systemctl stop pacemaker && /opt/agent service stop engine',
     'n3: /opt/agent service stop pacemaker && /opt/agent service stop engine',
   ]);
+  const bundled = findGuard(forced('agent'), ({ ring }) => ({ ring: ring && { ...ring, cmap: null } }));
+  assert.deepEqual(listStops(bundled), [`n2: ${STOPS.agent}`, `n3: ${STOPS.agent}`]);
 });
 
 test('a node with changes of its own is told to stop only once', () => {

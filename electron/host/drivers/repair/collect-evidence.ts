@@ -30,7 +30,6 @@ import type { ClusterView, ConnectionState } from '../../api.ts';
 import { runReading } from '../../command-scope.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { observedHostOf } from '../../fleet/host-report.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { listSshArguments } from '../../fleet/ssh-command.ts';
 import { dialectOf } from '../../../../agent/core/health/observation/versions.ts';
@@ -180,38 +179,47 @@ async function inspectQnetd(
     );
   const host = view === undefined ? null : fleet.host(view.id);
   if (host === null || !(await responds(host))) return null;
-  const [observed, answers] = await Promise.all([
-    host.observe().catch(() => null),
+  const [observation, answers] = await Promise.all([
+    observeNow(host),
     ask(host, [
       { name: 'clients', command: `corosync-qnetd-tool -l -c ${quote(clusterName)}` },
       { name: 'ca', command: formatCaDigest(SERVER_CERTIFICATES) },
     ]),
   ]);
-  if (observed === null) return null;
-  const { observation } = observed;
+  if (observation === null) return null;
   if (!runsDaemon(observation, 'corosync-qnetd') && !valueOf(observation.units)?.['corosync-qnetd']) return null;
   const clients = readQnetdClients(textOf(answers, 'clients') ?? '');
   const ca = readCaDigest(textOf(answers, 'ca') ?? '');
   return { ...describeHost(host, observation), name: host.entry.name, clients, ca };
 }
 
-/** A host that stops responding has only unreadable facts, and those block the plan. */
-async function askState(host: RemoteHost, questions: readonly Question[], hasAgent: boolean): Promise<HostAnswers> {
-  const [answers, observed] = await Promise.all([
-    ask(host, questions),
-    hasAgent ? null : host.observe().catch(() => null),
-  ]);
-  const asked = questions.map(({ name }) => name);
-  const { hostReport, report } = host;
-  if (!hasAgent || hostReport === null || report === null)
-    return { answers, asked, report: null, observation: observed?.observation ?? observeNothing(host) };
-  const observation = completeObservation(observedHostOf(hostReport).observation, answers, report.clockMs);
-  return { answers, asked, report, observation: await addSharedConf(observation, host) };
+/** Null when the host has stopped responding. Only our agent tells of a simulated host, or of a lab node without root. */
+function observeNow(host: RemoteHost): Promise<Observation | null> {
+  const read = async (): Promise<Observation | null> => {
+    if (host.client !== null) await host.reread();
+    return host.client !== null && host.watcher === null ? host.observation : (await host.observe()).observation;
+  };
+  return withinOr(
+    read().catch(() => null),
+    ALL_MS,
+    null,
+  );
 }
 
-function observeNothing({ entry }: RemoteHost): Observation {
-  const answers = new Map<string, Answer>(['conf', 'running'].map((name) => [name, { kind: 'cut' }]));
-  return readObservation(answers.set('system', { kind: 'said', code: 0, text: entry.name }), Date.now());
+/** A host that stops responding has only unreadable facts, and those block the plan. */
+async function askState(host: RemoteHost, questions: readonly Question[]): Promise<HostAnswers> {
+  const [answers, observed] = await Promise.all([ask(host, questions), observeNow(host)]);
+  const told = { answers, asked: questions.map(({ name }) => name), report: host.report };
+  if (observed === null) {
+    const lost = new Map<string, Answer>(['conf', 'running'].map((name) => [name, { kind: 'cut' }]));
+    lost.set('system', { kind: 'said', code: 0, text: host.entry.name });
+    return { ...told, observation: readObservation(lost, Date.now()) };
+  }
+  if (told.report === null) return { ...told, observation: observed };
+  return {
+    ...told,
+    observation: await addSharedConf(completeObservation(observed, answers, told.report.clockMs), host),
+  };
 }
 
 /** Assesses the fresh observations. No operation excuses a fault here, and a host that has not answered counts as unreachable. */
@@ -240,16 +248,8 @@ function assess(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[])
 /** Reads the hosts of a cluster again, without the facts that only a plan needs. */
 export async function assessAgain(fleet: Fleet, clusterId: string): Promise<Assessment> {
   const read = async (host: RemoteHost): Promise<ObservedHost[]> => {
-    if (!(await responds(host))) return [];
-    const isRead = await withinOr(
-      host.reread().then(
-        () => true,
-        () => false,
-      ),
-      ALL_MS,
-      false,
-    );
-    return isRead && host.hostReport !== null ? [observedHostOf(host.hostReport)] : [];
+    const observation = (await responds(host)) ? await observeNow(host) : null;
+    return observation === null ? [] : [describeHost(host, observation)];
   };
   const hosts = await Promise.all(findHosts(fleet, fleet.cluster(clusterId)).map(read));
   return assess(fleet, clusterId, hosts.flat());
@@ -275,9 +275,7 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
   let states: { readonly host: RemoteHost; readonly told: HostAnswers }[] = [];
   // A plan for a membership that is about to change would be outdated before it is approved.
   const isSettled = async (): Promise<boolean> => {
-    states = await Promise.all(
-      hosts.map(async (host) => ({ host, told: await askState(host, questions, kind === 'agent') })),
-    );
+    states = await Promise.all(hosts.map(async (host) => ({ host, told: await askState(host, questions) })));
     const observed = states.map(({ host, told }) => describeHost(host, told.observation));
     const isNode = ({ id }: ObservedHost): boolean => view.members.some(({ hostId }) => hostId === id);
     return !isMembershipChanging(listReporters(observed.filter(isNode)));
