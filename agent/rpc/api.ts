@@ -38,7 +38,6 @@ import type { SetAsideSummary } from '../core/health/set-aside.ts';
 import type { Finding } from '../core/health/finding.ts';
 import type { NodeFinding } from '../core/health/node/fault.ts';
 import type { HealthProblem } from '../core/health/node/reported.ts';
-import type { Observation } from '../core/health/observation/observation.ts';
 import type { NodeSeries, SeriesQuery } from '../core/health/link-history/series.ts';
 import type { RollingApi } from '../changes/rolling/calls.ts';
 import type { SetAsideApi } from '../changes/set-aside/review.ts';
@@ -153,8 +152,6 @@ export interface NodeReport {
   readonly watchdog?: ArmedWatchdog;
   /** The same watchdog, also while the node has quorum. Missing from older agents. */
   readonly armedWatchdog?: ArmedWatchdog;
-  /** Only some earlier agents send it. The app reads the node over SSH, and converts the other fields. */
-  readonly observation?: Observation;
 }
 
 export interface RejectedConf {

@@ -232,14 +232,16 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
         id: `${cluster.name}-${node}`,
         host: entry(name, addressOf(node, 0)),
         connection,
-        report: { ...shown, observation: observe(cluster, shown, node) },
+        report: shown,
+        observation: observe(cluster, shown, node),
         maintenanceMs,
       };
     }),
   );
   const known = emptyClusters();
   const views = known.update(
-    hosts.map(({ id, connection, report }) => ({
+    hosts.map(({ id, connection, observation, report }) => ({
+      observation,
       hostId: id,
       reachable: connection.kind === 'connected',
       lab: false,
@@ -254,7 +256,7 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
     const reachable = hosts.filter((host) => known.clusterOf(host.id) === id && host.connection.kind === 'connected');
     observationsOf.set(
       members,
-      reachable.map(({ report }) => report.observation),
+      reachable.map(({ observation }) => observation),
     );
   }
   const rest = { leftCluster: false, adopted: null, foreign: null, lab: false };
@@ -262,7 +264,7 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
     version: '0.1.0',
     shell: 'browser',
     hosts: [
-      ...hosts.map(({ maintenanceMs: _, ...host }): HostView => ({
+      ...hosts.map(({ maintenanceMs: _, observation: __, ...host }): HostView => ({
         ...host,
         ...rest,
         agent: { kind: 'running', version: '0.1.0' },

@@ -13,9 +13,6 @@ import {
 } from '../../../agent/core/guests/reports/report-schemas.ts';
 import { SEVERITIES } from '../../../agent/core/health/finding.ts';
 import { MAX_POINTS, type NodeSeries } from '../../../agent/core/health/link-history/series.ts';
-import { blankObservation } from '../../../agent/core/health/observation/from-agent.ts';
-import { unreadable } from '../../../agent/core/health/observation/observation.ts';
-import type { Device } from '../../../agent/core/health/topology/cabling.ts';
 import { visibleText } from '../../../agent/core/visible-text.ts';
 import * as z from 'zod';
 import type { GuestNumbers } from '../../../agent/core/conf/guest-numbers.ts';
@@ -189,166 +186,75 @@ const standby = z
   )
   .max(MAX_NODES);
 
-const fact = <Value extends z.ZodType>(value: Value) =>
-  z.discriminatedUnion('state', [
-    z.object({ state: z.literal('known'), value, atMs: time, sinceMs: time }),
-    z.object({ state: z.literal('absent'), atMs: time }),
-    z.object({ state: z.literal('unreadable'), reason: sentence, atMs: time }),
-  ]);
-
-const device: z.ZodType<Device> = z.object({
-  name,
-  kind: z.enum(['bridge', 'vlan', 'bond', 'nic', 'other']),
-  hasCarrier: z.boolean(),
-  vlanId: count.optional(),
-  bond: z.object({ mode: name, lacpRate: name.nullable(), activeMember: name.nullable() }).optional(),
-  speedMbit: z.number().optional(),
-  neighbor: z.object({ id: name, name, port: name }).optional(),
-  below: z.array(z.lazy(() => device)).max(64),
-});
-const cabling = z.object({
-  addresses: z.array(z.object({ address: name, device: name, isDynamic: z.boolean() })),
-  devices: z.array(device),
-  hasLldp: z.boolean(),
-  qdeviceRoute: z.object({ device: name, gateway: name.nullable() }).nullable(),
-});
-
-const names = z.array(name);
-const pacemaker = z.object({
-  dc: name.nullable(),
-  isQuorate: z.boolean(),
-  isPaused: z.boolean(),
-  nodes: z.array(z.object({ name, nodeId: z.number().nullable(), state: name })),
-  resources: z.array(
-    z.object({
-      id: name,
-      isFenceDevice: z.boolean(),
-      isClone: z.boolean(),
-      needsPromotion: z.boolean(),
-      isWanted: z.boolean(),
-      isManaged: z.boolean(),
-      state: z.enum(['running', 'starting', 'stopping', 'moving', 'stopped', 'failed', 'blocked']),
-      nodes: names,
-      promotedOn: names,
-    }),
-  ),
-  failedActions: z.array(z.object({ resource: name, node: name, operation: name, reason: z.string() })),
-});
-const cib = z.object({
-  hasResources: z.boolean(),
-  draftedConf: z.string().nullable(),
-  options: z.object({ maintenanceMode: name, isFencingEnabled: z.boolean() }).exactOptional(),
-  fenceDevices: z.array(z.object({ id: name, targets: names })).exactOptional(),
-});
-const sbd = z.object({
-  runs: z.boolean(),
-  isEnabled: z.boolean(),
-  hasDisk: z.boolean(),
-  timeoutS: z.number(),
-  hasTimeoutOption: z.boolean(),
-  isStale: z.boolean(),
-});
-/** Replaces a Pacemaker or sbd fact that fails validation, such as one with an overlong name, so that the other facts are still used. */
-const UNCHECKED = unreadable('the agent has sent it in an unknown form', 0);
-
-/** Facts that are not named here count as not collected, so that nothing unchecked reaches the assessment. */
-const observation = z
-  .object({
-    version: z.literal(1),
-    atMs: time,
-    system: fact(z.object({ hostname: name, os: name, hasSystemd: z.boolean() })),
-    addresses: fact(addresses),
-    cabling: fact(cabling).optional().catch(undefined),
-    load: fact(load),
-    diskConf: fact(z.string()),
-    sharedConf: fact(z.string()),
-    keyDigest: fact(name),
-    engine: fact(engine),
-    pacemaker: fact(pacemaker).catch(UNCHECKED),
-    cib: fact(cib).catch(UNCHECKED),
-    sbd: fact(sbd).catch(UNCHECKED),
-    standby: fact(standby),
-    agent: fact(
-      z.object({
-        findings,
-        diskVersion: z.number().nullable(),
-        fileSystem: z.looseObject({ synced: z.boolean(), writability }).nullable(),
-        underWay: sentence.nullable(),
-        guestCounts: guestCounts.nullable(),
-        setAside,
-      }),
-    ),
+const report = z
+  .looseObject({
+    hostname: name,
+    agentVersion: name,
+    os: name,
+    supervision: z.enum(['systemd', 'self']),
+    clockMs: time,
+    addresses,
+    services: z
+      .array(z.looseObject({ name, state: name, restarts: z.number(), reason: sentence.nullable().optional() }))
+      .max(20),
+    engine: engine.nullable(),
+    fileSystem: z.looseObject({ mode: z.enum(['local', 'cluster']), writability }).nullable(),
+    localConfigVersion: z.number().nullable(),
+    leftCluster: z.looseObject({ state: name, clusterName: name, by: name, atMs: time }).nullable().optional(),
+    rejectedConf: z
+      .looseObject({
+        version: z.number().nullable(),
+        runs: z.number().nullable(),
+        reason: z.string().max(2_000),
+        line: z.number().nullable(),
+        sinceMs: z.number(),
+      })
+      .nullable(),
+    trouble: z
+      .object({ part: nodePart, reason: sentence, sinceMs: time.nullable() })
+      .nullable()
+      .optional()
+      // A newer agent may know more parts than this app.
+      .catch(undefined),
+    // Without them the app shows `trouble`.
+    findings: findings.optional().catch(undefined),
+    underWay: sentence.nullable().optional(),
+    apply: z
+      .looseObject({
+        id: name,
+        author: name,
+        startedMs: time,
+        version: z.number(),
+        method: z.enum(['reload', 'rolling-restart', 'whole-restart']),
+        phase: z.enum(['prepare', 'install', 'effect', 'confirm', 'revert']),
+        changes: z.array(sentence).max(1000),
+        remainingMs: duration.nullable(),
+        membershipMs: duration.optional().catch(undefined),
+      })
+      .nullable(),
+    firewallChange: z
+      .looseObject({
+        id: name,
+        author: name,
+        leader: name,
+        startedMs: time,
+        paths: z.array(sentence).max(1000),
+        phase: z.enum(['check', 'load', 'confirm', 'undo']),
+        warnings: z.array(sentence).max(20_000).optional(),
+        remainingMs: duration.nullable(),
+      })
+      .nullable()
+      .optional(),
+    load: load.optional(),
+    guests: guestCounts.optional(),
+    guestsWaiting: sentence.nullable().optional(),
+    watchdog,
+    armedWatchdog: watchdog,
+    standby: standby.optional().catch(undefined),
+    setAside,
   })
-  .transform((facts) => ({ ...blankObservation(facts.atMs), ...facts }));
-
-const report = z.looseObject({
-  hostname: name,
-  agentVersion: name,
-  os: name,
-  supervision: z.enum(['systemd', 'self']),
-  clockMs: time,
-  addresses,
-  services: z
-    .array(z.looseObject({ name, state: name, restarts: z.number(), reason: sentence.nullable().optional() }))
-    .max(20),
-  engine: engine.nullable(),
-  fileSystem: z.looseObject({ mode: z.enum(['local', 'cluster']), writability }).nullable(),
-  localConfigVersion: z.number().nullable(),
-  leftCluster: z.looseObject({ state: name, clusterName: name, by: name, atMs: time }).nullable().optional(),
-  rejectedConf: z
-    .looseObject({
-      version: z.number().nullable(),
-      runs: z.number().nullable(),
-      reason: z.string().max(2_000),
-      line: z.number().nullable(),
-      sinceMs: z.number(),
-    })
-    .nullable(),
-  trouble: z
-    .object({ part: nodePart, reason: sentence, sinceMs: time.nullable() })
-    .nullable()
-    .optional()
-    // A newer agent may know more parts than this app.
-    .catch(undefined),
-  // Without them the app shows `trouble`.
-  findings: findings.optional().catch(undefined),
-  underWay: sentence.nullable().optional(),
-  apply: z
-    .looseObject({
-      id: name,
-      author: name,
-      startedMs: time,
-      version: z.number(),
-      method: z.enum(['reload', 'rolling-restart', 'whole-restart']),
-      phase: z.enum(['prepare', 'install', 'effect', 'confirm', 'revert']),
-      changes: z.array(sentence).max(1000),
-      remainingMs: duration.nullable(),
-      membershipMs: duration.optional().catch(undefined),
-    })
-    .nullable(),
-  firewallChange: z
-    .looseObject({
-      id: name,
-      author: name,
-      leader: name,
-      startedMs: time,
-      paths: z.array(sentence).max(1000),
-      phase: z.enum(['check', 'load', 'confirm', 'undo']),
-      warnings: z.array(sentence).max(20_000).optional(),
-      remainingMs: duration.nullable(),
-    })
-    .nullable()
-    .optional(),
-  load: load.optional(),
-  guests: guestCounts.optional(),
-  guestsWaiting: sentence.nullable().optional(),
-  watchdog,
-  armedWatchdog: watchdog,
-  standby: standby.optional().catch(undefined),
-  setAside,
-  // Without it, the app converts the other fields.
-  observation: observation.optional().catch(undefined),
-});
+  // Some earlier agents add an observation. The app makes its own.
+  .transform(({ observation: _, ...fields }) => fields);
 
 const event = z.object({
   timeMs: time,

@@ -164,7 +164,7 @@ export interface AdoptedCluster {
 }
 
 /** A node's report without what it says of its whole cluster, as each of its nodes does: that is in ClusterView, once. */
-export type ShownReport = Omit<NodeReport, 'engine' | 'findings' | 'guests' | 'observation'>;
+export type ShownReport = Omit<NodeReport, 'engine' | 'findings' | 'guests'>;
 
 export interface HostView {
   readonly id: string;

@@ -34,9 +34,8 @@ export interface ReportedHost extends ObservedHost, Pick<Heard, 'heardMs' | 'rep
 
 const converted = new WeakMap<NodeReport, Observation>();
 
-/** Some earlier agents send an observation of their own. */
 export function observeReport(report: NodeReport, reportedMs: number): Observation {
-  const observation = report.observation ?? converted.get(report) ?? observeAgent(report, reportedMs);
+  const observation = converted.get(report) ?? observeAgent(report, reportedMs);
   converted.set(report, observation);
   return observation;
 }

@@ -92,7 +92,7 @@ export class AgentPulse {
  * Tells the news in a report from its measurements, which differ every time. Two reports give the same text when only
  * clock, load, round trips and the counters of /etc/pve differ.
  */
-export function newsIn({ clockMs: _, load: __, observation, engine, fileSystem, ...rest }: NodeReport): string {
+export function newsIn({ clockMs: _, load: __, engine, fileSystem, ...rest }: NodeReport): string {
   const links = engine?.links.map(({ connected, link, peer, state }) => [link, peer, state, connected]);
   const files = fileSystem && [
     fileSystem.mode,
@@ -102,7 +102,7 @@ export function newsIn({ clockMs: _, load: __, observation, engine, fileSystem, 
     fileSystem.stores,
     fileSystem.emptied,
   ];
-  return JSON.stringify([rest, engine && { ...engine, links }, files, valueOf(observation?.pacemaker)]);
+  return JSON.stringify([rest, engine && { ...engine, links }, files]);
 }
 
 const STEADY_FACTS = [
@@ -123,7 +123,7 @@ const STEADY_FACTS = [
   'trial',
 ] as const;
 
-/** The same for a host without an agent. */
+/** The same for what the shell has read. */
 export function newsInObservation(observation: Observation): string {
   const { engine, proxmoxHa } = observation;
   const status = valueOf(engine);

@@ -16,7 +16,7 @@ export const shownReport = ({
   guests: _,
   engine: __,
   findings: ___,
-  observation: ____,
+
   ...own
 }: NodeReport): ShownReport => own;
 

@@ -7,16 +7,12 @@ import { test, type TestContext } from 'node:test';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { openAgent } from '../../../electron/host/agent/client.ts';
-import { parseReport } from '../../../electron/host/agent/received.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { observedHostOf } from '../../../electron/host/fleet/host-report.ts';
-import { shownReport } from '../../../electron/host/fleet/shown-report.ts';
 import { StoredNode } from '../installation/stored-node.ts';
 import { releasedSources, whyNoRelease } from '../released-agent.ts';
 
-/** The last release whose agent sends an observation of its own. */
-const WITH_OBSERVATION = 'ca6ff8d6a530e506c0d3cea56d52b93d9f280daf';
-/** The last version before agents began to send one. */
+/** A released agent, whose report has fewer fields. */
 const OLDER = '50290cc0cf8d43c9f60799ccb6529fb838de9174';
 
 async function readReport(t: TestContext, node: StoredNode): Promise<NodeReport> {
@@ -50,19 +46,9 @@ test('the report of the agent is converted, and has no key', { skip: process.pla
   assert.ok(!JSON.stringify(report).includes(key.toString('base64').slice(0, 20)));
 });
 
-test('the observation that a released agent sends is used', { skip: whyNoRelease }, async (t) => {
-  const report = await readReport(t, new StoredNode(await releasedSources(WITH_OBSERVATION)));
-  const { observation } = report;
-  assert.ok(observation !== undefined && !('observation' in shownReport(report)));
-  // The link priorities come from corosync.conf, which only the observation has.
-  const { health, topology } = viewOf(report);
-  assert.deepEqual([health.label, topology.policy], ['Healthy', { mode: 'first', priorities: { 0: 1 } }]);
-  assert.equal(parseReport({ ...report, observation: { ...observation, version: 2 } }).observation, undefined);
-});
-
 test('the report of a released agent is converted', { skip: whyNoRelease }, async (t) => {
   const report = await readReport(t, new StoredNode(await releasedSources(OLDER)));
-  assert.equal(report.observation, undefined);
+
   const { diskConf, engine } = observedHostOf(heard(report)).observation;
   assert.deepEqual([diskConf.state, valueOf(engine)?.quorum.quorate], ['unreadable', true]);
   const { health, members } = viewOf(report);

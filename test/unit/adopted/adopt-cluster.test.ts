@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { cmapOf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
-import { managerOfHost } from '../../../agent/core/health/observation/host-state.ts';
-import { hasCorosync } from '../../../agent/core/health/observation/inspection.ts';
+import { managerOfHost, isCorosyncHost } from '../../../agent/core/health/observation/host-state.ts';
+
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import { adoptedCluster } from '../../../electron/host/inspect/adopted-cluster.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
@@ -52,7 +52,7 @@ describe('a host without an agent', () => {
     );
   });
   test('without Corosync and without its file is none', () => {
-    assert.equal(hasCorosync(observe({})), false);
+    assert.equal(isCorosyncHost(observe({}).observation), false);
   });
   test('with the file that Debian ships belongs to no cluster', () => {
     const shipped = conf.replaceAll(/10\.243\.114\.\d/g, '127.0.0.1');

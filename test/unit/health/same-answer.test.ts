@@ -81,8 +81,8 @@ async function answers({
   // The clock of a node in memory ends every wait at once, so the tree would seem to hang.
   const clock = { ...ports.clock, sleep: () => new Promise<void>(() => undefined) };
   const composed = await composeReport({ ...ports, clock }, tree, async () => [], { firewallTrial: () => null });
-  const { observation: _, ...ofOlderAgent } = composed;
-  const report = sent === undefined ? composed : { ...ofOlderAgent, hostname: 'pve1', ...sent };
+
+  const report = sent === undefined ? composed : { ...composed, hostname: 'pve1', ...sent };
   const reports = [{ hostId: 'h1', reachable: true, report, reportedMs: 0, heardMs: 0 }];
   const view = withCapabilities(clusterView('c', 'c', reports, [], null, 0) ?? assert.fail());
   const cluster = examined(view, inventedCheckup(view, news));

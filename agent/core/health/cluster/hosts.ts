@@ -2,10 +2,7 @@
 import { isProxmox, hasAgent } from '../observation/host-state.ts';
 import type { Facts, HostFacts } from './facts.ts';
 
-/** Also those that no longer answer, with their last observation. */
-export const listObserved = ({ hosts }: Facts): readonly HostFacts[] => hosts;
-
-export const listAnswering = (facts: Facts): HostFacts[] => listObserved(facts).filter(({ isLive }) => isLive);
+export const listAnswering = (facts: Facts): HostFacts[] => facts.hosts.filter(({ isLive }) => isLive);
 
 export const isProxmoxCluster = (facts: Facts): boolean =>
   listAnswering(facts).some(({ observation }) => isProxmox(observation));

@@ -4,7 +4,7 @@ import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { visibleLine } from '../../visible-text.ts';
-import { listAnswering, listObserved, groupsBy, isAgentCluster } from '../cluster/hosts.ts';
+import { listAnswering, groupsBy, isAgentCluster } from '../cluster/hosts.ts';
 import { finding, type Finding } from '../finding.ts';
 import {
   canApply,
@@ -215,7 +215,7 @@ const findRestartRisks = (hosts: readonly HostFacts[]): Occurrence[] =>
   );
 
 function findOldDialect(facts: Facts): Occurrence[] {
-  const old = listObserved(facts).find(({ observation }) => isOldDialect(clusterConfOf(observation) ?? ''));
+  const old = facts.hosts.find(({ observation }) => isOldDialect(clusterConfOf(observation) ?? ''));
   if (old === undefined) return [];
   if (corosyncMajorOf(old.observation) === 3) {
     const message =

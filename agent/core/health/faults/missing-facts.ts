@@ -4,7 +4,7 @@ import { isOrAre } from '../../counted.ts';
 import { valueOf } from '../observation/observation.ts';
 import { findPacemakerStatus } from '../cluster/workloads.ts';
 import { listGaps, runsDaemon, hasAgent } from '../observation/host-state.ts';
-import { namesOf, isProxmoxCluster, listObserved, isAgentCluster } from '../cluster/hosts.ts';
+import { namesOf, isProxmoxCluster, isAgentCluster } from '../cluster/hosts.ts';
 import { onNodes, type Occurrence, type Fault } from './fault.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 
@@ -98,7 +98,7 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     explanation: 'The app has lost its connection to a node.',
     find: (_hosts, facts) =>
       // The other agents report the state of a node with our agent.
-      listObserved(facts).flatMap(({ isLive, name, observation }) =>
+      facts.hosts.flatMap(({ isLive, name, observation }) =>
         isLive || hasAgent(observation)
           ? []
           : { message: `${name} is unreachable. Its last known state is shown.`, nodes: [name] },

@@ -1,7 +1,7 @@
 /** Nodes that run different programs, or different versions of one. */
 import { listed } from '../../conf/named-node.ts';
 import type { Facts } from '../cluster/facts.ts';
-import { groupsBy, listObserved, isAgentCluster, type Group } from '../cluster/hosts.ts';
+import { groupsBy, isAgentCluster, type Group } from '../cluster/hosts.ts';
 import { finding, type Finding, type Severity } from '../finding.ts';
 import {
   corosyncMajorOf,
@@ -37,7 +37,7 @@ export const mixedWithinRelease = (groups: readonly Group[]): Finding[] =>
   );
 
 const groupHosts = (facts: Facts, read: (host: Observation) => string | null): Group[] =>
-  groupsBy(listObserved(facts), ({ observation }) => read(observation));
+  groupsBy(facts.hosts, ({ observation }) => read(observation));
 
 const usedVersionOf = (host: Observation): string | null => (usesBundledEngine(host) ? null : corosyncVersionOf(host));
 
