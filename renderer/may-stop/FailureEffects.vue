@@ -6,7 +6,7 @@ import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import { useGuests } from '../stores/guests.ts';
 import { steady } from '../ui/steady.ts';
-import { formatGuestNames, isInHa, runs } from '../words/guest-facts.ts';
+import { findGuest, formatGuestNames, isInHa, runs } from '../words/guest-facts.ts';
 
 /** Says which resources and guests would stop or move. The nodes are asked only while this is shown. */
 const { cluster, cutOff, failed, isQuorate } = defineProps<{
@@ -59,6 +59,10 @@ const formatTargets = (to: readonly string[]): string =>
   to.length > 3 ? `one of ${to.length} nodes` : to.join(' or ');
 
 const guests = useGuests();
+function formatName(id: string): string {
+  const name = findGuest(guests.guests ?? [], id)?.name ?? null;
+  return name === null ? id : `${name} (${id})`;
+}
 const listUnmanaged = (nodeIds: readonly number[]) =>
   cluster.members
     .filter(({ nodeId }) => nodeIds.includes(nodeId))
@@ -77,7 +81,7 @@ const lacksGuests = computed(
   <div class="stack-1" data-testid="what-if-effects">
     <ul>
       <li v-for="{ name, fate, to, reason } in effects" :key="name" class="breaks" :class="fate">
-        <strong>{{ name }}</strong> <span class="fate">{{ FATES[fate] }}</span> {{ formatTargets(to) }}
+        <strong>{{ formatName(name) }}</strong> <span class="fate">{{ FATES[fate] }}</span> {{ formatTargets(to) }}
         <span v-if="reason" class="reason muted small-text">{{ reason }}</span>
       </li>
       <li v-if="stopping.length > 0" class="stops breaks" data-testid="what-if-guests">

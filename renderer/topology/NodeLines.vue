@@ -12,7 +12,7 @@ import { fitChips, listChips } from './workload-chips.ts';
 const { lines, node, services } = defineProps<{ node: NodeFacts; services: NodeServices; lines: number }>();
 
 const guests = useGuests();
-const chips = computed(() => listChips(services, guests.on(node.name)));
+const chips = computed(() => listChips(services, guests.on(node.name), guests.guests ?? []));
 const shown = computed(() => fitChips(chips.value, lines - 1));
 const rest = computed(() => chips.value.slice(shown.value.length));
 const percent = (part: number): string => `${Math.round(part * 100)} %`;

@@ -1,7 +1,7 @@
 /** The resources and guests of a node as chips. Pure. */
 import type { NodeServices } from '../../agent/core/health/topology/services.ts';
 import type { GuestView } from '../../electron/host/api.ts';
-import { dragToMigrate, nameOf, runs, stateOf } from '../words/guest-facts.ts';
+import { dragToMigrate, findGuest, nameOf, runs, stateOf } from '../words/guest-facts.ts';
 import type { Tone } from '../words/host-words.ts';
 
 interface Chip {
@@ -17,12 +17,11 @@ interface Chip {
 
 const RANK: Readonly<Record<Tone, number>> = { bad: 0, warn: 1, accent: 2, good: 2, quiet: 3 };
 
-const isGuest = (id: string, { vmid }: GuestView): boolean => id === `vm:${vmid}` || id === `ct:${vmid}`;
-
-/** Failures come first, and stopped guests last. `guests` names what the node knows only by its id. */
+/** Failures come first, and stopped guests last. `all` names a guest that runs here, although it belongs to another node. */
 export function listChips(
   { failures, resources }: Pick<NodeServices, 'failures' | 'resources'>,
   guests: readonly GuestView[],
+  all: readonly GuestView[],
 ): Chip[] {
   const ofGuests = guests
     .filter(({ isTemplate }) => !isTemplate)
@@ -40,14 +39,21 @@ export function listChips(
     });
   const ids = [...new Set([...resources.map(({ id }) => id), ...failures.map(({ resource }) => resource)])];
   const ofResources = ids
-    .filter((id) => !guests.some((guest) => isGuest(id, guest)))
+    .filter((id) => findGuest(guests, id) === undefined)
     .map((id): Chip => {
       const running = resources.find((resource) => resource.id === id);
       const failure = failures.find(({ resource }) => resource === id);
       const state = running === undefined ? 'not running here' : (running.note ?? 'running');
       const title = `${id}: ${state}${failure ? `. Failed action: ${failure.operation}, ${failure.reason}` : ''}`;
       const tone = running === undefined ? 'bad' : failure === undefined ? 'good' : 'warn';
-      return { key: id, name: id, note: running === undefined ? 'failed' : running.note, tone, title };
+      const guest = findGuest(all, id);
+      return {
+        key: id,
+        name: guest === undefined ? id : nameOf(guest),
+        note: running === undefined ? 'failed' : running.note,
+        tone,
+        title,
+      };
     });
   return [...ofResources, ...ofGuests].sort(
     (a, b) => RANK[a.tone] - RANK[b.tone] || Number(b.note === 'promoted') - Number(a.note === 'promoted'),

@@ -12,6 +12,10 @@ export interface GuestState {
 
 export const nameOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string => name ?? `Guest ${vmid}`;
 
+/** `id` is that of an HA resource: `vm:100`. */
+export const findGuest = (guests: readonly GuestView[], id: string): GuestView | undefined =>
+  guests.find(({ vmid }) => id === `vm:${vmid}` || id === `ct:${vmid}`);
+
 export const runs = ({ state }: Pick<GuestView, 'state'>): boolean => state === 'running' || state === 'paused';
 
 export const isInHa = (guest: GuestView): boolean => guest.isInHa ?? (guest.haState ?? 'ignored') !== 'ignored';

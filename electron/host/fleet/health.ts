@@ -1,6 +1,8 @@
 /** Says why a member does not take part, and when its watchdog resets it. Pure. */
 import type { Departure, EngineStatus } from '../../../agent/core/engine/engine.ts';
 import { STRAY_STATES } from '../../../agent/core/health/cluster/identify.ts';
+import { PROXMOX_WATCHDOG } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
+import { findWatchdogStall } from '../../../agent/core/health/cluster/proxmox-node.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { HealthProblem } from '../../../agent/rpc/api.ts';
 import type { ClusterMember, ConnectionState, MemberDown } from '../api.ts';
@@ -20,6 +22,12 @@ export function resetOf(before: Reset | undefined, host: ReportedHost, nowMs: nu
   const { isLive, observation } = host;
   const known = before?.resetsAtMs;
   if (!isLive) return known !== undefined && nowMs < known ? { resetsAtMs: known } : {};
+  // The watchdog of Proxmox VE is open only after HA has had quorum, so this needs no earlier observation.
+  const stall = findWatchdogStall(observation);
+  if (stall !== null) {
+    const resetsAtMs = known ?? stall.sinceMs + PROXMOX_WATCHDOG.timeoutS * 1000;
+    return nowMs > resetsAtMs + OVERDUE_MS ? {} : { resetsAtMs };
+  }
   if (observation.engine.state === 'unreadable')
     return { hasVotes: before?.hasVotes === true, ...(known !== undefined && { resetsAtMs: known }) };
   const engine = statusOf(observation);

@@ -3,12 +3,12 @@ import { makePlan } from '../../../agent/core/rolling/lead.ts';
 import { err, ok } from '../../../agent/core/result.ts';
 import type { InquiryReply, Question, SeenCluster } from '../../../agent/core/rolling/facts.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/core/rolling/plan.ts';
-import { confOf } from '../../../electron/host/drivers/proxmox/guests.ts';
 import { whyNoMigration, whyNoStart, type AskNode } from '../../../electron/host/drivers/proxmox/rolling-checks.ts';
 import * as facts from '../../../electron/host/drivers/proxmox/rolling-facts.ts';
 import { readState } from '../../../electron/host/drivers/proxmox/state.ts';
 import { observerOf, REQUEST } from '../../sim/rolling/runs.ts';
 import { GIB, World } from '../../sim/rolling/world.ts';
+import { confOf } from '../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { listedGuest } from './recorded-proxmox.ts';
 
 type ByNode<T> = Readonly<Record<string, T>>;

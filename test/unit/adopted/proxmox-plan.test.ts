@@ -1,11 +1,11 @@
 /** Plans rolling reboots on invented clusters of Proxmox VE. The answers follow the source of qemu-server 9.2.6 and pve-ha-manager 5.2.0. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { mayChoose } from '../../../agent/core/health/cluster/ha-placement.ts';
 import { planText } from '../../../agent/core/rolling/words.ts';
 import { guestFindings } from '../../../agent/core/may-stop/guests.ts';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
 import { reasonIn } from '../../../electron/host/drivers/proxmox/guests.ts';
-import { mayChoose } from '../../../electron/host/drivers/proxmox/ha-rules.ts';
 import { limitsOf } from '../../../electron/host/drivers/proxmox/may-stop.ts';
 import { InventedProxmox, type Invention } from './invented-proxmox.ts';
 

@@ -1,7 +1,8 @@
 /** The prediction of what the HA manager of Proxmox VE does when nodes fail. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { predictRecovery, type Ties } from '../../../electron/host/drivers/proxmox/ha-recovery.ts';
+import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.ts';
+import type { Ties } from '../../../agent/core/health/readers/proxmox-rules.ts';
 import { readHaRules, type RuledHa } from '../../../electron/host/drivers/proxmox/ha-rules.ts';
 import type { Service } from '../../../electron/host/drivers/proxmox/ha-status.ts';
 
@@ -33,16 +34,14 @@ function predict({ ha, isQuorate = true, lost = ['pve1'], rules = [], ties }: Sc
     nodes,
     services,
     rules: readHaRules(JSON.stringify(rules), '', services),
+    hasManager: true,
+    deadLrms: new Map(),
+    crms: nodes.map(({ name }) => name),
+    ties: { 'vm:100': { localStorages: [], replicas: [], hasDevices: false, ...ties } },
     ...ha,
   };
   const loss = { isQuorate, lost: lost.map((name, nodeId) => ({ name, nodeId })) };
-  const { effects } = predictRecovery(state, loss, ({ sid }) => ({
-    name: sid,
-    localStorages: [],
-    replicas: [],
-    hasDevices: false,
-    ...ties,
-  }));
+  const { effects } = predictRecovery(state, loss);
   return effects.map(({ fate, name, to }) => `${name} ${fate} ${to.join()}`.trim());
 }
 

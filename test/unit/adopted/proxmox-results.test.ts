@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { spread } from '../../../agent/core/may-stop/spread.ts';
 import { askMembers, type Member } from '../../../electron/host/inspect/ask-members.ts';
-import { confOf, readResources, reasonIn, type ProxmoxRequest } from '../../../electron/host/drivers/proxmox/guests.ts';
+import { readResources, reasonIn, type ProxmoxRequest } from '../../../electron/host/drivers/proxmox/guests.ts';
 import {
   queued,
   SEEN,
@@ -18,6 +18,7 @@ import { limitsOf } from '../../../electron/host/drivers/proxmox/may-stop.ts';
 import { proxmoxBegins, proxmoxEnds } from '../../../electron/host/drivers/proxmox/standby.ts';
 import { stateOf } from '../../../renderer/words/guest-facts.ts';
 import { resourceWords, ruleWords } from '../../../renderer/ha/ha-words.ts';
+import { confOf } from '../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { listedGuest, stateAt, statesOf, type Play } from './recorded-proxmox.ts';
 
 const TO_PVE2: ProxmoxRequest = { kind: 'move', target: 'pve2' };

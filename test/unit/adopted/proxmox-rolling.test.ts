@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SeenNode } from '../../../agent/core/rolling/facts.ts';
-import { confOf } from '../../../electron/host/drivers/proxmox/guests.ts';
 import * as checks from '../../../electron/host/drivers/proxmox/rolling-checks.ts';
 import * as facts from '../../../electron/host/drivers/proxmox/rolling-facts.ts';
 import { World } from '../../sim/rolling/world.ts';
+import { confOf } from '../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { stateAt, type Play } from './recorded-proxmox.ts';
 
 const idle = new World({ nodes: 1 }).look().nodes.get('pve1');

@@ -6,7 +6,7 @@ import { USABLE_KINDS } from '../../../agent/core/conf/storage-kinds.ts';
 import { storageServers } from '../../../agent/core/firewall/rules/service-flows.ts';
 import { findVolume, readStorages, storageNotes } from '../../../agent/core/guests/conf/storage-conf.ts';
 import { ownStoragesIn } from '../../../agent/core/guests/storages/own-storages.ts';
-import { whyVolumesStay } from '../../../electron/host/drivers/proxmox/guest-volumes.ts';
+import { whyVolumesStay } from '../../../agent/core/guests/storages/proxmox-volumes.ts';
 
 const FILE = `dir: local
 	path /var/lib/vz

@@ -131,7 +131,7 @@ test('on our nodes a migration setting that would refuse, or has no effect, is n
   assert.match(found('migration_unsecure: 1').join(), /^info: .*has no effect/);
 });
 
-test('names in corosync.conf that do not resolve, mean loopback or differ are errors, and so is a host name on Proxmox VE a warning', () => {
+test('names in corosync.conf that do not resolve, mean loopback or differ are errors', () => {
   const names = [
     'ring1 127.0.1.1\nring2 10.0.0.2\nring3 10.0.0.3',
     'ring1 10.0.0.1\nring2 10.0.0.2\nring3',
@@ -144,10 +144,6 @@ test('names in corosync.conf that do not resolve, mean loopback or differ are er
   assert.match(foundIn(checkup, 'local-address-loopback', 'error'), /ring1 .* loopback address on db1/);
   assert.match(foundIn(checkup, 'unresolvable', 'error'), /ring3 .* does not resolve on db2/);
   assert.match(foundIn(checkup, 'name-differs', 'error'), /ring2 .* resolves differently on db3 than on db1/);
-  assert.match(
-    foundIn(checked(proxmox({}, { names: 'db2 127.0.1.1' })), 'local-address-loopback', 'warning'),
-    /db2 .* on db2\. pve-cluster/,
-  );
 });
 
 test('HA of Proxmox VE with a token timeout that outlasts the watchdog', () => {

@@ -121,17 +121,17 @@ test('versions and interface names that differ between the nodes are noted', () 
       assert.equal(listNew((node) => ({ more: answer(node === odd, node) })).includes(id), odd === 3, id);
 });
 
-test('on Proxmox VE, a host name must resolve to an address of its node', () => {
-  const findingsWith = (address: string) =>
-    checked((id) => ({
-      'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0',
-      packages: 'pve-cluster 9.1.6 install ok installed\n',
-      names: `db${id} ${id === 3 ? address : `10.243.114.${id}`}\n`,
-    }));
-  const isFound = (address: string): boolean => ids(findingsWith(address)).includes('warning host-name-address');
-  assert.deepEqual([isFound('10.243.114.3'), isFound('10.243.114.33')], [false, true]);
-  for (const address of ['10.243.114.33', '127.0.1.1'])
-    assert.match(JSON.stringify(findingsWith(address)), /systemctl restart pve-cluster && pvecm updatecerts --force/);
+test('on Proxmox VE, the address of a host name must be on one interface only', () => {
+  const isFound = (second: string): boolean =>
+    ids(
+      checked((id) => ({
+        'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0',
+        packages: 'pve-cluster 9.1.6 install ok installed\n',
+        addresses: `4: vmbr0    inet 10.243.114.${id}/24 scope global vmbr0\n3: eno2    inet ${second}.${id}/24 scope global eno2`,
+        names: `db${id} 10.243.114.${id}\n`,
+      })),
+    ).includes('warning host-name-address');
+  assert.deepEqual([isFound('10.60.0'), isFound('10.243.114')], [false, true]);
 });
 
 test('quorum settings that do not fit the fencing are found', () => {

@@ -1,12 +1,374 @@
 /** The checks on Proxmox VE. The answers are written by hand after the source of pve-cluster 9.1.6 and pve-ha-manager 5.2.0. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { describe, test } from 'node:test';
+import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.ts';
+import { describeHa } from '../../../agent/core/health/cluster/ha-scene.ts';
+import type { CheckId, Finding } from '../../../agent/core/health/finding.ts';
+import type { Answer } from '../../../agent/core/health/readers/sections.ts';
+import type { ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { facts, NAMES, proxmox, reportOf, said } from '../adopted/recorded-cluster.ts';
+import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
+import { conf, facts, NAMES, partition, proxmox, reportOf, said } from '../adopted/recorded-cluster.ts';
 
-test('HA without watchdog-mux cannot fence', () => {
-  const answers = { ...proxmox({ guests: '' }), running: said('corosync\npmxcfs\n') };
-  const reports = NAMES.map((name) => reportOf(name, facts(name, answers)));
-  const found = clusterView('payroll', 'payroll', reports, [], null, 0)?.findings.find(({ id }) => id === 'no-fencing');
-  assert.match(found?.message ?? '', /db1, db2 and db3 cannot be fenced: watchdog-mux/);
+type Answers = Readonly<Record<string, Answer | string | null>>;
+type Scene = (name: string) => Answers;
+
+const NOW_S = 1_700_000_000;
+const addressOf = (name: string): string => `10.243.114.${NAMES.indexOf(name) + 1}`;
+
+function members(nodename: string, ipOf = addressOf): string {
+  const nodelist = Object.fromEntries(NAMES.map((name, index) => [name, { id: index + 1, online: 1, ip: ipOf(name) }]));
+  return JSON.stringify({ nodename, version: 5, cluster: { name: 'payroll', version: 1, quorate: 1 }, nodelist });
+}
+
+/** As corosync-cpgtool 3.1 prints it. */
+function groups(storing: readonly number[]): string {
+  const rows = (ids: readonly number[]) =>
+    ids.map((id) => `\t\t      81${id}\t         ${id} (10.243.114.${id})\n`).join('');
+  return `Group Name\t       PID\t   Node ID\npve_kvstore_v1\\x00\n${rows([1, 2, 3])}pve_dcdb_v1\\x00\n${rows(storing)}`;
+}
+
+const haFiles = (ages: Readonly<Record<string, number>> = {}, state = 'started'): string =>
+  `ha/resources.cfg:vm: 100\nha/resources.cfg:\tstate ${state}\n${NAMES.map((name) => `nodes/${name}/lrm_status:"timestamp":${NOW_S - (ages[name] ?? 5)}\n`).join('')}`;
+
+const manager = (service: object, ageS = 5): string =>
+  JSON.stringify({
+    master_node: 'db1',
+    timestamp: NOW_S - ageS,
+    service_status: { 'vm:100': { node: 'db1', ...service } },
+  });
+
+const unit = (name: string, state: string, boot: string): string =>
+  `Id=${name}.service\nLoadState=loaded\nActiveState=${state}\nUnitFileState=${boot}\n`;
+
+const logins = (from: string, errorOf: (to: string) => string = () => ''): string =>
+  NAMES.filter((to) => to !== from)
+    .map((to) => `${to} ${addressOf(to)} ${errorOf(to) === '' ? 0 : 255} ${errorOf(to)}\n`)
+    .join('');
+
+const healthy: Scene = (name) => ({
+  ...proxmox({ guests: name === 'db1' ? 'vm:100' : '' }),
+  packages: 'corosync 3.1.9-pve2 install ok installed\npve-cluster 9.1.6 install ok installed\n',
+  system: `${name}\nsystemd`,
+  key: '0123456789ab\nbytes 256',
+  units: unit('pve-ha-lrm', 'active', 'enabled'),
+  'tree-members': members(name),
+  'process-groups': groups([1, 2, 3]),
+  'ha-files': haFiles(),
+  'ha-manager': manager({ state: 'started', running: 1 }),
+  'ha-rules': 'ha/resources.cfg:vm: 100\n',
+  'ha-ties': '',
+  'host-names': `/etc/hostname ${name}\n${name} ${addressOf(name)}\n`,
+  'peer-logins': logins(name),
+  'unit-log': '',
+});
+
+/** `before`: the readings of the same watcher at the time 0. */
+const read = (scene: Scene, before: readonly HostReading[] = [], atMs = 0): HostReading[] =>
+  NAMES.map((name, index) => {
+    const answers = Object.entries({ ...healthy(name), ...scene(name) }).map(
+      ([question, answer]) => [question, typeof answer === 'string' ? said(answer) : answer] as const,
+    );
+    return facts(name, Object.fromEntries(answers), before[index], atMs);
+  });
+
+function assess(hosts: readonly HostReading[], off: readonly string[] = [], nowMs = 0): ClusterState {
+  const reports = hosts.map((host, index) => reportOf(`${NAMES[index]}`, host, !off.includes(`${NAMES[index]}`)));
+  return clusterView('payroll', 'payroll', reports, [], null, nowMs) ?? assert.fail();
+}
+
+const see = (scene: Scene): ClusterState => assess(read(scene));
+/** The watcher has seen the same for 20 s. */
+const keepSeeing = (scene: Scene): ClusterState => assess(read(scene, read(scene), 20_000), [], 20_000);
+const on =
+  (node: string, own: Answers, all: Answers = {}): Scene =>
+  (name) => ({ ...all, ...(name === node && own) });
+
+const outline = ({ effects = [], fault }: Finding): string =>
+  effects.length === 0 ? `${fault}` : `${fault}(${effects.map(outline).join(' ')})`;
+const faultsOf = ({ findings }: ClusterState): string[] =>
+  findings.filter(({ severity }) => severity !== 'info').map(outline);
+
+function answerOf({ health }: ClusterState, id: CheckId, subject: string): string {
+  const results = health.checks.find((check) => check.id === id)?.results ?? [];
+  const { answer = 'none', message = '' } = results.find(({ subjects }) => subjects.includes(subject)) ?? {};
+  return `${answer} ${message}`.trim();
+}
+
+function whatIf(scene: Scene): string {
+  const nodes = read(scene).map(({ observation }, index) => ({
+    name: `db${index + 1}`,
+    nodeId: index + 1,
+    isMember: true,
+    observation,
+  }));
+  const loss = { lost: [{ name: 'db1', nodeId: 1 }], isQuorate: true };
+  const [effect] = predictRecovery(describeHa(nodes) ?? assert.fail(), loss).effects;
+  return `${effect?.fate} ${effect?.to.join()} ${effect?.reason ?? ''}`.replace(/ +/g, ' ').trim();
+}
+
+test('a healthy cluster passes all six checks, and a recording without the new facts raises no alarm', () => {
+  const view = see(() => ({}));
+  assert.deepEqual(
+    view.health.checks.map(({ answer }) => answer),
+    ['yes', 'yes', 'yes', 'yes', 'yes', 'yes'],
+  );
+  assert.equal(answerOf(view, 'recovery', 'vm:100'), 'yes HA would recover it on db2 or db3.');
+  const old = see(() =>
+    Object.fromEntries(
+      ['process-groups', 'ha-rules', 'ha-ties', 'host-names', 'peer-logins'].map((name) => [name, null]),
+    ),
+  );
+  assert.deepEqual(
+    [old.health.label, ...old.health.checks.slice(3).map(({ answer }) => answer)],
+    ['Healthy', 'unknown', 'unknown', 'unknown'],
+  );
+});
+
+describe('the shared configuration', () => {
+  const log =
+    'pve-cluster [database] crit: commit transaction failed: database or disk is full\npve-cluster password=hunter22';
+  const gaveUp = on('db3', { 'unit-log': log }, { 'process-groups': groups([1, 2]) });
+
+  test('fails where pmxcfs has given up, in its own words, and announces the reset', () => {
+    const view = see(gaveUp);
+    assert.deepEqual(faultsOf(view), ['pmxcfs-gave-up(watchdog-stalled)']);
+    assert.match(
+      view.health.headline,
+      /db3 cannot write to \/etc\/pve, so its watchdog will reset it\. pmxcfs has stopped replicating on db3/,
+    );
+    const evidence = JSON.stringify(view.findings[0]?.evidence);
+    assert.match(evidence, /database or disk is full/);
+    assert.doesNotMatch(evidence, /hunter22/);
+    assert.deepEqual(faultsOf(assess(read(gaveUp), ['db3'])), ['pmxcfs-gave-up']);
+  });
+
+  test('waits for a second reading, because a starting pmxcfs joins one group first', () => {
+    const first = read(
+      gaveUp,
+      read(() => ({})),
+      1000,
+    );
+    assert.deepEqual(faultsOf(assess(first)), []);
+    assert.match(faultsOf(assess(read(gaveUp, first, 8000))).join(), /^pmxcfs-gave-up/);
+  });
+
+  test('fails for an old copy, for writes that work nowhere, and in local mode', () => {
+    const idle = { 'ha-node': 'watchdog closed\nlrm running' };
+    const stale = on(
+      'db3',
+      { 'ha-files': haFiles({ db1: 50, db2: 50, db3: 50 }) },
+      { ...idle, 'ha-files': haFiles({ db3: 50 }) },
+    );
+    assert.deepEqual(faultsOf(keepSeeing(stale)), ['tree-stale(lrm-dead no-recovery)']);
+    assert.match(
+      keepSeeing(() => ({ ...idle, 'ha-files': haFiles({ db1: 40, db2: 40, db3: 40 }) })).health.headline,
+      /No node can write/,
+    );
+    assert.deepEqual(faultsOf(see(on('db3', { 'tree-members': '{"nodename": "db3", "version": 0}' }))), [
+      'pmxcfs-local',
+    ]);
+  });
+
+  test('counts down to the reset while pve-cluster is stopped under an armed watchdog', () => {
+    const stopped = {
+      running: 'corosync\nwatchdog-mux',
+      'tree-mount': said('', 1),
+      units: unit('pve-cluster', 'inactive', 'enabled'),
+    };
+    const view = assess(read(on('db2', stopped), [], 5000), [], 6000);
+    assert.equal(view.health.reset, 'db2 has no /etc/pve, so its watchdog will reset it.');
+    assert.deepEqual(
+      view.members.map(({ resetsAtMs }) => resetsAtMs),
+      [undefined, 65_000, undefined],
+    );
+    assert.equal(see(on('db2', { ...stopped, 'ha-node': 'watchdog closed\nlrm running' })).health.reset, null);
+    assert.equal(
+      see(on('db2', { ...stopped, units: unit('pve-cluster', 'activating', 'enabled') })).health.reset,
+      null,
+    );
+  });
+
+  test('counts down when pmxcfs keeps hanging, or the LRM of a node with guests does', () => {
+    const hung = on('db2', { 'tree-hangs': 'yes', 'tree-conf': { kind: 'late' } });
+    assert.equal(see(hung).health.reset, null);
+    assert.deepEqual(faultsOf(assess(read(hung, read(hung), 12_000))).slice(0, 1), [
+      'pmxcfs-hangs(watchdog-stalled node-tree-hangs)',
+    ]);
+    const silent: Scene = () => ({ 'ha-files': haFiles({ db1: 40 }) });
+    assert.deepEqual(faultsOf(see(silent)), [], 'the node may just have regained quorum');
+    const view = keepSeeing(silent);
+    assert.deepEqual([faultsOf(view), view.members[0]?.resetsAtMs], [['lrm-dead(watchdog-stalled)'], 40_000]);
+  });
+});
+
+describe('an HA guest', () => {
+  const without =
+    (service: object, more: Answers = {}): Scene =>
+    () => ({ guests: '', 'ha-manager': manager(service), ...more });
+  const why = (scene: Scene): string => answerOf(see(scene), 'workloads', 'vm:100');
+
+  test('raises no alarm while it is switched off, starting or migrating', () => {
+    for (const [scene, answer] of [
+      ...['stopped', 'disabled', 'ignored'].map(
+        (state) =>
+          [
+            without({ state: 'stopped' }, { 'ha-files': haFiles({}, state) }),
+            `off Its requested state is "${state}".`,
+          ] as const,
+      ),
+      [without({ state: 'started' }), 'unknown HA is starting it on db1.'],
+      [without({ state: 'stopped' }), 'unknown HA is starting it on db1.'],
+      [without({ state: 'migrate' }), 'unknown HA is migrating it from db1.'],
+    ] as const)
+      assert.deepEqual([why(scene), see(scene).health.label], [answer, 'Healthy']);
+  });
+
+  test('is an outage when it is down, with the reason', () => {
+    assert.equal(why(without({ state: 'error' })), 'no HA resource vm:100 has failed.');
+    assert.match(why(without({ state: 'started', running: 1 })), /^no .* Its process on db1 has ended/);
+    assert.equal(see(without({ state: 'started', running: 1 })).health.label, 'Service down');
+    const starting = without({ state: 'started' });
+    assert.match(
+      answerOf(assess(read(starting, read(starting), 301_000)), 'workloads', 'vm:100'),
+      /^no .* more than five minutes/,
+    );
+    const stopped = { 'ha-node': 'watchdog closed' };
+    assert.deepEqual(faultsOf(see(on('db1', stopped, without({ state: 'freeze' })('')))), ['ha-frozen(guest-down)']);
+  });
+
+  test('of a failed node awaits its fencing, or a node that its rule allows', () => {
+    const after = (state: string, rules = ''): string => {
+      const scene: Scene = (name) => ({
+        ...without({ state })(name),
+        quorum: partition([2, 3], 3, NAMES.indexOf(name) + 1),
+        'ha-rules': rules,
+      });
+      return answerOf(assess(read(scene), ['db1']), 'workloads', 'vm:100');
+    };
+    assert.match(after('fence'), /^no vm:100 should be running, but is down\. It is waiting for the fencing of db1/);
+    assert.match(after('recovery', PINNED), /db1 is fenced, and the HA rules allow none of the online nodes/);
+  });
+
+  const lines = (file: string, text: string): string => text.replace(/^/gm, `${file}:`).concat('\n');
+  const PINNED = lines('ha/rules.cfg', 'node-affinity: near\n\tnodes db1\n\tresources vm:100\n\tstrict 1');
+  const GROUP =
+    lines('ha/resources.cfg', 'vm: 100\n\tgroup fast') +
+    lines('ha/groups.cfg', 'group: fast\n\tnodes db1:2,db3:1\n\trestricted 1');
+  const DISK =
+    lines('nodes/db1/qemu-server/100.conf', 'scsi0: tank:vm-100-disk-0,size=8G') +
+    lines('storage.cfg', 'zfspool: tank');
+
+  test('has the same forecast in the status and in What if', () => {
+    const stopped = { 'ha-node': 'watchdog closed' };
+    for (const [scene, status, forecast] of [
+      [() => ({ 'ha-rules': GROUP }), /^yes .* on db3\.$/, /^moves db3$/],
+      [() => ({ 'ha-rules': PINNED }), /^no .*"near" allows none/, /^stops .*"near" allows none/],
+      [() => ({ 'ha-rules': `${PINNED}ha/rules.cfg:\tdisable 1\n` }), /^yes/, /^moves db2,db3$/],
+      [on('db3', stopped), /^no .*may assign it to db3/, /^unknown HA may assign it to db3/],
+      [on('db3', stopped, { 'ha-rules': GROUP }), /^no .*would assign it to db3/, /^stops HA would assign it to db3/],
+      [() => ({ 'ha-ties': DISK }), /^no .*local storage: tank/, /^stops .*local storage: tank/],
+      [
+        () => ({ 'ha-rules': GROUP, 'ha-ties': DISK + lines('replication.cfg', 'local: 100-0\n\ttarget db3') }),
+        /^yes .*replication/,
+        /^moves db3/,
+      ],
+      [
+        (name: string) => (name === 'db1' ? {} : { units: unit('pve-ha-crm', 'inactive', 'enabled') }),
+        /^no .*pve-ha-crm/,
+        /^stops pve-ha-crm/,
+      ],
+    ] as const) {
+      assert.match(answerOf(see(scene), 'recovery', 'vm:100'), status);
+      assert.match(whatIf(scene), forecast);
+    }
+  });
+
+  test('needs the HA services, which are enabled and not only started', () => {
+    const view = see(
+      on('db3', {
+        'ha-node': 'watchdog closed',
+        running: 'corosync\npmxcfs',
+        units: unit('pve-ha-lrm', 'inactive', 'disabled'),
+      }),
+    );
+    assert.deepEqual(faultsOf(view), ['lrm-dead(no-watchdog-mux no-recovery not-enabled)']);
+    assert.match(view.findings[0]?.remedy?.text ?? '', /"systemctl enable --now pve-ha-crm pve-ha-lrm"/);
+    assert.deepEqual(faultsOf(see(on('db3', { units: unit('pve-ha-lrm', 'active', 'disabled') }))), ['not-enabled']);
+    assert.match(see(on('db3', { running: 'corosync\npmxcfs' })).health.headline, /db3 cannot be fenced: watchdog-mux/);
+  });
+
+  test('that runs twice is named in the headline with all the others', () => {
+    const running = { db1: 'vm:100\nvm:101', db2: 'vm:102', db3: 'vm:100\nvm:101\nvm:102' };
+    const { headline } = see((name) => ({ guests: running[name as keyof typeof running] })).health;
+    assert.match(headline, /vm:100, vm:101 and vm:102 are running twice/);
+    assert.doesNotMatch(headline, /more error/);
+  });
+});
+
+describe('names and SSH', () => {
+  test('a renamed host is one finding, with its dead LRM and its guest below it', () => {
+    const renamed = {
+      system: 'new\nsystemd',
+      guests: '',
+      'host-names': '/etc/hostname new\nnew 10.243.114.1',
+      'tree-members': members('new'),
+    };
+    const view = see(
+      on('db1', { ...renamed, 'ha-node': 'watchdog closed\nlrm running' }, { 'ha-files': haFiles({ db1: 200 }) }),
+    );
+    assert.deepEqual(faultsOf(view), ['host-renamed(lrm-dead guest-down)']);
+    assert.match(view.health.headline, /^vm:100 should be running, but is down\. The host name of the node db1 is new/);
+    assert.equal(view.findings[0]?.id, 'hostname');
+    const later = see(on('db1', { 'host-names': '/etc/hostname new\ndb1 10.243.114.1' }));
+    assert.match(later.health.headline, /^db1 would boot with the host name new/);
+  });
+
+  test('the own name must resolve to an own address, and pmxcfs must announce that one', () => {
+    const resolving = (address: string): Answers => ({ 'host-names': `/etc/hostname db2\ndb2 ${address}` });
+    assert.deepEqual(faultsOf(see(on('db2', resolving('')))), ['own-name-unresolvable']);
+    assert.deepEqual(faultsOf(see(on('db2', resolving('127.0.1.1')))), ['own-name-loopback']);
+    const moved =
+      (code: string): Scene =>
+      (name) => ({
+        'tree-members': members(name, (node) => (node === 'db2' ? '10.243.114.99' : addressOf(node))),
+        'peer-logins': name === 'db2' ? logins(name) : `db2 10.243.114.99 ${code}`,
+      });
+    const failing = moved('255 ssh: connect to host 10.243.114.99 port 22: No route to host');
+    const withHosts =
+      (scene: Scene): Scene =>
+      (name) => ({ ...scene(name), ...on('db2', resolving('10.243.114.99'))(name) });
+    assert.deepEqual(faultsOf(see(withHosts(failing))), ['own-name-foreign(members-address(login-failed))']);
+    assert.deepEqual(faultsOf(see(failing)), ['members-address(login-failed)']);
+    assert.deepEqual(faultsOf(see(withHosts(moved('0')))), [], 'behind NAT the address works');
+  });
+
+  test('a login that keeps failing is shown in the words of ssh', () => {
+    const refused: Scene = (name) => ({
+      'peer-logins': logins(name, (to) => (to === 'db3' ? 'Host key verification failed.' : '')),
+    });
+    const first = read(
+      refused,
+      read(() => ({})),
+      1000,
+    );
+    assert.deepEqual(faultsOf(assess(first)), []);
+    const [found] = assess(read(refused, first, 16_000)).findings;
+    assert.equal(found?.message, 'db1 and db2 cannot log in to db3 by SSH, so migrations to db3 fail.');
+    assert.equal(found.evidence[0]?.text, 'ssh root@10.243.114.3: Host key verification failed.');
+    assert.match(found.remedy?.text ?? '', /"pvecm updatecerts" on db3/);
+  });
+
+  test('a name in corosync.conf must resolve on every node', () => {
+    const named = conf.replace('10.243.114.3', 'ring3');
+    const view = see((name) => ({
+      conf: named,
+      'tree-conf': named,
+      'host-names': `${name} ${addressOf(name)}\nring3 ${name === 'db2' ? '' : '10.243.114.3'}`,
+    }));
+    assert.match(
+      answerOf(view, 'reboot', 'db2'),
+      /^no corosync.conf uses ring3 as an address, but that name does not resolve on db2/,
+    );
+  });
 });

@@ -145,6 +145,8 @@ function observe(host: HostState, kind: ClusterKind): Observation {
     engine: fact(ring && describeEngine(ring)),
     engineAgeS: fact(ring && CLOCK_S - START_S),
     pmxcfs: fact(isMounted ? { hangs: false, offline: null } : null),
+    givenUp: fact(isMounted ? [] : null),
+    hostNames: fact({ atBoot: hostname, lookups: {} }),
     proxmoxHa: fact(
       kind === 'proxmox'
         ? { ...ha, isWatchdogArmed: host.isWatchdogArmed === true, manager: host.haManager ?? null }

@@ -1,41 +1,149 @@
 /** The second check: the shared configuration works on each node. That is /etc/pve, or the CIB of Pacemaker. */
 import type { Facts } from '../cluster/facts.ts';
-import { reportFault, type Fault } from '../faults/fault.ts';
-import { runsDaemon } from '../observation/host-state.ts';
-import { listAnswering, namesOf } from '../cluster/hosts.ts';
-import { answerFor, type Probe } from './check.ts';
-import { valueOf } from '../observation/observation.ts';
-import { findPacemakerStatus } from '../cluster/workloads.ts';
+import { namesOf } from '../cluster/hosts.ts';
+import { listLiveNodes, listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import type { AssessedNode } from '../cluster/nodes.ts';
+import { haOf } from '../cluster/proxmox-ha.ts';
+import { findWatchdogStall, hasSilentLrm, isSteady, measureSilence, SILENT_S } from '../cluster/proxmox-node.ts';
+import { quoteLog } from '../cluster/tool-output.ts';
+import { findPacemakerStatus } from '../cluster/workloads.ts';
+import { reportFault, type Fault } from '../faults/fault.ts';
+import { CIB_SILENT, RESTART_PMXCFS, TREE_STALE, WATCHDOG_STALLED } from '../faults/pmxcfs.ts';
+import type { Finding } from '../finding.ts';
+import { isQuorateHost, runsDaemon, runsPacemaker } from '../observation/host-state.ts';
+import { NOT_COLLECTED, valueOf, type Observation } from '../observation/observation.ts';
+import { answerFor, type Probe } from './check.ts';
 
-/** Null when nothing tells. A node on which it does not work has reported that, or its peers have. */
-function isServed(node: AssessedNode, facts: Facts): boolean | null {
+/** Pacemaker needs this long after its start, and pmxcfs after a change of the membership or of corosync.conf. */
+const SETTLE_MS = 20_000;
+
+/** The view of pmxcfs against that of Corosync on the same node. */
+function compareView({ observation: host }: LiveNode): string | null {
+  const { atMs, engine, pmxcfsView } = host;
+  const { cluster = null } = valueOf(pmxcfsView) ?? {};
+  if (cluster === null || engine.state !== 'known' || pmxcfsView?.state !== 'known') return null;
+  if (atMs - Math.max(pmxcfsView.sinceMs, engine.sinceMs) < SETTLE_MS) return null;
+  if (!cluster.isQuorate) return '/etc/pve/.members has "quorate": 0, although Corosync has quorum.';
+  const isAlone = pmxcfsView.value.nodes.every(({ isOnline }) => !isOnline);
+  return isAlone ? '/etc/pve/.members lists no node as online, although Corosync has quorum.' : null;
+}
+
+/** Each LRM writes a timestamp every few seconds, so those of the other nodes show the age of a copy, without any clock. */
+function compareCopy(node: LiveNode, peers: readonly LiveNode[]): string | null {
+  const own = haOf(node)?.lrms ?? {};
+  for (const peer of peers) {
+    const newer = haOf(peer)?.lrms[peer.name]?.timestamp;
+    const older = own[peer.name]?.timestamp;
+    const laterS = Math.max(0, peer.observation.proxmoxHa.atMs - node.observation.proxmoxHa.atMs) / 1000;
+    // A node that has just returned jumps ahead, so both must have been members at both readings.
+    const areSteady = [node, peer].every(({ observation }) => isSteady(observation, SILENT_S + laterS));
+    if (newer && older && areSteady && newer - older - laterS > SILENT_S && hasSilentLrm(node.observation))
+      return `Its copy of nodes/${peer.name}/lrm_status is ${newer - older} s older than that on ${peer.name}.`;
+  }
+  return null;
+}
+
+function checkPmxcfs(facts: Facts): Finding[] {
+  const members = listProxmoxNodes(facts).filter(
+    ({ observation, state }) => state === 'member' && isQuorateHost(observation),
+  );
+  const writers = members.filter(({ observation }) => measureSilence(observation).lrm !== null);
+  if (writers.length > 1 && writers.every(({ observation }) => hasSilentLrm(observation)))
+    return [
+      reportFault(TREE_STALE, {
+        message: 'No node can write to /etc/pve, although the cluster has quorum.',
+        nodes: namesOf(writers),
+        evidence: writers.map(({ name }) => ({ node: name, text: `ha-manager: lrm ${name} (old timestamp - dead?)` })),
+        remedy:
+          'One pmxcfs can block all others. Find it with "journalctl -b -u pve-cluster" on each node, and run "systemctl restart pve-cluster" there.',
+      }),
+    ];
+  return members.flatMap((node) => {
+    const text =
+      compareView(node) ??
+      compareCopy(
+        node,
+        members.filter((peer) => peer !== node),
+      );
+    if (text === null) return [];
+    return reportFault(TREE_STALE, {
+      message: `/etc/pve is not current on ${node.name}: its pmxcfs does not follow the cluster.`,
+      nodes: [node.name],
+      evidence: [{ node: node.name, text }, ...quoteLog(node, 'pve-cluster')],
+      remedy: RESTART_PMXCFS,
+    });
+  });
+}
+
+const checkWatchdogs = (facts: Facts): Finding[] =>
+  listProxmoxNodes(facts).flatMap(({ entry, name, observation }) => {
+    const stall = entry?.resetsAtMs === undefined ? null : findWatchdogStall(observation);
+    if (stall === null) return [];
+    return reportFault(WATCHDOG_STALLED, {
+      message: `${name} ${stall.reason}, so its watchdog will reset it.`,
+      nodes: [name],
+      evidence: [{ node: name, text: '/run/watchdog-mux.active exists.' }],
+      remedy: 'The reset is averted if HA can renew its lock in /etc/pve within a minute of the fault.',
+    });
+  });
+
+const checkCib = (facts: Facts): Finding[] =>
+  listLiveNodes(facts).flatMap(({ name, observation: host, state }) => {
+    const { atMs, cib, pacemaker, processes } = host;
+    if (state !== 'member' || !runsPacemaker(host) || valueOf(cib)?.options !== undefined) return [];
+    if (pacemaker.state !== 'unreadable' || pacemaker.reason === NOT_COLLECTED) return [];
+    if (processes.state !== 'known' || Math.min(atMs, pacemaker.atMs) - processes.sinceMs < SETTLE_MS) return [];
+    return reportFault(CIB_SILENT, {
+      message: `Pacemaker is running on ${name}, but its CIB is not responding.`,
+      nodes: [name],
+      evidence: [{ node: name, text: `crm_mon: ${pacemaker.reason}` }],
+      remedy:
+        'Check the load and the disk of the node, and "journalctl -b -u pacemaker". Pacemaker restarts a daemon that stays unresponsive.',
+    });
+  });
+
+const isReplicating = ({ givenUp }: Observation, { nodeId }: AssessedNode): boolean =>
+  valueOf(givenUp)?.includes(nodeId) === false;
+
+/** False when nothing tells. A node on which it does not work has a finding. */
+function isServed(node: AssessedNode, facts: Facts): boolean {
   const { cluster, partitions } = facts;
   const host = node.host?.isLive === true ? node.host.observation : null;
   if (!cluster.hasFiles) {
-    const status = partitions[0] && findPacemakerStatus(partitions[0]);
-    const state = status?.value.nodes.find(({ nodeId }) => nodeId === node.nodeId)?.state;
-    return state === undefined || status?.value.dc === null ? null : !['offline', 'pending', 'unclean'].includes(state);
+    const status = partitions[0] && findPacemakerStatus(partitions[0])?.value;
+    const state = status?.nodes.find(({ nodeId }) => nodeId === node.nodeId)?.state ?? 'offline';
+    const isAnswering = host === null || host.pacemaker.state === 'known';
+    return isAnswering && status?.dc !== null && !['offline', 'pending', 'unclean'].includes(state);
   }
   if (cluster.nodes.some(({ nodeId, state }) => nodeId === node.nodeId && state !== 'works')) return false;
-  if (host !== null) return host.agent.state === 'known' || host.sharedConf.state === 'known' || null;
-  const peers = partitions[0]?.reporters ?? [];
-  return (
-    peers.some(
-      ({ observation }) => valueOf(observation.pmxcfs)?.offline ?? valueOf(observation.agent)?.fileSystem?.stores,
-    ) || null
+  if (host?.agent.state === 'known') return true;
+  const peers = (partitions[0]?.reporters ?? []).map(({ observation }) => observation);
+  if (peers.some(({ agent }) => valueOf(agent)?.fileSystem?.stores)) return true;
+  // Corosync vouches for the replication, and the node's own LRM for its writes.
+  if (host !== null)
+    return (
+      host.sharedConf.state === 'known' &&
+      (isReplicating(host, node) || (measureSilence(host).lrm ?? Infinity) <= SILENT_S)
+    );
+  return peers.some(
+    (peer) =>
+      isReplicating(peer, node) &&
+      valueOf(peer.pmxcfsView)?.nodes.some(({ isOnline, nodeId }) => isOnline && nodeId === node.nodeId),
   );
 }
 
 export const probeConfiguration: Probe = (facts) => {
   const { hasFiles, quorum, writeFault } = facts.cluster;
-  const usesPacemaker = listAnswering(facts).some(({ observation }) => runsDaemon(observation, 'pacemakerd') !== false);
+  const usesPacemaker = listLiveNodes(facts).some(({ observation }) => runsDaemon(observation, 'pacemakerd') !== false);
   if (!hasFiles && !usesPacemaker)
     return answerFor('configuration', 'off', namesOf(facts.nodes), 'The nodes share no configuration.');
   if (writeFault?.scope === 'cluster')
     return [reportFault(READ_ONLY, { message: `/etc/pve is read-only on all nodes. ${writeFault.text}` })];
   const served = facts.nodes.filter((node) => quorum.quorate && node.state === 'member' && isServed(node, facts));
   return [
+    ...checkPmxcfs(facts),
+    ...checkWatchdogs(facts),
+    ...checkCib(facts),
     ...answerFor('configuration', 'yes', namesOf(served)),
     ...answerFor('configuration', 'unknown', namesOf(facts.nodes.filter((node) => !served.includes(node)))),
   ];

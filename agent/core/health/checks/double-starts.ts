@@ -12,18 +12,24 @@ import type { Probe } from './check.ts';
 const listDoubleStarts = (facts: Facts) =>
   isAgentCluster(facts) && facts.partitions.length < 2 ? [] : findDoubleStarts(facts);
 
+/** One finding names them all, so that the headline hides none. */
 export const probeDoubleStarts: Probe = (facts) =>
-  [
-    ...Map.groupBy(listDoubleStarts(facts), ({ isPromotion, nodes }) => `${isPromotion} ${nodes.join()}`).values(),
-  ].flatMap((same) => {
-    const [first] = same;
-    if (first === undefined) return [];
-    const ids = same.map(({ id }) => id);
-    const state = `${listed(ids)} ${isOrAre(ids)} ${first.isPromotion ? 'promoted' : 'running'}`;
+  [...Map.groupBy(listDoubleStarts(facts), ({ isPromotion }) => isPromotion)].map(([isPromotion, all]) => {
+    const describe = (some: typeof all): string => {
+      const ids = some.map(({ id }) => id);
+      return `${listed(ids)} ${isOrAre(ids)} ${isPromotion ? 'promoted' : 'running'}`;
+    };
+    const nodes = [...new Set(all.flatMap((start) => start.nodes))].sort();
+    const places = [...Map.groupBy(all, (start) => listed(start.nodes))];
+    const where = places.map(([names, some]) => `${describe(some)} on ${names}.`).join(' ');
     return reportFault(RUNNING_TWICE, {
-      message: `${state} twice: on ${listed(first.nodes)}.`,
-      subjects: ids,
-      evidence: first.nodes.map((node) => ({ node, text: `${state} here.` })),
+      message:
+        places.length === 1 ? `${describe(all)} twice: on ${listed(nodes)}.` : `${describe(all)} twice. ${where}`,
+      subjects: all.map(({ id }) => id),
+      evidence: nodes.map((node) => ({
+        node,
+        text: `${describe(all.filter((start) => start.nodes.includes(node)))} here.`,
+      })),
       remedy:
         'Two copies can corrupt shared data. Decide which copy to keep, and stop the other one or power off its node.',
     });

@@ -36,26 +36,12 @@ export const HA_NOT_RUNNING: Fault = {
 
 const RECOVERY = { check: 'recovery', needs: [], severity: 'warning', impact: 'redundancy', fix: 'commands' } as const;
 
-export const HA_FROZEN: Fault = {
-  ...RECOVERY,
-  id: 'ha-frozen',
-  isLasting: true,
-  explanation: 'The HA of Proxmox VE has frozen guests. It neither starts nor recovers them.',
-};
-
 export const NO_DC: Fault = {
   ...RECOVERY,
   id: 'no-dc',
   during: ['restart'],
   explanation: 'Pacemaker has no quorum or no designated controller, so it does not start or recover resources.',
   fix: 'remedy',
-};
-
-export const NO_HA_MANAGER: Fault = {
-  ...RECOVERY,
-  id: 'no-ha-manager',
-  during: ['ha', 'restart'],
-  explanation: 'No pve-ha-crm is acting as the HA manager.',
 };
 
 export const HA_STOPPED: Fault = {
@@ -73,25 +59,13 @@ export const HA_PAUSED: Fault = {
   explanation: 'Pacemaker is in maintenance mode, and does not recover resources.',
 };
 
-export const HA_DISARMED: Fault = {
-  ...RECOVERY,
-  id: 'ha-disarmed',
-  releasedId: 'no-fencing',
-  impact: 'off',
-  during: ['ha'],
-  explanation: 'The HA of Proxmox VE is disarmed. It neither fences nodes nor recovers guests.',
-};
-
 export const HA_FAULTS: readonly Fault[] = [
   RUNNING_TWICE,
-  HA_FROZEN,
   NO_DC,
-  NO_HA_MANAGER,
   HA_STOPPED,
   HA_FAILED,
   HA_NOT_RUNNING,
   HA_PAUSED,
-  HA_DISARMED,
   {
     ...RECOVERY,
     id: 'no-fencing',

@@ -1,10 +1,135 @@
-/** The fifth check: the nodes can manage each other. */
+/** The fifth check: the nodes can manage each other. Here that is the SSH between them, on Proxmox VE and with our agent. */
+import { plainAddress } from '../../conf/address.ts';
+import { listed } from '../../conf/named-node.ts';
+import { ADOPT_NODE_ADDRESS } from '../../conf/repair-advice.ts';
+import type { Facts } from '../cluster/facts.ts';
 import { namesOf } from '../cluster/hosts.ts';
-import { agentOf } from '../cluster/nodes.ts';
+import { listLiveNodes, listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
+import { isBooting } from '../cluster/proxmox-node.ts';
+import { reportFault, type Fault } from '../faults/fault.ts';
+import type { Finding } from '../finding.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
+import { settledValueOf } from '../observation/outcomes.ts';
+import type { PeerLogin } from '../readers/peer-logins.ts';
 import { answerFor, type Probe } from './check.ts';
 
-/** Our agent watches root's keys itself, and reports `ssh-refused`. */
-export const probeManagement: Probe = ({ nodes }) => {
-  const { known = [], unknown = [] } = Object.groupBy(nodes, (node) => (agentOf(node) === null ? 'unknown' : 'known'));
-  return [...answerFor('management', 'yes', namesOf(known)), ...answerFor('management', 'unknown', namesOf(unknown))];
+const MANAGEMENT = {
+  check: 'management',
+  needs: [],
+  severity: 'warning',
+  impact: 'redundancy',
+  during: ['membership', 'restart', 'host'],
+  fix: 'remedy',
+} as const;
+
+const WRONG_ADDRESS: Fault = {
+  ...MANAGEMENT,
+  id: 'members-address',
+  explains: ['login-failed'],
+  explanation:
+    '/etc/pve/.members has an address for a node that the node does not have. pmxcfs resolves it only at its start.',
+};
+
+const LOGIN_FAILED: Fault = {
+  ...MANAGEMENT,
+  id: 'login-failed',
+  releasedId: 'ssh-refused',
+  explanation: 'A node cannot log in to another one by SSH, so no guest can migrate that way.',
+};
+
+export const MANAGEMENT_FAULTS = [WRONG_ADDRESS, LOGIN_FAILED];
+
+type Login = PeerLogin & { readonly from: string };
+
+/** A failure counts only if it has lasted, and if it is newer than the last change of the members. */
+function listLogins(facts: Facts): Login[] {
+  const works = ({ faults, state }: Facts['nodes'][number]): boolean => state === 'member' && faults.length === 0;
+  return listLiveNodes(facts)
+    .filter(works)
+    .flatMap(({ name: from, observation: host }) => {
+      const { peerLogins, pmxcfsView } = host;
+      const isCurrent = pmxcfsView?.state === 'known' && pmxcfsView.sinceMs <= (peerLogins?.atMs ?? 0);
+      const isSure = isCurrent && settledValueOf(peerLogins, 10) !== null && !isBooting(host);
+      return (valueOf(peerLogins) ?? [])
+        .filter(
+          ({ error, node }) =>
+            (error === null || isSure) && facts.nodes.some((peer) => peer.name === node && works(peer)),
+        )
+        .map((login) => ({ ...login, from }));
+    });
+}
+
+/** The address that the node's pmxcfs has announced. */
+export const publishedAddressOf = ({ nodeId, observation }: LiveNode): string | null =>
+  valueOf(observation.pmxcfsView)?.nodes.find((node) => node.nodeId === nodeId)?.address ?? null;
+
+const lacksAddress = ({ addresses }: Observation, address: string): boolean =>
+  valueOf(addresses)?.some((own) => plainAddress(own.address) === plainAddress(address)) === false;
+
+/** Behind NAT, the others reach a node at an address that it does not have. */
+export const isForeignAddress = (facts: Facts, { name, observation }: LiveNode, address: string): boolean =>
+  lacksAddress(observation, address) &&
+  !listLogins(facts).some(
+    (login) =>
+      login.node === name &&
+      login.address === address &&
+      login.error === null &&
+      login.from !== name &&
+      hasLoggedInSince(facts, login.from, observation),
+  );
+
+/** A login from before the last change of the node's addresses proves nothing about them. */
+function hasLoggedInSince(facts: Facts, from: string, { addresses, system }: Observation): boolean {
+  if (addresses.state !== 'known' || system.state !== 'known' || addresses.sinceMs <= system.sinceMs) return true;
+  const atMs = listLiveNodes(facts).find(({ name }) => name === from)?.observation.peerLogins?.atMs ?? 0;
+  return atMs >= addresses.sinceMs;
+}
+
+const checkAddresses = (facts: Facts): Finding[] =>
+  listProxmoxNodes(facts).flatMap((node) => {
+    const address = publishedAddressOf(node);
+    if (address === null || facts.nodes.length < 2 || !isForeignAddress(facts, node, address)) return [];
+    const { name } = node;
+    return reportFault(WRONG_ADDRESS, {
+      message: `The other nodes contact ${name} at ${address}, which is not its address. Migrations and consoles fail.`,
+      nodes: [name],
+      evidence: [{ node: name, text: `/etc/pve/.members lists ${name} with "ip": "${address}".` }],
+      remedy: `Make sure that /etc/hosts on ${name} has its own address. Then ${ADOPT_NODE_ADDRESS}`,
+    });
+  });
+
+function adviseOn(target: string, failed: readonly Login[]): string {
+  const said = failed.map(({ error }) => error).join();
+  const sources = listed(failed.map(({ from }) => from));
+  if (/Host key verification failed/.test(said))
+    return `If the SSH host keys of ${target} were replaced on purpose, run "pvecm updatecerts" on ${target}.`;
+  if (/Permission denied/.test(said))
+    return `Run "pvecm updatecerts" on ${target} and on ${sources}. If that does not help, check PermitRootLogin in sshd_config on ${target}.`;
+  return `Check that sshd is running on ${target}, and that no firewall blocks it for ${sources}.`;
+}
+
+function checkLogins(logins: readonly Login[]): Finding[] {
+  const failures = logins.filter(({ error }) => error !== null);
+  return [...Map.groupBy(failures, ({ node }) => node)].map(([target, failed]) =>
+    reportFault(LOGIN_FAILED, {
+      message: `${listed(failed.map(({ from }) => from))} cannot log in to ${target} by SSH, so migrations to ${target} fail.`,
+      nodes: [target],
+      evidence: failed.map(({ address, error, from }) => ({ node: from, text: `ssh root@${address}: ${error}` })),
+      remedy: adviseOn(target, failed),
+    }),
+  );
+}
+
+export const probeManagement: Probe = (facts) => {
+  const { cluster, nodes } = facts;
+  if (!cluster.hasFiles) return [];
+  if (nodes.length < 2) return answerFor('management', 'off', namesOf(nodes), 'The cluster has no other node.');
+  const logins = listLogins(facts);
+  const reached = nodes.filter(({ name }) => logins.some(({ error, node }) => node === name && error === null));
+  return [
+    ...checkAddresses(facts),
+    ...checkLogins(logins),
+    ...answerFor('management', 'yes', namesOf(reached), 'Another node has logged in by SSH.'),
+    ...answerFor('management', 'unknown', namesOf(nodes.filter((node) => !reached.includes(node)))),
+  ];
 };

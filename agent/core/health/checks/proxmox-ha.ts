@@ -1,17 +1,30 @@
-/** The third and fourth checks on Proxmox VE: the HA guests run, and would recover. */
+/** The third and fourth checks on Proxmox VE: the HA services work. proxmox-guests.ts answers for each guest. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { reportFailed } from '../checkup/ha-rules.ts';
-import { reportFault } from '../faults/fault.ts';
-import { listAnswering } from '../cluster/hosts.ts';
-import { finding, type Finding } from '../finding.ts';
-import { clockOf } from '../observation/host-state.ts';
-import { valueOf } from '../observation/observation.ts';
-import { frozenOn, type HaManager, type ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { Facts, NodeFacts } from '../cluster/facts.ts';
-import { findLrmReports, isHaDisarmed, quorateOf, haOf } from '../cluster/proxmox-ha.ts';
-import type { Probe } from './check.ts';
-import { HA_FROZEN, HA_DISARMED } from './ha-faults.ts';
+import { describeHa, type HaScene } from '../cluster/ha-scene.ts';
+import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
+import { haOf } from '../cluster/proxmox-ha.ts';
+import { quoteLog } from '../cluster/tool-output.ts';
+import { reportFault } from '../faults/fault.ts';
+import { FROZEN_OFFLINE, HA_DISARMED, HA_FROZEN, LRM_DEAD, NO_HA_MANAGER } from '../faults/proxmox-ha.ts';
+import type { Finding } from '../finding.ts';
+import { valueOf } from '../observation/observation.ts';
+import { frozenOn } from '../readers/proxmox-ha.ts';
+import { answerFor, type Probe } from './check.ts';
+import { checkGuests } from './proxmox-guests.ts';
+
+const HA_UNITS = ['pve-ha-crm', 'pve-ha-lrm'];
+
+/** A plain start would not last beyond the next boot, and fails for a masked unit. */
+function formatStart(node: LiveNode | undefined): string {
+  const boots = HA_UNITS.map((unit) => valueOf(node?.observation.units)?.[unit]?.boot ?? 'enabled');
+  const units = HA_UNITS.join(' ');
+  const unmask = ['masked', 'masked-runtime'].flatMap((state) =>
+    boots.includes(state) ? `systemctl unmask ${state === 'masked' ? '' : '--runtime '}${units} && ` : [],
+  );
+  return `${unmask.join('')}systemctl ${boots.every((boot) => boot === 'enabled') ? 'start' : 'enable --now'} ${units}`;
+}
 
 function describeRecovery({ isOn, name }: NodeFacts, isDisarmed: boolean): string {
   const arm = isDisarmed ? ' HA must be armed before it can recover them.' : '';
@@ -20,125 +33,103 @@ function describeRecovery({ isOn, name }: NodeFacts, isDisarmed: boolean): strin
     : `Start ${name}, or make sure that it is powered off and recover the guests.${arm}`;
 }
 
-function findFrozenGuests(facts: Facts): Finding[] {
-  const hosts = listAnswering(facts);
-  const source = quorateOf(hosts).find((host) => haOf(host)?.manager);
-  const manager = source && haOf(source)?.manager;
-  if (source === undefined || !manager) return [];
+function findFrozenGuests({ cluster }: Facts, { manager, source }: HaScene, live: readonly LiveNode[]): Finding[] {
   const isDisarmed = manager.disarm !== null;
-  return facts.cluster.nodes.flatMap((node) => {
+  return cluster.nodes.flatMap((node) => {
     const { name, nodeId, state } = node;
     const guests = frozenOn(manager, name);
     if (guests.length === 0) return [];
-    const details = {
-      nodes: [name],
-      evidence: guests.map((sid) => ({ node: source.name, text: `ha-manager: service ${sid} (${name}, freeze)` })),
-    };
+    const evidence = guests.map((sid) => ({ node: source.name, text: `ha-manager: service ${sid} (${name}, freeze)` }));
     const frozen = `${listed(guests)} ${isOrAre(guests)} frozen`;
     if (state === 'away') {
       const message = `${frozen} on ${name}, which is ${node.isOn === true ? 'cut off' : 'offline'}: HA will not recover ${guests.length === 1 ? 'it' : 'them'}.`;
-      const remedy = {
-        text: describeRecovery(node, isDisarmed),
-        action: { kind: 'recover-guests', nodeId, name },
-      } as const;
-      return reportFault(HA_FROZEN, { ...details, message, remedy, severity: 'error', impact: 'service' });
+      const action = { kind: 'recover-guests', nodeId, name } as const;
+      const remedy = { text: describeRecovery(node, isDisarmed), action };
+      return reportFault(FROZEN_OFFLINE, { nodes: [name], subjects: guests, evidence, message, remedy });
     }
-    const own = valueOf(hosts.find((host) => host.nodeId === nodeId)?.observation.proxmoxHa);
+    const host = live.find((candidate) => candidate.nodeId === nodeId);
+    const own = host && haOf(host);
     // A change on Proxmox VE 8 stops the LRM on purpose, and its timer starts it again.
-    if (own?.runsLrm !== false || own.hasTimer || isDisarmed) return [];
+    if (host === undefined || own?.runsLrm !== false || own.hasTimer || isDisarmed) return [];
     return reportFault(HA_FROZEN, {
       message: `${frozen}, because pve-ha-lrm is not running on ${name}.`,
-      ...details,
-      remedy: `HA does not recover frozen guests. When maintenance is finished, run "systemctl start pve-ha-crm pve-ha-lrm" on ${name}.`,
+      nodes: [name],
+      evidence: [...evidence, ...quoteLog(host, 'pve-ha-lrm')],
+      remedy: `HA does not recover frozen guests. When maintenance is finished, run "${formatStart(host)}" on ${name}.`,
     });
   });
 }
 
-/** The CRM and each LRM write their status every 10 s or less. It is read every 30 s. */
-const SILENT_S = 75;
-const HA_STATUS = { text: 'Check the HA status for the cause.', command: 'ha-manager status' };
-
-function checkManager(facts: Facts): Finding[] {
-  const hosts = listAnswering(facts);
-  const source = quorateOf(hosts).find((host) => haOf(host)?.manager && haOf(host)?.requested);
-  const ha = source && haOf(source);
-  if (source === undefined || !ha?.manager || !ha.requested) return [];
-  if (Object.values(ha.requested).every((state) => state === 'ignored')) return [];
-  if (isHaDisarmed(hosts)) {
-    const step =
-      ha.manager.disarm === null
-        ? 'run "systemctl start pve-ha-crm pve-ha-lrm" on every node'
-        : 'run "ha-manager crm-command arm-ha"';
-    const details = { summary: 'HA is disarmed', remedy: `When maintenance is finished, ${step}.` };
-    return [
-      reportFault(HA_DISARMED, { message: 'HA is disarmed: it does not fence nodes or recover guests.', ...details }),
+/** `named`: the nodes whose frozen guests have a finding. */
+function findDeadLrms({ deadLrms, source }: HaScene, live: readonly LiveNode[], named: readonly string[]): Finding[] {
+  const dead = [...deadLrms].flatMap(([name, state]) => {
+    const host = live.find((node) => node.name === name);
+    const remedy =
+      state === 'stopped'
+        ? `Find out why the service stopped, and run "${formatStart(host)}" there.`
+        : 'Check "journalctl -b -u pve-ha-lrm" there for a hung task or storage, and then run "systemctl restart pve-ha-lrm".';
+    const text =
+      state === 'stopped' ? 'pve-ha-lrm.service is not active.' : `ha-manager: lrm ${name} (old timestamp - dead?)`;
+    const evidence = [
+      { node: state === 'stopped' ? name : source.name, text },
+      ...(host ? quoteLog(host, 'pve-ha-lrm') : []),
     ];
-  }
-  const nowS = clockOf(source.observation) / 1000;
-  const found = [
-    ...findSilentLrms(facts, findLrmReports(hosts), ha.manager, nowS),
-    ...findStoppedGuests(facts, ha, ha.manager),
-  ];
-  const lacksCrm = ({ host, state }: Facts['nodes'][number]): boolean =>
-    state !== 'member' ||
-    (host?.isLive === true && /^(inactive|failed)$/.test(valueOf(host.observation.units)?.['pve-ha-crm']?.state ?? ''));
-  if (nowS - (ha.manager.timestamp ?? 0) <= SILENT_S && !facts.nodes.every(lacksCrm)) return found;
-  const summary = 'No HA manager is active';
-  const remedy = {
-    ...HA_STATUS,
-    text: 'Check that pve-ha-crm is running. A new manager waits two minutes for the lock of the old one.',
-  };
-  return [
-    finding('no-ha-manager', 'warning', `${summary}, so HA does not start or recover guests.`, { summary, remedy }),
-    ...found,
-  ];
-}
-
-function findSilentLrms(
-  { nodes }: Facts,
-  reports: ReadonlyMap<string, number>,
-  manager: HaManager,
-  nowS: number,
-): Finding[] {
-  const silent = nodes.flatMap(({ faults, host, name, state }) => {
-    // Another finding names frozen guests, and a node without /etc/pve.
-    if (state !== 'member' || faults.length > 0 || frozenOn(manager, name).length > 0) return [];
-    const own =
-      host?.isLive === true && valueOf(host.observation.system)?.hasSystemd === true
-        ? valueOf(host.observation.proxmoxHa)
-        : null;
-    const hasGuests = manager.services.some(({ node }) => node === name);
-    return own?.runsLrm === false || (hasGuests && nowS - (reports.get(name) ?? nowS) > SILENT_S) ? name : [];
+    return named.includes(name) ? [] : { name, remedy, evidence };
   });
-  if (silent.length === 0) return [];
-  const message = `pve-ha-lrm is not responding on ${listed(silent)}, so HA cannot start or recover resources there.`;
-  const remedy = { text: 'Find out why the service stopped, and start it.', command: 'systemctl status pve-ha-lrm' };
-  return [finding('ha-stopped', 'error', message, { nodes: silent, remedy })];
+  // Each node may have a cause of its own.
+  return dead.map(({ evidence, name, remedy }) =>
+    reportFault(LRM_DEAD, {
+      message: `pve-ha-lrm is not responding on ${name}, so HA cannot start or recover resources there.`,
+      nodes: [name],
+      evidence,
+      remedy: { text: remedy, command: 'systemctl status pve-ha-lrm' },
+    }),
+  );
 }
 
-function findStoppedGuests({ nodes }: Facts, { requested }: ProxmoxHa, { services }: HaManager): Finding[] {
-  const guestsOn = ({ host }: Facts['nodes'][number]) =>
-    host?.isLive === true ? valueOf(host.observation.guests) : null;
-  const failed = services.flatMap(({ sid, state }) => (state === 'error' ? sid : []));
-  const stopped = Object.entries(requested ?? {}).flatMap(([sid, wanted]) => {
-    if (wanted !== 'started' || failed.includes(sid)) return [];
-    if (nodes.some((node) => guestsOn(node)?.running.includes(sid))) return [];
-    const service = services.find((candidate) => candidate.sid === sid);
-    const node = nodes.find(({ name }) => name === service?.node);
-    if (service === undefined || node === undefined) return sid;
-    // The manager vouches for a member that the app does not see, and the frozen guests of an absent one have their own finding.
-    const isVouched =
-      node.state === 'member'
-        ? guestsOn(node) === null && (service.isRunning || service.state === 'freeze')
-        : service.state === 'freeze';
-    return isVouched || ['migrate', 'relocate'].includes(service.state) ? [] : sid;
+function reportDisarmed({ manager }: HaScene, live: readonly LiveNode[]): Finding {
+  const start = live.map(formatStart).sort((a, b) => b.length - a.length)[0] ?? formatStart(undefined);
+  const step = manager.disarm === null ? `run "${start}" on every node` : 'run "ha-manager crm-command arm-ha"';
+  return reportFault(HA_DISARMED, {
+    message: 'HA is disarmed: it does not fence nodes or recover guests.',
+    summary: 'HA is disarmed',
+    remedy: `When maintenance is finished, ${step}.`,
   });
-  const summary = `${listed(stopped)} ${isOrAre(stopped)} not running`;
-  const message = `${listed(stopped)} should be running, but no online node runs ${stopped.length === 1 ? 'it' : 'them'}.`;
-  return [
-    ...reportFailed(failed, HA_STATUS.command),
-    ...(stopped.length === 0 ? [] : [finding('ha-not-running', 'warning', message, { summary, remedy: HA_STATUS })]),
-  ];
 }
 
-export const probeProxmoxHa: Probe = (facts) => [...findFrozenGuests(facts), ...checkManager(facts)];
+const reportNoManager = (live: readonly LiveNode[]): Finding =>
+  reportFault(NO_HA_MANAGER, {
+    message: 'No HA manager is active, so HA does not start or recover guests.',
+    summary: 'No HA manager is active',
+    evidence: live.flatMap((node) => quoteLog(node, 'pve-ha-crm')),
+    remedy: {
+      text: 'Check that pve-ha-crm is running. A new manager waits two minutes for the lock of the old one.',
+      command: 'ha-manager status',
+    },
+  });
+
+export const probeProxmoxHa: Probe = (facts) => {
+  const live = listProxmoxNodes(facts);
+  const ha = describeHa(
+    facts.nodes.map(({ name, nodeId, state }) => ({
+      name,
+      nodeId,
+      isMember: state === 'member',
+      observation: live.find((node) => node.nodeId === nodeId)?.observation ?? null,
+    })),
+  );
+  if (ha === null) return [];
+  const frozen = findFrozenGuests(facts, ha, live);
+  if (ha.services.length === 0)
+    return [
+      ...frozen,
+      ...(['workloads', 'recovery'] as const).flatMap((check) =>
+        answerFor(check, 'off', ['HA'], 'HA manages no guests.'),
+      ),
+    ];
+  const guests = checkGuests(facts, ha);
+  if (ha.services.every(({ isIgnored }) => isIgnored)) return [...frozen, ...guests];
+  if (ha.isDisarmed) return [...frozen, reportDisarmed(ha, live), ...guests];
+  const named = frozen.flatMap(({ nodes }) => nodes);
+  return [...frozen, ...(ha.hasManager ? [] : [reportNoManager(live)]), ...findDeadLrms(ha, live, named), ...guests];
+};

@@ -3,6 +3,9 @@ import { isOrAre } from '../../counted.ts';
 import { listed } from '../../conf/named-node.ts';
 import { describeQuorumRecovery } from '../../conf/repair-advice.ts';
 import type { Facts, NodeFacts } from '../cluster/facts.ts';
+import { listLiveNodes } from '../cluster/live-nodes.ts';
+import { findWatchdogStall } from '../cluster/proxmox-node.ts';
+import { quoteOutage } from '../cluster/tool-output.ts';
 import { linkSubject } from '../faults/links.ts';
 import { answerFor, type Probe } from './check.ts';
 import { namesOf } from '../cluster/hosts.ts';
@@ -62,8 +65,12 @@ function checkVotes({ cluster, nodes }: Facts): Finding[] {
   return [reportFault(NO_QUORUM, { message: 'The cluster has no quorum.', ...details }), ...found];
 }
 
-function checkWatchdogs({ cluster }: Facts): Finding[] {
-  const nodes = namesOf(cluster.nodes.filter(({ resetsAtMs }) => resetsAtMs !== undefined));
+function checkWatchdogs(facts: Facts): Finding[] {
+  // The second check reports a node that HA cannot keep alive for lack of /etc/pve.
+  const stalled = namesOf(listLiveNodes(facts).filter(({ observation }) => findWatchdogStall(observation) !== null));
+  const nodes = namesOf(
+    facts.cluster.nodes.filter(({ name, resetsAtMs }) => resetsAtMs !== undefined && !stalled.includes(name)),
+  );
   const fate =
     nodes.length === 1
       ? 'has no quorum, so its watchdog will reset it'
@@ -86,7 +93,14 @@ function checkNodes({ cluster, nodes }: Facts): ReturnType<Probe> {
     ...answerFor('quorum', 'off', namesOf(planned), 'The node is in standby, or is being changed.'),
     ...answerFor('quorum', 'unknown', namesOf(unknown), 'The node has not reported its state.'),
     ...groups.map((names) =>
-      reportFault(NODE_ABSENT, { message: `${listed(names)} ${isOrAre(names)} offline.`, nodes: names, remedy }),
+      reportFault(NODE_ABSENT, {
+        message: `${listed(names)} ${isOrAre(names)} offline.`,
+        nodes: names,
+        remedy,
+        evidence: listLiveNodes({ nodes })
+          .filter(({ name }) => names.includes(name))
+          .flatMap(quoteOutage),
+      }),
     ),
   ];
 }

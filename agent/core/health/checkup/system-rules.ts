@@ -1,7 +1,6 @@
 /** Rules for the operating systems of the nodes: time, versions, names of interfaces, and the programs that corosync.conf needs. */
 import { plainAddress, specialOf } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
-import { ADOPT_NODE_ADDRESS } from '../../conf/repair-advice.ts';
 import { groupsBy } from '../cluster/hosts.ts';
 import { hasGhostMemberBug } from '../cluster/missed-change.ts';
 import { finding, type Finding, type Severity } from '../finding.ts';
@@ -61,21 +60,21 @@ const missingHeuristics = onNodes(
   'Install the program on every node, or correct its path in corosync.conf.',
 );
 
-/** Proxmox VE reaches a node at the address of its name. name-rules.ts reports a name without a usable address. */
+/** Proxmox VE reaches a node at the address of its name. The sixth check reports a name without an address of the node. */
 const hostNameAddress = onNodes(
   'host-name-address',
   'warning',
-  (names) => `The host name of ${names} does not resolve to an address on exactly one of its interfaces.`,
+  (names) => `The host name of ${names} resolves to an address that is on several of its interfaces.`,
   ({ interfaces, name, proxmox, resolved }) => {
     const addresses = (resolved.get(name) ?? []).filter((address) => specialOf(address) === null).map(plainAddress);
     if (proxmox === null || addresses.length === 0 || interfaces.length === 0) return null;
     const holdersOf = (address: string): string[] =>
       interfaces.flatMap((nic) => (nic.addresses.some((own) => plainAddress(own.address) === address) ? nic.name : []));
-    if (addresses.some((address) => holdersOf(address).length === 1)) return null;
     const holders = addresses.flatMap(holdersOf);
-    return `${name} resolves to ${listed(resolved.get(name) ?? [])}, which is on ${listed(holders) || 'no interface'}.`;
+    if (holders.length === 0 || addresses.some((address) => holdersOf(address).length === 1)) return null;
+    return `${name} resolves to ${listed(resolved.get(name) ?? [])}, which is on ${listed(holders)}.`;
   },
-  `Map the host name to the address of the node in /etc/hosts, and assign that address only once. If the address has changed, then ${ADOPT_NODE_ADDRESS}`,
+  'Assign that address to one interface only.',
 );
 
 /** The oldest versions that SUSE's Trento accepts, and the two builds that it excludes. */

@@ -1,5 +1,7 @@
 /** Every fault that the checks and rules know. To add one, put its entry into the file of its subject. */
 import { READ_ONLY } from '../checks/configuration.ts';
+import { MANAGEMENT_FAULTS } from '../checks/management.ts';
+import { NOT_ENABLED } from '../checks/reboot.ts';
 import { QUORUM_FAULTS } from '../checks/quorum.ts';
 import { HA_FAULTS } from '../checks/ha-faults.ts';
 import type { Facts } from '../cluster/facts.ts';
@@ -20,6 +22,8 @@ import { CONF_FAULTS } from './conf-files.ts';
 import { SERVICE_FAULTS } from './services.ts';
 import { TREE_EMPTIED } from './emptied-tree.ts';
 import { PARTITION_FAULTS } from './partitions.ts';
+import { NAME_FAULTS } from './names.ts';
+import { PMXCFS_FAULTS } from './pmxcfs.ts';
 import { PROXMOX_HA_FAULTS } from './proxmox-ha.ts';
 import { annotate, reportFault, type Fault } from './fault.ts';
 
@@ -27,9 +31,13 @@ import { annotate, reportFault, type Fault } from './fault.ts';
 export const CATALOGUE: readonly Fault[] = [
   ...PARTITION_FAULTS,
   TREE_EMPTIED,
+  ...NAME_FAULTS,
+  ...PMXCFS_FAULTS,
   ...HA_FAULTS,
   ...PACEMAKER_FAULTS,
   ...PROXMOX_HA_FAULTS,
+  ...MANAGEMENT_FAULTS,
+  NOT_ENABLED,
   TIMER_STOPPED_FAULT,
   ...AGENT_FAULTS,
   ...SERVICE_FAULTS,

@@ -1,29 +1,128 @@
-/** The causes for which the HA of Proxmox VE does not run or recover a guest. */
-import { haOf } from '../cluster/proxmox-ha.ts';
+/** The faults for which the HA of Proxmox VE does not run or recover a guest. checks/proxmox-ha.ts reports those without a `find`. */
+import { listProxmoxNodes } from '../cluster/live-nodes.ts';
+import { haOf, isHaDisarmed } from '../cluster/proxmox-ha.ts';
+import { isBooting } from '../cluster/proxmox-node.ts';
+import { quoteLog } from '../cluster/tool-output.ts';
 import { runsDaemon } from '../observation/host-state.ts';
 import { onNodes, type Fault } from './fault.ts';
 
-export const PROXMOX_HA_FAULTS: readonly Fault[] = [
-  {
-    id: 'no-watchdog-mux',
-    releasedId: 'no-fencing',
-    check: 'recovery',
-    needs: ['processes', 'proxmoxHa'],
-    severity: 'error',
-    impact: 'redundancy',
-    during: ['ha', 'restart'],
-    explanation: 'watchdog-mux is not running on a node of Proxmox VE, so HA cannot arm its watchdog.',
-    fix: 'remedy',
-    find(hosts) {
-      if (!hosts.some((host) => Object.keys(haOf(host)?.requested ?? {}).length > 0)) return [];
-      const bare = hosts.filter(
-        ({ observation }) => observation.pmxcfs.state === 'known' && runsDaemon(observation, 'watchdog-mux') === false,
-      );
-      return onNodes(bare, (names) => ({
-        message: `HA manages guests, but ${names} cannot be fenced: watchdog-mux is not running there.`,
-        evidence: bare.map(({ name }) => ({ node: name, text: 'The process watchdog-mux is not running.' })),
-        remedy: { text: 'Find out why the service stopped, and start it.', command: 'systemctl status watchdog-mux' },
-      }));
-    },
+const OUTAGE = { check: 'workloads', needs: [], severity: 'error', impact: 'service', fix: 'commands' } as const;
+const GAP = { check: 'recovery', needs: [], severity: 'warning', impact: 'redundancy', fix: 'commands' } as const;
+
+export const GUEST_FAILED: Fault = {
+  ...OUTAGE,
+  id: 'guest-failed',
+  releasedId: 'ha-failed',
+  during: 'never',
+  explanation: 'The HA of Proxmox VE could not start or stop a guest, and has put it into the error state.',
+};
+
+export const GUEST_DOWN: Fault = {
+  ...OUTAGE,
+  id: 'guest-down',
+  releasedId: 'ha-not-running',
+  during: ['restart'],
+  explanation: 'An HA guest of Proxmox VE should be running, but no online node runs it.',
+};
+
+export const FROZEN_OFFLINE: Fault = {
+  ...OUTAGE,
+  id: 'frozen-offline',
+  releasedId: 'ha-frozen',
+  isLasting: true,
+  explanation: 'HA guests are frozen on a node that is offline. HA does not recover them until that node returns.',
+};
+
+export const HA_FROZEN: Fault = {
+  ...GAP,
+  id: 'ha-frozen',
+  isLasting: true,
+  explains: ['guest-down', 'no-recovery', 'no-watchdog-mux', 'not-enabled'],
+  explanation: 'The HA of Proxmox VE has frozen guests. It neither starts nor recovers them.',
+};
+
+export const LRM_DEAD: Fault = {
+  ...GAP,
+  id: 'lrm-dead',
+  releasedId: 'ha-stopped',
+  severity: 'error',
+  during: ['ha', 'restart'],
+  explains: ['watchdog-stalled', 'guest-down', 'no-recovery', 'no-watchdog-mux', 'not-enabled'],
+  explanation:
+    'pve-ha-lrm is stopped or silent on an online node. HA still assigns guests to it, which then do not start.',
+};
+
+export const NO_HA_MANAGER: Fault = {
+  ...GAP,
+  id: 'no-ha-manager',
+  during: ['ha', 'restart'],
+  explanation: 'No pve-ha-crm is acting as the HA manager.',
+};
+
+export const HA_DISARMED: Fault = {
+  ...GAP,
+  id: 'ha-disarmed',
+  releasedId: 'no-fencing',
+  impact: 'off',
+  during: ['ha'],
+  explanation: 'The HA of Proxmox VE is disarmed. It neither fences nodes nor recovers guests.',
+};
+
+export const NO_RECOVERY: Fault = {
+  ...GAP,
+  id: 'no-recovery',
+  during: ['ha', 'restart', 'membership'],
+  explanation:
+    'An HA guest would stay down if its node failed, because of its rules, its disks or the state of the other nodes.',
+  fix: 'remedy',
+};
+
+export const NO_NODE_LEFT: Fault = {
+  ...NO_RECOVERY,
+  id: 'no-node-left',
+  isInHeadline: true,
+  explanation: 'The failure of a node with HA guests would leave no quorum, or no node that can take them.',
+};
+
+const NO_WATCHDOG_MUX: Fault = {
+  ...GAP,
+  id: 'no-watchdog-mux',
+  releasedId: 'no-fencing',
+  severity: 'error',
+  during: ['ha', 'restart'],
+  explanation: 'watchdog-mux is not running on a node of Proxmox VE, so HA cannot arm its watchdog.',
+  fix: 'remedy',
+  find(_hosts, facts) {
+    const nodes = listProxmoxNodes(facts);
+    const hasGuests = nodes.some((node) => Object.keys(haOf(node)?.requested ?? {}).length > 0);
+    if (!hasGuests || isHaDisarmed(nodes)) return [];
+    const bare = nodes.filter(
+      ({ observation: host }) =>
+        host.pmxcfs.state === 'known' && runsDaemon(host, 'watchdog-mux') === false && !isBooting(host),
+    );
+    return onNodes(bare, (names) => ({
+      message: `HA manages guests, but ${names} cannot be fenced: watchdog-mux is not running there.`,
+      evidence: bare.flatMap((node) => [
+        { node: node.name, text: 'The process watchdog-mux is not running.' },
+        ...quoteLog(node, 'watchdog-mux'),
+      ]),
+      remedy: {
+        text: 'Find out why the service stopped, and run "systemctl start watchdog-mux" there.',
+        command: 'systemctl status watchdog-mux',
+      },
+    }));
   },
+};
+
+export const PROXMOX_HA_FAULTS: readonly Fault[] = [
+  FROZEN_OFFLINE,
+  HA_FROZEN,
+  NO_HA_MANAGER,
+  LRM_DEAD,
+  GUEST_FAILED,
+  GUEST_DOWN,
+  HA_DISARMED,
+  NO_WATCHDOG_MUX,
+  NO_RECOVERY,
+  NO_NODE_LEFT,
 ];

@@ -5,6 +5,9 @@ import { listStoreFaults } from '../cluster/store-faults.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { strandedOf } from '../cluster/stranded.ts';
 import { lacksAgent } from './agent.ts';
+import { listProxmoxNodes } from '../cluster/live-nodes.ts';
+import { quoteLog } from '../cluster/tool-output.ts';
+import { PMXCFS_EFFECTS } from './pmxcfs.ts';
 import { onNodes, type Fault } from './fault.ts';
 import type { Evidence } from '../finding.ts';
 import {
@@ -112,7 +115,10 @@ export const SERVICE_FAULTS: readonly Fault[] = [
       return [...groups].flatMap(([remedy, some]) =>
         onNodes(some, (names) => ({
           message: `Corosync is not running on ${names}.`,
-          evidence: seenOn(some, 'No corosync process was found.'),
+          evidence: [
+            ...seenOn(some, 'No corosync process was found.'),
+            ...some.flatMap((host) => quoteLog(host, 'corosync')),
+          ],
           remedy,
         })),
       );
@@ -139,7 +145,10 @@ export const SERVICE_FAULTS: readonly Fault[] = [
       return onNodes(stopped, (names) => ({
         message: `Pacemaker is not running on ${names}. Resources cannot run there, and failover may be blocked.`,
         severity: stopped.every((host) => nodeOf(host)?.inStandby === true) ? 'warning' : 'error',
-        evidence: seenOn(stopped, 'corosync is running, but pacemakerd is not.'),
+        evidence: [
+          ...seenOn(stopped, 'corosync is running, but pacemakerd is not.'),
+          ...stopped.flatMap((host) => quoteLog(host, 'pacemaker')),
+        ],
         remedy: 'Check "journalctl -b -u pacemaker" on the affected nodes, then run "systemctl start pacemaker".',
       }));
     },
@@ -150,16 +159,19 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     check: 'configuration',
     needs: ['pmxcfs'],
     during: ['restart'],
-    explains: ['node-trouble'],
+    explains: PMXCFS_EFFECTS,
     explanation: 'pve-cluster is not running on a node, so it has no /etc/pve.',
     fix: 'commands',
-    find: (hosts, { nodes }) => [
-      ...hosts
-        .filter(({ observation }) => isProxmox(observation) && observation.pmxcfs.state === 'absent')
-        .map(({ name }) => ({
+    find: (_hosts, { nodes }) => [
+      ...listProxmoxNodes({ nodes })
+        .filter(({ observation }) => observation.pmxcfs.state === 'absent')
+        .map(({ name, observation }) => ({
           message: `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`,
           nodes: [name],
-          evidence: [{ node: name, text: 'No running pmxcfs serves /etc/pve.' }],
+          evidence: [
+            { node: name, text: 'No running pmxcfs serves /etc/pve.' },
+            ...quoteLog({ name, observation }, 'pve-cluster'),
+          ],
           remedy: PVE_CLUSTER_ADVICE,
         })),
       // Root's authorized_keys is a link into /etc/pve, so the app is often locked out of such a node.

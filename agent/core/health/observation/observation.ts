@@ -14,6 +14,7 @@ import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
 import type { Cabling } from '../topology/cabling.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { Constraints, PcsdStates, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
+import type { OutcomeFacts } from './outcomes.ts';
 import type { CibFencing, HostSettings, SbdDetails } from './settings.ts';
 import type { TrialState } from './trial-state.ts';
 
@@ -172,7 +173,7 @@ export interface Installation {
   readonly isDeleted: boolean;
 }
 
-export interface Observation {
+export interface Observation extends OutcomeFacts {
   readonly version: 1;
   /** Who has told the status of the engine. Our agent reports few other facts, and a shell adds the rest. */
   readonly source: 'agent' | 'shell';

@@ -123,13 +123,15 @@ function readLrms(files: string): ProxmoxHa['lrms'] {
   );
 }
 
+export const runsLrm = (node: string): boolean => /^lrm running$/m.test(node);
+
 /** The answers to haNodeShell, HA_FILES_SHELL and HA_MANAGER_SHELL. Null for one that has not come. */
 export function readProxmoxHa(node: string | null, files: string | null, status: string | null): ProxmoxHa | null {
   const isWatchdogArmed = readWatchdog(node ?? '');
   if (isWatchdogArmed === null) return null;
   return {
     isWatchdogArmed,
-    runsLrm: /^lrm running$/m.test(node ?? ''),
+    runsLrm: runsLrm(node ?? ''),
     hasTimer: /^timer pending$/m.test(node ?? ''),
     isArmPending: files?.match(/(?<=^ha\/crm_commands:).*/gm)?.at(-1) === 'arm-ha',
     manager: status === null ? null : readManager(status),

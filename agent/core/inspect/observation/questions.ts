@@ -1,4 +1,5 @@
 /** The shell commands that collect the observation of a host. They change nothing. Pure. */
+import type { Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import { hangScript, KEY_DIGEST, LOAD_COUNTERS } from '../../health/readers/machine-questions.ts';
 import { formatContainerEvents, RUNNING_VMS_SHELL } from '../../health/readers/proxmox-guests.ts';
@@ -11,6 +12,7 @@ import { READ_CIB_S, READ_PUBLIC_CIB } from '../../pacemaker/read-cib.ts';
 import { AGENT_TRACES } from './installation.ts';
 import { CRM_MON } from '../../pacemaker/scheduler.ts';
 import { PACEMAKER_QUESTIONS, type ScheduledQuestion } from './pacemaker-questions.ts';
+import { haFilesInterval, OUTCOME_QUESTIONS } from './outcomes.ts';
 import { HOST_SETTINGS, SBD_DETAILS } from './settings.ts';
 
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
@@ -23,7 +25,7 @@ export interface ObservationQuestion extends Question, Partial<Pick<ScheduledQue
   /** These changes make the answer old. */
   readonly after: readonly Change[];
   /** It is also asked at this interval, in seconds, because not every change gives a sign. */
-  readonly everyS?: number;
+  readonly everyS?: number | ((last: Observation) => number);
   /** Even a procedure relies on the signs for this one. */
   readonly isExpensive?: true;
   readonly needs?: 'corosync' | 'pacemaker' | 'proxmox' | 'pmxcfs';
@@ -156,8 +158,21 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   { name: 'tree-conf', command: readFile(TREE_CONF), after: ['pmxcfs', 'files', 'services'], needs: 'pmxcfs' },
   { name: 'tree-members', command: 'cat /etc/pve/.members', after: ['pmxcfs', 'ring', 'services'], needs: 'pmxcfs' },
   // Before the manager's status, so that a command which is processed in between shows in one of them.
-  { name: 'ha-files', command: HA_FILES_SHELL, after: ['pmxcfs', 'services'], everyS: 30, needs: 'pmxcfs' },
-  { name: 'ha-manager', command: HA_MANAGER_SHELL, after: ['pmxcfs', 'services'], everyS: 30, needs: 'pmxcfs' },
+  {
+    name: 'ha-files',
+    command: HA_FILES_SHELL,
+    after: ['pmxcfs', 'services'],
+    everyS: haFilesInterval,
+    needs: 'pmxcfs',
+  },
+  {
+    name: 'ha-manager',
+    command: HA_MANAGER_SHELL,
+    after: ['pmxcfs', 'services'],
+    everyS: haFilesInterval,
+    needs: 'pmxcfs',
+  },
+  ...OUTCOME_QUESTIONS,
 ];
 
 /** For the health check and the repair, which collect a part of the observation on a node with our agent. */

@@ -35,6 +35,7 @@ import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
 import { messageOf } from '../../result.ts';
 import { readInstallation, adaptToAgent } from './installation.ts';
 import { findLinksInUse } from './link-traffic.ts';
+import { readOutcomes } from './outcomes.ts';
 import { findLocalNode, readEngine } from './read-engine.ts';
 import { readCfgTool, readQuorumTool } from './read-tools.ts';
 import { readHostSettings, readSbdDetails } from './settings.ts';
@@ -125,6 +126,7 @@ export function readObservation(
     cabling: read.fact('cabling', readCabling),
     scheduler: read.fact('scheduler', readSchedulerForecast),
     pcsd: read.fact('pcsd', readPcsdStates),
+    ...readOutcomes(read, previous === null),
   };
   const installation = read.fact('installation', readInstallation);
   // The /etc/pve of our agent has no HA of Proxmox VE.

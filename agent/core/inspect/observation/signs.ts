@@ -40,6 +40,7 @@ const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
     `${TRIAL_DIRECTORY}/*`,
     CONFIGURATION_FILE,
     '/etc/hostname',
+    '/etc/hosts',
     '/var/lib/ringmaster/engine',
     ...SBD_FILES,
     '/var/lib/pcsd/known-hosts',
@@ -72,7 +73,7 @@ true`,
 const PMXCFS_SIGNS: Question = {
   name: 'pmxcfs-signs',
   isInline: true,
-  command: `$limit head -c 1M ${TREE_CONF} /etc/pve/.members /etc/pve/ha/crm_commands /etc/pve/ha/resources.cfg /etc/pve/ha/manager_status`,
+  command: `$limit head -c 1M ${TREE_CONF} /etc/pve/.members /etc/pve/ha/crm_commands /etc/pve/ha/resources.cfg /etc/pve/ha/rules.cfg /etc/pve/ha/groups.cfg /etc/pve/ha/manager_status`,
 };
 
 const hasPmxcfs = (host: Observation): boolean => isProxmox(host) || hasAgent(host);
@@ -237,7 +238,7 @@ export function listDueQuestions(contact: Contact, changes: ReadonlySet<Change>,
     const isChanged = after.some((change) => (isExpensive ? changes : assumed).has(change));
     return (
       isChanged ||
-      isOlder(contact, name, hasFailed ? SIGNS_EVERY_S : everyS) ||
+      isOlder(contact, name, hasFailed ? SIGNS_EVERY_S : typeof everyS === 'number' ? everyS : everyS(last)) ||
       isAwaited(question, contact, last, isThorough)
     );
   });

@@ -16,7 +16,7 @@ import { confirmFirewallTrial, rollBackFirewall } from './firewall-trial-end.ts'
 import { firewallState, reaches } from './firewall.ts';
 import { guestBackups, guestDetails } from './guest-details.ts';
 import { clearHaError, pauseHa } from './ha.ts';
-import { askRecovery } from './ha-recovery.ts';
+import { forecastRecovery } from './ha-recovery.ts';
 import { planProxmoxJoin } from './join.ts';
 import { askProxmox } from './may-stop.ts';
 import { readGuestsPage, readHaPage } from './pages.ts';
@@ -41,7 +41,7 @@ export const proxmoxDriver: ClusterDriver = {
   },
 
   expectVotes: expectVotesThrough('pvecm expected'),
-  forecastFailure: async ({ fleet }, clusterId, loss) => sanitized(await askRecovery(fleet, clusterId, loss)),
+  forecastFailure: async ({ fleet }, clusterId, loss) => forecastRecovery(fleet, clusterId, loss),
   askBeforeStop: async ({ fleet }, clusterId, { name }) => sanitized(await askProxmox(fleet, clusterId, name)),
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   standby: standbyThrough(requestProxmoxStandby),

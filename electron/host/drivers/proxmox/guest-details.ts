@@ -7,6 +7,7 @@ import {
   type SeenAddress,
 } from '../../../../agent/core/guests/details/addresses.ts';
 import { describeGuest, filesAbout } from '../../../../agent/core/guests/details/describe-guest.ts';
+import { confOf } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import { parseDetails, sanitized } from '../../agent/received.ts';
 import type { GuestBackups, GuestDetails, NamedGuest } from '../../api.ts';
@@ -14,7 +15,7 @@ import { askMembers, runOn } from '../../inspect/ask-members.ts';
 import type { Answers } from '../driver.ts';
 import { guestGone, guestName, sshOfNode } from '../guest-operation.ts';
 import { membersOf } from '../adopted/members.ts';
-import { confOf, filesIn } from './guests.ts';
+import { filesIn } from './guests.ts';
 
 /** Each storage may take its limit of 20 seconds. */
 const BACKUPS_WITHIN_MS = 120_000;

@@ -3,13 +3,13 @@
  * with 0 (vm_start, vm_shutdown and migrate_vm in src/PVE/API2/Qemu.pm of qemu-server). Pure.
  */
 import * as z from 'zod';
+import { whyNotMigrated } from '../../../../agent/core/health/cluster/ha-placement.ts';
 import type { ProxmoxRequest } from './guests.ts';
 import { failed, MIGRATION_MS, queued, SEEN, START_STOP_MS, working, type Progress } from '../adopted/until-seen.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { GuestView } from '../../api.ts';
 import { guestGone } from '../guest-operation.ts';
 import { HA_IS_DISARMED, HA_QUEUED } from '../adopted/maintenance-mode.ts';
-import { whyNotMigrated } from './ha-rules.ts';
 import type { ProxmoxState } from './state.ts';
 import { isMigrating, serviceOfGuest, type Service } from './ha-status.ts';
 import { HA_RECOVERS, haFences, haGaveUp } from './ha-view.ts';

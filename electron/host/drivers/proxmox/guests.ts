@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
 import { readProperties } from '../../../../agent/core/guests/conf/properties.ts';
+import { confOf } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { readArpTable } from '../../../../agent/core/guests/details/addresses.ts';
 import { listedAddress } from '../../../../agent/core/guests/details/describe-guest.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
@@ -115,9 +116,6 @@ export function withAddresses(guests: readonly GuestView[], printed: string): Gu
     return { ...guest, address: listedAddress(facts, files.get(confOf(guest)) ?? '') };
   });
 }
-
-export const confOf = ({ kind, node, vmid }: NamedGuest): string =>
-  `nodes/${node}/${kind === 'vm' ? 'qemu-server' : 'lxc'}/${vmid}.conf`;
 
 /** Splits an answer in which a form feed and a name stand before each part. */
 export const filesIn = (printed: string): ReadonlyMap<string, string> =>

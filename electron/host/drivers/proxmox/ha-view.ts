@@ -1,6 +1,7 @@
 /** Describes HA of Proxmox VE with the same fields as Pacemaker. Pure. */
+import type { AffinityRule } from '../../../../agent/core/health/readers/proxmox-rules.ts';
+import { onlyNodes } from '../../../../agent/core/health/cluster/ha-placement.ts';
 import type { HaResource, HaView, ShownResource, ShownRule } from '../../api.ts';
-import { onlyNodes, type AffinityRule } from './ha-rules.ts';
 import type { ProxmoxState } from './state.ts';
 import { isMigrating, type Service } from './ha-status.ts';
 

@@ -10,7 +10,7 @@ import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { Leftover } from '../../api.ts';
 import { BACKUPS, keepCopy } from './file-script.ts';
 import { cronNodes, entriesOf, hostKeysOf, keysIn, nameIn, withoutDomain } from './former-nodes.ts';
-import { atNextStart, judgeLines } from './guest-lines.ts';
+import { atNextStart, judgeLines } from '../../../../agent/core/guests/conf/proxmox-lines.ts';
 
 export const KEYS = 'priv/authorized_keys';
 export const KNOWN_HOSTS = 'priv/known_hosts';

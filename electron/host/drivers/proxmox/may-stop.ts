@@ -1,7 +1,7 @@
 /** Asks Proxmox VE for the facts about a node that is to stop which only its nodes know. Changes nothing. */
 import { readGuest } from '../../../../agent/core/guests/conf/guest-conf.ts';
-import { isUnusedSlot } from '../../../../agent/core/guests/conf/named-volumes.ts';
 import { ownStoragesIn } from '../../../../agent/core/guests/storages/own-storages.ts';
+import { mayChoose } from '../../../../agent/core/health/cluster/ha-placement.ts';
 import { freeMemory } from '../../../../agent/core/may-stop/measured.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestLimits, GuestView, StopDetails } from '../../api.ts';
@@ -9,10 +9,9 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import { askMembers } from '../../inspect/ask-members.ts';
 import { membersOf } from '../adopted/members.ts';
 import { whyRefused } from './guest-progress.ts';
-import { judgeLines } from './guest-lines.ts';
-import { isLocal, replicasOf, volumesOf, whyVolumesStay } from './guest-volumes.ts';
-import { confOf, filesIn } from './guests.ts';
-import { mayChoose } from './ha-rules.ts';
+import { judgeLines } from '../../../../agent/core/guests/conf/proxmox-lines.ts';
+import { whyVolumesStay, confOf, listFullReplicas } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
+import { filesIn } from './guests.ts';
 import { serviceOfGuest } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
 import type { ProxmoxState } from './state.ts';
@@ -34,16 +33,13 @@ export function limitsOf(
   );
   const ofNodes = refusals.includes(null) ? null : [...new Set(refusals)].join(' ') || null;
   const ofGuest = guest.lock === null ? null : `It is locked: ${guest.lock}.`;
-  const disks = volumesOf(files, guest).filter(
-    (one) => isLocal(one) && !one.isCdrom && !one.isSharedPath && one.snapshot === null && !isUnusedSlot(one.slot),
-  );
-  const isReplicated = disks.length > 0 && disks.every((one) => one.isReplicated);
-  const replicas = isReplicated ? replicasOf(files, guest.vmid).filter((node) => others.includes(node)) : [];
+  const copies = listFullReplicas(files, guest);
+  const replicas = copies.filter((node) => others.includes(node));
   const service = serviceOfGuest(state.ha, guest.vmid);
   const nodes = state.ha.nodes.filter(({ name }) => others.includes(name));
   const choices = service === undefined ? others : mayChoose({ ...state.ha, nodes }, service);
   // HA does not know where the replicas are.
-  const hasNode = choices.length > 0 && (!isReplicated || choices.every((node) => replicas.includes(node)));
+  const hasNode = choices.length > 0 && (copies.length === 0 || choices.every((node) => replicas.includes(node)));
   return {
     unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} on its node.` : (ofGuest ?? ofNodes),
     barred: others.filter((_, index) => refusals[index] !== null),

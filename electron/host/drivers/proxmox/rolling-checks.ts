@@ -4,6 +4,7 @@ import { readMigration } from '../../../../agent/core/conf/datacenter.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { readGuest, type GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
 import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
+import { mayChoose, whyNotMigrated } from '../../../../agent/core/health/cluster/ha-placement.ts';
 import {
   forbiddingSetting,
   forwardingScript,
@@ -11,10 +12,15 @@ import {
 } from '../../../../agent/core/health/readers/ssh-forwarding.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
-import { atNextStart, judgeLines, needsOf, pendingIn, type Needs } from './guest-lines.ts';
-import { isLocal, volumesOf, whyVolumesStay } from './guest-volumes.ts';
-import { confOf, shutdownSeconds } from './guests.ts';
-import { mayChoose, whyNotMigrated } from './ha-rules.ts';
+import {
+  atNextStart,
+  judgeLines,
+  needsOf,
+  pendingIn,
+  type Needs,
+} from '../../../../agent/core/guests/conf/proxmox-lines.ts';
+import { isLocal, volumesOf, whyVolumesStay, confOf } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
+import { shutdownSeconds } from './guests.ts';
 import { flag, serviceOfGuest } from './ha-status.ts';
 import { confOnArrival, memoryOf, schedulerOf, type ProxmoxLook, type ProxmoxNode } from './rolling-facts.ts';
 import { readStorageContent } from './storages.ts';

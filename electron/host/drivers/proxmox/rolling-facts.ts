@@ -1,4 +1,10 @@
 /** Reads the nodes and guests of Proxmox VE for a rolling update or reboot. Pure. */
+import {
+  mayChoose,
+  rulesOf,
+  whyNotMigrated,
+  withPartners,
+} from '../../../../agent/core/health/cluster/ha-placement.ts';
 import { RUNNING_GUESTS_SHELL } from '../../../../agent/core/health/readers/proxmox-guests.ts';
 import { readGuest, usesHostProcessor, type GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
 import { isOn, readProperties } from '../../../../agent/core/guests/conf/properties.ts';
@@ -9,10 +15,10 @@ import type { StandbyForecast } from '../../../../agent/core/rolling/ha-forecast
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestView } from '../../api.ts';
 import type { NodeLook } from '../adopted/rolling/node-scripts.ts';
-import { atNextStart, judgeLines } from './guest-lines.ts';
-import { copiedBytes, volumesOf } from './guest-volumes.ts';
-import { confOf, filesIn } from './guests.ts';
-import { mayChoose, rulesOf, whyNotMigrated, withPartners, type RuledHa } from './ha-rules.ts';
+import { atNextStart, judgeLines } from '../../../../agent/core/guests/conf/proxmox-lines.ts';
+import { copiedBytes, volumesOf, confOf } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
+import { filesIn } from './guests.ts';
+import type { RuledHa } from './ha-rules.ts';
 import { serviceOfGuest, type Service } from './ha-status.ts';
 import { proxmoxHaView } from './ha-view.ts';
 import type { ProxmoxState } from './state.ts';

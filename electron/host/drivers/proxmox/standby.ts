@@ -1,4 +1,5 @@
 /** Puts a node of Proxmox VE into standby, which its HA calls maintenance. */
+import { whyBarred } from '../../../../agent/core/health/cluster/ha-placement.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { StandbyNode } from '../driver.ts';
@@ -16,7 +17,6 @@ import {
   working,
   type Progress,
 } from '../adopted/until-seen.ts';
-import { whyBarred } from './ha-rules.ts';
 import { isMigrating, type Service } from './ha-status.ts';
 import { haGaveUp, haSilentOn } from './ha-view.ts';
 import { proxmoxState } from './ha.ts';

@@ -42,7 +42,8 @@ def table(*callbacks):
 
 
 class Group:
-    def __init__(self):
+    def __init__(self, name):
+        self.name = name
         self.library = c.CDLL('libcpg.so.4')
         self.handle = U64()
         self.node_id = U32()
@@ -50,16 +51,18 @@ class Group:
     def send(self, message):
         return retry(self.library.cpg_mcast_joined, self.handle, AGREED_ORDER, c.byref(Vector(message, len(message))), 1)
 
+    def leave(self):
+        retry(self.library.cpg_leave, self.handle, c.byref(Name(len(self.name), self.name)))
+
     def follow(self, on_message, on_members):
         """Never returns. The group has no members while Corosync is down."""
         deliver = Deliver(lambda _, __, node, ___, data, size: on_message(node, c.string_at(data, size)))
         # A struct cpg_address has three numbers, and the node ID comes first.
         change = ConfigurationChange(lambda _, __, members, count, *___: on_members(sorted(members[: 3 * count : 3])))
-        name = b'pmxcfs-stand-in'
         for _ in pace_attempts():
             if self.library.cpg_initialize(c.byref(self.handle), table(deliver, change)) == OK:
                 known = retry(self.library.cpg_local_get, self.handle, c.byref(self.node_id))
-                if known and retry(self.library.cpg_join, self.handle, c.byref(Name(len(name), name))):
+                if known and retry(self.library.cpg_join, self.handle, c.byref(Name(len(self.name), self.name))):
                     self.library.cpg_dispatch(self.handle, DISPATCH_BLOCKING)
                 self.library.cpg_finalize(self.handle)
                 on_members([])

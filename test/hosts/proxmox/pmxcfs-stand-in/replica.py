@@ -12,6 +12,7 @@ import re
 import shutil
 import socket
 import sqlite3
+import syslog
 import threading
 import time
 import uuid
@@ -114,6 +115,8 @@ class Replica:
         self.is_quorate = not self.is_clustered
         self.store_files()
         self.members = []
+        self.online = []
+        self.has_given_up = False
         self.has_synchronized = False
         self.states = {}
         # Each node reports its own address, because /etc/hosts need not name the others.
@@ -132,7 +135,10 @@ class Replica:
 
     def start(self):
         if self.is_clustered:
-            self.group = corosync.Group()
+            self.group = corosync.Group(b'pve_dcdb_v1')
+            # The group of the status decides who is online in .members.
+            status = corosync.Group(b'pve_kvstore_v1')
+            threading.Thread(target=status.follow, args=(lambda *_: None, self.on_online), daemon=True).start()
             threading.Thread(target=self.group.follow, args=(self.on_message, self.on_members), daemon=True).start()
             threading.Thread(target=corosync.follow_quorum, args=(self.on_quorum,), daemon=True).start()
 
@@ -152,7 +158,7 @@ class Replica:
                 result = self.apply(0, *change)
                 self.store_files()
                 return result
-        if not self.is_quorate or not self.members:
+        if not self.is_quorate or not self.members or self.has_given_up:
             return errno.EACCES
         request = next(self.request_ids)
         answers = self.waiting[request] = queue.SimpleQueue()
@@ -169,7 +175,10 @@ class Replica:
                 apply_change(kind, path, *arguments)
         except OSError as error:
             return error.errno
-        self.set_version(self.version + 1)
+        try:
+            self.set_version(self.version + 1)
+        except sqlite3.OperationalError as error:
+            return self.give_up(error)
         if kind == 'mkdir' and locks.is_lock(path):
             self.locks.take(path, node, sent)
         target = arguments[0] if kind == 'rename' else path
@@ -180,6 +189,14 @@ class Replica:
             if self.is_clustered:
                 self.write_members()
         return 0
+
+    def give_up(self, error):
+        """After a failed write of its database it leaves the group of the files for good, and still answers reads."""
+        syslog.syslog(syslog.LOG_CRIT, f'[database] crit: commit transaction failed: {error}')
+        self.has_given_up = True
+        if self.is_clustered:
+            self.group.leave()
+        return errno.EIO
 
     def change_lock(self, node, kind, path, value):
         """A time of 0 asks for the removal of an expired lock. The member with the lowest ID decides for all."""
@@ -223,7 +240,13 @@ class Replica:
         self.is_quorate = is_quorate
         self.write_members()
 
+    def on_online(self, members):
+        self.online = members
+        self.write_members()
+
     def on_members(self, members):
+        if self.has_given_up:
+            return
         self.members, self.states = members, {}
         self.write_members()
         if members:
@@ -233,6 +256,8 @@ class Replica:
                 answers.put(errno.EACCES)
 
     def on_message(self, node, message):
+        if self.has_given_up:
+            return
         kind, subject, content = pickle.loads(message)
         if kind == 'change':
             is_own = node == self.group.node_id.value
@@ -267,7 +292,7 @@ class Replica:
                 for section in re.findall(r'\bnode\s*\{([^}]*)\}', conf):
                     keys = dict(re.findall(r'(\w+):\s*(\S+)', section))
                     name, node_id = keys.get('name', keys.get('ring0_addr', '')), int(keys.get('nodeid', 0))
-                    node = {'id': node_id, 'online': int(node_id in self.members), **self.addresses.get(node_id, {})}
+                    node = {'id': node_id, 'online': int(node_id in self.online and (node_id in self.members or node_id in self.addresses)), **self.addresses.get(node_id, {})}
                     nodes.append(f'  "{name}": {{ {json.dumps(node)[1:]}')
                 cluster = {
                     'name': ''.join(re.findall(r'cluster_name:\s*(\S+)', conf)[:1]),

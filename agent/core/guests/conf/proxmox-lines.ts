@@ -2,13 +2,11 @@
  * Judges each line of a guest's file on Proxmox VE: does it work on another node? A line that no list here knows is a question.
  * The keys are those of src/PVE/QemuServer.pm of qemu-server 9.2.6, and src/PVE/LXC/Config.pm of pve-container 6.1.10. Pure.
  */
-import { readGuest, sectionsOf, type GuestConf } from '../../../../agent/core/guests/conf/guest-conf.ts';
-import { pathsOfLxcLines, uncheckedLxcLines } from '../../../../agent/core/guests/conf/lxc-lines.ts';
-import { namedVolumes } from '../../../../agent/core/guests/conf/named-volumes.ts';
-import { readProperties } from '../../../../agent/core/guests/conf/properties.ts';
-import type { NamedGuest } from '../../api.ts';
-
-type GuestKind = NamedGuest['kind'];
+import { readGuest, sectionsOf, type GuestConf } from './guest-conf.ts';
+import { pathsOfLxcLines, uncheckedLxcLines } from './lxc-lines.ts';
+import { namedVolumes } from './named-volumes.ts';
+import { readProperties } from './properties.ts';
+import type { GuestKind } from './guest-file.ts';
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 

@@ -1,14 +1,19 @@
 /** Finds the volumes that a migration on Proxmox VE copies, and those that it refuses. Pure. */
-import { abilitiesOf } from '../../../../agent/core/conf/storage-kinds.ts';
-import { isCloudInitDrive } from '../../../../agent/core/guests/conf/cloud-init.ts';
-import { readGuest, sectionsOf } from '../../../../agent/core/guests/conf/guest-conf.ts';
-import { namedVolumes, type NamedVolume } from '../../../../agent/core/guests/conf/named-volumes.ts';
-import { isOff, readProperties } from '../../../../agent/core/guests/conf/properties.ts';
-import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
-import { readSize } from '../../../../agent/core/guests/conf/sizes.ts';
-import { readStorages, type Storage } from '../../../../agent/core/guests/conf/storage-conf.ts';
-import type { NamedGuest } from '../../api.ts';
-import { confOf } from './guests.ts';
+import { abilitiesOf } from '../../conf/storage-kinds.ts';
+import { isCloudInitDrive } from '../conf/cloud-init.ts';
+import { readGuest, sectionsOf } from '../conf/guest-conf.ts';
+import { isUnusedSlot, namedVolumes, type NamedVolume } from '../conf/named-volumes.ts';
+import { isOff, readProperties } from '../conf/properties.ts';
+import { readSections } from '../conf/sections.ts';
+import { readSize } from '../conf/sizes.ts';
+import { readStorages, type Storage } from '../conf/storage-conf.ts';
+import type { GuestKind } from '../conf/guest-file.ts';
+
+interface NamedGuest {
+  readonly kind: GuestKind;
+  readonly node: string;
+  readonly vmid: number;
+}
 
 /** Files of /etc/pve by their paths. */
 type Files = ReadonlyMap<string, string>;
@@ -53,6 +58,15 @@ export function volumesOf(files: Files, guest: NamedGuest): GuestVolume[] {
 }
 
 export const isLocal = ({ storage }: GuestVolume): boolean => storage?.isShared !== true;
+
+/** The nodes that have a replica of every local disk that the guest needs for its start. */
+export function listFullReplicas(files: Files, guest: NamedGuest): string[] {
+  const disks = volumesOf(files, guest).filter(
+    (disk) =>
+      isLocal(disk) && !disk.isCdrom && !disk.isSharedPath && disk.snapshot === null && !isUnusedSlot(disk.slot),
+  );
+  return disks.length > 0 && disks.every(({ isReplicated }) => isReplicated) ? replicasOf(files, guest.vmid) : [];
+}
 
 /** The bytes that a migration copies, by storage. A cloud-init drive has only 4 MiB. */
 export function copiedBytes(volumes: readonly GuestVolume[]): Record<string, number> {
@@ -105,3 +119,6 @@ function whyRefused(one: GuestVolume, { kind, node, vmid }: NamedGuest): string 
     ? null
     : `It has the snapshot ${snapshot} on the local storage ${storageId}, which Proxmox VE cannot migrate${kind === 'vm' ? ' while the VM is running' : ''}.`;
 }
+
+export const confOf = ({ kind, node, vmid }: NamedGuest): string =>
+  `nodes/${node}/${kind === 'vm' ? 'qemu-server' : 'lxc'}/${vmid}.conf`;

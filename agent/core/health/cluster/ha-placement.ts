@@ -1,0 +1,98 @@
+/** Says on which nodes the HA manager of Proxmox VE may run a guest. Pure. */
+import type { AffinityRule } from '../readers/proxmox-rules.ts';
+
+export interface PlacedService {
+  /** vm:100 or ct:101 */
+  readonly sid: string;
+  readonly node: string | null;
+  /** The state in the manager; null before the manager has seen the service. */
+  readonly state: string | null;
+  readonly wanted: string;
+  readonly isIgnored: boolean;
+  readonly failback: boolean;
+}
+
+export interface HaPlacement {
+  /** `state`: `online`, `standby` and `offline`, among others. */
+  readonly nodes: readonly { readonly name: string; readonly state: string }[];
+  readonly services: readonly PlacedService[];
+  readonly rules: readonly AffinityRule[];
+}
+
+/** The service and all that must run on one node with it. The manager merges connected rules, and moves them as one. */
+export function withPartners({ rules }: HaPlacement, sid: string): ReadonlySet<string> {
+  const found = new Set([sid]);
+  for (const one of found)
+    for (const { kind, sids, unused } of rules)
+      if (kind === 'together' && unused === null && sids.includes(one)) for (const other of sids) found.add(other);
+  return found;
+}
+
+export function rulesOf(ha: HaPlacement, sid: string): AffinityRule[] {
+  const partners = withPartners(ha, sid);
+  return ha.rules.filter(({ sids, unused }) => unused === null && sids.some((one) => partners.has(one)));
+}
+
+const listRuleNodes = ({ nodes }: AffinityRule): string[] => nodes.map(({ name }) => name);
+
+/** The only nodes on which HA runs the service; null for all. */
+export function onlyNodes(ha: HaPlacement, sid: string): string[] | null {
+  const strict = rulesOf(ha, sid).find(({ kind }) => kind === 'only');
+  return strict === undefined ? null : listRuleNodes(strict);
+}
+
+const haRuleName = (id: string, isGroup: boolean): string => `The HA ${isGroup ? 'group' : 'rule'} "${id}"`;
+
+/** Why HA never runs the service on that node as things are; null when it may. */
+export function whyBarred(ha: HaPlacement, { sid }: PlacedService, target: string): string | null {
+  const partners = withPartners(ha, sid);
+  for (const rule of rulesOf(ha, sid)) {
+    const name = haRuleName(rule.id, rule.isGroup);
+    if (rule.kind === 'only' && !listRuleNodes(rule).includes(target))
+      return `${name} restricts the guest to ${listRuleNodes(rule).join(', ')}.`;
+    const isRival = (one: PlacedService): boolean =>
+      one.node === target && !one.isIgnored && !partners.has(one.sid) && rule.sids.includes(one.sid);
+    const rival = rule.kind === 'apart' ? ha.services.find(isRival) : undefined;
+    if (rival !== undefined)
+      return `${name} does not allow the guest on the same node as ${rival.sid}, which is on ${target}.`;
+  }
+  const state = ha.nodes.find(({ name }) => name === target)?.state ?? 'online';
+  if (state === 'standby') return `${target} is in standby, so HA cannot migrate guests to it.`;
+  return state === 'offline' || state === 'unclean'
+    ? `HA is not responding on ${target}, so guests cannot be migrated to that node.`
+    : null;
+}
+
+/**
+ * The nodes among which HA chooses one for the service: those that are online and have the highest priority, less those of its rivals.
+ * It takes no lower priority when the rivals leave none (select_service_node in src/PVE/HA/Manager.pm).
+ */
+export function mayChoose(ha: HaPlacement, service: PlacedService): string[] {
+  const online = ha.nodes.flatMap(({ name, state }) => (state === 'online' ? name : []));
+  const ranked = rulesOf(ha, service.sid).flatMap(({ nodes }) => nodes.filter(({ name }) => online.includes(name)));
+  const highest = Math.max(...ranked.map(({ priority }) => priority));
+  const best = ranked.flatMap(({ name, priority }) => (priority === highest ? name : []));
+  // A rival that is stopped holds no node: get_used_service_nodes in src/PVE/HA/Usage.pm.
+  const services = ha.services.filter(({ state }) => state !== 'stopped' && state !== 'request_start');
+  const isFree = (node: string): boolean => whyBarred({ ...ha, services }, service, node) === null;
+  return online.filter((node) => (ranked.length === 0 || best.includes(node)) && isFree(node));
+}
+
+/**
+ * Why HA would refuse this migration, or undo it in its next round; null when it would stay. Follows select_service_node and
+ * queue_resource_motion in src/PVE/HA/Manager.pm.
+ */
+export function whyNotMigrated(ha: HaPlacement, service: PlacedService, target: string): string | null {
+  const barred = whyBarred(ha, service, target);
+  // The manager chooses no node for a service that is stopped.
+  if (barred !== null || service.wanted !== 'started') return barred;
+  const isOnline = (node: string): boolean => ha.nodes.some(({ name, state }) => name === node && state === 'online');
+  for (const rule of rulesOf(ha, service.sid).filter(({ failback }) => failback ?? service.failback)) {
+    const online = rule.nodes.filter(({ name }) => isOnline(name));
+    const best = online.filter(({ priority }) => priority === online[0]?.priority).map(({ name }) => name);
+    const free = best.filter((node) => whyBarred(ha, service, node) === null);
+    if (free.length > 0 && !best.includes(target))
+      return `${haRuleName(rule.id, rule.isGroup)} prefers ${free.join(', ')}, so HA would migrate the guest back there. Change that preference, or turn off failback.`;
+  }
+  return null;
+}

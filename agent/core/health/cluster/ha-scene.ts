@@ -1,0 +1,113 @@
+/** Puts together what the nodes of Proxmox VE have told about HA. The checks and What if read this one description. Pure. */
+import { hasSystemd } from '../observation/host-state.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
+import { hasSettled } from '../observation/outcomes.ts';
+import type { HaManager } from '../readers/proxmox-ha.ts';
+import type { Ties } from '../readers/proxmox-rules.ts';
+import type { HaPlacement } from './ha-placement.ts';
+import { findLrmReports, haOf, isHaDisarmed, quorateOf } from './proxmox-ha.ts';
+import {
+  ageOf,
+  hasSilentLrm,
+  isBooting,
+  isSteady,
+  listGivenUp,
+  LONG_SILENT_S,
+  measureSilence,
+  silenceLimitOf,
+  SILENT_S,
+} from './proxmox-node.ts';
+
+export interface SceneNode {
+  readonly name: string;
+  readonly nodeId: number;
+  readonly isMember: boolean;
+  /** Null unless its host answers now. */
+  readonly observation: Observation | null;
+}
+
+export interface HaScene extends HaPlacement {
+  /** The quorate node whose files this rests on. */
+  readonly source: { readonly name: string; readonly observation: Observation };
+  readonly manager: HaManager;
+  readonly isDisarmed: boolean;
+  readonly hasManager: boolean;
+  /** The members whose pve-ha-lrm is stopped or silent. The manager still chooses them for a recovery (select_service_node). */
+  readonly deadLrms: ReadonlyMap<string, 'stopped' | 'silent'>;
+  /** The members on which pve-ha-crm is not known to be stopped. */
+  readonly crms: readonly string[];
+  /** Null when the rules or the files of the guests are unknown. */
+  readonly ties: Readonly<Record<string, Ties>> | null;
+}
+
+/** An idle CRM takes a few rounds to become the manager after the first guest was added. */
+const FIRST_ROUND_S = 45;
+
+const isCrmStopped = (host: Observation | null): boolean =>
+  host !== null && /^(inactive|failed)$/.test(valueOf(host.units)?.['pve-ha-crm']?.state ?? '');
+
+function rateLrm({ name, observation: own }: SceneNode, source: Observation, reportS: number | undefined) {
+  if (own !== null && isBooting(own)) return null;
+  if (own !== null && valueOf(own.proxmoxHa)?.runsLrm === false && hasSystemd(own)) return 'stopped';
+  if (own?.pmxcfsView?.state === 'known' && measureSilence(own).lrm !== null)
+    return hasSilentLrm(own) ? 'silent' : null;
+  const hasGuests = valueOf(source.proxmoxHa)?.manager?.services.some(({ node }) => node === name) === true;
+  const isTelling = (hasGuests || source.pmxcfsView?.state === 'known') && isSteady(source, SILENT_S);
+  return isTelling && reportS && ageOf(source, reportS) > LONG_SILENT_S ? 'silent' : null;
+}
+
+function isManagerSilent({ master, timestamp = 0 }: HaManager, members: readonly SceneNode[], source: Observation) {
+  if (!isSteady(source) || !hasSettled(source.haRules, FIRST_ROUND_S, source.atMs)) return false;
+  const own = members.find(({ name }) => name === master)?.observation ?? null;
+  const limitS = own === null ? LONG_SILENT_S : silenceLimitOf(own);
+  // The node of the manager has the right clock, but may have a copy that is no longer updated.
+  const isOverdue = own === null || (measureSilence(own).manager ?? Infinity) > limitS;
+  return isOverdue && ageOf(source, timestamp) > limitS;
+}
+
+/** Null when no quorate node has told the status of HA. */
+export function describeHa(nodes: readonly SceneNode[]): HaScene | null {
+  const live = nodes.flatMap(({ observation, ...node }) => (observation === null ? [] : { ...node, observation }));
+  // A pmxcfs that has given up, or runs in local mode, still answers with its old files.
+  const [source] = quorateOf(live)
+    .filter(
+      (node) => haOf(node)?.manager && haOf(node)?.requested && !listGivenUp(node.observation).includes(node.nodeId),
+    )
+    .sort(
+      (a, b) =>
+        Number(b.isMember) - Number(a.isMember) ||
+        (haOf(b)?.manager?.timestamp ?? 0) - (haOf(a)?.manager?.timestamp ?? 0),
+    );
+  const { manager, requested } = (source && haOf(source)) ?? {};
+  if (source === undefined || !manager || !requested) return null;
+  const members = nodes.filter(({ isMember }) => isMember);
+  const reports = findLrmReports(live);
+  const rules = valueOf(source.observation.haRules);
+  const view = valueOf(source.observation.pmxcfsView);
+  const crms = members.flatMap(({ name, observation }) => (isCrmStopped(observation) ? [] : name));
+  const stateOf = ({ isMember, name, nodeId }: SceneNode): string => {
+    // The manager takes the list of online nodes from pmxcfs.
+    if (!isMember || view?.nodes.find((node) => node.nodeId === nodeId)?.isOnline === false) return 'offline';
+    return manager.maintained?.includes(name) === true ? 'standby' : 'online';
+  };
+  return {
+    source,
+    manager,
+    isDisarmed: isHaDisarmed(live),
+    hasManager: crms.length > 0 && !isManagerSilent(manager, members, source.observation),
+    nodes: nodes.map((node) => ({ name: node.name, state: stateOf(node) })),
+    services: Object.entries(requested).map(([sid, wanted]) => {
+      const { node = null, state = null } = manager.services.find((service) => service.sid === sid) ?? {};
+      return { sid, node, state, wanted, isIgnored: wanted === 'ignored', failback: true };
+    }),
+    rules: rules?.rules ?? [],
+    deadLrms: new Map(
+      members.flatMap((node) => {
+        const fault = rateLrm(node, source.observation, reports.get(node.name));
+        return fault === null ? [] : [[node.name, fault] as const];
+      }),
+    ),
+    crms,
+    ties: rules === null ? null : valueOf(source.observation.haTies),
+  };
+}

@@ -1,0 +1,28 @@
+/** Turns the output of a node's own tools into the evidence of a finding. Pure. */
+import type { Evidence } from '../finding.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
+
+interface Named {
+  readonly name: string;
+  readonly observation: Observation;
+}
+
+/** The last log lines of a unit. There are none while it works. */
+export const quoteLog = ({ name, observation }: Named, unit: string): Evidence[] =>
+  (valueOf(observation.unitLogs)?.[unit] ?? []).map((line) => ({ node: name, text: `${unit}.service: ${line}` }));
+
+/** What a node that is not a member says about itself. */
+export function quoteOutage(node: Named): Evidence[] {
+  const { agent, engine } = node.observation;
+  const logs = ['corosync', 'ringmaster-pmxcfs'].flatMap((unit) => quoteLog(node, unit));
+  if (engine.state !== 'known' || engine.value.state.kind === 'down') return logs;
+  const { members, quorum } = engine.value;
+  const status = [
+    `Quorate: ${quorum.quorate ? 'Yes' : 'No'}`,
+    `Expected votes: ${quorum.expectedVotes}`,
+    `Total votes: ${quorum.totalVotes}`,
+    `Members: ${members.flatMap(({ name, nodeId, state }) => (state === 'member' ? (name ?? nodeId) : [])).join(' ')}`,
+  ];
+  const tool = agent.state === 'known' ? 'pvecm status' : 'corosync-quorumtool';
+  return [{ node: node.name, text: `${tool}: ${status.join(', ')}` }, ...logs];
+}

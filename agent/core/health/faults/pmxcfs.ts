@@ -1,0 +1,132 @@
+/** The faults by which the shared configuration does not work on a node that is online. checks/configuration.ts reports those without a `find`. */
+import { listed } from '../../conf/named-node.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { listProxmoxNodes } from '../cluster/live-nodes.ts';
+import { listGivenUp } from '../cluster/proxmox-node.ts';
+import { quoteLog } from '../cluster/tool-output.ts';
+import { hasHungMount } from '../observation/host-state.ts';
+import { settledValueOf } from '../observation/outcomes.ts';
+import { onNodes, type Fault } from './fault.ts';
+
+/** The faults that follow on a node without a working /etc/pve. */
+export const PMXCFS_EFFECTS = [
+  'node-trouble',
+  'watchdog-stalled',
+  'lrm-dead',
+  'ha-frozen',
+  'guest-down',
+  'no-recovery',
+];
+
+export const RESTART_PMXCFS =
+  'Check for a full disk with "df -h /var/lib/pve-cluster" there, and then run "systemctl restart pve-cluster".';
+
+const OUTAGE = {
+  check: 'configuration',
+  needs: [],
+  severity: 'error',
+  impact: 'redundancy',
+  during: ['restart'],
+  fix: 'remedy',
+} as const;
+
+/** pmxcfs has no nodelist until it has reached Corosync, which it tries every six seconds. */
+const CONNECT_S = 15;
+
+export const TREE_STALE: Fault = {
+  ...OUTAGE,
+  id: 'tree-stale',
+  during: ['restart', 'membership'],
+  explains: PMXCFS_EFFECTS,
+  explanation: 'pmxcfs answers on a node, but its view of the cluster or its copy of /etc/pve is not current.',
+};
+
+export const CIB_SILENT: Fault = {
+  ...OUTAGE,
+  id: 'cib-silent',
+  explanation: 'Pacemaker is running on a node, but neither cibadmin nor crm_mon gets an answer there.',
+};
+
+export const WATCHDOG_STALLED: Fault = {
+  ...OUTAGE,
+  id: 'watchdog-stalled',
+  releasedId: 'reset-coming',
+  impact: 'reset',
+  during: 'never',
+  isInHeadline: true,
+  explanation:
+    'HA cannot renew its lock in /etc/pve on a node with an armed watchdog, so the watchdog resets that node.',
+};
+
+export const PMXCFS_FAULTS: readonly Fault[] = [
+  {
+    ...OUTAGE,
+    id: 'pmxcfs-gave-up',
+    releasedId: 'store-failed',
+    during: 'never',
+    explains: [...PMXCFS_EFFECTS, 'tree-stale', 'pmxcfs-hangs', 'node-tree-hangs'],
+    explanation:
+      'pmxcfs could not write its database, usually on a full disk. It serves its old copy until it is restarted.',
+    find(_hosts, facts) {
+      const live = listProxmoxNodes(facts);
+      return facts.nodes.flatMap(({ name, nodeId }) => {
+        const witness = live.find(({ observation }) => listGivenUp(observation).includes(nodeId));
+        if (witness === undefined) return [];
+        const text = `corosync-cpgtool lists ${name} in the group pve_kvstore_v1, but not in pve_dcdb_v1.`;
+        const logs = live.flatMap((node) => (node.nodeId === nodeId ? quoteLog(node, 'pve-cluster') : []));
+        return {
+          message: `pmxcfs has stopped replicating on ${name}, so /etc/pve is outdated and cannot be written there.`,
+          nodes: [name],
+          evidence: [{ node: witness.name, text }, ...logs],
+          remedy: `It does not recover by itself. ${RESTART_PMXCFS}`,
+        };
+      });
+    },
+  },
+  {
+    ...OUTAGE,
+    id: 'pmxcfs-hangs',
+    releasedId: 'tree-hangs',
+    during: 'never',
+    explains: [...PMXCFS_EFFECTS, 'node-tree-hangs'],
+    explanation: 'pmxcfs does not answer reads on a node.',
+    find(_hosts, facts) {
+      // A write may only be waiting for another node, but pmxcfs reads from its own memory.
+      const hung = listProxmoxNodes(facts).filter(
+        ({ observation }) => hasHungMount(observation) && observation.sharedConf.state === 'unreadable',
+      );
+      return onNodes(hung, (names) => ({
+        message: `/etc/pve hangs on ${names}. No guest can be started or changed there.`,
+        evidence: hung.flatMap((node) => [
+          { node: node.name, text: 'A read of /etc/pve/corosync.conf did not return.' },
+          ...quoteLog(node, 'pve-cluster'),
+        ]),
+        remedy: RESTART_PMXCFS,
+      }));
+    },
+  },
+  {
+    ...OUTAGE,
+    id: 'pmxcfs-local',
+    explains: [...PMXCFS_EFFECTS, 'tree-stale'],
+    explanation:
+      'pmxcfs runs in local mode on a member. Its changes are not replicated, and its HA can start guests a second time.',
+    fix: 'repair',
+    find(_hosts, facts) {
+      const local = listProxmoxNodes(facts).filter(
+        ({ observation: host, state }) =>
+          state === 'member' &&
+          host.sharedConf.state === 'known' &&
+          settledValueOf(host.pmxcfsView, CONNECT_S)?.cluster === null,
+      );
+      return onNodes(local, (names) => ({
+        message: `pmxcfs is running in local mode on ${names}, so /etc/pve is separate from that of the cluster.`,
+        evidence: local.map(({ name }) => ({ node: name, text: '/etc/pve/.members lists no cluster.' })),
+        remedy: `HA there can start the cluster's guests a second time. When the copies meet, the one with more writes wins, so do not restart pmxcfs by hand on ${listed(local.map(({ name }) => name))}. ${USE_REPAIR}`,
+      }));
+    },
+  },
+  TREE_STALE,
+  CIB_SILENT,
+  WATCHDOG_STALLED,
+];

@@ -1,0 +1,149 @@
+/** Reads the HA rules and groups of Proxmox VE, and the disks and devices that tie an HA guest to its node. Pure. */
+import { readGuest } from '../../guests/conf/guest-conf.ts';
+import { isOn } from '../../guests/conf/properties.ts';
+import { judgeLines } from '../../guests/conf/proxmox-lines.ts';
+import { readSections } from '../../guests/conf/sections.ts';
+import { ownStoragesIn } from '../../guests/storages/own-storages.ts';
+import { listFullReplicas } from '../../guests/storages/proxmox-volumes.ts';
+
+export interface AffinityRule {
+  readonly id: string;
+  /** `only`: a strict node affinity, or a restricted group. `other`: a kind of a newer version. */
+  readonly kind: 'only' | 'prefer' | 'together' | 'apart' | 'other';
+  readonly isGroup: boolean;
+  readonly sids: readonly string[];
+  /** The highest priority first. */
+  readonly nodes: readonly { readonly name: string; readonly priority: number }[];
+  /** Only a group has this. It is null for a rule, where each resource has its own. */
+  readonly failback: boolean | null;
+  /** Why the manager does not apply it; null when it does. */
+  readonly unused: string | null;
+}
+
+const split = (list: string): string[] => list.split(/[\s,;]+/).filter((word) => word !== '');
+
+const nodesIn = (list: string): AffinityRule['nodes'] =>
+  split(list)
+    .map((word) => {
+      const [name = '', priority = '0'] = word.split(':');
+      return { name, priority: Number(priority) };
+    })
+    .sort((a, b) => b.priority - a.priority);
+
+export const readGroups = (text: string, services: readonly { sid: string; group: string | null }[]): AffinityRule[] =>
+  readSections(text)
+    .sections.map(({ id, options }): AffinityRule => ({
+      id,
+      kind: options.get('restricted') === '1' ? 'only' : 'prefer',
+      isGroup: true,
+      sids: services.filter(({ group }) => group === id).map(({ sid }) => sid),
+      nodes: nodesIn(options.get('nodes') ?? ''),
+      failback: options.get('nofailback') !== '1',
+      unused: null,
+    }))
+    .filter(({ sids }) => sids.length > 0);
+
+interface RuleFields {
+  readonly rule: string;
+  readonly type: string;
+  readonly resources: string;
+  readonly nodes: string;
+  readonly affinity?: string | undefined;
+  readonly strict?: boolean | undefined;
+  readonly disable?: boolean | undefined;
+  readonly errors?: Readonly<Record<string, string | readonly string[]>> | undefined;
+}
+
+/** The fields are the same in ha/rules.cfg and in the API, which adds `errors`. */
+export function toAffinityRule(fields: RuleFields): AffinityRule {
+  const { affinity, disable = false, errors = {}, nodes, resources, rule, strict = false, type } = fields;
+  const ofNodes = strict ? 'only' : 'prefer';
+  const ofResources = affinity === 'negative' ? 'apart' : 'together';
+  const isKnown = type === 'resource-affinity' || (type === 'node-affinity' && affinity !== 'negative');
+  return {
+    id: rule,
+    kind: !isKnown ? 'other' : type === 'node-affinity' ? ofNodes : ofResources,
+    isGroup: false,
+    sids: split(resources),
+    nodes: isKnown ? nodesIn(nodes) : [],
+    failback: null,
+    unused: disable ? 'it is disabled' : Object.values(errors).flat().join('; ') || null,
+  };
+}
+
+/** Each line begins with the path of its file and a colon. */
+function splitFiles(text: string): ReadonlyMap<string, string> {
+  const byPath = Map.groupBy(text.matchAll(/^([\w./-]+):(.*)$/gm), ([, path = '']) => path);
+  return new Map([...byPath].map(([path, lines]) => [path, lines.map(([, , line]) => `${line}\n`).join('')]));
+}
+
+/** The API would also tell which rules conflict, but each call of it takes a second of a processor. It refuses to create such rules. */
+export const HA_RULES_SHELL = `cd /etc/pve || exit 1
+grep -sHvE '^[[:space:]]*(comment|#)' ha/resources.cfg ha/groups.cfg ha/rules.cfg
+exit 0`;
+
+export interface HaRules {
+  readonly rules: readonly AffinityRule[];
+  /** The requested state of each resource, so that a new request is a change of this fact. */
+  readonly requests: readonly string[];
+}
+
+export function readHaRuleFiles(text: string): HaRules {
+  const files = splitFiles(text);
+  const sectionsOf = (name: string) => readSections(files.get(`ha/${name}.cfg`) ?? '').sections;
+  const services = sectionsOf('resources').map(({ id, options, type }) => ({
+    sid: `${type}:${id}`,
+    group: options.get('group') ?? null,
+    state: options.get('state') ?? 'started',
+  }));
+  const rules = sectionsOf('rules').map(({ id, options, type }) =>
+    toAffinityRule({
+      rule: id,
+      type,
+      resources: options.get('resources') ?? '',
+      nodes: options.get('nodes') ?? '',
+      affinity: options.get('affinity'),
+      strict: isOn(options.get('strict')),
+      disable: isOn(options.get('disable')),
+    }),
+  );
+  return {
+    rules: [...rules, ...readGroups(files.get('ha/groups.cfg') ?? '', services)],
+    requests: services.map(({ sid, state }) => `${sid} ${state}`),
+  };
+}
+
+/** The facts that tie a guest to some nodes. HA knows none of them. */
+export interface Ties {
+  readonly localStorages: readonly string[];
+  readonly replicas: readonly string[];
+  readonly hasDevices: boolean;
+}
+
+/** Prints only the lines about disks and devices, so no password or note leaves the node. */
+export const HA_TIES_SHELL = String.raw`cd /etc/pve || exit 1
+ids=$(sed -nE 's/^(vm|ct):[[:space:]]*([0-9]+).*/\2/p' ha/resources.cfg 2>/dev/null | tr '\n' ' ')
+[ -n "$ids" ] || exit 0
+set --
+for file in nodes/*/qemu-server/*.conf nodes/*/lxc/*.conf; do
+  id=${'$'}{file##*/}
+  case " $ids" in *" ${'$'}{id%.conf} "*) set -- "$@" "$file" ;; esac
+done
+grep -sHE '^(\[|rootfs:|(efidisk|ide|sata|scsi|tpmstate|virtio|mp|hostpci|usb|serial|parallel|dev)[0-9]+:)' /dev/null "$@"
+grep -sHE '^$|^[a-z]+:|^[[:space:]]+(shared|nodes|disable|target|remove_job)([[:space:]]|$)' storage.cfg replication.cfg
+exit 0`;
+
+export function readHaTies(text: string): Record<string, Ties> {
+  const files = splitFiles(text);
+  const tied = [...files].flatMap(([path, conf]) => {
+    const [, node = '', folder, vmid] = /^nodes\/([^/]+)\/(qemu-server|lxc)\/(\d+)\.conf$/.exec(path) ?? [];
+    if (vmid === undefined) return [];
+    const kind = folder === 'lxc' ? 'container' : 'vm';
+    const localStorages = ownStoragesIn(conf, kind, files.get('storage.cfg') ?? '');
+    const hasDevices = judgeLines(readGuest(conf), kind).devices.some(({ isMapped }) => !isMapped);
+    if (localStorages.length === 0 && !hasDevices) return [];
+    const replicas = listFullReplicas(files, { kind, node, vmid: Number(vmid) });
+    return [[`${kind === 'vm' ? 'vm' : 'ct'}:${vmid}`, { localStorages, replicas, hasDevices }] as const];
+  });
+  return Object.fromEntries(tied);
+}

@@ -1,0 +1,100 @@
+/** The questions by which the checks measure outcomes directly, and the facts that they yield. They change nothing. Pure. */
+import { GIVEN_UP_S, measureSilence, SILENT_S } from '../../health/cluster/proxmox-node.ts';
+import { valueOf, type Fact, type Observation } from '../../health/observation/observation.ts';
+import { hasSettled, type OutcomeFacts, type Reading } from '../../health/observation/outcomes.ts';
+import { HOST_NAMES_SHELL, readHostNames } from '../../health/readers/host-names.ts';
+import { PEER_LOGINS_SHELL, readPeerLogins } from '../../health/readers/peer-logins.ts';
+import { readManager, runsLrm } from '../../health/readers/proxmox-ha.ts';
+import { PROCESS_GROUPS_SHELL, readGivenUp, readPmxcfsView } from '../../health/readers/proxmox-members.ts';
+import { HA_RULES_SHELL, HA_TIES_SHELL, readHaRuleFiles, readHaTies } from '../../health/readers/proxmox-rules.ts';
+import { readUnitLogs, UNIT_LOGS_SHELL } from '../../health/readers/unit-logs.ts';
+
+/** Each interval is in seconds. A new value is read again soon, because it counts only once it has lasted. */
+const CONFIRM_S = 15;
+const SLOW_S = 200;
+
+const countHaGuests = ({ proxmoxHa }: Observation): number => Object.keys(valueOf(proxmoxHa)?.requested ?? {}).length;
+
+/** The HA files are read again at the moment when the last report of this node would be overdue. */
+export function haFilesInterval(last: Observation): number {
+  const { lrm, manager } = measureSilence(last);
+  const oldestS = Math.max(lrm ?? 0, manager ?? 0);
+  return countHaGuests(last) === 0 ? SILENT_S : Math.min(SILENT_S, Math.max(8, SILENT_S + 2 - oldestS));
+}
+
+/** fail2ban bans an address after five refused logins in ten minutes, so a lasting failure is tested less often than that. */
+function loginInterval({ atMs, peerLogins, pmxcfsView }: Observation): number {
+  if (pmxcfsView?.state !== 'known' || peerLogins === undefined) return SLOW_S;
+  if (pmxcfsView.sinceMs > peerLogins.atMs) return hasSettled(pmxcfsView, CONFIRM_S, atMs) ? CONFIRM_S : SLOW_S;
+  const errors = (valueOf(peerLogins) ?? []).flatMap(({ error }) => error ?? []);
+  if (peerLogins.state !== 'known' || errors.length === 0) return SLOW_S;
+  if (peerLogins.atMs === peerLogins.sinceMs) return CONFIRM_S;
+  return errors.some((error) => error.includes('Permission denied')) ? SLOW_S : 45;
+}
+
+function logInterval({ engine, givenUp, pmxcfs }: Observation): number {
+  const status = valueOf(engine);
+  const hasGivenUp = status !== null && valueOf(givenUp)?.includes(status.localNode) === true;
+  return hasGivenUp || status?.quorum.quorate === false || valueOf(pmxcfs)?.hangs === true ? 30 : 600;
+}
+
+const COSTLY = { isExpensive: true, seconds: 12 } as const;
+
+export const OUTCOME_QUESTIONS = [
+  {
+    ...COSTLY,
+    name: 'process-groups',
+    command: PROCESS_GROUPS_SHELL,
+    after: ['services'],
+    everyS: ({ givenUp }: Observation) => (hasSettled(givenUp, GIVEN_UP_S) ? 12 : GIVEN_UP_S / 2),
+    needs: 'proxmox',
+  },
+  { name: 'ha-rules', command: HA_RULES_SHELL, after: ['pmxcfs', 'services'], everyS: 120, needs: 'pmxcfs' },
+  {
+    ...COSTLY,
+    name: 'ha-ties',
+    command: HA_TIES_SHELL,
+    after: ['pmxcfs'],
+    // It reads one file for each HA guest.
+    everyS: (last: Observation) => (countHaGuests(last) === 0 ? 600 : Math.min(SLOW_S, 25 + countHaGuests(last) / 2)),
+    needs: 'pmxcfs',
+  },
+  {
+    ...COSTLY,
+    name: 'host-names',
+    command: HOST_NAMES_SHELL,
+    after: ['files', 'services'],
+    everyS: ({ hostNames }: Observation) => (hasSettled(hostNames, 1) ? SLOW_S : 5),
+  },
+  { ...COSTLY, name: 'peer-logins', command: PEER_LOGINS_SHELL, after: [], everyS: loginInterval, seconds: 40 },
+  // The capture filters the sections whose names end in "log" once more.
+  { ...COSTLY, name: 'unit-log', command: UNIT_LOGS_SHELL, after: ['services'], everyS: logInterval, seconds: 30 },
+] as const;
+
+const listStarts = (status: string): string[] =>
+  (readManager(status)?.services ?? []).flatMap(({ isRunning, sid, state }) =>
+    (state === 'started' && !isRunning) || state.startsWith('request_start') ? sid : [],
+  );
+
+interface FactReader {
+  fact<T>(name: string, parse: (text: string) => T | null, key?: string): Fact<T>;
+}
+
+/** The caller keeps the older fact while a value stays the same, so the mark remains only on values that have changed. */
+export function readOutcomes(answers: FactReader, isFirstReading: boolean): Required<OutcomeFacts> {
+  const read = <T>(name: string, parse: (text: string) => T): Reading<T> => {
+    const fact = answers.fact(name, parse, 'outcome');
+    return isFirstReading || fact.state !== 'known' ? fact : { ...fact, isChange: true };
+  };
+  return {
+    pmxcfsView: read('tree-members', readPmxcfsView),
+    givenUp: read('process-groups', readGivenUp),
+    lrmStart: read('ha-node', runsLrm),
+    haRules: read('ha-rules', readHaRuleFiles),
+    haTies: read('ha-ties', readHaTies),
+    haStarts: read('ha-manager', listStarts),
+    peerLogins: read('peer-logins', readPeerLogins),
+    hostNames: read('host-names', readHostNames),
+    unitLogs: read('unit-log', readUnitLogs),
+  };
+}
