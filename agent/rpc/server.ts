@@ -143,7 +143,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   };
   const beat = (): void => {
     // A pmxcfs that hangs sends no notification.
-    if (pace.isDue(monotonicMs()) || Date.now() - (lastTurnOfPmxcfs(layout) ?? 0) > REPORT_EVERY_MS) schedule();
+    if (pace.isDue(monotonicMs()) || node.clock.now() - (lastTurnOfPmxcfs(layout) ?? 0) > REPORT_EVERY_MS) schedule();
   };
   let heartbeat = setInterval(beat, REPORT_EVERY_MS - COALESCE_MS);
 

@@ -89,20 +89,13 @@ export class CapturedHost extends RemoteHost {
     const reading = inspectCapture(capture);
     const report = readReport(capture);
     this.sources.takeReading(reading);
-    if (report !== null) this.sources.takeReport(report, endMs);
+    if (report === null) this.sources.dropReport();
+    else this.sources.takeReport(report, endMs);
     this.sources.beginReading()();
     this.#reading = this.sources.complete(reading);
     this.connection = { kind: 'connected', sudo: false };
     this.agent = describeAgent(reading.observation, report);
     this.reportedMs = endMs;
-  }
-
-  override get observation(): Observation | null {
-    return this.sources.observation;
-  }
-
-  override get adopted(): HostReading | null {
-    return this.sources.adopted;
   }
 
   override get hostReport(): HostReport | null {

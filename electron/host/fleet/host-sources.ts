@@ -7,6 +7,7 @@ import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { parseReport } from '../agent/received.ts';
 import { toReading, type HostReading } from '../inspect/host-reading.ts';
 import { observeReport } from './host-report.ts';
+import { newsIn, newsInObservation } from './pace.ts';
 import { showObservation } from './shown-report.ts';
 
 /** When this differs, the files and processes that the shell has read may contradict the report. */
@@ -27,6 +28,13 @@ export class HostSources {
   /** The last report that changed the files, until a reading that began after it has ended. */
   #unread: NodeReport | null = null;
   #observation: Observation | null = null;
+  #isShellOnly = false;
+  #news = '';
+
+  /** The host has no agent, or one that has stopped reporting. Otherwise a reading waits for the agent's report. */
+  get isShellOnly(): boolean {
+    return this.#isShellOnly;
+  }
 
   /** Null while no agent has reported, and after it has stopped doing so on a host that still answers. */
   get report(): NodeReport | null {
@@ -35,14 +43,14 @@ export class HostSources {
 
   get observation(): Observation | null {
     const shell = this.#reading?.observation ?? null;
-    if (this.#agent === null) return shell;
+    if (this.#agent === null) return this.#isShellOnly ? shell : null;
     const own = observeReport(this.#agent.report, this.#agent.atMs);
     return (this.#observation ??= shell === null ? own : withAgentFacts(shell, own, this.#unread === null));
   }
 
   /** The reading of a host that has Corosync, and no trace of our agent. */
   get adopted(): HostReading | null {
-    const reading = this.#agent === null ? this.#reading : null;
+    const reading = this.#isShellOnly ? this.#reading : null;
     return reading !== null && isCorosyncHost(reading.observation) && !hasAgent(reading.observation) ? reading : null;
   }
 
@@ -64,6 +72,7 @@ export class HostSources {
   takeReport(report: NodeReport, atMs: number): readonly Change[] {
     const before = this.report;
     this.#agent = { report, atMs };
+    this.#isShellOnly = false;
     this.#observation = null;
     if (before !== null && describeFiles(before) === describeFiles(report))
       return describeRing(before) === describeRing(report) ? [] : ['ring'];
@@ -82,7 +91,15 @@ export class HostSources {
     };
   }
 
+  /** True if more than the measurements has changed since the last call. */
+  hasNews(): boolean {
+    const before = this.#news;
+    this.#news = `${this.report && newsIn(this.report)} ${this.#isShellOnly} ${this.#reading && newsInObservation(this.#reading.observation)}`;
+    return this.#news !== before;
+  }
+
   dropReport(): void {
+    this.#isShellOnly = true;
     this.#agent = null;
     this.#unread = null;
   }

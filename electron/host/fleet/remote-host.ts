@@ -14,9 +14,9 @@ import type { HostReading } from '../inspect/host-reading.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
 import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
 import type { NodeCapture } from '../inspect/capture-file.ts';
-import { HostWatcher } from '../inspect/host-watcher.ts';
+import { HostWatcher, inspectOnce } from '../inspect/host-watcher.ts';
 import { HostSources } from './host-sources.ts';
-import { AgentPulse, newsIn, newsInObservation, paceOf } from './pace.ts';
+import { AgentPulse, paceOf } from './pace.ts';
 import { shownName } from './host-names.ts';
 import { HostLogin } from './host-login.ts';
 import { observeConnection } from '../ssh/observed-connection.ts';
@@ -78,12 +78,9 @@ export class RemoteHost {
   #polling: Polling | null = null;
   /** What the shell and the agent have told. */
   protected readonly sources = new HostSources();
-  /** The observation comes from the shell alone, because the host has no agent, or one that has stopped reporting. */
-  #isShellOnly = false;
   #isAgentless = false;
   /** `agent` has failed by itself, and not in an installation. */
   #hasAgentEnded = false;
-  readonly #news = { agent: '', shell: '' };
 
   #wasWorking: boolean | null = null;
 
@@ -110,12 +107,12 @@ export class RemoteHost {
 
   /** Null until the shell or the agent has answered. */
   get observation(): Observation | null {
-    return this.#isShellOnly || this.report !== null ? this.sources.observation : null;
+    return this.sources.observation;
   }
 
   /** The last reading of a host that has Corosync, and no trace of our agent. */
   get adopted(): HostReading | null {
-    return this.#isShellOnly ? this.sources.adopted : null;
+    return this.sources.adopted;
   }
 
   /** The last status of its cluster engine, with or without an agent. */
@@ -147,7 +144,7 @@ export class RemoteHost {
 
   /** The agent answers, so the report is current. */
   get reachable(): boolean {
-    return this.#client !== null && this.connection.kind === 'connected' && !this.silent && !this.#isShellOnly;
+    return this.#client !== null && this.connection.kind === 'connected' && !this.silent && !this.sources.isShellOnly;
   }
 
   /** The connection is open, but neither the agent nor the shell answers: the host or the network hangs. */
@@ -167,7 +164,7 @@ export class RemoteHost {
 
   get #isWatched(): boolean {
     const fresh = Date.now() - this.reportedMs < STALE_MS;
-    return fresh && this.#isShellOnly && this.connection.kind === 'connected' && this.agent.kind !== 'refused';
+    return fresh && this.sources.isShellOnly && this.connection.kind === 'connected' && this.agent.kind !== 'refused';
   }
 
   /** The agent answers, or Corosync where there is none. */
@@ -193,13 +190,7 @@ export class RemoteHost {
   async observe(): Promise<HostReading> {
     if (this.#ssh === null) throw new Error(notConnected(this.entry.name));
     // A lab node may not be watched, and then keeps no session.
-    const ignore = (): void => undefined;
-    const watcher = this.#watcher ?? new HostWatcher(this.#ssh, { observed: ignore, softwareChanged: ignore });
-    try {
-      return this.sources.complete(await watcher.inspect());
-    } finally {
-      if (watcher !== this.#watcher) watcher.close();
-    }
+    return this.sources.complete(await (this.#watcher?.inspect() ?? inspectOnce(this.#ssh)));
   }
 
   /** Gets a new report from its agent, or inspects it again. */
@@ -467,13 +458,10 @@ export class RemoteHost {
     if (valueOf(reading.observation.installation)?.isDeleted === true && this.#installing === null)
       this.#client?.close();
     const hasFailed = this.agent.kind === 'failed' || this.#pulse?.isSilent === true;
-    if (this.#isAgentless || (hasFailed && Date.now() - this.heardMs > GIVES_UP_MS)) {
-      this.#isShellOnly = true;
-      this.sources.dropReport();
-    }
+    if (this.#isAgentless || (hasFailed && Date.now() - this.heardMs > GIVES_UP_MS)) this.sources.dropReport();
     if (this.adopted !== null) this.#options.events.inspected(reading);
-    if (this.#isShellOnly) this.heardMs = this.reportedMs = Date.now();
-    this.#noteNews('shell', `${this.#isShellOnly} ${newsInObservation(reading.observation)}`, wasAnswering);
+    if (this.sources.isShellOnly) this.heardMs = this.reportedMs = Date.now();
+    this.#noteNews(wasAnswering);
   }
 
   async #listen(ssh: SshConnection): Promise<void> {
@@ -498,14 +486,14 @@ export class RemoteHost {
     try {
       const report = await client.watch();
       this.#client = client;
-      this.#news.agent = '';
+
       const { version } = client.greeting;
       this.agent = {
         kind: 'running',
         version,
         ...(!this.simulated && isUpgrade(version, bundled) && { upgrade: bundled }),
       };
-      this.#takeReport(report);
+      this.#takeReport(report, false);
       for (const entry of await client.events(PAST_EVENTS)) events.event(entry);
       const reason = await client.closed;
       if (reason instanceof LimitExceeded) throw reason;
@@ -519,19 +507,16 @@ export class RemoteHost {
     }
   }
 
-  #takeReport(report: NodeReport): void {
-    const wasAnswering = this.answers && this.report !== null;
+  #takeReport(report: NodeReport, wasAnswering = this.reachable): void {
     this.heardMs = this.reportedMs = Date.now();
-    this.#isShellOnly = false;
+
     const changes = this.sources.takeReport(report, this.reportedMs);
     this.#polling?.announce(changes);
-    this.#noteNews('agent', newsIn(report), wasAnswering);
+    this.#noteNews(wasAnswering);
   }
 
-  #noteNews(source: 'agent' | 'shell', news: string, wasAnswering: boolean): void {
-    const isSame = wasAnswering && this.#news[source] === news;
-    this.#news[source] = news;
-    this.#options.events[isSame ? 'measured' : 'changed']();
+  #noteNews(wasAnswering: boolean): void {
+    this.#options.events[this.sources.hasNews() || !wasAnswering ? 'changed' : 'measured']();
   }
 
   #connect(show: (state: LoginState) => void, isNewLogin = false): ReturnType<typeof openConnection> {

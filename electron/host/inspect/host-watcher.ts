@@ -148,6 +148,12 @@ export class HostWatcher {
   }
 }
 
+/** Reads a host in a session of its own. */
+export function inspectOnce(ssh: Pick<SshConnection, 'open' | 'silence'>): Promise<HostReading> {
+  const watcher = new HostWatcher(ssh, { observed: () => undefined, softwareChanged: () => undefined });
+  return watcher.inspect().finally(() => watcher.close());
+}
+
 /** The texts of corosync.conf must stay as they are. Throws LimitExceeded for an observation that no real host gives. */
 export function withoutControlCharacters({ diskConf, runningConf, sharedConf, ...rest }: Observation): Observation {
   return { ...sanitized(rest), diskConf, runningConf, sharedConf };

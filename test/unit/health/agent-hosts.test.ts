@@ -39,7 +39,8 @@ const read = (id: number, more: Answers = {}) =>
 
 function hostOf(id: number, more: Answers = {}, told: NodeReport | null = reportOf(id), hostId = `h${id}`): HostReport {
   const sources = new HostSources();
-  if (told !== null) sources.takeReport(told, 1000);
+  if (told === null) sources.dropReport();
+  else sources.takeReport(told, 1000);
   const finish = sources.beginReading();
   sources.takeReading(read(id, more));
   finish();
@@ -60,6 +61,7 @@ test('a mounted /etc/pve does not make a host with our agent one of Proxmox VE',
   for (const installation of ['program\nmount\n', 'mount\n']) {
     const sources = new HostSources();
     sources.takeReading(read(1, { installation }));
+    sources.dropReport();
     assert.deepEqual([isProxmox(sources.observation ?? assert.fail()), sources.adopted], [false, null]);
   }
   assert.equal(isProxmox(read(1, { installation: '' }).observation), true);
