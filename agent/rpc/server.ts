@@ -141,9 +141,12 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     pace.noteChange(monotonicMs());
     schedule();
   };
+  let lastTurnMs: number | null = null;
   const beat = (): void => {
-    // A pmxcfs that hangs sends no notification.
-    if (pace.isDue(monotonicMs()) || node.clock.now() - (lastTurnOfPmxcfs(layout) ?? 0) > REPORT_EVERY_MS) schedule();
+    // A pmxcfs that hangs sends no notification, and does not renew its sign of life.
+    const before = lastTurnMs;
+    lastTurnMs = lastTurnOfPmxcfs(layout);
+    if (pace.isDue(monotonicMs()) || lastTurnMs === before) schedule();
   };
   let heartbeat = setInterval(beat, REPORT_EVERY_MS - COALESCE_MS);
 
