@@ -57,7 +57,6 @@ echo "${mark} done"`;
 /** The node reads its clock after it was asked and before its answer arrives. Each round narrows that down. */
 export class ClockBounds {
   #askedMs = nowMs();
-  #nodeMs = Number.NaN;
   #leastMs = -Infinity;
   #mostMs = Infinity;
 
@@ -66,19 +65,14 @@ export class ClockBounds {
   }
 
   noteAnswer(seconds: string): void {
-    this.#nodeMs = Number(seconds.trim() || Number.NaN) * 1000;
-    this.#leastMs = Math.max(this.#leastMs, this.#nodeMs - nowMs());
-    this.#mostMs = Math.min(this.#mostMs, this.#nodeMs - this.#askedMs);
+    const nodeMs = Number(seconds.trim() || Number.NaN) * 1000;
+    this.#leastMs = Math.max(this.#leastMs, nodeMs - nowMs());
+    this.#mostMs = Math.min(this.#mostMs, nodeMs - this.#askedMs);
   }
 
-  result(): Pick<NodeAnswers, 'clock' | 'nowMs'> {
-    const leastMs = this.#leastMs;
-    const mostMs = this.#mostMs;
-    return {
-      // The bounds are no numbers where date(1) knows no %N.
-      clock: Number.isFinite(leastMs + mostMs) ? { leastMs, mostMs } : null,
-      nowMs: Number.isFinite(this.#nodeMs) ? this.#nodeMs : nowMs(),
-    };
+  /** Null where date(1) knows no %N. */
+  result(): NodeAnswers['clock'] {
+    return Number.isFinite(this.#leastMs + this.#mostMs) ? { leastMs: this.#leastMs, mostMs: this.#mostMs } : null;
   }
 }
 
@@ -101,6 +95,6 @@ function listen({ stdin, stdout }: OpenScript, mark: string, clock: ClockBounds)
     stdin.write('\n');
     begun.resolve(null);
   });
-  const answers = (): NodeAnswers => ({ answers: readSections(text, mark), ...clock.result() });
+  const answers = (): NodeAnswers => ({ answers: readSections(text, mark), clock: clock.result() });
   return { begun: begun.promise, done: done.promise, answers };
 }

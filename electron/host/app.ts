@@ -108,10 +108,10 @@ export class HostApp {
         this.#fleet.cluster(id).engine === 'corosync' && this.#fleet.cluster(id).adopted === null
           ? within(this.api.haState(id), HA_MS, `no response within ${HA_MS / 1000} s`)
           : null,
-      keep: async (id, { news }) => {
+      keep: async (id, findings) => {
         if (this.#fleet.refusal(id) !== null) return;
         const host = this.#fleet.reachableMembers(id).find(({ client }) => client?.can('keepCheckup'));
-        await host?.client?.keepCheckup(news).catch(() => false);
+        await host?.client?.keepCheckup(findings).catch(() => false);
       },
     });
     this.#applyChecks = new ApplyChecks({

@@ -1,18 +1,22 @@
-/** The check-up as a command makes it: this node examines itself, and the others through SSH. It needs neither quorum nor /etc/pve. */
+/** The health check as a command makes it: this node examines itself, and the others through SSH. It needs neither quorum nor /etc/pve. */
 import { haState } from '../../changes/ha/state.ts';
-import type { LinkStatus } from '../../core/engine/engine.ts';
 import { listedNodes, localNode } from '../../core/engine/settings.ts';
-import { allFindings } from '../../core/health/checks/run-checks.ts';
-import { checkUp, examinationFindings, withFindings, type Checkup } from '../../core/health/checkup/checkup.ts';
-import type { CheckupFacts, Examination } from '../../core/health/checkup/facts.ts';
+import { checkUp, listNews, withFindings, type Checkup } from '../../core/health/checkup/checkup.ts';
 import { haFindings } from '../../core/health/checkup/ha-rules.ts';
-import type { Finding } from '../../core/health/finding.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
-import { textOf } from '../../core/health/readers/sections.ts';
+import type { ClusterFacts } from '../../core/health/cluster/facts.ts';
+import { withEntry } from '../../core/health/faults/catalogue.ts';
+import { loginsRefused } from '../../core/health/faults/ssh.ts';
+import type { Finding } from '../../core/health/finding.ts';
+import { observeAgent, withAgentFacts } from '../../core/health/observation/from-agent.ts';
+import { NOT_COLLECTED, unreadable, valueOf, type Observation } from '../../core/health/observation/observation.ts';
+import { textOf, type Question } from '../../core/health/readers/sections.ts';
 import { askNode, type OpenScript } from '../../os/ask-node.ts';
 import { keepCheckup } from '../../inspect/checkup/last-checkup.ts';
 import { questionsFor, type Subject, type NodeAnswers } from '../../core/inspect/checkup/questions.ts';
-import { readExamination } from '../../core/inspect/checkup/read-answers.ts';
+import { withOnDemandFacts } from '../../core/inspect/checkup/read-answers.ts';
+import { pickQuestions, QUESTIONS } from '../../core/inspect/observation/questions.ts';
+import { readObservation } from '../../core/inspect/observation/read-observation.ts';
 import { localAddresses } from '../../node/network.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers, Unreachable } from '../../node/peers/peers.ts';
@@ -20,7 +24,6 @@ import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { startProgram, type Started } from '../../os/run-program.ts';
 import { within } from '../../os/wait.ts';
 import { err, messageOf, ok, type Result } from '../../core/result.ts';
-import { nodeId as toNodeId } from '../../core/totem/ids.ts';
 import { ownReport, type OwnReport } from './own-facts.ts';
 import type { NodeState } from '../pvecm-context.ts';
 
@@ -40,67 +43,81 @@ export async function checkCluster(node: Node, state: NodeState): Promise<Checku
   const self = localNode(nodes, node.hostname, new Set(localAddresses()))?.nodeId ?? state.status.localNode;
   const asked = await Promise.all(
     members.map(async (member) => {
+      const { name } = member;
       const subject = { node: member, members, hasAgent: true, usesCorosync: own.engine.engine === 'corosync' };
       const isSelf = member.nodeId === self;
       const told = await (isSelf ? askSelf(subject) : askOther(node, subject));
-      return { subject, told, report: isSelf ? own : told.ok ? reportIn(told.value) : null };
+      if (!told.ok) return { name, reason: told.error };
+      const report = isSelf ? own : reportIn(told.value);
+      return {
+        id: name,
+        name,
+        report,
+        observation: withOnDemandFacts(observe(told.value, report), subject, told.value),
+      };
     }),
   );
-  const examined = asked.flatMap(({ report, subject, told }) =>
-    told.ok ? readExamination(subject, told.value, report?.engine ?? null) : [],
+  const examined = asked.filter((result) => result.observation !== undefined);
+  const local = examined.find(({ report }) => report === own);
+  const hosts = [...examined, ...(local ? [] : [{ id: '', observation: observeAgent(own, 0) }])];
+  // This command logs in as the nodes do, so a refusal here is one for all of them.
+  const refused = asked.flatMap(({ name, reason }) =>
+    reason?.includes('pvecm updatecerts') ? withEntry(loginsRefused(name)) : [],
   );
-  const reports = asked.flatMap(({ report, subject }) =>
-    report === null
-      ? []
-      : withLinks(
-          report,
-          examined.find(({ nodeId }) => nodeId === subject.node.nodeId),
-        ),
-  );
-  const { facts, primary } = assessReports(reports.length > 0 ? reports : [own]);
-  const found: CheckupFacts = {
-    cluster: facts.cluster,
-    members,
-    witness: primary.status.quorum.witness ?? null,
-    live: allFindings(facts),
-    examined,
-    silent: asked.flatMap(({ subject, told }) => (told.ok ? [] : { name: subject.node.name, reason: told.error })),
-  };
-  const checkup = checkUp(found);
-  const ha = await examineHa(node, found, checkup);
-  await keepCheckup(node, [...examinationFindings(found), ...(ha.ok ? ha.value : [])]);
+  const checkup = withFindings(checkUp({ hosts: hosts.map((host) => ({ ...host, isLive: true })) }, asked), refused);
+  const reported = assessReports([own, ...examined.flatMap(({ report }) => (report === own ? [] : (report ?? [])))]);
+  const hasHa = local?.observation.pacemaker.state === 'known' && local.observation.treeHang?.state !== 'known';
+  const ha = hasHa ? await examineHa(node, reported.facts.cluster, checkup) : ok([]);
+  await keepCheckup(node, [...listNews(checkup, reported.allFindings), ...(ha.ok ? ha.value : [])]);
   if (ha.ok) return withFindings(checkup, ha.value);
   const unchecked = { check: 'the HA state', node: node.hostname, reason: ha.error };
   return { ...checkup, unchecked: [...checkup.unchecked, unchecked] };
 }
 
-async function examineHa(node: Node, facts: CheckupFacts, { findings }: Checkup): Promise<Result<Finding[], string>> {
-  const own = facts.examined.find(({ name }) => name === node.hostname);
-  if (own === undefined || own.pacemaker === null || own.treeHang !== null) return ok([]);
+async function examineHa(node: Node, cluster: ClusterFacts, { findings }: Checkup): Promise<Result<Finding[], string>> {
   try {
     const ha = await within(haState(node), HA_MS, `no response within ${HA_MS / 1000} s`);
-    return ok(haFindings(ha, facts.cluster, findings));
+    return ok(haFindings(ha, cluster, findings));
   } catch (error) {
     return err(messageOf(error));
   }
 }
 
-/** A command that has just connected to Corosync has not read its links yet, so those of the examination count. */
-function withLinks(report: OwnReport, examination: Examination | undefined): OwnReport {
-  const { engine } = report;
-  if (engine.engine !== 'corosync' || examination === undefined) return report;
-  const unmeasured = { address: '', since: null, latencyUs: null, mtu: null };
-  const links = examination.links.map(({ connected, downs, link, peer }): LinkStatus => {
-    return { ...unmeasured, link, peer: toNodeId(peer), connected, state: connected ? 'up' : 'down', failures: downs };
-  });
-  return { ...report, engine: { ...engine, links } };
+/** These say nothing about a node with our agent. The last two may take half a minute, and this command tests the logins itself. */
+const SKIPPED = [
+  'objects',
+  'tool-signs',
+  'pve-version',
+  'crm-version',
+  'pcsd',
+  'tree-mount',
+  'unit-log',
+  'peer-logins',
+];
+
+/** The questions of the observation and of the health check. Each read of a hung /etc/pve takes its time limit, so those come last. */
+function listQuestions(subject: Subject): Question[] {
+  const usable = [undefined, ...(subject.usesCorosync ? ['corosync', 'pacemaker'] : [])];
+  const observed = QUESTIONS.filter(({ name, needs }) => usable.includes(needs) && !SKIPPED.includes(name));
+  return [...observed, ...questionsFor(subject), ...pickQuestions('tree-conf')];
+}
+
+function observe({ answers }: NodeAnswers, report: OwnReport | null): Observation {
+  const shell = readObservation(answers, Date.now());
+  if (report === null)
+    return answers.get(REPORT.name)?.kind === 'said'
+      ? { ...shell, agent: unreadable(NOT_COLLECTED, shell.atMs) }
+      : shell;
+  // A command that has just connected to Corosync has not read its links yet.
+  const { links } = valueOf(shell.engine) ?? report.engine;
+  return withAgentFacts(shell, observeAgent({ ...report, engine: { ...report.engine, links } }, shell.atMs), true);
 }
 
 /** The working folder of this command may be in /etc/pve. */
 const askSelf = (subject: Subject): Promise<Result<NodeAnswers, string>> =>
   askNode(
     (script) => opened(startProgram('sh', ['-c', script], { cwd: '/', timeoutMs: SCRIPT_MS })),
-    questionsFor(subject),
+    listQuestions(subject),
   );
 
 async function askOther(self: Node, subject: Subject): Promise<Result<NodeAnswers, string>> {
@@ -110,7 +127,7 @@ async function askOther(self: Node, subject: Subject): Promise<Result<NodeAnswer
     new Peers(self).start(subject.node.name, script, { timeoutMs: SCRIPT_MS }).then(opened, (error: unknown) => {
       throw error instanceof Unreachable ? new Error(error.reason) : error;
     });
-  return askNode(open, questionsFor(subject), [REPORT]);
+  return askNode(open, listQuestions(subject), [REPORT]);
 }
 
 function opened({ child, ended }: Started): OpenScript {

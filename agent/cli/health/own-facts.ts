@@ -2,7 +2,7 @@
 import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
 import { describeLosses } from '../../core/health/baseline/compare.ts';
 import { runChecks } from '../../core/health/checks/run-checks.ts';
-import { loginsRefused } from '../../core/health/checkup/ssh-rules.ts';
+import { loginsRefused } from '../../core/health/faults/ssh.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
 import { TREE_EMPTIED } from '../../core/health/faults/emptied-tree.ts';
 import type { Facts } from '../../core/health/cluster/facts.ts';

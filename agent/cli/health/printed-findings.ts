@@ -1,7 +1,16 @@
-/** Gives findings the fields and values that programs read from `pvecm status --json`, `pvecm probe --json` and `pvecm may-stop --json`. */
+/** Gives findings the fields and values that programs read from the `--json` of `pvecm status`, `doctor`, `probe` and `may-stop`. */
+import { worstFirst, type Finding } from '../../core/health/finding.ts';
 import type { Check } from '../../core/health/checks/check.ts';
 import type { NetworkFinding } from '../../core/health/network/rules.ts';
 import type { StopAnswer } from '../../core/may-stop/may-stop.ts';
+
+const withEffects = (found: Finding): Finding[] => [
+  found,
+  ...(found.effects ?? []).flatMap(withEffects).filter(({ id }) => id !== found.id),
+];
+
+/** Programs look for an id such as `node-absent` in the list itself, also when another finding explains it. */
+export const printedFindings = (findings: readonly Finding[]): Finding[] => worstFirst(findings.flatMap(withEffects));
 
 export const printedProblem = ({ cells, hosts, id, link, message, remedy, severity }: NetworkFinding) => ({
   rule: id,

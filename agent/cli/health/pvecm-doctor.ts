@@ -6,6 +6,7 @@ import type { Finding } from '../../core/health/finding.ts';
 import { messageOf } from '../../core/result.ts';
 import { inLines } from '../../core/visible-text.ts';
 import { checkCluster } from './check-cluster.ts';
+import { printedFindings } from './printed-findings.ts';
 import { answer, EXIT_USAGE, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { complain } from '../terminal.ts';
 
@@ -20,7 +21,7 @@ export function addDoctorCommand(program: Command, context: PvecmContext): void 
     .action(async (options: JsonOption) => {
       try {
         const checkup = inLines(await checkCluster(context.node, await context.look()));
-        answer(options, checkup, checkupText(checkup));
+        answer(options, { ...checkup, findings: printedFindings(checkup.findings) }, checkupText(checkup));
         context.exitCode = EXIT_CODES[checkup.verdict];
       } catch (error) {
         complain(`pvecm: ${messageOf(error)}\n`);
@@ -29,10 +30,11 @@ export function addDoctorCommand(program: Command, context: PvecmContext): void 
     });
 }
 
-const findingLines = ({ evidence, message, remedy, severity }: Finding): string[] => [
+const findingLines = ({ effects = [], evidence, message, remedy, severity }: Finding): string[] => [
   '',
   `${LABELS[severity]}: ${message}`,
   ...evidence.map(({ node, text }) => `  ${node}: ${text}`),
+  ...effects.map((effect) => `  Effect: ${effect.message}`),
   ...(remedy === null ? [] : [`  Fix: ${remedy.text}`]),
   ...(remedy?.command === undefined ? [] : [`  Run: ${remedy.command}`]),
 ];

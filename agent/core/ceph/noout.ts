@@ -4,7 +4,7 @@
  * the flag back after a crash, and an administrator's flag is never taken for ours.
  */
 import * as z from 'zod/mini';
-import type { LeftFlag } from '../health/checkup/facts.ts';
+import type { LeftFlag } from '../health/observation/on-demand.ts';
 import { ASK_MAPS, ASK_OSDS, idsOf, ownDaemons, readOsdMap, tracesIn, type OsdMap } from './maps.ts';
 import { call, cephScript, NoAnswer, orUnknown, Output, runCeph, type CephAnswer, type RootShell } from './script.ts';
 

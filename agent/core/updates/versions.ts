@@ -1,5 +1,5 @@
 /** The kernels of a node and the versions of its programs. The questions are cheap, so the check-up asks them too. */
-import type { Versions } from '../health/checkup/facts.ts';
+import type { Versions } from '../health/observation/on-demand.ts';
 import { MANAGER_SHELL } from './node-shell.ts';
 
 /** Prints a line for each program that is installed, with its name first. */

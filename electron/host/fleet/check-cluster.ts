@@ -1,11 +1,14 @@
 /** The check-up as the app makes it: through the connection that it has to each member, with or without our agent. */
 import { randomBytes } from 'node:crypto';
-import { checkUp, examinationFindings } from '../../../agent/core/health/checkup/checkup.ts';
-import type { CheckupFacts, Examination } from '../../../agent/core/health/checkup/facts.ts';
+import { checkUp, listNews, type ExaminedNode } from '../../../agent/core/health/checkup/checkup.ts';
+import { hasAgent, hasHungMount } from '../../../agent/core/health/observation/host-state.ts';
 import { askScript, readSections, textOf, type Question } from '../../../agent/core/health/readers/sections.ts';
 import { askNode, CLOCK_ROUNDS, ClockBounds, type OpenScript } from '../../../agent/os/ask-node.ts';
 import { questionsFor, QUESTION_S, type NodeAnswers } from '../../../agent/core/inspect/checkup/questions.ts';
-import { readExamination } from '../../../agent/core/inspect/checkup/read-answers.ts';
+import { withOnDemandFacts } from '../../../agent/core/inspect/checkup/read-answers.ts';
+import { pickQuestions } from '../../../agent/core/inspect/observation/questions.ts';
+import { readObservation } from '../../../agent/core/inspect/observation/read-observation.ts';
+import { withAgentFacts } from '../../../agent/core/health/observation/from-agent.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { err, messageOf, ok, type Result } from '../../../agent/core/result.ts';
 import { sanitized } from '../agent/received.ts';
@@ -17,58 +20,55 @@ import type { RemoteHost } from './remote-host.ts';
 /** A host whose Corosync hangs takes longer to inspect; then its last facts count. Milliseconds. */
 const INSPECT_MS = 10_000;
 
+/** The app does not watch a simulated host, whose shell can answer only these questions of the observation. */
+const OF_SIMULATED = pickQuestions('now', 'installation', 'conf', 'key', 'addresses', 'tree-conf');
+
 export async function checkCluster(fleet: Fleet, clusterId: string): Promise<ClusterCheckup> {
   const before = fleet.cluster(clusterId);
   const asked = await Promise.all(
-    before.members.map(async (member) => ({ member, told: await examine(fleet, before, member) })),
+    before.members.map(async (member) => {
+      const examined = await examine(fleet, before, member);
+      return examined.ok ? examined.value : { name: member.name, reason: examined.error };
+    }),
   );
-  const { facts: cluster, findings, members, quorum } = fleet.cluster(clusterId);
-  const facts: CheckupFacts = {
-    cluster,
-    members,
-    witness: quorum.witness ?? null,
-    live: [...members.flatMap((member) => member.findings ?? []), ...findings],
-    examined: asked.flatMap(({ told }) => (told.ok ? told.value : [])),
-    silent: asked.flatMap(({ member, told }) => (told.ok ? [] : { name: member.name, reason: told.error })),
-  };
-  return sanitized({ ...checkUp(facts), news: examinationFindings(facts), atMs: Date.now() });
+  const { findings, members } = fleet.cluster(clusterId);
+  const checkup = checkUp(fleet.observed(clusterId), asked);
+  const live = [...members.flatMap((member) => member.findings ?? []), ...findings];
+  return sanitized({ ...checkup, news: listNews(checkup, live), atMs: Date.now() });
 }
 
 async function examine(
   fleet: Fleet,
   { engine, members }: ClusterView,
   node: ClusterMember,
-): Promise<Result<Examination, string>> {
+): Promise<Result<ExaminedNode, string>> {
   if (node.hostId === null) return err('it is not in the list of hosts');
   const host = fleet.host(node.hostId);
-  const { ssh } = host;
+  const { capture, ssh } = host;
   if (ssh === null) return err('it is not connected');
-  const subject = { node, members, hasAgent: host.client !== null, usesCorosync: engine === 'corosync' };
-  if (subject.hasAgent) {
-    const told = await askNode((script) => open(ssh, script), questionsFor(subject));
-    return told.ok ? ok(readExamination(subject, told.value, host.answers ? host.engine : null)) : told;
-  }
-  // The inspection comes first, because it would take a question that hangs in /etc/pve for a program that waits there.
-  const facts =
-    (await withinOr(
-      host.observe().catch(() => null),
-      INSPECT_MS,
-      null,
-    )) ?? host.adopted;
-  if (facts === null) return err('it is not responding');
+  // The observation comes first, because it would take a question that hangs in /etc/pve for a program that waits there.
+  const reading = host.simulated
+    ? null
+    : await withinOr(
+        host.observe().catch(() => null),
+        INSPECT_MS,
+        null,
+      );
+  const observation = reading?.observation ?? host.hostReport?.observation;
+  if (observation === undefined) return err('it is not responding');
+  const subject = { node, members, hasAgent: hasAgent(observation), usesCorosync: engine === 'corosync' };
+  const questions = [...(host.simulated ? OF_SIMULATED : []), ...questionsFor(subject)];
   // A script that hangs in /etc/pve must not block the session that watches the host.
-  const watcher = facts.treeHangs ? null : host.watcher;
-  const questions = questionsFor(subject);
-  if (host.capture !== null) {
-    const recorded = { answers: host.capture.answers('check', questions), clock: null, nowMs: host.capture.endMs };
-    return ok(
-      readExamination(subject, { ...recorded, whyNoClock: 'a capture cannot compare clocks' }, facts.status, facts),
-    );
-  }
-  const told = await (watcher === null
-    ? askNode((script) => open(ssh, script), questions)
-    : askWatched(watcher, questions));
-  return told.ok ? ok(readExamination(subject, told.value, host.answers ? facts.status : null, facts)) : told;
+  const watcher = hasHungMount(observation) || subject.hasAgent ? null : host.watcher;
+  const told =
+    capture !== null
+      ? ok({ answers: capture.answers('check', questions), clock: null, whyNoClock: 'a capture cannot compare clocks' })
+      : await (watcher === null ? askNode((script) => open(ssh, script), questions) : askWatched(watcher, questions));
+  if (!told.ok) return told;
+  const whole = host.simulated
+    ? withAgentFacts(readObservation(told.value.answers, Date.now()), observation, true)
+    : observation;
+  return ok({ id: host.id, name: node.name, observation: withOnDemandFacts(whole, subject, told.value) });
 }
 
 /** With env, the long-lived shell does not use a path that it has remembered. */
@@ -87,7 +87,7 @@ async function askWatched(
       clock.noteAnswer(textOf(await watcher.ask([CLOCK]), CLOCK.name) ?? '');
     }
     const { stdout } = await watcher.exec(askScript(questions, mark, QUESTION_S));
-    return ok({ answers: readSections(stdout, mark), ...clock.result() });
+    return ok({ answers: readSections(stdout, mark), clock: clock.result() });
   } catch (error) {
     return err(messageOf(error));
   }

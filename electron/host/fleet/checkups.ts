@@ -1,6 +1,6 @@
 /** Keeps the last check-up of each cluster, and makes a new one after each change of the cluster. All times are milliseconds. */
-import { withFindings } from '../../../agent/core/health/checkup/checkup.ts';
-import type { Unchecked } from '../../../agent/core/health/checkup/facts.ts';
+import { listNews, withFindings } from '../../../agent/core/health/checkup/checkup.ts';
+import type { Unchecked } from '../../../agent/core/health/checkup/unchecked.ts';
 import { haFindings } from '../../../agent/core/health/checkup/ha-rules.ts';
 import { worstFirst, type Finding } from '../../../agent/core/health/finding.ts';
 import { messageOf } from '../../../agent/core/result.ts';
@@ -30,7 +30,7 @@ export interface CheckupPorts {
   /** Null for a cluster that cannot have HA, and for one without our agent, whose assessment has its HA. */
   haState(clusterId: string): Promise<HaView | null>;
   /** Stores the findings in the cluster, for its commands. Never rejects. */
-  keep(clusterId: string, checkup: ClusterCheckup): Promise<void>;
+  keep(clusterId: string, findings: readonly Finding[]): Promise<void>;
   changed(): void;
 }
 
@@ -186,7 +186,7 @@ export class Checkups {
         if (!isAsked && (this.#isChanging(after) || after.configVersion !== cluster.configVersion)) return checkup;
         [entry.last, entry.error] = [checkup, null];
         end(checkup.news.some(({ severity }) => severity !== 'info'));
-        if (state === this.#fingerprint(after, entry)) void this.#ports.keep(cluster.id, checkup);
+        if (state === this.#fingerprint(after, entry)) void this.#ports.keep(cluster.id, listForCommands(checkup));
         return checkup;
       } catch (error) {
         entry.error = messageOf(error);
@@ -214,6 +214,9 @@ export class Checkups {
     return addCheck(checkup, checkHa, { check: 'the HA state', node: name });
   }
 }
+
+/** A command has only the report of its own node, so it also lacks some findings that the app sees live. */
+const listForCommands = (checkup: ClusterCheckup): Finding[] => [...checkup.news, ...listNews(checkup, checkup.news)];
 
 async function addCheck(checkup: ClusterCheckup, check: Check, subject: Omit<Unchecked, 'reason'>) {
   try {

@@ -7,6 +7,7 @@ import { assessCluster, type Assessment, type ClusterOperation } from '../../../
 import type { Reporter } from '../../../agent/core/health/cluster/identify.ts';
 import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/core/health/cluster/nodes.ts';
 import { listPlacements } from '../../../agent/core/health/cluster/workloads.ts';
+import { entryOf } from '../../../agent/core/health/faults/catalogue.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import { hasAgent, clockOf } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
@@ -44,12 +45,12 @@ export const isOld = (heardMs: number, nowMs: number): boolean => nowMs - heardM
 
 type Member = ReportedHost & Reporter;
 
-/** The votes and the QDevice are live facts, so what an old health check has said about them no longer counts. */
-const ABOUT_VOTES = new Set(['no-witness', 'witness-no-vote', 'two-quorums']);
-
 /** The same cluster with its check-up, and with the verdict that follows from both. */
 export function withCheckup<State extends ClusterState>(cluster: State, checkup: CheckupState): State {
-  const news = (checkup.last?.news ?? []).filter(({ id }) => !(checkup.isOld && ABOUT_VOTES.has(id)));
+  // The nodes or the QDevice may have changed since an old health check.
+  const isOutdated = (found: Finding): boolean =>
+    checkup.isOld && entryOf(found).during?.includes('membership') === true;
+  const news = (checkup.last?.news ?? []).filter((found) => !isOutdated(found));
   return {
     ...cluster,
     checkup,
@@ -62,16 +63,14 @@ interface Surroundings extends ClusterOperation {
   readonly others?: readonly HostReport[];
 }
 
-/** With no member reachable it is the last known state, and `reportedBy` is null. Null when no host belongs to a cluster. */
-export function clusterView(
-  id: string,
-  name: string,
+/** `cluster` is the input of the assessment. */
+export function observeCluster(
   reports: readonly HostReport[],
   hosts: readonly KnownHost[],
   previous: ClusterState | null,
   nowMs: number,
-  { others = [], ...operation }: Surroundings = {},
-): ClusterState | null {
+  { others = [], ...operation }: Surroundings,
+) {
   const observed = reports.map(observedHostOf);
   const resets = new Map(
     observed.map((host) => [
@@ -88,14 +87,29 @@ export function clusterView(
     hosts.some((known) => known.id === host.id) ? [] : { id: host.id, address: '', connection: null },
   );
   const known = [...hosts, ...unlisted];
-  const assessment = assessCluster({
+  const cluster = {
     hosts: observed,
     others: others.map(observedHostOf),
-    entries: known.map((host) => entryOf(host, resets.get(host.id)?.resetsAtMs)),
+    entries: known.map((host) => toHostEntry(host, resets.get(host.id)?.resetsAtMs)),
     lastNodes: previous?.members ?? [],
     ...operation,
     shownBefore: previous?.findings ?? [],
-  });
+  };
+  return { cluster, known, resets };
+}
+
+/** With no member reachable it is the last known state, and `reportedBy` is null. Null when no host belongs to a cluster. */
+export function clusterView(
+  id: string,
+  name: string,
+  reports: readonly HostReport[],
+  hosts: readonly KnownHost[],
+  previous: ClusterState | null,
+  nowMs: number,
+  surroundings: Surroundings = {},
+): ClusterState | null {
+  const { cluster, known, resets } = observeCluster(reports, hosts, previous, nowMs, surroundings);
+  const assessment = assessCluster(cluster);
   if (assessment === null) return null;
   const { facts, findings, nodes, partitions, primary, verdict } = assessment;
   const { isLive, report, status } = primary;
@@ -182,7 +196,7 @@ export function clusterView(
   return trial === null ? view : { ...view, trial };
 }
 
-function entryOf(
+function toHostEntry(
   { address, changing, connection, id, maintenanceMs, mustStay }: KnownHost,
   resetsAtMs?: number,
 ): HostEntry {

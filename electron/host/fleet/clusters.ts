@@ -2,17 +2,18 @@
  * Groups reports by cluster. Two clusters may have the same name (a lab beside the real one), so reports must share
  * both the name and a node. A cluster keeps its id.
  */
-import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
+import type { ClusterOperation, ObservedCluster } from '../../../agent/core/health/cluster/assess.ts';
 import {
   listReporters,
   listsAtOldAddress,
   listsWithSameKey,
   withoutFormerNodes,
+  type ObservedHost,
   type Reporter,
 } from '../../../agent/core/health/cluster/identify.ts';
 import { contradictEachOther } from '../../../agent/core/health/cluster/partitions.ts';
 import type { ClusterState } from '../api.ts';
-import { clusterView, type KnownHost } from './cluster-view.ts';
+import { clusterView, observeCluster, type KnownHost } from './cluster-view.ts';
 import { observedHostOf, type HostReport } from './host-report.ts';
 
 /** How long a worse view that other nodes contradict is held back, in milliseconds. */
@@ -64,6 +65,8 @@ export interface Clusters {
   readonly settling: boolean;
   /** The cluster of a host, as of the last update. */
   clusterOf(hostId: string): string | null;
+  /** What the last update has assessed, for a health check to assess it again. */
+  observed(clusterId: string): ObservedCluster<ObservedHost>;
 }
 
 interface ReportGroup {
@@ -79,6 +82,7 @@ export function emptyClusters(operationOn: (clusterId: string) => ClusterOperati
   /** Name and nodes of each cluster at the last update, to recognise it. */
   let identities = new Map<string, { key: string; nodes: Set<string> }>();
   let clusterIds = new Map<string, string>();
+  const inputs = new Map<string, Parameters<typeof observeCluster>>();
   /** As `clusterIds`, but not from groups that a report without members may have merged by name alone. */
   let certainIds = new Map<string, string>();
 
@@ -105,6 +109,7 @@ export function emptyClusters(operationOn: (clusterId: string) => ClusterOperati
       const wereTogether = (a: string, b: string): boolean =>
         certainIds.has(a) && certainIds.get(a) === certainIds.get(b);
       const groups = groupByCluster(reports, lastName, wereTogether);
+      inputs.clear();
       for (const group of groups) {
         const id = idFor(group, groups, new Set(nextViews.keys()));
         const before = views.get(id) ?? null;
@@ -113,6 +118,7 @@ export function emptyClusters(operationOn: (clusterId: string) => ClusterOperati
         const surroundings = { others, ...operationOn(id) };
         const newest = clusterView(id, group.name, own, hosts, before?.view ?? null, nowMs, surroundings);
         if (newest === null) continue;
+        inputs.set(id, [own, hosts, newest, nowMs, surroundings]);
         const answering = withoutFormerNodes(group.reports).filter(
           ({ isLive, source }) => isLive && nowMs - source.heardMs < ANSWER_MS,
         );
@@ -141,6 +147,10 @@ export function emptyClusters(operationOn: (clusterId: string) => ClusterOperati
       );
     },
     clusterOf: (hostId) => clusterIds.get(hostId) ?? null,
+    observed(clusterId) {
+      const input = inputs.get(clusterId);
+      return input === undefined ? { hosts: [] } : observeCluster(...input).cluster;
+    },
   };
 }
 

@@ -247,6 +247,8 @@ export class Fleet {
     return view;
   }
 
+  readonly observed = (clusterId: string) => this.#clusters.observed(this.cluster(clusterId).id);
+
   /** The reachable hosts of a cluster, the one that the view comes from first. */
   reachableMembers(clusterId: string): RemoteHost[] {
     const { reportedBy } = this.cluster(clusterId);

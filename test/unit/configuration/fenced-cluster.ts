@@ -122,7 +122,8 @@ export function answersOf(
     conf,
     running: `corosync\npacemakerd\n${settings === null ? '' : 'sbd\n'}`,
     'host-settings': `platform ${isVm ? 'vm' : 'metal'}\ntime-service chrony\n`,
-    monitor: '<pacemaker-result/>',
+    monitor:
+      '<pacemaker-result><summary><current_dc present="true" name="db1" with_quorum="true"/></summary></pacemaker-result>',
     cib: `<cib crm_feature_set="${isModern ? '3.20.5' : '3.16.2'}"><configuration><crm_config><cluster_property_set id="cib-bootstrap-options">${toXml(properties)}</cluster_property_set></crm_config><nodes/><resources>${primitive ?? ''}</resources><constraints/></configuration><status/></cib>`,
     ...(settings !== null && {
       sbd: `sbd-runs\nsbd-enabled\nsbd-file\n${file}`,

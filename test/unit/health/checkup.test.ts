@@ -17,14 +17,24 @@ import { foundIn } from '../../node/provoked-faults.ts';
 import { CephNode, osdDump } from '../ceph/ceph-node.ts';
 import { checked, CMAP, CONF, ids, listed, NOW_MS, recorded, STATS, type Answers } from './checked-cluster.ts';
 
+const listIds = (length: number): number[] => Array.from({ length }, (_, index) => 100 + index);
+
 const proxmox =
   ({ storage = '', ceph = '', datacenter = '', resources = 0 }, more: Answers = {}) =>
   (): Answers => ({
     running: 'corosync\npmxcfs\nwatchdog-mux\n',
     'tree-mount': '/dev/fuse /etc/pve fuse',
     'tree-conf': CONF,
-    'ha-node': 'watchdog closed',
-    'ha-files': Array.from({ length: resources }, (_, index) => `ha/resources.cfg:vm: ${100 + index}\n`).join(''),
+    'ha-node': resources > 0 ? 'watchdog armed\nlrm running' : 'watchdog closed',
+    'ha-files': listIds(resources)
+      .map((id) => `ha/resources.cfg:vm: ${id}\n`)
+      .join(''),
+    'ha-manager': JSON.stringify({
+      timestamp: NOW_MS / 1000,
+      service_status: Object.fromEntries(
+        listIds(resources).map((id) => [`vm:${id}`, { node: 'db1', state: 'started', running: 1 }]),
+      ),
+    }),
     tree: ['2\n', storage, ceph, datacenter].join('\f'),
     ...more,
   });
@@ -49,9 +59,9 @@ test('a file with which two parts can both have quorum is an error', () => {
 });
 
 test('a node that does not answer and a check that cannot be made are named', () => {
-  const checkup = checked((id) => (id < 3 ? { pings: { kind: 'missing' } } : {}), listed(), {
-    silent: [{ name: 'db4', reason: 'it is off' }],
-  });
+  const checkup = checked((id) => (id < 3 ? { pings: { kind: 'missing' } } : {}), listed(), [
+    { name: 'db4', reason: 'it is off' },
+  ]);
   assert.equal(checkup.verdict, 'incomplete');
   assert.equal(uncheckedWords(checkup)[0], 'All checks on db4: it is off.');
   assert.ok(uncheckedWords(checkup).includes('On db1 and db2, large packets: ping is not installed.'));
@@ -119,7 +129,7 @@ test('the note on a shared card goes when the free link has the higher priority'
 
 test('on our nodes a migration setting that would refuse, or has no effect, is named', () => {
   const found = (datacenter: string): string[] =>
-    checked(() => ({ tree: ['0', '', '', datacenter].join('\f') }), listed(), {}, true)
+    checked(() => ({ tree: ['0', '', '', datacenter].join('\f') }), listed(), [], true)
       .findings.filter(({ id }) => id === 'migration-setting')
       .map(({ message, severity }) => `${severity}: ${message}`);
   assert.deepEqual(found('migration: network=10.60.0.0/24'), []);
@@ -138,7 +148,7 @@ test('names in corosync.conf that do not resolve, mean loopback or differ are er
     'ring1 10.0.0.1\nring2 10.0.9.2\nring3 10.0.0.3',
   ];
   const checkup = checked(
-    (id) => ({ names: names[id - 1] ?? '' }),
+    (id) => ({ names: names[id - 1] ?? '', conf: CONF.replaceAll('10.243.114.', 'ring') }),
     listed((id) => `ring${id}`),
   );
   assert.match(foundIn(checkup, 'local-address-loopback', 'error'), /ring1 .* loopback address on db1/);
@@ -248,7 +258,7 @@ test('machines that a node cannot run are found, also before its upgrade to Debi
         files: id === 1 ? files : '',
       }),
       listed(),
-      {},
+      [],
       true,
     ).findings.flatMap(({ id, message, severity }) => (/^(?:vm|debian)-/.test(id) ? `${severity}: ${message}` : []));
   assert.deepEqual(found(12, 12, 12), [
@@ -366,13 +376,17 @@ test('a flag of Ceph that was left behind is one finding, however many nodes tel
 });
 
 test('nodes that differ in kernel, Corosync or QEMU are notes, and a node without QEMU does not differ', () => {
-  const told = (...versions: string[]) => checked((id) => ({ versions: versions[id - 1] ?? '' }));
+  const told = (...versions: string[]) =>
+    checked((id) => ({
+      versions: versions[id - 1] ?? '',
+      'corosync-version': `Corosync Cluster Engine, version '${/corosync (.*)/.exec(versions[id - 1] ?? '')?.[1]}'`,
+    }));
   const usual = 'kernel 6.1.0-28-amd64\ncorosync 3.1.7\n';
   assert.deepEqual(ids(told(usual, usual, `${usual}qemu 7.2.22\n`)), ['info one-link']);
   const mixed = told(usual, `${usual}qemu 7.2.22\n`, 'kernel 6.1.0-30-amd64\ncorosync 3.1.9\nqemu 10.0.2\n');
-  assert.deepEqual(ids(mixed), ['info mixed-kernel', 'info mixed-corosync', 'info mixed-qemu', 'info one-link']);
+  assert.deepEqual(ids(mixed), ['info mixed-corosync', 'info one-link', 'info mixed-kernel', 'info mixed-qemu']);
   assert.equal(
-    mixed.findings[0]?.message,
+    mixed.findings[2]?.message,
     'The nodes have different kernel versions: 6.1.0-28-amd64 on db1 and db2 and 6.1.0-30-amd64 on db3.',
   );
   assert.equal(mixed.verdict, 'healthy');

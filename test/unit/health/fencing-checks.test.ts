@@ -16,6 +16,8 @@ Timeout (msgwait)  : ${msgwaitS}
 ==Header on disk /dev/sdb is dumped
 `;
 
+const NODES = [1, 2, 3].map((id) => `<node name="db${id}" id="${id}" online="true" type="member"/>`);
+
 type Pairs = Readonly<Record<string, string>>;
 const toXml = (pairs: Pairs): string =>
   Object.entries(pairs)
@@ -41,6 +43,9 @@ function answersOf({
   const set = toXml({ 'stonith-timeout': '150', ...properties });
   return {
     running: 'corosync\npacemakerd\nsbd\n',
+    monitor: `<pacemaker-result><summary><current_dc present="true" name="db1" with_quorum="true"/></summary>
+<nodes>${NODES.join('')}</nodes><resources>
+<resource id="fence" resource_agent="stonith:fence_sbd" role="Started" active="true" managed="true"><node name="db1"/></resource></resources></pacemaker-result>`,
     sbd: `sbd-runs\nsbd-enabled\nsbd-file\n${settings}\n`,
     'sbd-details': `${settings}\nstart-timeout 1min 30s\n${details}`,
     cib: `<cib><configuration><crm_config><cluster_property_set id="cib-bootstrap-options">${set}</cluster_property_set></crm_config><nodes/>
@@ -113,7 +118,6 @@ test('versions and interface names that differ between the nodes are noted', () 
     'info mixed-distribution': (isOdd, id) => ({ system: `db${id}\n`, os: `Debian GNU/Linux ${isOdd ? 12 : 13}` }),
     'info nic-names': (isOdd, id) => ({
       addresses: `2: ${isOdd ? 'eno1' : 'vmbr0'}    inet 10.243.114.${id}/24 scope global`,
-      monitor: '<pacemaker-result/>',
     }),
   };
   for (const [id, answer] of Object.entries(cases))

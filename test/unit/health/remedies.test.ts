@@ -9,12 +9,11 @@ import { refusalErrors } from '../../../agent/core/conf/refusals/refusals.ts';
 import { checkUp } from '../../../agent/core/health/checkup/checkup.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
-import { questionsFor } from '../../../agent/core/inspect/checkup/questions.ts';
-import { readExamination } from '../../../agent/core/inspect/checkup/read-answers.ts';
+import { printedFindings } from '../../../agent/cli/health/printed-findings.ts';
 import { NO_QUORUM_FOR_TREE } from '../../../electron/host/drivers/adopted/survey.ts';
-import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { HostReading } from '../../../electron/host/inspect/host-reading.ts';
-import { observe, reportOf, said } from '../adopted/recorded-cluster.ts';
+import { observe } from '../adopted/recorded-cluster.ts';
+import { examine } from './checked-cluster.ts';
 
 const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
@@ -30,6 +29,9 @@ const CONF = newConf({ clusterName: 'payroll', transport: 'knet', nodes: NODES, 
 const NEWER = setConfigVersion(CONF, 2);
 const TYPO = NEWER.replace('cluster_name:', 'cluster_name');
 const MOVED = NEWER.replace('10.243.114.3', '10.243.114.33');
+
+const QDEVICE_KEYS =
+  'quorum.device.model (str) = net\nquorum.device.net.host (str) = q\nquorum.device.votes (u32) = 1\n';
 
 const PACEMAKER = /\b(?:crm_mon|crm_resource|crm_attribute|stonith_admin)\b/;
 const PROXMOX = /\b(?:pvecm|ha-manager|pvenode|qm|pve-cluster|pmxcfs)\b|\/etc\/pve/;
@@ -55,12 +57,19 @@ interface NodeState {
   readonly conf?: string;
   readonly address?: string;
   readonly key?: string;
+  /** More keys of its running Corosync. */
+  readonly keys?: string;
 }
 
-function inspect(type: ClusterType, id: number, { members, conf = CONF, address, key }: NodeState): HostReading {
+function inspect(
+  type: ClusterType,
+  id: number,
+  { members, conf = CONF, address, key, keys = '' }: NodeState,
+): HostReading {
   const isRunning = members.length > 0;
   const quorum = recorded('knet.quorum-s')
     .replace(/Node ID: +1/, `Node ID: ${id}`)
+    .replace(/(?<=Expected votes: +)3/, keys === QDEVICE_KEYS ? '4' : '3')
     .replace(/Total votes: +3/, `Total votes: ${members.length}`)
     .replace(/Quorate: +Yes/, `Quorate: ${members.length > 1 ? 'Yes' : 'No'}`)
     .replace(/^ +(\d) +1 .*\n/gm, (row, member: string) => (members.includes(Number(member)) ? row : ''));
@@ -76,7 +85,7 @@ function inspect(type: ClusterType, id: number, { members, conf = CONF, address,
     key: (key ?? 'a').repeat(16),
     conf,
     ...(type === 'proxmox' && { 'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0\n', 'tree-conf': conf }),
-    ...(isRunning && { cmap: recorded('knet.cmap'), quorum }),
+    ...(isRunning && { cmap: recorded('knet.cmap') + keys, quorum }),
   };
   return observe(texts);
 }
@@ -92,24 +101,20 @@ const STATES = {
     id === 3 ? { members: [3], address: '10.243.114.33' } : { members: [1, 2], conf: MOVED },
   'every node alone': (id) => ({ members: [id], address: `10.9.0.${id}`, conf: id === 3 ? NEWER : CONF }),
   'another key': (id) => (id === 3 ? { members: [3], key: 'b' } : { members: [1, 2] }),
+  'a QDevice without a client': () => ({ members: IDS, keys: QDEVICE_KEYS }),
 } satisfies Record<string, (id: number) => NodeState>;
 
-/** The findings of the live view and of the health check. The QDevice has no client. */
+/** The findings of the live view and of the health check. */
 function findAll(type: ClusterType, state: (id: number) => NodeState): readonly Finding[] {
-  const reports = IDS.map((id) => reportOf(`host-${id}`, inspect(type, id, state(id))));
-  const view = clusterView('payroll', 'payroll', reports, [], null, 0) ?? assert.fail();
-  const examined = NODES.map((node) => {
-    const subject = { node, members: NODES, hasAgent: false, usesCorosync: true };
-    const answers = new Map(questionsFor(subject).map(({ name }) => [name, said('')]));
-    return readExamination(
-      subject,
-      { answers, nowMs: 0, clock: null },
-      null,
-      inspect(type, node.nodeId, state(node.nodeId)),
-    );
-  });
-  const witness = { host: 'q', votes: 1, members: IDS.map((nodeId) => ({ nodeId, client: 'none', votes: false })) };
-  return checkUp({ cluster: view.facts, members: NODES, witness, live: view.findings, examined, silent: [] }).findings;
+  const examined = NODES.map((node) =>
+    examine(inspect(type, node.nodeId, state(node.nodeId)).observation, {
+      node,
+      members: NODES,
+      hasAgent: false,
+      usesCorosync: true,
+    }),
+  );
+  return printedFindings(checkUp({ hosts: examined.map((node) => ({ ...node, isLive: true })) }, examined).findings);
 }
 
 const adviceOf = ({ remedy }: Finding): string => `${remedy?.text ?? ''} ${remedy?.command ?? ''}`;
@@ -225,5 +230,8 @@ test('lost quorum leads to the repair, and names the native command with its con
 });
 
 test('a QDevice without a client is not blamed on the network', () => {
-  assert.match(findAdvice('proxmox', 'stopped', 'witness-no-vote'), /invalid configuration.*-u corosync-qdevice/);
+  assert.match(
+    findAdvice('proxmox', 'a QDevice without a client', 'witness-no-vote'),
+    /invalid configuration.*-u corosync-qdevice/,
+  );
 });

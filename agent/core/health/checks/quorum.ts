@@ -8,9 +8,9 @@ import { findWatchdogStall } from '../cluster/proxmox-node.ts';
 import { quoteOutage } from '../cluster/tool-output.ts';
 import { linkSubject } from '../faults/links.ts';
 import { answerFor, type Probe } from './check.ts';
-import { namesOf } from '../cluster/hosts.ts';
+import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
 import { isQuorumUnknown } from '../faults/missing-facts.ts';
-import type { Finding } from '../finding.ts';
+import type { Evidence, Finding, Severity } from '../finding.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 
 const SYMPTOM = { check: 'quorum', needs: ['engine'], isInHeadline: true } as const;
@@ -54,15 +54,47 @@ const QDEVICE_NO_VOTE: Fault = {
 
 export const QUORUM_FAULTS = [NO_QUORUM, RESET_COMING, NODE_ABSENT, QDEVICE_NO_VOTE];
 
+const CLIENT_STATES = {
+  none: 'No QDevice client is registered with Corosync.',
+  silent: 'The QDevice client is not responding to the cluster engine.',
+  answers: 'The QDevice client is running, but is not receiving a vote from the server.',
+};
+
+function checkQDevice(facts: Facts): Finding[] {
+  const { nodes, partitions } = facts;
+  const witness = partitions[0]?.reporters[0]?.status.quorum.witness;
+  const lacking = witness?.members.filter(({ votes }) => !votes) ?? [];
+  if (!witness?.votes || (lacking.length === 0 && witness.members.length > 0)) return [];
+  const evidence = lacking.map(({ client, nodeId }) => ({
+    node: nodes.find((node) => node.nodeId === nodeId)?.name ?? `node ${nodeId}`,
+    text: CLIENT_STATES[client],
+  }));
+  const names = lacking.length === witness.members.length ? [] : evidence.map(({ node }) => node);
+  const isOurs = isAgentCluster(facts);
+  // corosync-qdevice-tool needs a running client.
+  const remedy =
+    !isOurs && lacking.some(({ client }) => client === 'none')
+      ? {
+          text: 'corosync-qdevice is stopped, or has exited because of an invalid configuration. Check its log, fix the cause, and start it.',
+          command: 'journalctl -b -u corosync-qdevice -n 20',
+        }
+      : {
+          text: `Check that the QDevice server is running, and that the nodes can reach its TCP port${isOurs ? '' : ' and run corosync-qdevice'}.`,
+          command: isOurs ? 'pvecm qdevice status' : 'corosync-qdevice-tool -s',
+        };
+  const message = `The QDevice ${witness.host} is not voting${names.length === 0 ? '' : ` for ${listed(names)}`}.`;
+  return [reportFault(QDEVICE_NO_VOTE, { message, nodes: names, subjects: ['QDevice'], evidence, remedy })];
+}
+
+const showVotes = ({ quorum: { expectedVotes, quorum, totalVotes }, reporter }: Facts['cluster']): Evidence[] => [
+  { node: reporter.name, text: `The cluster has ${totalVotes} of ${expectedVotes} votes, and quorum needs ${quorum}.` },
+];
+
 function checkVotes({ cluster, nodes }: Facts): Finding[] {
-  const { hasFiles, quorum, reporter, witnessAway, writeFault } = cluster;
-  const found = witnessAway
-    ? [reportFault(QDEVICE_NO_VOTE, { message: 'The QDevice is not voting.', subjects: ['QDevice'] })]
-    : [];
-  if (quorum.quorate || writeFault !== undefined || isQuorumUnknown(nodes)) return found;
-  const text = `The cluster has ${quorum.totalVotes} of ${quorum.expectedVotes} votes, and quorum needs ${quorum.quorum}.`;
-  const details = { evidence: [{ node: reporter.name, text }], remedy: describeQuorumRecovery(hasFiles) };
-  return [reportFault(NO_QUORUM, { message: 'The cluster has no quorum.', ...details }), ...found];
+  const { hasFiles, quorum, writeFault } = cluster;
+  if (quorum.quorate || writeFault !== undefined || isQuorumUnknown(nodes)) return [];
+  const details = { evidence: showVotes(cluster), remedy: describeQuorumRecovery(hasFiles) };
+  return [reportFault(NO_QUORUM, { message: 'The cluster has no quorum.', ...details })];
 }
 
 function checkWatchdogs(facts: Facts): Finding[] {
@@ -78,7 +110,8 @@ function checkWatchdogs(facts: Facts): Finding[] {
   return nodes.length === 0 ? [] : [reportFault(RESET_COMING, { message: `${listed(nodes)} ${fate}.`, nodes })];
 }
 
-function checkNodes({ cluster, nodes }: Facts): ReturnType<Probe> {
+function checkNodes(facts: Facts): ReturnType<Probe> {
+  const { cluster, nodes } = facts;
   const classify = ({ inStandby, isChanging, isOn, nodeId, state }: NodeFacts) => {
     if (state !== 'away') return 'member';
     if (inStandby === true || isChanging === true) return 'planned';
@@ -87,21 +120,29 @@ function checkNodes({ cluster, nodes }: Facts): ReturnType<Probe> {
   const { member = [], off = [], on = [], planned = [], unknown = [] } = Object.groupBy(cluster.nodes, classify);
   // Each reachable node may have a cause of its own.
   const groups = [...on.map(({ name }) => [name]), namesOf(off)].filter(({ length }) => length > 0);
-  const remedy = 'Check that the host is powered on, and check its logs.';
+  const remedy = {
+    text: 'Check that the host is powered on, and check its logs.',
+    ...(isAgentCluster(facts) && { command: 'pvecm explain' }),
+  };
+  const report = (names: readonly string[], severity: Severity): Finding =>
+    reportFault(NODE_ABSENT, {
+      message: `${listed(names)} ${isOrAre(names)} offline.`,
+      severity,
+      nodes: names,
+      evidence: [
+        ...showVotes(cluster),
+        ...listLiveNodes(facts)
+          .filter(({ name }) => names.includes(name))
+          .flatMap(quoteOutage),
+      ],
+      remedy,
+    });
   return [
     ...answerFor('quorum', 'yes', namesOf(member)),
     ...answerFor('quorum', 'off', namesOf(planned), 'The node is in standby, or is being changed.'),
     ...answerFor('quorum', 'unknown', namesOf(unknown), 'The node has not reported its state.'),
-    ...groups.map((names) =>
-      reportFault(NODE_ABSENT, {
-        message: `${listed(names)} ${isOrAre(names)} offline.`,
-        nodes: names,
-        remedy,
-        evidence: listLiveNodes({ nodes })
-          .filter(({ name }) => names.includes(name))
-          .flatMap(quoteOutage),
-      }),
-    ),
+    ...groups.map((names) => report(names, 'warning')),
+    ...(planned.length === 0 ? [] : [report(namesOf(planned), 'info')]),
   ];
 }
 
@@ -109,6 +150,7 @@ export const probeQuorum: Probe = (facts) => {
   const links = new Set(facts.nodes.flatMap(({ addresses }) => addresses.map(({ link }) => link)));
   return [
     ...checkVotes(facts),
+    ...checkQDevice(facts),
     ...checkWatchdogs(facts),
     ...checkNodes(facts),
     // faults/links.ts reports the links that are down.

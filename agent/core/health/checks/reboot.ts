@@ -15,13 +15,12 @@ import {
   isLoopback,
   OWN_NAME_FOREIGN,
   quoteLookup,
-  type Resolver,
+  resolverOf,
 } from '../faults/names.ts';
 import type { Finding } from '../finding.ts';
 import { shortName } from '../observation/configured-cluster.ts';
 import { hasAgent, hasSystemd, isProxmox, runsPacemaker } from '../observation/host-state.ts';
 import { hostnameOf, valueOf } from '../observation/observation.ts';
-import { settledValueOf } from '../observation/outcomes.ts';
 import { answerFor, type Probe } from './check.ts';
 import { isForeignAddress, publishedAddressOf } from './management.ts';
 
@@ -35,11 +34,6 @@ export const NOT_ENABLED: Fault = {
   explanation: 'A service that the cluster needs does not start at boot on a node.',
   fix: 'remedy',
 };
-
-const resolverOf = ({ name, observation }: LiveNode): Resolver => ({
-  name,
-  resolved: new Map(Object.entries(settledValueOf(observation.hostNames, 1)?.lookups ?? {})),
-});
 
 /** The name by which the cluster software looks for this host. Pacemaker needs the host name only if the nodelist has no name for it. */
 function findRequiredName({ nodeId, observation: host }: LiveNode): string | null {

@@ -33,6 +33,8 @@ interface CheckedCluster {
   readonly checks: readonly Check[];
   /** The worst first, each with its effects. Those that a node reports of itself are only in the checks. */
   readonly findings: readonly Finding[];
+  /** Also those of the nodes, and those that the headline says. */
+  readonly allFindings: readonly Finding[];
 }
 
 export function runChecks(facts: Facts): CheckedCluster {
@@ -46,7 +48,11 @@ export function runChecks(facts: Facts): CheckedCluster {
   const explained = nestEffects([...found, ...ofNodes]);
   const isListed = (candidate: Finding): boolean =>
     !NODE_FAULTS.includes(entryOf(candidate)) && (!entryOf(candidate).isInHeadline || candidate.effects !== undefined);
-  return { checks: buildChecks(answers, explained), findings: worstFirst(explained.filter(isListed)) };
+  return {
+    checks: buildChecks(answers, explained),
+    findings: worstFirst(explained.filter(isListed)),
+    allFindings: explained,
+  };
 }
 
 /** Leaves out the findings that the running changes explain. A service that is down on purpose still keeps the cluster from being healthy. */

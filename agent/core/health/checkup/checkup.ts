@@ -1,20 +1,23 @@
-/** A check-up: the findings of the live view, and those for which every node has to be examined. */
+/** A health check: the assessment of a cluster whose observations also have the facts that are collected on demand. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { withEntry } from '../faults/catalogue.ts';
-import { applyRules, worstFirst, type Finding } from '../finding.ts';
-import type { CheckupFacts, SilentNode, Unchecked } from './facts.ts';
-import { FENCING_RULES } from './fencing-rules.ts';
-import { FILE_RULES } from './file-rules.ts';
-import { GUEST_RULES } from './guest-rules.ts';
-import { MACHINE_RULES } from './machine-rules.ts';
-import { NAME_RULES } from './name-rules.ts';
-import { NETWORK_RULES } from './network-rules.ts';
-import { PACEMAKER_RULES } from './pacemaker-rules.ts';
-import { SBD_RULES } from './sbd-rules.ts';
-import { SSH_RULES } from './ssh-rules.ts';
-import { SYSTEM_RULES } from './system-rules.ts';
-import { TOKEN_RULES } from './token-rules.ts';
-import { memberFindings, VOTE_RULES } from './vote-rules.ts';
+import { assessCluster, type ObservedCluster } from '../cluster/assess.ts';
+import type { ObservedHost } from '../cluster/identify.ts';
+import { entryOf } from '../faults/catalogue.ts';
+import { worstFirst, type Finding } from '../finding.ts';
+import type { Observation } from '../observation/observation.ts';
+import { listUnchecked, type Unchecked } from './unchecked.ts';
+
+export interface ExaminedNode {
+  /** The id of its host in the assessed cluster. */
+  readonly id: string;
+  readonly name: string;
+  readonly observation: Observation;
+}
+
+interface SilentNode {
+  readonly name: string;
+  readonly reason: string;
+}
 
 export interface Checkup {
   /** `incomplete`: nothing was found, but a node did not answer. Notes do not count. */
@@ -27,49 +30,41 @@ export interface Checkup {
   readonly unchecked: readonly Unchecked[];
 }
 
-/** Among findings of one severity, those that lose data come first, then those that stop the cluster. */
-const RULES = [
-  ...FENCING_RULES,
-  ...SBD_RULES,
-  ...PACEMAKER_RULES,
-  ...FILE_RULES,
-  ...MACHINE_RULES,
-  ...TOKEN_RULES,
-  ...NAME_RULES,
-  ...VOTE_RULES,
-  ...NETWORK_RULES,
-  ...SSH_RULES,
-  ...GUEST_RULES,
-  ...SYSTEM_RULES,
-];
-
-/** The findings that the live view does not have. */
-export const examinationFindings = (facts: CheckupFacts): Finding[] =>
-  applyRules(RULES, facts).map(withNode).map(withEntry);
-
-export function checkUp(facts: CheckupFacts): Checkup {
-  const { examined, live, silent } = facts;
-  const findings = worstFirst([
-    ...live.map(withNode),
-    ...examinationFindings(facts),
-    ...memberFindings(facts).map(withEntry),
-  ]);
-  const worst = findings[0]?.severity ?? 'info';
-  return {
-    verdict: worst !== 'info' ? worst : silent.length > 0 ? 'incomplete' : 'healthy',
-    // `silent` and `unchecked` say what these two say.
-    findings: findings.filter(({ id }) => id !== 'unseen' && id !== 'unreachable'),
+/** Assesses the cluster again, with the observations of the examined nodes in place of the live ones. */
+export function checkUp(
+  cluster: ObservedCluster<ObservedHost>,
+  nodes: readonly (ExaminedNode | SilentNode)[],
+): Checkup {
+  const examined = nodes.filter((node) => 'observation' in node);
+  const silent = nodes.filter((node) => 'reason' in node);
+  const hosts = cluster.hosts.map((host) => ({ ...host, ...examined.find(({ id }) => id === host.id) }));
+  const found = assessCluster({ ...cluster, hosts })?.allFindings ?? [];
+  const checkup = {
+    verdict: silent.length > 0 ? 'incomplete' : 'healthy',
+    findings: [],
     examined: examined.map(({ name }) => name),
     silent,
-    unchecked: examined.flatMap(({ unchecked }) => unchecked),
-  };
+    unchecked: examined.flatMap(({ name, observation }) => listUnchecked(name, observation)),
+  } as const;
+  // `silent` says what these two say.
+  return withFindings<Checkup>(
+    checkup,
+    found.filter(({ id }) => id !== 'unseen' && id !== 'unreachable').map(withNode),
+  );
 }
 
-/** Adds findings that were made after the examination. */
 export function withFindings<Made extends Checkup>(checkup: Made, more: readonly Finding[]): Made {
-  const findings = worstFirst([...checkup.findings, ...more]);
+  const added = more.filter(({ message }) => !checkup.findings.some((found) => found.message === message));
+  const findings = worstFirst([...checkup.findings, ...added]);
   const worst = findings[0]?.severity ?? 'info';
   return { ...checkup, findings, verdict: worst === 'info' ? checkup.verdict : worst };
+}
+
+/** The findings that count until the next health check, because the observer who has `live` cannot see them. */
+export function listNews({ findings }: Pick<Checkup, 'findings'>, live: readonly Finding[]): Finding[] {
+  const keyOf = ({ id, nodes }: Finding): string => `${id} ${nodes.join()}`;
+  const seen = new Set(live.map(keyOf));
+  return findings.filter((found) => entryOf(found).healthCheck !== undefined && !seen.has(keyOf(found)));
 }
 
 /** A node words its own findings for a reader who knows which node it is. Their evidence is its report. */

@@ -48,6 +48,8 @@ export interface Assessment<R extends Reporter = Reporter> {
   readonly nodes: readonly AssessedNode<R>[];
   readonly facts: Facts;
   readonly findings: readonly Finding[];
+  /** Also those of the nodes, and those that the headline says. */
+  readonly allFindings: readonly Finding[];
   readonly verdict: Verdict;
 }
 
@@ -84,9 +86,9 @@ export function assessCluster<Host extends ObservedHost>(
     ],
     shownBefore,
   };
-  const { checks, findings } = runChecks(facts);
+  const { allFindings, checks, findings } = runChecks(facts);
   const verdict = verdictOf(facts.cluster, checks, findings);
-  return { primary, reporters, partitions, nodes, facts, findings, verdict };
+  return { primary, reporters, partitions, nodes, facts, findings, allFindings, verdict };
 }
 
 /** For the commands of our agent, which have the reports of one or more nodes. */

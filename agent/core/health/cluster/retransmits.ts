@@ -1,5 +1,5 @@
 /** Finds a ring that stays whole and does not get its messages through, as when a path loses only large packets. */
-import { finding, type Finding } from '../finding.ts';
+import type { Occurrence } from '../faults/fault.ts';
 
 /** A node that cannot deliver its messages sends each of them again about once a second (seen on Corosync 3.1.7). */
 const MANY_PER_SECOND = 4;
@@ -19,20 +19,16 @@ function lastingRate(readings: readonly RetransmitCount[]): number | null {
   return Math.min(rate(first, second), rate(second, third));
 }
 
+/** `series`: the readings of the live observation, and those of a health check. */
 export function manyRetransmits(
-  nodes: readonly { readonly name: string; readonly retransmits: readonly RetransmitCount[] }[],
-): Finding[] {
-  const evidence = nodes.flatMap(({ name, retransmits }) => {
-    const rate = Math.round(lastingRate(retransmits) ?? 0);
+  nodes: readonly { readonly name: string; readonly series: readonly (readonly RetransmitCount[])[] }[],
+): Occurrence[] {
+  const evidence = nodes.flatMap(({ name, series }) => {
+    const rate = Math.round(Math.max(...series.map((readings) => lastingRate(readings) ?? 0)));
     return rate < MANY_PER_SECOND ? [] : { node: name, text: `stats.srp.mcast_retx is rising by ${rate} per second.` };
   });
   if (evidence.length === 0) return [];
   const remedy =
     'A link is losing packets, possibly only large ones. Compare the MTU of its interfaces and switch ports.';
-  return [
-    finding('retransmits', 'warning', 'The cluster keeps retransmitting messages, so writes may hang.', {
-      evidence,
-      remedy,
-    }),
-  ];
+  return [{ message: 'The cluster keeps retransmitting messages, so writes may hang.', evidence, remedy }];
 }

@@ -3,7 +3,7 @@ import { BUNDLED } from '../../conf/engines.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { shortName } from '../observation/configured-cluster.ts';
 import { addressesOf, corosyncMajorOf, hasAgent, runsCorosync } from '../observation/host-state.ts';
-import { hostnameOf, statusOf, valueOf, type Observation } from '../observation/observation.ts';
+import { hostnameOf, NOT_COLLECTED, statusOf, valueOf, type Observation } from '../observation/observation.ts';
 import type { Fault, Occurrence } from './fault.ts';
 
 /** The agent may have been deleted without a trace. Only a node with Corosync can be a member without it. */
@@ -77,7 +77,9 @@ export const AGENT_FAULTS: readonly Fault[] = [
       hosts
         .filter(
           ({ observation: { agent, installation } }) =>
-            agent.state === 'unreadable' && valueOf(installation)?.isDeleted === false,
+            agent.state === 'unreadable' &&
+            agent.reason !== NOT_COLLECTED &&
+            valueOf(installation)?.isDeleted === false,
         )
         .map((host) => ({
           message: `The Ringmaster agent on ${host.name} is not responding, although SSH works.`,

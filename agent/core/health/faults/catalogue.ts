@@ -25,6 +25,17 @@ import { PARTITION_FAULTS } from './partitions.ts';
 import { NAME_FAULTS } from './names.ts';
 import { PMXCFS_FAULTS } from './pmxcfs.ts';
 import { PROXMOX_HA_FAULTS } from './proxmox-ha.ts';
+import { NODE_NAME_FAULTS } from './node-names.ts';
+import { GUEST_FAULTS } from './guests.ts';
+import { MACHINE_FAULTS } from './machines.ts';
+import { NETWORK_FAULTS } from './networks.ts';
+import { isExamined } from './on-demand.ts';
+import { PACEMAKER_SETTING_FAULTS } from './pacemaker-settings.ts';
+import { SBD_FAULTS } from './sbd.ts';
+import { SSH_FAULTS } from './ssh.ts';
+import { SYSTEM_FAULTS } from './systems.ts';
+import { TOKEN_FAULTS } from './token.ts';
+import { VOTE_FAULTS } from './votes.ts';
 import { annotate, reportFault, type Fault } from './fault.ts';
 
 /** Findings of the same severity are shown in this order. */
@@ -49,6 +60,16 @@ export const CATALOGUE: readonly Fault[] = [
   SET_ASIDE,
   ...CHANGE_FAULTS,
   ...MISSING_FACT_FAULTS,
+  ...SBD_FAULTS,
+  ...PACEMAKER_SETTING_FAULTS,
+  ...MACHINE_FAULTS,
+  ...TOKEN_FAULTS,
+  ...NODE_NAME_FAULTS,
+  ...VOTE_FAULTS,
+  ...NETWORK_FAULTS,
+  ...SSH_FAULTS,
+  ...GUEST_FAULTS,
+  ...SYSTEM_FAULTS,
   ...QUORUM_FAULTS,
   READ_ONLY,
   ...NODE_FAULTS,
@@ -66,14 +87,39 @@ const UNKNOWN_FAULT: Fault = {
   fix: 'remedy',
 };
 
+/** A stored finding of a health check has only its released id, which stands for the first entry that has it. */
+const ENTRIES = new Map([
+  ...CATALOGUE.toReversed().flatMap((entry) =>
+    entry.healthCheck && entry.releasedId ? [[entry.releasedId, entry] as const] : [],
+  ),
+  ...CATALOGUE.map((entry) => [entry.id, entry] as const),
+]);
+
 export const entryOf = ({ fault, id }: Pick<Finding, 'fault' | 'id'>): Fault =>
-  CATALOGUE.find((entry) => entry.id === (fault ?? id)) ?? UNKNOWN_FAULT;
+  ENTRIES.get(fault ?? id) ?? UNKNOWN_FAULT;
 
 /** Completes a finding that was stored, or made without its entry. */
 export const withEntry = (found: Finding): Finding =>
   found.check === undefined ? annotate(found, entryOf(found)) : found;
 
-export function findFaults(facts: Facts, entries: readonly Fault[] = CATALOGUE): Finding[] {
+const { live: LIVE = [], onDemand: ON_DEMAND = [] } = Object.groupBy(CATALOGUE, ({ healthCheck }) =>
+  healthCheck === 'only' ? 'onDemand' : 'live',
+);
+
+/** A large cluster would fill pages with evidence. */
+const MAX_EVIDENCE = 6;
+
+export function findFaults(facts: Facts): Finding[] {
+  const found = runEntries(LIVE, facts);
+  if (!facts.hosts.some(isExamined)) return found;
+  // A health check calls each host by the name of its node, which may differ from the host name.
+  const nameOf = (id: number | null): string | undefined => facts.nodes.find(({ nodeId }) => nodeId === id)?.name;
+  const hosts = facts.hosts.map((host) => ({ ...host, name: nameOf(host.nodeId) ?? host.name }));
+  const more = runEntries(ON_DEMAND, { ...facts, hosts });
+  return [...found, ...more.map((own) => ({ ...own, evidence: own.evidence.slice(0, MAX_EVIDENCE) }))];
+}
+
+function runEntries(entries: readonly Fault[], facts: Facts): Finding[] {
   const answering = listAnswering(facts);
   return entries.flatMap((fault) => {
     const hosts = answering.filter(({ observation }) =>

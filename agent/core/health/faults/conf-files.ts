@@ -1,11 +1,11 @@
 /** Faults of corosync.conf: copies that are invalid or differ, a file that differs from what runs, an old dialect. */
-import { cmapOf, isOldDialect } from '../../conf/index.ts';
+import { isOldDialect } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { listAnswering, groupsBy, isAgentCluster } from '../cluster/hosts.ts';
-import { finding, type Finding } from '../finding.ts';
+import { isExamined } from './on-demand.ts';
 import {
   canApply,
   describeCorrection,
@@ -25,7 +25,7 @@ import {
   isQuorateHost,
 } from '../observation/host-state.ts';
 import { onNodes, type Occurrence, type Fault } from './fault.ts';
-import { listUnloadedKeys, whyRestartFails } from '../cluster/next-restart.ts';
+import { describeUnloadedSettings, whyRestartFails } from '../cluster/next-restart.ts';
 import { strandedOf } from '../cluster/stranded.ts';
 
 /** A running Corosync keeps its configuration, so nothing else shows the error before the next start. */
@@ -64,27 +64,28 @@ function findInvalidFiles(hosts: readonly HostFacts[], facts: Facts): Occurrence
 
 /**
  * An apply does not help a stranded node, and advice to apply or load an invalid file would spread its error. A node that does not
- * answer may have got the file since, and our agent fetches it before its node rejoins.
+ * answer may have got the file since, and our agent fetches it before its node rejoins. A health check still names that node.
  */
 function listComparable(facts: Facts): HostFacts[] {
   const stranded = strandedOf(listAnswering(facts)).map(({ node }) => node);
   const isRejoining = ({ observation }: HostFacts): boolean => hasAgent(observation) && !isQuorateHost(observation);
   return listAnswering(facts).filter(
-    (host) => !stranded.includes(host) && !hasInvalidCopy(host.observation) && !isRejoining(host),
+    (host) => !stranded.includes(host) && !hasInvalidCopy(host.observation) && (isExamined(host) || !isRejoining(host)),
   );
 }
 
 const NO_APPLY = `Changes cannot be applied while the cluster is in this state. ${USE_REPAIR}`;
 
 const findUninstalledCopies = (facts: Facts): Occurrence[] =>
-  listComparable(facts).flatMap(({ name, observation }) => {
+  listComparable(facts).flatMap((host) => {
+    const { name, observation } = host;
     const conf = valueOf(observation.diskConf);
     const shared = valueOf(observation.sharedConf);
     if (shared === null || conf === null || shared === conf) return [];
     const tree = versionOf(shared) ?? 0;
     const local = versionOf(conf) ?? 0;
     // Our agent installs a file from /etc/pve in a trial, or reports why it has rejected it.
-    if (hasAgent(observation) && tree >= local) return [];
+    if (hasAgent(observation) && tree >= local && !isExamined(host)) return [];
     const how =
       tree === local
         ? `differs from /etc/pve/corosync.conf (both version ${local})`
@@ -93,8 +94,9 @@ const findUninstalledCopies = (facts: Facts): Occurrence[] =>
       message: `On ${name} /etc/corosync/corosync.conf ${how}.`,
       nodes: [name],
       evidence: [{ node: name, text: `/etc/corosync/corosync.conf: ${firstLineNotIn(conf, shared)}` }],
-      remedy:
-        tree > local
+      remedy: hasAgent(observation)
+        ? { text: 'Apply the correct file to distribute it to all nodes.', action: { kind: 'edit-conf' } }
+        : tree > local
           ? 'pmxcfs installs the file automatically once the node is in the quorate partition. If it does not, check "journalctl -u pve-cluster" there.'
           : canApply(facts)
             ? 'Apply the file again on the Configuration page. This increases its version, and pmxcfs installs it on every node.'
@@ -111,7 +113,7 @@ function findDifferingFiles(facts: Facts): Occurrence[] {
   return remedy === null ? found : found.map((drift) => ({ ...drift, remedy }));
 }
 
-export function differingFiles(files: readonly { readonly name: string; readonly text: string | null }[]): Finding[] {
+function differingFiles(files: readonly { readonly name: string; readonly text: string | null }[]): Occurrence[] {
   const [most, ...others] = groupsBy(files, ({ text }) => text);
   if (most === undefined) return [];
   return others.map(([text, nodes]) => {
@@ -124,7 +126,8 @@ export function differingFiles(files: readonly { readonly name: string; readonly
           : `both are version ${own}`
         : `version ${own} and ${usual}`;
     const message = `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} a different corosync.conf than ${listed(most[1])}: ${versions}.`;
-    return finding('drift', 'error', message, {
+    return {
+      message,
       nodes,
       evidence: [
         { node: listed(nodes), text: firstLineNotIn(text, most[0]) },
@@ -134,11 +137,11 @@ export function differingFiles(files: readonly { readonly name: string; readonly
         text: 'Compare the files under Configuration and apply the correct one to all nodes. A node that restarts with a different file may fail to rejoin the cluster.',
         action: { kind: 'edit-conf' },
       },
-    });
+    };
   });
 }
 
-export function firstLineNotIn(text: string, other: string): string {
+function firstLineNotIn(text: string, other: string): string {
   const lines = text.split('\n');
   const others = other.split('\n');
   const index = lines.findIndex((line, at) => line !== others[at]);
@@ -182,18 +185,13 @@ function findUnloadedFiles(facts: Facts): Occurrence[] {
     const text = `/etc/corosync/corosync.conf has config_version ${versions.disk}, but the cluster engine reports ${versions.running}.`;
     return { message, nodes: [name], evidence: [{ node: name, text }], remedy };
   });
-  const edited = hosts.filter(
-    ({ observation, versions }) => versions === null && listUnloadedKeys(observation).length > 0,
-  );
-  const evidence = edited.flatMap(({ name: node, observation }) => {
-    const written = cmapOf(valueOf(observation.diskConf) ?? '');
-    return listUnloadedKeys(observation)
-      .slice(0, 2)
-      .map((key) => ({
-        node,
-        text: `In the engine, ${key} is ${runningKeysOf(observation).get(key) ?? 'not set'} instead of ${written.get(key) ?? 'its default'}.`,
-      }));
+  const edited = hosts.flatMap((host) => {
+    const clauses = host.versions === null ? describeUnloadedSettings(host.observation, isExamined(host)) : [];
+    return clauses.length === 0 ? [] : { name: host.name, clauses };
   });
+  const evidence = edited.flatMap(({ clauses, name }) =>
+    clauses.slice(0, 2).map((clause) => ({ node: name, text: `In the engine, ${clause}.` })),
+  );
   return [
     ...outdated,
     ...onNodes(edited, (names) => ({
@@ -232,6 +230,7 @@ function findOldDialect(facts: Facts): Occurrence[] {
 const FILE = {
   check: 'reboot',
   needs: ['diskConf'],
+  healthCheck: 'too',
   severity: 'error',
   impact: 'redundancy',
   during: ['files'],
@@ -262,6 +261,7 @@ export const CONF_FAULTS: readonly Fault[] = [
   {
     ...FILE,
     id: 'drift',
+    explains: ['tree-drift'],
     explanation: 'The nodes have different copies of corosync.conf.',
     find: (_hosts, facts) => findDifferingFiles(facts),
   },

@@ -3,7 +3,7 @@ import { listed } from '../../conf/named-node.ts';
 import type { ChangeEffect, Facts, HostFacts } from '../cluster/facts.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { finding, type CheckId, type Details, type Finding, type Fix, type Impact, type Severity } from '../finding.ts';
-import type { Observation } from '../observation/observation.ts';
+import type { FactName } from '../observation/observation.ts';
 
 /** One case of a fault. It may be more or less severe than its entry says. */
 export interface Occurrence extends Details, Pick<Finding, 'message' | 'subjects'> {
@@ -18,7 +18,12 @@ export interface Fault {
   /** The check that it fails, or puts at risk. */
   readonly check: CheckId;
   /** `find` gets only the hosts on which none of these facts is unreadable. */
-  readonly needs: readonly Exclude<keyof Observation, 'atMs' | 'source' | 'version'>[];
+  readonly needs: readonly FactName[];
+  /**
+   * Its findings in a health check count until the next one. `only`: the live assessment skips it, because it needs on-demand facts or
+   * is only advice. `too`: it also runs live, but there the app or a command may lack its facts.
+   */
+  readonly healthCheck?: 'only' | 'too';
   readonly severity: Severity;
   readonly impact: Impact;
   /** The effects of a running change that cause it on purpose. With `never` it also overrides the bar of a trial. */

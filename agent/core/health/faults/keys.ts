@@ -1,11 +1,10 @@
 /** Cluster keys that differ between the nodes, or with which Corosync cannot start. An unreachable node may have got the right one meanwhile. */
 import { MIN_KEY_LENGTH, protectionOf } from '../../conf/encryption.ts';
-import type { Finding } from '../finding.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { listed } from '../../conf/named-node.ts';
 import { groupsBy } from '../cluster/hosts.ts';
 import { usesBundledEngine } from '../observation/host-state.ts';
-import { onNodes, reportFault, type Occurrence } from './fault.ts';
+import { onNodes, type Fault, type Occurrence } from './fault.ts';
 import { NO_KEY } from '../readers/machine-questions.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { HostFacts } from '../cluster/facts.ts';
@@ -60,6 +59,7 @@ function findInvalidKeys(hosts: Hosts): Occurrence[] {
 
 const KEY = {
   check: 'reboot',
+  healthCheck: 'too',
   needs: ['keyDigest'],
   severity: 'error',
   impact: 'redundancy',
@@ -67,7 +67,7 @@ const KEY = {
   fix: 'repair',
 } as const;
 
-export const KEY_FAULTS = [
+export const KEY_FAULTS: readonly Fault[] = [
   {
     ...KEY,
     id: 'keys-differ',
@@ -83,6 +83,3 @@ export const KEY_FAULTS = [
     find: findInvalidKeys,
   },
 ];
-
-export const checkKeys = (hosts: Hosts): Finding[] =>
-  KEY_FAULTS.flatMap((fault) => fault.find(hosts).map((found) => reportFault(fault, found)));

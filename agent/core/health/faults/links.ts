@@ -3,6 +3,7 @@ import { listed } from '../../conf/named-node.ts';
 import { CHANGE_ADDRESS_ON_PROXMOX, REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
 import { listAnswering, isAgentCluster } from '../cluster/hosts.ts';
 import {
+  clockOf,
   runsDaemon,
   clusterConfOf,
   corosyncMajorOf,
@@ -76,6 +77,13 @@ function findLinksDown(facts: Facts): Occurrence[] {
 
 function findFlaps(hosts: readonly HostFacts[], facts: Facts): Occurrence[] {
   const ends = hosts.flatMap(({ name, nodeId, observation }) => {
+    const log = valueOf(observation.engineLog);
+    if (nodeId !== null && log !== null) {
+      const links = (valueOf(observation.engine)?.links ?? []).map((link) => ({ ...link, downs: link.failures }));
+      // The log of the bundled engine outlasts its counters.
+      const pauses = log.pauses.filter(({ atMs }) => clockOf(observation) - atMs <= (log.ageS ?? Infinity) * 1000);
+      return { name, nodeId, links, pauses, runsForS: log.ageS, returnsOf: () => null };
+    }
     const { links = [], pauses = [] } = valueOf(observation.statistics) ?? {};
     const returnsOf = (peer: number): number | null => {
       const joins = runningKeysOf(observation).get(`runtime.members.${peer}.join_count`);
@@ -138,19 +146,21 @@ export const LINK_FAULTS: readonly Fault[] = [
   {
     ...LINK,
     id: 'retransmits',
+    healthCheck: 'too',
     explanation: 'All nodes are online, but the cluster keeps losing its messages.',
     fix: 'remedy',
     find: (hosts) =>
       manyRetransmits(
         hosts.map(({ name, observation }) => ({
           name,
-          retransmits: valueOf(observation.statistics)?.retransmits ?? [],
+          series: [valueOf(observation.statistics)?.retransmits ?? [], valueOf(observation.retransmits) ?? []],
         })),
       ),
   },
   {
     ...LINK,
     id: 'link-flaps',
+    healthCheck: 'too',
     impact: 'advice',
     explanation: 'A link has gone down several times, although no node has restarted or paused.',
     fix: 'remedy',

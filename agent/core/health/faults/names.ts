@@ -1,6 +1,9 @@
 /** The faults of the names that a node needs at its start: its own, and those that corosync.conf has as addresses. Pure. */
 import { plainAddress, specialOf } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
+import type { HostFacts } from '../cluster/facts.ts';
+import { valueOf } from '../observation/observation.ts';
+import { settledValueOf } from '../observation/outcomes.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import type { Evidence, Finding } from '../finding.ts';
 import { reportFault, type Fault } from './fault.ts';
@@ -13,6 +16,7 @@ const NAME = {
   impact: 'redundancy',
   during: ['host'],
   isLasting: true,
+  healthCheck: 'too',
   fix: 'remedy',
 } as const;
 
@@ -46,7 +50,7 @@ const PROBLEMS = {
   unresolvable: { key: 'unresolvable', clause: 'does not resolve' },
   'local-address-loopback': { key: 'loopback', clause: 'resolves to a loopback address' },
 } as const;
-type Problem = keyof typeof PROBLEMS;
+export type Problem = keyof typeof PROBLEMS;
 
 const entriesOf = (problem: Problem): Record<'own' | 'ring', Fault> => ({
   ring: {
@@ -90,6 +94,15 @@ export interface Resolver {
   readonly name: string;
   readonly resolved: ReadonlyMap<string, readonly string[]>;
 }
+
+/** A health check looks up more names, and older captures have only those. */
+export const resolverOf = ({ name, observation }: Pick<HostFacts, 'name' | 'observation'>): Resolver => ({
+  name,
+  resolved: new Map([
+    ...Object.entries(settledValueOf(observation.hostNames, 1)?.lookups ?? {}),
+    ...(valueOf(observation.lookups) ?? []).map((lookup) => [lookup.name, lookup.addresses] as const),
+  ]),
+});
 
 export const isLoopback = (address: string): boolean => specialOf(address) === 'loopback';
 

@@ -64,7 +64,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     id: 'pmxcfs-gave-up',
     releasedId: 'store-failed',
     during: 'never',
-    explains: [...PMXCFS_EFFECTS, 'tree-stale', 'pmxcfs-hangs', 'node-tree-hangs'],
+    explains: [...PMXCFS_EFFECTS, 'tree-stale', 'pmxcfs-hangs', 'tree-hangs', 'node-tree-hangs'],
     explanation:
       'pmxcfs could not write its database, usually on a full disk. It serves its old copy until it is restarted.',
     find(_hosts, facts) {
@@ -88,7 +88,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     id: 'pmxcfs-hangs',
     releasedId: 'tree-hangs',
     during: 'never',
-    explains: [...PMXCFS_EFFECTS, 'node-tree-hangs'],
+    explains: [...PMXCFS_EFFECTS, 'tree-hangs', 'node-tree-hangs'],
     explanation: 'pmxcfs does not answer reads on a node.',
     find(_hosts, facts) {
       // A write may only be waiting for another node, but pmxcfs reads from its own memory.

@@ -1,40 +1,35 @@
 /** Nodes that run different programs, or different versions of one. */
 import { listed } from '../../conf/named-node.ts';
-import type { Facts } from '../cluster/facts.ts';
+import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { groupsBy, isAgentCluster, type Group } from '../cluster/hosts.ts';
-import { finding, type Finding, type Severity } from '../finding.ts';
 import {
   corosyncMajorOf,
   packageOf,
   managerOfHost,
   usesBundledEngine,
   corosyncVersionOf,
+  proxmoxVersionOf,
 } from '../observation/host-state.ts';
 import type { Fault } from './fault.ts';
-import { valueOf, type Observation } from '../observation/observation.ts';
+import type { Observation } from '../observation/observation.ts';
 
 const groupWords = (groups: readonly Group[]): string =>
   listed(groups.map(([value, names]) => `${value} on ${listed(names)}`));
 
-export const mixedVersions = (
-  id: string,
-  severity: Severity,
-  program: string,
-  groups: readonly Group[],
+/** The part of an entry for a value that should be the same on all nodes. A host without that value does not count. */
+export const mixed = (
+  subject: string,
+  read: (host: HostFacts, facts: Facts) => string | null | undefined,
   remedy: string,
-): Finding[] =>
-  groups.length < 2
-    ? []
-    : [finding(id, severity, `The nodes have different ${program} versions: ${groupWords(groups)}.`, { remedy })];
-
-export const mixedWithinRelease = (groups: readonly Group[]): Finding[] =>
-  mixedVersions(
-    'mixed-corosync',
-    'info',
-    'Corosync',
-    groups,
-    'Different minor versions can run together during a rolling upgrade. Finish the upgrade.',
-  );
+): Pick<Fault, 'explanation' | 'find'> => ({
+  explanation: `The nodes have different ${subject}.`,
+  find(_hosts, facts) {
+    const groups = groupsBy(facts.hosts, (host) => read(host, facts) || null);
+    const evidence = groups.map(([value, [node = '']]) => ({ node, text: `It reports ${value}.` }));
+    const message = `The nodes have different ${subject}: ${groupWords(groups)}.`;
+    return groups.length < 2 ? [] : { message, evidence, remedy };
+  },
+});
 
 const groupHosts = (facts: Facts, read: (host: Observation) => string | null): Group[] =>
   groupsBy(facts.hosts, ({ observation }) => read(observation));
@@ -49,13 +44,6 @@ const VERSIONS = {
   fix: 'remedy',
 } as const;
 
-const mixed = (id: string, program: string, read: (host: Observation) => string | null, remedy: string): Fault => ({
-  ...VERSIONS,
-  id,
-  explanation: `The nodes have different versions of ${program}.`,
-  find: (_hosts, facts) => mixedVersions(id, 'warning', program, groupHosts(facts, read), remedy),
-});
-
 const listMajors = (facts: Facts): string[] =>
   groupHosts(facts, (host) => corosyncMajorOf(host)?.toString() ?? null)
     .map(([major]) => major)
@@ -67,6 +55,7 @@ export const VERSION_FAULTS: readonly Fault[] = [
   {
     ...VERSIONS,
     id: 'mixed-majors',
+    explains: ['mixed-corosync'],
     severity: 'error',
     impact: 'redundancy',
     explanation: 'The nodes have different major versions of Corosync, which cannot form a cluster together.',
@@ -83,21 +72,30 @@ export const VERSION_FAULTS: readonly Fault[] = [
     ...VERSIONS,
     id: 'mixed-corosync',
     severity: 'info',
-    explanation: 'The nodes have different minor versions of Corosync.',
-    find: (_hosts, facts) => (listMajors(facts).length > 1 ? [] : mixedWithinRelease(groupHosts(facts, usedVersionOf))),
+    ...mixed(
+      'Corosync versions',
+      ({ observation }) => usedVersionOf(observation),
+      'Different minor versions can run together during a rolling upgrade. Finish the upgrade.',
+    ),
   },
-  mixed(
-    'mixed-proxmox',
-    'Proxmox VE',
-    ({ software }) => valueOf(software)?.proxmox ?? null,
-    'Finish the upgrade: guests can only migrate from older nodes to newer ones.',
-  ),
-  mixed(
-    'mixed-pacemaker',
-    'Pacemaker',
-    (host) => packageOf(host, 'pacemaker'),
-    'Finish the upgrade: new features are unavailable until every node supports them.',
-  ),
+  {
+    ...VERSIONS,
+    id: 'mixed-proxmox',
+    ...mixed(
+      'Proxmox VE versions',
+      ({ observation }) => proxmoxVersionOf(observation),
+      'Finish the upgrade: guests can only migrate from older nodes to newer ones.',
+    ),
+  },
+  {
+    ...VERSIONS,
+    id: 'mixed-pacemaker',
+    ...mixed(
+      'Pacemaker versions',
+      ({ observation }) => packageOf(observation, 'pacemaker'),
+      'Finish the upgrade: new features are unavailable until every node supports them.',
+    ),
+  },
   {
     ...VERSIONS,
     id: 'mixed-managers',

@@ -14,6 +14,7 @@ import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
 import type { Cabling } from '../topology/cabling.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { Constraints, PcsdStates, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
+import type { OnDemandValues } from './on-demand.ts';
 import type { OutcomeFacts } from './outcomes.ts';
 import type { CibFencing, HostSettings, SbdDetails } from './settings.ts';
 import type { TrialState } from './trial-state.ts';
@@ -173,7 +174,11 @@ export interface Installation {
   readonly isDeleted: boolean;
 }
 
-export interface Observation extends OutcomeFacts {
+type OnDemandFacts = { readonly [Name in keyof OnDemandValues]?: Fact<OnDemandValues[Name]> };
+
+export type FactName = Exclude<keyof Observation, 'atMs' | 'source' | 'version'>;
+
+export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly version: 1;
   /** Who has told the status of the engine. Our agent reports few other facts, and a shell adds the rest. */
   readonly source: 'agent' | 'shell';

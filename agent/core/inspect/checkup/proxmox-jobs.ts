@@ -5,7 +5,7 @@
 import * as z from 'zod/mini';
 import { isOn } from '../../guests/conf/properties.ts';
 import { readSections } from '../../guests/conf/sections.ts';
-import type { BackupOutcome, FailedReplication } from '../../health/checkup/facts.ts';
+import type { BackupOutcome, FailedReplication } from '../../health/observation/on-demand.ts';
 
 /**
  * The index has a line "UPID ENDTIME STATUS" for each ended task (active_workers in PVE/RESTEnvironment.pm). The log of a task lies in the
@@ -67,11 +67,19 @@ const replicationState = z.record(
   ),
 );
 
+function parseStates(text: string): z.infer<typeof replicationState> {
+  try {
+    return replicationState.parse(JSON.parse(text));
+  } catch (error) {
+    throw new Error('pve-replication-state.json cannot be read', { cause: error });
+  }
+}
+
 /** Leaves out jobs that are disabled or removed, whose state keeps its last error. Throws when the state is no JSON of that form. */
 export function readReplication(answer: string): FailedReplication[] {
   const [text = '', conf = ''] = answer.split('\f');
   if (text.trim() === '') return [];
-  const states = replicationState.parse(JSON.parse(text));
+  const states = parseStates(text);
   return readSections(conf).sections.flatMap(({ id, options }) => {
     const vmid = Number.parseInt(id, 10);
     const target = options.get('target') ?? '';

@@ -5,17 +5,21 @@
 import { leftFlagsScript } from '../../ceph/noout.ts';
 import { familyOf } from '../../conf/address.ts';
 import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
-import type { ListedNode } from '../../health/checkup/facts.ts';
 import { formatLookups, hangScript } from '../../health/readers/machine-questions.ts';
 import type { Question } from '../../health/readers/sections.ts';
 import { forwardingScript } from '../../health/readers/ssh-forwarding.ts';
 import { VM_SUPPORT_SCRIPT } from '../../health/readers/vm-support.ts';
 import { quoteAll } from '../../shell-word.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
-import { pickQuestions } from '../observation/questions.ts';
 import { BACKUPS_SCRIPT, REPLICATION_SCRIPT } from './proxmox-jobs.ts';
-import type { Examination } from '../../health/checkup/facts.ts';
+import type { OnDemandValues } from '../../health/observation/on-demand.ts';
 import type { Answers } from '../../health/readers/sections.ts';
+
+interface ListedNode {
+  readonly nodeId: number;
+  readonly name: string;
+  readonly addresses: readonly { readonly address: string }[];
+}
 
 export interface Subject {
   readonly node: ListedNode;
@@ -152,21 +156,14 @@ export function questionsFor(subject: Subject): Question[] {
     'proxmox-backups': hasAgent ? ':' : BACKUPS_SCRIPT,
     'proxmox-replication': hasAgent ? ':' : REPLICATION_SCRIPT,
   };
-  const own = Object.entries(commands).flatMap(([name, command]) =>
+  return Object.entries(commands).flatMap(([name, command]) =>
     command === ':' ? [] : { name, command, ...(name === 'ceph' && { seconds: CEPH_S + 2 }) },
   );
-  if (!hasAgent) return own;
-  // A node with our agent is not watched through a shell, so that part of its observation is collected here.
-  const ofEngine = usesCorosync ? ['running', 'cmap', 'stats', 'runs-for', 'cib', 'monitor'] : [];
-  return [
-    ...pickQuestions('conf', 'key', 'addresses', 'sbd', 'host-settings', ...ofEngine),
-    ...own,
-    ...pickQuestions('tree-conf'),
-  ];
 }
 
-export interface NodeAnswers extends Pick<Examination, 'clock' | 'nowMs'> {
+export interface NodeAnswers {
   readonly answers: Answers;
+  readonly clock: OnDemandValues['clockOffset'] | null;
   readonly whyNoClock?: string;
 }
 

@@ -1,5 +1,5 @@
 /** Reads the answers of a check-up about the network, the disks and the pauses of a node. Pure. */
-import type { Examination, NetworkInterface, PingedPath } from '../../health/checkup/facts.ts';
+import type { NetworkInterface, OnDemandValues, PingedPath } from '../../health/observation/on-demand.ts';
 import type { InterfaceAddress } from '../../health/readers/machine-questions.ts';
 import type { Pause } from '../../health/readers/read-cmap.ts';
 import { storageTraffic } from '../../probe/storage-traffic.ts';
@@ -7,10 +7,11 @@ import { storageTraffic } from '../../probe/storage-traffic.ts';
 const rowsOf = (text: string): string[][] =>
   text.split('\n').flatMap((line) => (line.trim() === '' ? [] : [line.trim().split(/\s+/)]));
 
-export const readPings = (text: string): PingedPath[] =>
-  rowsOf(text).flatMap(([address = '', bytes, passes]) =>
-    passes === 'all' || passes === 'small' || passes === 'none' ? { address, bytes: Number(bytes), passes } : [],
-  );
+export const readPings = (text: string, addresses: readonly string[]): PingedPath[] =>
+  addresses.map((address) => {
+    const [, bytes = 0, passes] = rowsOf(text).find(([pinged]) => pinged === address) ?? [];
+    return { address, bytes: Number(bytes), passes: passes === 'all' || passes === 'small' ? passes : 'none' };
+  });
 
 /** The ports that guests have on a bridge. */
 const OF_GUESTS = /^(tap|veth|vnet|fwpr|fwln)/;
@@ -33,12 +34,11 @@ export function readInterfaces(
     name,
     mtu: mtus.get(name) ?? null,
     cards: cardsOf(name),
-    addresses: own,
     storage: storageTraffic(connections, new Set(own.map(({ address }) => address))),
   }));
 }
 
-export const readDisks = (text: string): Examination['disks'] =>
+export const readDisks = (text: string): OnDemandValues['disks'] =>
   rowsOf(text).flatMap((row) => {
     const [device = 0, size = 0, blocks = 0, free = 0, files = 0, freeFiles = 0] = row.map(Number);
     if (row.length !== 8 || !(size * blocks > 0)) return [];
@@ -61,7 +61,7 @@ export function readDiskWait(
   after: string,
   times: string | null,
   limitMs: number,
-): Examination['diskWait'] {
+): OnDemandValues['diskWait'] | null {
   const [[folder = '/var/lib'] = [], first = []] = rowsOf(before);
   const last = rowsOf(after)[1] ?? [];
   const rise = (field: number): number => Number(last[field]) - Number(first[field]);

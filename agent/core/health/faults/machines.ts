@@ -1,0 +1,143 @@
+/** Faults of the machines under the nodes: /etc/pve, disks, Ceph and clocks. */
+import { quote } from '../../shell-word.ts';
+import { clocks } from '../network/rules.ts';
+import { unwritableDisks } from '../node/machine.ts';
+import { hasAgent } from '../observation/host-state.ts';
+import { valueOf } from '../observation/observation.ts';
+import type { Occurrence } from './fault.ts';
+import { onDemand, onEachHost, type Entry, seconds, verbFor, type Hosts } from './on-demand.ts';
+
+const MIB = 1024 * 1024;
+/** A disk is nearly full below both. */
+const LOW = { bytes: 512 * MIB, share: 0.05 } as const;
+/** Every write to /etc/pve waits for the disk. A disk that rotates needs a tenth of this under load. Milliseconds. */
+const SLOW_MS = 1_000;
+/** Clocks that a time server over the internet sets may differ by less. Milliseconds. */
+const CLOCK_WARNING_MS = 500;
+
+const unwritable = (id: string, state: string): Entry => ({
+  needs: ['disks'],
+  impact: 'redundancy',
+  explains: [`node-${id}`, 'disk-low'],
+  explanation: `A disk that holds cluster data or logs is ${state}.`,
+  find: (hosts) =>
+    hosts.flatMap(({ name, observation }) =>
+      unwritableDisks({ disks: valueOf(observation.disks) ?? [], hostname: name })
+        .filter((found) => found.id === id)
+        .map(({ evidence, message, remedy }) => ({ message, summary: 'Disk fault', nodes: [name], evidence, remedy })),
+    ),
+});
+
+function findDifferingClocks(hosts: Hosts): Occurrence[] {
+  const nodes = hosts.flatMap(({ name, observation: { clockOffset } }) =>
+    clockOffset?.state === 'known' ? { ...clockOffset.value, name } : [],
+  );
+  const usual = nodes.toSorted((a, b) => a.leastMs + a.mostMs - b.leastMs - b.mostMs)[Math.floor(nodes.length / 2)];
+  if (usual === undefined) return [];
+  // Only the part of a difference counts that the delay of the answers cannot explain.
+  const offsets = nodes.map(({ leastMs, mostMs }, host) => ({
+    host,
+    offsetMs: Math.max(0, leastMs - usual.mostMs) + Math.min(0, mostMs - usual.leastMs),
+  }));
+  const nameOf = (host: number): string => nodes[host]?.name ?? '';
+  return clocks(nameOf, offsets).map(({ hosts: named, message, remedy, severity }) => {
+    const wrong = offsets.filter(({ host, offsetMs }) => named.includes(host) && offsetMs !== 0);
+    return {
+      message,
+      severity: wrong.every(({ offsetMs }) => Math.abs(offsetMs) < CLOCK_WARNING_MS) ? 'info' : severity,
+      nodes: named.map(nameOf),
+      evidence: wrong.map(({ host, offsetMs }) => ({
+        node: nameOf(host),
+        text: `According to "date", the time on this node is at least ${Math.round(Math.abs(offsetMs))} ms ${offsetMs > 0 ? 'later' : 'earlier'} than on ${usual.name}.`,
+      })),
+      remedy: { text: remedy, command: 'timedatectl status' },
+    };
+  });
+}
+
+/** Several nodes report the same files and flags, so only the first report of each counts. */
+const listOnce = <Item>(items: readonly Item[], keyOf: (item: Item) => unknown): Item[] =>
+  [...Map.groupBy(items, keyOf).values()].flatMap((same) => same.slice(0, 1));
+
+const MACHINE = { check: 'configuration' } as const;
+
+export const MACHINE_FAULTS = onDemand(MACHINE, {
+  'unreadable-file': {
+    needs: ['treeFiles'],
+    explanation: 'A file in /etc/pve that our services read has an invalid line.',
+    find(hosts) {
+      const files = hosts.flatMap(({ name, observation }) =>
+        (valueOf(observation.treeFiles)?.faulty ?? []).map((file) => ({ ...file, node: name })),
+      );
+      return listOnce(files, ({ path }) => path).map(({ faults, node, path }) => ({
+        message: `/etc/pve/${path} has ${verbFor(faults, 'an error', 'errors')}.`,
+        evidence: faults.map((fault) => ({ node, text: `${fault.replace(/^./, (letter) => letter.toUpperCase())}.` })),
+        remedy: {
+          text: 'Correct the file. Previous versions are in its history.',
+          command: `pvecm history ${quote(path)}`,
+        },
+      }));
+    },
+  },
+  'tree-hangs': {
+    severity: 'error',
+    explains: ['node-tree-hangs'],
+    explanation: 'Programs that access /etc/pve on a node are blocked.',
+    ...onEachHost('treeHang', (seen, { name, observation }) => ({
+      message: `/etc/pve hangs on ${name}: programs that access it are blocked.`,
+      seen,
+      remedy: {
+        text: 'Possible causes are a stalled pmxcfs, an unresponsive disk, or a network that drops large packets. Check the log on that node.',
+        command: hasAgent(observation)
+          ? 'tail /var/log/ringmaster/events.jsonl'
+          : 'journalctl -b -u pve-cluster -u corosync -n 50',
+      },
+    })),
+  },
+  'disk-read-only': unwritable('disk-read-only', 'read-only'),
+  'disk-full': unwritable('disk-full', 'full'),
+  'disk-low': {
+    explanation: 'A disk that holds cluster data or logs has less than 5% and 512 MiB free.',
+    ...onEachHost('disks', (disks, { name }) => {
+      const low = disks.find(({ freeBytes, totalBytes }) => freeBytes < Math.min(LOW.bytes, totalBytes * LOW.share));
+      if (low === undefined) return false;
+      const seen = `${Math.floor(low.freeBytes / MIB)} of ${Math.round(low.totalBytes / MIB)} MiB are free.`;
+      const remedy = { text: 'Free up disk space.', command: `df -h ${low.folder}` };
+      return { message: `The disk that holds ${low.folder} on ${name} is nearly full.`, seen, remedy };
+    }),
+  },
+  'disk-slow': {
+    explanation: 'A write to the disk that holds cluster data takes a second or more.',
+    ...onEachHost('diskWait', ({ folder, how, ms }, { name }) => {
+      const message = `The disk that holds ${folder} on ${name} is slow: a write takes ${seconds(ms)} or more.`;
+      const text = 'Keep backups and guests off that disk, and check the kernel log for disk errors.';
+      return ms >= SLOW_MS && { message, seen: how, remedy: { text, command: 'dmesg --level=err,warn' } };
+    }),
+  },
+  'ceph-noout': {
+    check: 'recovery',
+    needs: ['cephFlags'],
+    explanation: 'Ceph has the noout flag for OSDs that are up, and no running rolling update has set it.',
+    find(hosts, { nodes }) {
+      const flags = hosts.flatMap(({ name, observation }) =>
+        (valueOf(observation.cephFlags) ?? []).map((flag) => ({ ...flag, node: name })),
+      );
+      return listOnce(flags, ({ target }) => target).map(({ node, setFor, target }) => {
+        const origin =
+          setFor === null ? '' : ` The noout flag was set for ${setFor} during a rolling update or reboot.`;
+        const unset = target === null ? 'ceph osd unset noout' : `ceph osd unset-group noout ${quote(target)}`;
+        return {
+          message: `Ceph has the noout flag set on ${target ?? 'the whole cluster'}, although its OSDs are up: it will not rebalance data if one of them fails.`,
+          nodes: nodes.flatMap(({ name }) => (name === (setFor ?? target) ? name : [])),
+          evidence: [{ node, text: `"ceph osd dump" shows the flag.${origin}` }],
+          remedy: `If the maintenance is over, run "${unset}" on ${node}.`,
+        };
+      });
+    },
+  },
+  clock: {
+    needs: ['clockOffset'],
+    explanation: 'The clocks of the nodes differ.',
+    find: findDifferingClocks,
+  },
+});

@@ -1,0 +1,161 @@
+/** Faults in the properties, nodes and fence devices of a Pacemaker that our agent does not manage. */
+import { listed } from '../../conf/named-node.ts';
+import { propertyName } from '../../conf/watchdogs/fencing-properties.ts';
+import { longestDelayS, sbdWaitS, type PacemakerFencing } from '../../conf/watchdogs/fencing-setup.ts';
+import { describeSetProperty } from '../../conf/watchdogs/timer-advice.ts';
+import { computeTimers, mustNotWaitForWatchdog } from '../../conf/watchdogs/timer-limits.ts';
+import { leastWaitS } from '../../conf/watchdogs/times.ts';
+import type { Facts, HostFacts } from '../cluster/facts.ts';
+import { fencingSetupOf } from '../observation/fencing.ts';
+import { hasAgent, runsDaemon } from '../observation/host-state.ts';
+import { valueOf } from '../observation/observation.ts';
+import type { CibFencing } from '../observation/settings.ts';
+import { confOf, onDemand, seenOn, type Entry, type Seen } from './on-demand.ts';
+import { adviseOnTimers, lenientRingS, listEarlyNodes, listSbdNodes, ringSOf } from './sbd-timers.ts';
+
+interface Subject {
+  readonly facts: Facts;
+  /** The host whose CIB was read. */
+  readonly host: HostFacts;
+  readonly cib: CibFencing;
+  readonly fencing: PacemakerFencing;
+}
+
+const onCib = (explanation: string, find: (subject: Subject) => Seen | Seen[]): Entry => ({
+  explanation,
+  find(hosts, facts) {
+    for (const host of hosts.filter(({ observation }) => !hasAgent(observation))) {
+      const cib = valueOf(host.observation.cib)?.options?.fencing;
+      const fencing = fencingSetupOf(host.observation);
+      if (cib === undefined || fencing?.manager !== 'pacemaker') continue;
+      return [find({ facts, host, cib, fencing })].flat().map((found) => seenOn(host.name, found));
+    }
+    return [];
+  },
+});
+
+const nodesDiffer = onCib('Pacemaker’s nodes do not match corosync.conf.', ({ facts, host }) => {
+  const known = valueOf(host.observation.pacemaker)?.nodes.filter(({ nodeId }) => nodeId !== null) ?? [];
+  const stale = known.filter(({ nodeId }) => !facts.nodes.some((node) => node.nodeId === nodeId));
+  // Without a name in corosync.conf, Pacemaker takes the host name.
+  const written = confOf(host).nodelist;
+  const renamed = known.filter(({ name, nodeId }) =>
+    written.some((own) => own.nodeId === nodeId && own.name !== null && own.name.toLowerCase() !== name.toLowerCase()),
+  );
+  const odd = [...stale, ...renamed];
+  if (odd.length === 0) return [];
+  return {
+    message: `Pacemaker's nodes do not match corosync.conf: ${listed(odd.map(({ name }) => name))}. Pacemaker may try to fence a node that no longer exists.`,
+    seen: `crm_mon lists ${listed(odd.map(({ name, nodeId }) => `${name} with ID ${nodeId}`))}.`,
+    remedy: 'If the node was removed or renamed, run "crm_node --force --remove NAME" for its old name.',
+  };
+});
+
+const dlmPolicy = onCib('DLM runs, but no-quorum-policy is not freeze.', ({ cib, host }) => {
+  const policy = cib.properties['no-quorum-policy'] ?? 'stop';
+  if (policy === 'freeze' || !(cib.hasDlm || runsDaemon(host.observation, 'dlm_controld'))) return [];
+  return {
+    message: 'DLM needs no-quorum-policy=freeze. Without quorum it cannot stop, and the failed stop fences every node.',
+    seen: `no-quorum-policy is ${policy}.`,
+    remedy: describeSetProperty('no-quorum-policy', 'freeze'),
+  };
+});
+
+const quorumIgnored = onCib('no-quorum-policy is ignore.', ({ cib, facts: { nodes }, host }) => {
+  if (cib.properties['no-quorum-policy'] !== 'ignore') return [];
+  const { quorum } = confOf(host);
+  const needsBoth = nodes.length === 2 && !quorum.twoNode && quorum.device === null;
+  return {
+    message:
+      'Pacemaker ignores the loss of quorum: a node that is cut off fences the others and starts their resources.',
+    // With two_node each of two nodes has quorum alone, so the policy changes little.
+    severity: nodes.length > 2 ? 'warning' : 'info',
+    seen: 'no-quorum-policy is ignore.',
+    remedy: `${needsBoth ? 'Set "two_node: 1" or add a QDevice first, so that one node alone keeps quorum. ' : ''}${describeSetProperty('no-quorum-policy', 'stop')}`,
+  };
+});
+
+const watchdogWait = onCib('Pacemaker’s wait for the watchdog does not fit sbd.', (subject) => {
+  const { cib, facts, fencing } = subject;
+  const { isEnabled, watchdogWaitS } = fencing;
+  const nodes = listSbdNodes(facts).sort((a, b) => b.sbd.watchdogS - a.sbd.watchdogS);
+  const [slowest] = nodes;
+  if (slowest === undefined || !isEnabled || watchdogWaitS === 0) return [];
+  const { hasDisk, watchdogS } = slowest.sbd;
+  const name = propertyName(cib, 'watchdog-timeout');
+  const seen = `${name} is ${watchdogWaitS} s, and the watchdog timeout on ${slowest.name} is ${watchdogS} s.`;
+  const warn = (message: string): Seen => ({ message, seen, remedy: adviseOnTimers(facts).watchdogWait });
+  if (mustNotWaitForWatchdog(fencing, hasDisk))
+    return warn(`${name} is set, although sbd has a disk. A node that still reads the disk does not reset itself.`);
+  const harm = 'A node may count as fenced while it still runs.';
+  if (watchdogWaitS < 0)
+    return nodes.some(({ sbd }) => sbd.watchdogS !== watchdogS)
+      ? warn(`Each node computes ${name} from its own watchdog timeout, and these differ. ${harm}`)
+      : [];
+  return watchdogWaitS >= leastWaitS(watchdogS) ? [] : warn(`${name} is less than twice the watchdog timeout. ${harm}`);
+});
+
+const fencingTimeout = onCib('The fencing timeout is too short.', ({ facts, fencing, host }) => {
+  const { isEnabled, sbd, timeout } = fencing;
+  const leastS = computeTimers(lenientRingS(host), fencing).fencingTimeoutS;
+  // crmsh also rounds its margin down.
+  if (!isEnabled || leastS === null || timeout.seconds >= leastS - 1) return [];
+  const waitS = sbd === null ? 0 : (sbdWaitS(fencing, sbd) ?? 0);
+  const seen = `${timeout.name} is ${timeout.seconds} s, token and consensus take ${ringSOf(host)} s${waitS === 0 ? '' : `, and sbd needs ${waitS} s`}.`;
+  const found = { seen, remedy: adviseOnTimers(facts).fencingTimeout };
+  return timeout.seconds <= waitS
+    ? { ...found, message: `${timeout.name} ends before sbd can confirm that a node is fenced.`, impact: 'redundancy' }
+    : { ...found, message: `${timeout.name} leaves less margin than crmsh and SUSE recommend.`, severity: 'info' };
+});
+
+const startDelay = onCib('SBD_DELAY_START is too short for a VM.', ({ facts, fencing }) => {
+  const early = listEarlyNodes(facts, fencing);
+  const [first] = early;
+  if (first === undefined || !fencing.isEnabled) return [];
+  return {
+    message: `A fenced VM can boot before its fencing is confirmed, and Pacemaker then exits there: ${listed(early.map(({ name }) => name))}.`,
+    seen: `sbd on ${first.name} delays its start by ${first.sbd.startDelayS} s.`,
+    remedy: adviseOnTimers(facts).startDelay,
+  };
+});
+
+const fenceRace = onCib('Two nodes have no fencing delay.', ({ fencing, host }) => {
+  const { nodelist, quorum } = confOf(host);
+  const isDelayed = longestDelayS(fencing) > 0 || fencing.priorityDelayS > 0;
+  if (nodelist.length !== 2 || !quorum.twoNode || !fencing.isEnabled || fencing.devices.length === 0 || isDelayed)
+    return [];
+  return {
+    message: 'If the link between the two nodes fails, they can fence each other at the same time.',
+    seen: 'No fence device has pcmk_delay_max or pcmk_delay_base, and priority-fencing-delay is not set.',
+    remedy: 'Set pcmk_delay_max=30s on the fence device, or add a QDevice in the app.',
+  };
+});
+
+const unsafeOptions = onCib('A fence device has action or method=cycle.', ({ fencing }) =>
+  fencing.devices.flatMap(({ id, options }) => {
+    const action = {
+      message: `The fence device ${id} has the deprecated option "action", which overrides what Pacemaker asks for.`,
+      seen: `action is ${options['action']}.`,
+      remedy: 'Remove it, and use pcmk_off_action or pcmk_reboot_action instead.',
+    };
+    const cycle = {
+      message: `The fence device ${id} can report success before the node is off.`,
+      seen: 'method is cycle.',
+      remedy: 'Set method=onoff on the device.',
+    };
+    return [...(options['action'] ? [action] : []), ...(options['method'] === 'cycle' ? [cycle] : [])];
+  }),
+);
+
+const CIB = { check: 'recovery', needs: ['cib'] } as const;
+
+export const PACEMAKER_SETTING_FAULTS = onDemand(CIB, {
+  'dlm-quorum-policy': { ...dlmPolicy, explains: ['quorum-ignored'] },
+  'quorum-ignored': quorumIgnored,
+  'watchdog-wait': watchdogWait,
+  'fencing-timeout': fencingTimeout,
+  'fence-option': unsafeOptions,
+  'fence-race': { ...fenceRace, severity: 'info' },
+  'sbd-start-delay': { ...startDelay, severity: 'info' },
+  'manager-nodes': { ...nodesDiffer, during: ['files', 'membership'] },
+});

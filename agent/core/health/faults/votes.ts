@@ -1,0 +1,47 @@
+/** Settings of corosync.conf with which the votes do not protect the cluster. */
+import { BUNDLED } from '../../conf/engines.ts';
+import { twoQuorumsOf } from '../../conf/two-quorums.ts';
+import { hasAgent, isProxmox } from '../observation/host-state.ts';
+import { confOf, onDemand } from './on-demand.ts';
+
+const VOTES = { check: 'quorum', needs: ['diskConf'], during: ['membership'] } as const;
+
+export const VOTE_FAULTS = onDemand(VOTES, {
+  'two-quorums': {
+    severity: 'error',
+    explanation: 'The quorum options allow two partitions to have quorum at once.',
+    find(hosts, { cluster }) {
+      const host = hosts.find(({ observation }) => observation.diskConf.state === 'known');
+      const fault = host && twoQuorumsOf(confOf(host), cluster.deciding === BUNDLED ? 'bundled' : 'corosync3');
+      if (!fault) return [];
+      return {
+        message: `corosync.conf is unsafe: ${fault.clause}.`,
+        evidence: [{ node: host.name, text: `The quorum section of corosync.conf sets ${fault.key}.` }],
+        remedy: { text: fault.remedy, action: { kind: 'edit-conf' } },
+      };
+    },
+  },
+  'no-witness': {
+    explanation: 'The cluster has two nodes and no QDevice.',
+    find(hosts, { nodes }) {
+      const host = hosts.find(({ observation }) => observation.diskConf.state === 'known');
+      if (nodes.length !== 2 || host === undefined) return [];
+      const { device, provider, twoNode } = confOf(host).quorum;
+      if (device !== null || provider === null) return [];
+      const text = `corosync.conf lists two nodes, has no quorum device, and ${twoNode ? 'sets' : 'does not set'} two_node.`;
+      const hasCommand = hasAgent(host.observation) || isProxmox(host.observation);
+      return {
+        message: twoNode
+          ? 'The cluster has two nodes and no QDevice: if the link between them fails, neither can determine whether the other is still running.'
+          : 'The cluster has two nodes and no QDevice: if one node fails, the other can lose quorum.',
+        // With two_node and fencing, two nodes are a usual cluster of Pacemaker (votequorum(5)).
+        severity: twoNode ? 'info' : 'warning',
+        evidence: [{ node: host.name, text }],
+        remedy: {
+          text: `Add a QDevice on a third host: ${hasCommand ? '"pvecm qdevice setup ADDRESS"' : 'see corosync-qdevice(8)'}.`,
+          action: { kind: 'add-witness' },
+        },
+      };
+    },
+  },
+});
