@@ -11,6 +11,7 @@ import { applyTransition, isService, listWorkloads, withGuestNodes, type Outcome
  * The script for root's shell on a node. It prints nothing where no Pacemaker runs, and otherwise the status, a form feed and the
  * transition. Pacemaker may have other names for the nodes than corosync.conf, so they are found by their ids.
  */
+// shellcheck allow SC2154 CIB_file: withCibCopy sets it.
 export const failureScript = ({ isQuorate, lost }: NodeLoss): string =>
   `PATH=$PATH:/usr/sbin:/sbin
 command -v crm_simulate >/dev/null || exit 0
