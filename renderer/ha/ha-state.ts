@@ -1,6 +1,6 @@
 /** Polls the state of HA while the page shows it. */
 import { onBeforeUnmount, onMounted, shallowRef, watch, type ShallowRef } from 'vue';
-import { haFindings } from '../../agent/core/health/checkup/ha-rules.ts';
+import { listSetupGaps } from '../../agent/core/health/checkup/ha-setup.ts';
 import type { HaView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
@@ -32,16 +32,15 @@ export function useHaState(clusterId: string): {
     clearTimeout(timer);
     if (isShown) timer = setTimeout(() => void ask(), state.value?.by === 'proxmox' ? PROXMOX_EVERY_MS : EVERY_MS);
   }
-  // This page may see a fault come or go before the next check-up does, and the verdict on the cluster must follow it.
-  // Without our agent, the assessment has the state of HA itself.
+  // This page may see a gap in the setup come or go before the next check-up does, and the verdict on the cluster must follow it.
   const fleet = useFleet();
   watch(
     () => {
       const cluster = fleet.clusters.find(({ id }) => id === clusterId);
       const last = cluster?.checkup.last ?? null;
       if (cluster?.adopted !== null || last === null || state.value === null) return null;
-      const seen = haFindings(state.value, cluster.facts, last.findings).map(({ message }) => message);
-      const known = last.news.filter(({ id }) => id.startsWith('ha-')).map(({ message }) => message);
+      const seen = listSetupGaps(state.value, cluster.facts).map(({ message }) => message);
+      const known = last.news.filter(({ fault, id }) => (fault ?? id) === 'ha-lacks').map(({ message }) => message);
       return seen.toSorted().join() === known.toSorted().join() ? null : seen.join();
     },
     (differing) => void (differing !== null && backend.checkUp(clusterId).catch(() => undefined)),

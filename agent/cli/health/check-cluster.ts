@@ -2,7 +2,7 @@
 import { haState } from '../../changes/ha/state.ts';
 import { listedNodes, localNode } from '../../core/engine/settings.ts';
 import { checkUp, listNews, withFindings, type Checkup } from '../../core/health/checkup/checkup.ts';
-import { haFindings } from '../../core/health/checkup/ha-rules.ts';
+import { listSetupGaps } from '../../core/health/checkup/ha-setup.ts';
 import { assessReports } from '../../core/health/cluster/assess.ts';
 import type { ClusterFacts } from '../../core/health/cluster/facts.ts';
 import { withEntry } from '../../core/health/faults/catalogue.ts';
@@ -67,17 +67,17 @@ export async function checkCluster(node: Node, state: NodeState): Promise<Checku
   const checkup = withFindings(checkUp({ hosts: hosts.map((host) => ({ ...host, isLive: true })) }, asked), refused);
   const reported = assessReports([own, ...examined.flatMap(({ report }) => (report === own ? [] : (report ?? [])))]);
   const hasHa = local?.observation.pacemaker.state === 'known' && local.observation.treeHang?.state !== 'known';
-  const ha = hasHa ? await examineHa(node, reported.facts.cluster, checkup) : ok([]);
+  const ha = hasHa ? await examineHa(node, reported.facts.cluster) : ok([]);
   await keepCheckup(node, [...listNews(checkup, reported.allFindings), ...(ha.ok ? ha.value : [])]);
   if (ha.ok) return withFindings(checkup, ha.value);
   const unchecked = { check: 'the HA state', node: node.hostname, reason: ha.error };
   return { ...checkup, unchecked: [...checkup.unchecked, unchecked] };
 }
 
-async function examineHa(node: Node, cluster: ClusterFacts, { findings }: Checkup): Promise<Result<Finding[], string>> {
+async function examineHa(node: Node, cluster: ClusterFacts): Promise<Result<Finding[], string>> {
   try {
     const ha = await within(haState(node), HA_MS, `no response within ${HA_MS / 1000} s`);
-    return ok(haFindings(ha, cluster, findings));
+    return ok(listSetupGaps(ha, cluster));
   } catch (error) {
     return err(messageOf(error));
   }

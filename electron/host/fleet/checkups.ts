@@ -1,7 +1,6 @@
 /** Keeps the last check-up of each cluster, and makes a new one after each change of the cluster. All times are milliseconds. */
 import { listNews, withFindings } from '../../../agent/core/health/checkup/checkup.ts';
-import type { Unchecked } from '../../../agent/core/health/checkup/unchecked.ts';
-import { haFindings } from '../../../agent/core/health/checkup/ha-rules.ts';
+import { listSetupGaps } from '../../../agent/core/health/checkup/ha-setup.ts';
 import { worstFirst, type Finding } from '../../../agent/core/health/finding.ts';
 import { messageOf } from '../../../agent/core/result.ts';
 import type { CheckupState, ClusterCheckup, ClusterState, HaView, OperationView } from '../api.ts';
@@ -35,8 +34,6 @@ export interface CheckupPorts {
 }
 
 /** An additional check. It receives the findings so far, and returns new ones. */
-type Check = (known: readonly Finding[]) => Promise<readonly Finding[]>;
-
 interface Entry {
   last: ClusterCheckup | null;
   error: string | null;
@@ -207,22 +204,16 @@ export class Checkups {
     const { facts, name } = this.#cluster(clusterId);
     // A /etc/pve that hangs or has no quorum would hold the question up, and HA does nothing then.
     if (!facts.quorum.quorate || checkup.findings.some(({ id }) => id === 'tree-hangs')) return checkup;
-    const checkHa: Check = async (known) => {
+    try {
       const ha = await this.#ports.haState(clusterId);
-      return ha === null ? [] : haFindings(ha, facts, known);
-    };
-    return addCheck(checkup, checkHa, { check: 'the HA state', node: name });
+      const gaps = ha === null ? [] : listSetupGaps(ha, facts);
+      return { ...withFindings(checkup, gaps), news: worstFirst([...checkup.news, ...gaps]) };
+    } catch (error) {
+      const unchecked = { check: 'the HA state', node: name, reason: messageOf(error) };
+      return { ...checkup, unchecked: [...checkup.unchecked, unchecked] };
+    }
   }
 }
 
 /** A command has only the report of its own node, so it also lacks some findings that the app sees live. */
 const listForCommands = (checkup: ClusterCheckup): Finding[] => [...checkup.news, ...listNews(checkup, checkup.news)];
-
-async function addCheck(checkup: ClusterCheckup, check: Check, subject: Omit<Unchecked, 'reason'>) {
-  try {
-    const found = await check(checkup.findings);
-    return { ...withFindings(checkup, found), news: worstFirst([...checkup.news, ...found]) };
-  } catch (error) {
-    return { ...checkup, unchecked: [...checkup.unchecked, { ...subject, reason: messageOf(error) }] };
-  }
-}

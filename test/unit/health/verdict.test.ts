@@ -1,7 +1,6 @@
 /** Tests that all statements about a cluster follow from one verdict, also while the reports of its nodes disagree. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { haFindings } from '../../../agent/core/health/checkup/ha-rules.ts';
 import { finding } from '../../../agent/core/health/finding.ts';
 import { readConfiguration } from '../../../agent/core/pacemaker/configuration.ts';
 import { readMonitor } from '../../../agent/core/pacemaker/monitor.ts';
@@ -127,14 +126,8 @@ test('a node that loses quorum beside an armed watchdog has a countdown, and one
   );
 });
 
-test('a pending node and a resource that should run are findings, and the resource is not shown as running', () => {
-  const found = (ha: Parameters<typeof haFindings>[0], known: Parameters<typeof haFindings>[2] = []): string[] =>
-    haFindings(ha, invented().facts, known).map(({ id }) => id);
-  const web = (more: Parameters<typeof inventedResource>[2] = {}) => inventedResource('service:web', null, more);
-  assert.deepEqual([found(inventedHa([web()])), resourceWords(web()).label], [['ha-not-running'], 'Not running']);
-  for (const more of [{ isWanted: false }, { isManaged: false }, { state: 'starting' }] as const)
-    assert.deepEqual(found(inventedHa([web(more)])), []);
-
+test('a resource on a pending node is not shown as running', () => {
+  assert.equal(resourceWords(inventedResource('service:web', null)).label, 'Not running');
   const monitor = `<r><summary><current_dc with_quorum="true"/></summary>
     <nodes><node name="pve1" online="true" pending="true"/><node name="pve2" online="true"/></nodes>
     <resources><resource id="web" role="Started" active="true" managed="true"><node name="pve1"/></resource></resources></r>`;
@@ -143,15 +136,10 @@ test('a pending node and a resource that should run are findings, and the resour
   const { nodes, resources } = readMonitor(monitor, readConfiguration(cib));
   const unclean = readMonitor(monitor.replace('pending=', 'unclean='), readConfiguration(cib));
   assert.equal(unclean.resources[0]?.doubt, 'unknown');
-  const pending = inventedHa(resources, { nodes });
   assert.deepEqual(
     resources.map((resource) => resourceWords(resource).label),
     ['Unknown'],
   );
-  assert.deepEqual(found(pending), ['ha-stopped', 'ha-not-running']);
-  assert.deepEqual(found(pending, [finding('pacemaker-stopped', 'error', '', { nodes: ['pve1'] })]), [
-    'ha-not-running',
-  ]);
   assert.deepEqual(haVerdict(inventedHa([inventedResource('service:web', 'pve2')], { nodes })), {
     tone: 'warn',
     text: 'HA is waiting for pve1.',

@@ -3,6 +3,7 @@ import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { isService } from '../../pacemaker/workloads.ts';
 import type { Facts } from '../cluster/facts.ts';
+import { isAgentCluster } from '../cluster/hosts.ts';
 import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';
 import { onNodes, reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
@@ -14,7 +15,11 @@ import { checkRecovery } from './pacemaker-recovery.ts';
 import { checkRunning } from './pacemaker-running.ts';
 import { idsOf, listSome, SHOW_STATUS } from './pacemaker-words.ts';
 
-function findStoppedNodes({ status }: PacemakerCluster, { cluster }: Facts): Finding[] {
+function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[] {
+  const { cluster } = facts;
+  const setUp = isAgentCluster(facts)
+    ? ' If it was never set up there, set up fencing again, in the app or with "pvecm ha add --fence".'
+    : '';
   const members = cluster.nodes.filter(({ inStandby, state }) => state !== 'away' && inStandby !== true);
   const stateOf = (nodeId: number): string => status.nodes.find((node) => node.nodeId === nodeId)?.state ?? 'offline';
   return Object.entries({ offline: 'is not running', pending: 'has not joined the cluster' }).flatMap(
@@ -26,7 +31,10 @@ function findStoppedNodes({ status }: PacemakerCluster, { cluster }: Facts): Fin
           node: name,
           text: 'The node is a cluster member, but HA does not list it as online.',
         })),
-        remedy: { text: 'Find out why the service stopped, and start it.', command: 'systemctl status pacemaker' },
+        remedy: {
+          text: `Find out why the service stopped, and start it.${setUp}`,
+          command: 'systemctl status pacemaker',
+        },
       })).map((found) => reportFault(HA_STOPPED, found));
     },
   );
