@@ -224,7 +224,12 @@ const config: Linter.Config[] = [
   {
     files: ['agent/**/*.ts'],
     // The commands reach a host that a person names, before the two trust each other: a member to join, or a QDevice.
-    ignores: ['agent/node/peers/peers.ts', 'agent/cli/members/{host-key,pvecm-add,pvecm-qdevice,ssh-root}.ts'],
+    // The test of the logins is a shell question, which also runs on nodes without the agent.
+    ignores: [
+      'agent/node/peers/peers.ts',
+      'agent/cli/members/{host-key,pvecm-add,pvecm-qdevice,ssh-root}.ts',
+      'agent/core/health/readers/peer-logins.ts',
+    ],
     rules: { 'local/no-own-ssh': 'error' },
   },
   {

@@ -73,8 +73,10 @@ export function verdictOf(cluster: ReportedFacts, known: readonly Check[], findi
   if (unknown !== undefined)
     return { ...verdict, level: 'at-risk', label: 'Unknown', headline: join(lead, firstSentence(unknown)) };
 
+  // An error that another one explains is not counted again.
+  const causes = risks.filter((risk) => !risks.some((other) => isBelow(risk, other)));
   // The most harmful faults leave no room for the others, and neither does a lost quorum.
-  const others = lead.length > 0 || membership.level === 'read-only' ? [] : describeRisks(risks);
+  const others = lead.length > 0 || membership.level === 'read-only' ? [] : describeRisks(causes);
   // A fault of the ring weighs more while nothing would recover from it.
   const haOff = haGaps.filter(({ nodes, severity }) => nodes.length === 0 && severity === 'warning').slice(0, 1);
   const caveats = [...forced, ...haOff.map(firstSentence)];
@@ -89,7 +91,7 @@ export function verdictOf(cluster: ReportedFacts, known: readonly Check[], findi
     const more =
       lead.length > 0
         ? describeRisks(
-            risks.filter(
+            causes.filter(
               (risk) => !leading.includes(risk) && risk.impact !== 'reset' && !lead.includes(firstSentence(risk)),
             ),
           )
@@ -128,6 +130,9 @@ function isInMembership(found: Finding, { nodes }: ReportedFacts): boolean {
   const isHarmless = rankOf(found) >= HARMS.indexOf('redundancy');
   return isInHeadline || (isHarmless && !isLasting && found.nodes.length > 0 && found.nodes.every(isOut));
 }
+
+const isBelow = (found: Finding, { effects = [] }: Finding): boolean =>
+  effects.some((effect) => effect.message === found.message || isBelow(found, effect));
 
 function describeWithCause(found: Finding, checks: readonly Check[]): string[] {
   const { cause } = checks.flatMap(({ results }) => results).find(({ finding }) => finding === found) ?? {};

@@ -3,6 +3,7 @@
  * one that it is connected to, with the SSH keys that the nodes have for each other.
  */
 import type { FileSystemFault } from '../../../agent/core/health/change-gate.ts';
+import { RESTART_PMXCFS } from '../../../agent/core/health/faults/pmxcfs.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { quote, quoteAll } from '../../../agent/core/shell-word.ts';
 import type { ClusterMember } from '../api.ts';
@@ -58,13 +59,10 @@ export interface MemberProbe {
   readonly fault: FileSystemFault | null;
 }
 
-const RESTART =
-  'Check for a full disk with "df -h /var/lib/pve-cluster" there, and then run "systemctl restart pve-cluster".';
-
 export const describePmxcfsFault = (hangs: boolean, evidence: string): FileSystemFault => ({
   hangs,
   evidence,
-  remedy: RESTART,
+  remedy: RESTART_PMXCFS,
 });
 
 /** Reads the output of the probe on one node. */

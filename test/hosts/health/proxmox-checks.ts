@@ -26,9 +26,6 @@ ssh-keygen -qt rsa -b 2048 -N '' -f /etc/ssh/ssh_host_rsa_key && systemctl reloa
 const editHosts = (expression: string): string =>
   `hosts=$(sed '${expression}' /etc/hosts) && echo "$hosts" > /etc/hosts`;
 
-const flatten = (findings: readonly Finding[]): Finding[] =>
-  findings.flatMap((found) => [found, ...flatten(found.effects ?? [])]);
-
 export function describeProxmoxChecks(): void {
   describe('the six checks on Proxmox VE', { skip: whyNoHosts() }, () => {
     let on: ProceduresOnPve;
@@ -101,6 +98,11 @@ export function describeProxmoxChecks(): void {
 
     it('names a pmxcfs that has given up on a full disk', async () => {
       await on.run('hp3', 'head -c 9M /dev/zero > /var/lib/pve-cluster/filler 2>/dev/null; :');
+      // SQLite first uses up the space that its log already has.
+      await on.run(
+        'hp3',
+        `timeout 100 sh -c 'until journalctl -u pve-cluster | grep -q "disk is full"; do sleep 1; done'`,
+      );
       const found = await waitForFault('pmxcfs-gave-up', FAST_MS);
       assert.match(await on.run('hp1', 'cat /etc/pve/.members'), /"hp3": \{ "id": 3, "online": 1/);
       await waitFor(() => /disk is full/.test(JSON.stringify(listFaults())), 10_000, 'the log');
@@ -122,11 +124,8 @@ export function describeProxmoxChecks(): void {
       const right = on.hosts.address('hp3');
       const wrong = on.hosts.address('hp4');
       await on.run('hp3', `${editHosts(`s/^${right}/${wrong}/`)} && systemctl restart pve-cluster`);
-      await waitFor(
-        () => flatten(listFaults()).some(({ fault }) => fault === 'members-address'),
-        SLOW_MS,
-        'the address',
-      );
+      const { effects } = await waitForFault('own-name-foreign', SLOW_MS);
+      assert.equal(effects?.[0]?.fault, 'members-address');
       await on.run('hp3', editHosts(`s/^${wrong}/${right}/`));
       await followRemedy('hp3', await waitForFault('members-address', SLOW_MS));
       await waitUntilHealthy();
@@ -167,7 +166,8 @@ export function describeProxmoxChecks(): void {
         'the effects',
       );
       const found = await waitForFault('host-renamed', FAST_MS);
-      await on.run('hp3', editHosts('s/renamed/hp3/g'));
+      // A real node has pvescheduler, which the remedy restarts.
+      await on.run('hp3', `${editHosts('s/renamed/hp3/g')} && systemd-run --quiet --unit pvescheduler sleep 600`);
       await followRemedy('hp3', found);
       await waitUntilHealthy();
     });
@@ -189,7 +189,7 @@ export function describeProxmoxChecks(): void {
       await on.run('hp1', 'systemctl stop pve-cluster');
       await waitFor(() => on.cluster.health.reset !== null, FAST_MS, 'the reset');
       const { resetsAtMs = 0 } = on.cluster.members.find(({ name }) => name === 'hp1') ?? {};
-      assert.match(JSON.stringify(listFaults()), /pve-cluster\.service: /);
+      assert.match(JSON.stringify(listFaults()), /Stopped pve-cluster\.service/);
       assert.ok(await until(() => on.hosts.cluster.resets.length > 0, 120_000, 200));
       const offS = (Date.now() - resetsAtMs) / 1000;
       assert.ok(offS > -12 && offS < 25, `the reset came ${offS} s after its forecast`);

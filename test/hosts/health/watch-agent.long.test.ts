@@ -108,6 +108,16 @@ for (const engine of [BUNDLED, 'corosync'] as const)
         for (const hostId of hostIds.slice(1)) await finish(app.api.join(view().id, [hostId]));
       }));
 
+    test('the SSH between the nodes and their start at boot are checked', async () => {
+      const passes = (): boolean =>
+        view().health.checks.every(({ answer, id }) => answer === 'yes' || (id !== 'management' && id !== 'reboot'));
+      assert.ok(await until(passes, OPERATION_MS, 200), JSON.stringify(view().health.checks));
+      await last.run(`systemctl disable --quiet ${PMXCFS}`);
+      const { remedy } = await waitForFinding('not-enabled');
+      await last.run(/"(.*)"/.exec(remedy?.text ?? '')?.[1] ?? assert.fail());
+      await waitForHealthy();
+    });
+
     test('an apply raises no alarm', () =>
       expectNoAlarm(async () => {
         const { id } = view();

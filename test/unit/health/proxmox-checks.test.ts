@@ -319,6 +319,7 @@ describe('names and SSH', () => {
     );
     assert.deepEqual(faultsOf(view), ['host-renamed(lrm-dead guest-down)']);
     assert.match(view.health.headline, /^vm:100 should be running, but is down\. The host name of the node db1 is new/);
+    assert.doesNotMatch(view.health.headline, /pve-ha-lrm|more error/);
     assert.equal(view.findings[0]?.id, 'hostname');
     const later = see(on('db1', { 'host-names': '/etc/hostname new\ndb1 10.243.114.1' }));
     assert.match(later.health.headline, /^db1 would boot with the host name new/);

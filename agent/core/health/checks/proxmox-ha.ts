@@ -20,10 +20,11 @@ const HA_UNITS = ['pve-ha-crm', 'pve-ha-lrm'];
 function formatStart(node: LiveNode | undefined): string {
   const boots = HA_UNITS.map((unit) => valueOf(node?.observation.units)?.[unit]?.boot ?? 'enabled');
   const units = HA_UNITS.join(' ');
-  const unmask = ['masked', 'masked-runtime'].flatMap((state) =>
-    boots.includes(state) ? `systemctl unmask ${state === 'masked' ? '' : '--runtime '}${units} && ` : [],
-  );
-  return `${unmask.join('')}systemctl ${boots.every((boot) => boot === 'enabled') ? 'start' : 'enable --now'} ${units}`;
+  return [
+    ...(boots.includes('masked') ? [`systemctl unmask ${units}`] : []),
+    ...(boots.includes('masked-runtime') ? [`systemctl unmask --runtime ${units}`] : []),
+    boots.every((boot) => boot === 'enabled') ? `systemctl start ${units}` : `systemctl enable --now ${units}`,
+  ].join(' && ');
 }
 
 function describeRecovery({ isOn, name }: NodeFacts, isDisarmed: boolean): string {

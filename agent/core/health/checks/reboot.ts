@@ -11,6 +11,7 @@ import { reportFault, type Fault } from '../faults/fault.ts';
 import {
   checkOwnName,
   checkRingNames,
+  CORRECT_HOSTS,
   HOST_RENAMED,
   isLoopback,
   OWN_NAME_FOREIGN,
@@ -105,7 +106,7 @@ function checkOwnAddress(facts: Facts, node: LiveNode): Finding[] {
       message: `${hostname} resolves to ${address} on ${name}, which is not an address of that node. ${harm}`,
       nodes: [name],
       evidence: [quoteLookup(resolver, hostname)],
-      remedy: `Map the name to the node's network address in /etc/hosts there.${isPublished ? ` Then ${ADOPT_NODE_ADDRESS}` : ''}`,
+      remedy: isPublished ? `${CORRECT_HOSTS} Then ${ADOPT_NODE_ADDRESS}` : CORRECT_HOSTS,
     }),
   ];
 }
@@ -161,9 +162,8 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
   return live.flatMap((node) => {
     const units = listMissing(node);
     if (units.length === 0) return [];
-    const unmask = units.some((unit) => bootOf(node, unit) === 'masked')
-      ? `systemctl unmask ${units.join(' ')} && `
-      : '';
+    const isMasked = units.some((unit) => bootOf(node, unit) === 'masked');
+    const commands = [...(isMasked ? ['unmask'] : []), 'enable'].map((verb) => `systemctl ${verb} ${units.join(' ')}`);
     return reportFault(NOT_ENABLED, {
       message: `${listed(units)} would not start on ${node.name} after a reboot.`,
       nodes: [node.name],
@@ -171,7 +171,7 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
         node: node.name,
         text: `"systemctl is-enabled ${unit}" prints ${bootOf(node, unit)}.`,
       })),
-      remedy: `Run "${unmask}systemctl enable ${units.join(' ')}" there.`,
+      remedy: `Run "${commands.join(' && ')}" there.`,
     });
   });
 }

@@ -9,7 +9,10 @@ interface Named {
 
 /** The last log lines of a unit. There are none while it works. */
 export const quoteLog = ({ name, observation }: Named, unit: string): Evidence[] =>
-  (valueOf(observation.unitLogs)?.[unit] ?? []).map((line) => ({ node: name, text: `${unit}.service: ${line}` }));
+  (valueOf(observation.unitLogs)?.[unit] ?? []).map((line) => ({
+    node: name,
+    text: line.includes(`${unit}.service`) ? line : `${unit}.service: ${line}`,
+  }));
 
 /** What a node that is not a member says about itself. */
 export function quoteOutage(node: Named): Evidence[] {

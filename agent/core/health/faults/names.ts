@@ -157,6 +157,8 @@ export const checkRingNames = (
     ...findDifference(resolvers, name),
   ]);
 
+export const CORRECT_HOSTS = "Map the name to the node's network address in /etc/hosts there.";
+
 /** Debian's installer writes the host name beside 127.0.1.1. `isDown`: pmxcfs is not running. */
 export function checkOwnName(node: Resolver, hostname: string, isDown: boolean): Finding[] {
   const problem = findProblem(node, hostname, 'any');
@@ -168,7 +170,7 @@ export function checkOwnName(node: Resolver, hostname: string, isDown: boolean):
       ...(isDown && { severity: 'error' }),
       nodes: [node.name],
       evidence: [quoteLookup(node, hostname)],
-      remedy: `Map the name to the node's network address in /etc/hosts there.${start}`,
+      remedy: CORRECT_HOSTS + start,
     }),
   ];
 }

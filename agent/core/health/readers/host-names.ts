@@ -9,7 +9,6 @@ export interface HostNames {
 }
 
 // shellcheck allow SC2046: The splitting puts all addresses on one line.
-// shellcheck allow SC2013: Each line is one word.
 export const HOST_NAMES_SHELL = String.raw`command -v getent >/dev/null || exit 127
 echo "/etc/hostname $(grep -sm 1 '^[^#]' /etc/hostname)"
 for name in $({ uname -n | cut -d . -f 1

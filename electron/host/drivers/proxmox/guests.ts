@@ -8,7 +8,7 @@ import { listedAddress } from '../../../../agent/core/guests/details/describe-gu
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import { AGENT_FAILED_SILENTLY } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
-import type { GuestView, NamedGuest } from '../../api.ts';
+import type { GuestView } from '../../api.ts';
 import { askMembers, type Member } from '../../inspect/ask-members.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 

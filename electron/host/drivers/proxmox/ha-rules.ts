@@ -1,6 +1,5 @@
 /** Reads the rules of Proxmox VE's HA and its older groups from its API. Pure. */
 import * as z from 'zod';
-import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
 import { readGroups, toAffinityRule, type AffinityRule } from '../../../../agent/core/health/readers/proxmox-rules.ts';
 import { sanitized } from '../../agent/received.ts';
 import { flag, type HaStatus, type Service } from './ha-status.ts';
