@@ -3,18 +3,18 @@
  * the texts from here, with their inline key. These never leave the back end. Pure.
  */
 import { isProxmox, runningKeysOf } from '../../../agent/core/health/observation/host-state.ts';
-import { inspectionOf, type Inspection, type Secrets } from '../../../agent/core/health/observation/inspection.ts';
+import type { Secrets } from '../../../agent/core/inspect/observation/read-observation.ts';
 import { valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 
-export type HostReading = Inspection & { readonly observation: Observation; readonly secrets: Secrets };
+export interface HostReading {
+  readonly observation: Observation;
+  readonly secrets: Secrets;
+}
 
 const NO_SECRETS: Secrets = { conf: null, treeConf: null, totemKey: null };
 
 /** A recorded observation has no secrets. */
-export const toReading = (observation: Observation, secrets = NO_SECRETS): HostReading => ({
-  ...inspectionOf(observation, secrets),
-  secrets,
-});
+export const toReading = (observation: Observation, secrets = NO_SECRETS): HostReading => ({ observation, secrets });
 
 /** /etc/corosync/corosync.conf; null when it is missing or unreadable. */
 export const diskTextOf = ({ observation, secrets }: HostReading): string | null =>

@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
+import { managerOfHost } from '../../../agent/core/health/observation/host-state.ts';
 import {
   knetLinks,
   readCmap,
@@ -19,12 +20,12 @@ import {
   corosyncVersion,
   dialectOf,
   majorOf,
-  managerOf,
   packageVersions,
   proxmoxVersion,
 } from '../../../agent/core/health/observation/versions.ts';
 import { readSections, textOf } from '../../../agent/core/health/readers/sections.ts';
 import { readTrialState } from '../../../agent/core/health/observation/trial-state.ts';
+import { observe } from './recorded-cluster.ts';
 
 const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
@@ -224,9 +225,10 @@ describe('versions', () => {
     );
   });
   test('Proxmox VE is known before Pacemaker', () => {
-    const versions = { corosync: '3.1.7', proxmox: null, packages: new Map([['pacemaker', '2.1']]) };
-    assert.equal(managerOf({ versions, treeMounted: false, pacemaker: false }), 'pacemaker');
-    assert.equal(managerOf({ versions, treeMounted: true, pacemaker: true }), 'proxmox');
+    const packages = 'pacemaker 2.1 install ok installed\n';
+    const mounted = { 'tree-mount': '/dev/fuse /etc/pve fuse', running: 'pmxcfs\npacemakerd\n' };
+    assert.equal(managerOfHost(observe({ packages }).observation), 'pacemaker');
+    assert.equal(managerOfHost(observe({ packages, ...mounted }).observation), 'proxmox');
   });
 });
 

@@ -21,6 +21,7 @@ import { planTrust, type Trust } from '../../../electron/host/drivers/pacemaker/
 import { TrialHost } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
 import type { SshConnection } from '../../../electron/host/ssh/connection.ts';
 import { confOf, nodeOf } from '../configuration/numbered-nodes.ts';
+import { observe } from './recorded-cluster.ts';
 
 const HEALTHY = readPcsFacts('version 0.12.0.2\nsystemd yes\npcsd-active yes\nport 2224\naccount has-password');
 const STOPPED = { ...HEALTHY.pcsd, isActive: false };
@@ -149,7 +150,7 @@ test('pcs must not spread or load a file that the administrator has not applied'
   const conf = confOf(3);
   const edited = setValue(conf, 'totem', 'token', '9000');
   const check = (present: string, running = present, other = present): string =>
-    summarize(checkConf({ present, running, nodes: [{ name: 'n2', facts: { conf: other } }] }));
+    summarize(checkConf({ present, running, nodes: [{ name: 'n2', facts: observe({ conf: other }) }] }));
   assert.equal(check(conf, conf, `# A comment\n${conf}`), '');
   assert.match(check(conf, conf, edited), /^fail: corosync.conf differs on n2/);
   assert.match(check(edited, conf), /^fail: corosync.conf has changes that Corosync has not loaded/);

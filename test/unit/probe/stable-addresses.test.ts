@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { offer } from '../../../agent/core/changes/join/new-node.ts';
 import { listStableAddresses } from '../../../agent/core/conf/stable-addresses.ts';
+import { addressesOf } from '../../../agent/core/health/observation/host-state.ts';
 import { observe } from '../adopted/recorded-cluster.ts';
 
 /** Written by hand in the format of `ip -o addr show`, without the lifetimes. */
@@ -36,7 +37,8 @@ const CIB = `<cib><configuration><resources>
 </resources></configuration></cib>`;
 
 describe('the addresses for a link', () => {
-  const readHost = (cib?: string) => observe({ addresses: IP_OUTPUT, ...(cib !== undefined && { cib }) }).addresses;
+  const readHost = (cib?: string) =>
+    addressesOf(observe({ addresses: IP_OUTPUT, ...(cib !== undefined && { cib }) }).observation);
   const list = (entries: readonly { address: string }[]): string[] => entries.map(({ address }) => address);
 
   test('exclude those of Pacemaker, but not the address of a fence device', () => {

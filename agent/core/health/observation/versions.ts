@@ -4,15 +4,6 @@ import type { Dialect } from '../../conf/index.ts';
 /** The software that manages a cluster without our agent. */
 export type AdoptedManager = 'proxmox' | 'pacemaker' | 'plain';
 
-export interface Versions {
-  /** Version of the program itself; null when it is missing or does not tell. */
-  readonly corosync: string | null;
-  /** The release of Proxmox VE, from `pveversion`. */
-  readonly proxmox: string | null;
-  /** Package name to version, of those that are installed. */
-  readonly packages: ReadonlyMap<string, string>;
-}
-
 /** `Corosync Cluster Engine, version '3.1.7'` (as recorded; 1.x and 2.x print the same line). */
 export const corosyncVersion = (output: string): string | null =>
   /Corosync Cluster Engine, version '([^']+)'/.exec(output)?.[1] ?? null;
@@ -42,13 +33,3 @@ export function majorOf(version: string | null): Major | null {
 }
 
 export const dialectOf = (major: Major | null): Dialect => (major === 1 || major === 2 ? 'corosync2' : 'corosync3');
-
-/** The software that manages the cluster. Proxmox VE is known by its mounted tree or its program. */
-export function managerOf(seen: {
-  readonly versions: Versions;
-  readonly treeMounted: boolean;
-  readonly pacemaker: boolean;
-}): AdoptedManager {
-  if (seen.treeMounted || seen.versions.proxmox !== null || seen.versions.packages.has('pve-cluster')) return 'proxmox';
-  return seen.pacemaker || seen.versions.packages.has('pacemaker') ? 'pacemaker' : 'plain';
-}

@@ -2,7 +2,6 @@
 import { hideInlineKey } from '../../conf/inline-key.ts';
 import { readConfiguredCluster } from '../../health/observation/configured-cluster.ts';
 import { hasLostProvider } from '../../health/observation/host-state.ts';
-import type { Secrets } from '../../health/observation/inspection.ts';
 import {
   absent,
   known,
@@ -147,6 +146,13 @@ export function readObservation(
     return [name, isSame ? { ...before, atMs: fact.atMs } : fact];
   });
   return { version: 1, source: 'shell', atMs: nowMs, ...facts, ...Object.fromEntries(withAges) };
+}
+
+/** The texts with their inline key, for the procedures that write them. An observation never holds these. */
+export interface Secrets {
+  readonly conf: string | null;
+  readonly treeConf: string | null;
+  readonly totemKey: string | null;
 }
 
 export const readSecrets = (answers: TimedAnswers): Secrets => ({

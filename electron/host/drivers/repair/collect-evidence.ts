@@ -7,7 +7,7 @@ import { isMembershipChanging } from '../../../../agent/core/health/cluster/part
 import { assessCluster, type Assessment } from '../../../../agent/core/health/cluster/assess.ts';
 import { listReporters, type ObservedHost } from '../../../../agent/core/health/cluster/identify.ts';
 import { fixSyntax, shortName } from '../../../../agent/core/health/observation/configured-cluster.ts';
-import { runsDaemon } from '../../../../agent/core/health/observation/host-state.ts';
+import { corosyncMajorOf, runsDaemon } from '../../../../agent/core/health/observation/host-state.ts';
 import { known, valueOf, type Observation } from '../../../../agent/core/health/observation/observation.ts';
 import {
   askScript,
@@ -265,7 +265,8 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
   const view = fleet.cluster(clusterId);
   const candidates = findHosts(fleet, view);
   const kind = view.adopted?.manager ?? 'agent';
-  const major = candidates.find(({ adopted }) => adopted !== null)?.adopted?.major ?? null;
+  const major =
+    candidates.flatMap(({ adopted }) => (adopted === null ? [] : [corosyncMajorOf(adopted.observation)]))[0] ?? null;
   const dialect = view.engine === 'corosync' ? dialectOf(major) : 'bundled';
   const questions = listStateQuestions({ kind, dialect });
   const probed = await Promise.all(candidates.map(async (host) => ((await responds(host)) ? [host] : [])));

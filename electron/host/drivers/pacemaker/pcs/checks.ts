@@ -3,6 +3,7 @@ import { cmapOf, model, parse } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../../agent/core/counted.ts';
 import type { Check, Confirmation } from '../../../api.ts';
+import { diskTextOf, type HostReading } from '../../../inspect/host-reading.ts';
 import { isAtLeast, type PcsHost } from './facts.ts';
 
 export interface NamedNode {
@@ -14,7 +15,7 @@ interface ClusterFiles {
   /** corosync.conf of the best informed node, and the configuration that its Corosync runs. */
   readonly present: string;
   readonly running: string;
-  readonly nodes: readonly { readonly name: string; readonly facts: { readonly conf: string | null } }[];
+  readonly nodes: readonly { readonly name: string; readonly facts: HostReading }[];
 }
 
 /** One failed check with all reasons, or none. */
@@ -49,7 +50,9 @@ const settingsOf = (text: string): string => JSON.stringify([...cmapOf(text)].so
 export function checkConf({ nodes, present, running }: ClusterFiles): Check[] {
   const { nodelist, quorum } = model(parse(present));
   const settings = settingsOf(present);
-  const different = nodes.filter(({ facts }) => settingsOf(facts.conf ?? '') !== settings).map(({ name }) => name);
+  const different = nodes
+    .filter(({ facts }) => settingsOf(diskTextOf(facts) ?? '') !== settings)
+    .map(({ name }) => name);
   return failOn('pcs-conf', 'pcs can change corosync.conf', [
     nodelist.some(({ name }) => name === null) &&
       'pcs needs a "name" for every node. Add the names under Configuration first.',
