@@ -7,7 +7,7 @@ import { listNews } from '../../../agent/core/health/checkup/checkup.ts';
 import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
 import { foundIn } from '../../node/provoked-faults.ts';
-import { facts, NAMES, partition, STOPPED } from '../adopted/recorded-cluster.ts';
+import { facts, NAMES, pacemaker, partition, STOPPED } from '../adopted/recorded-cluster.ts';
 import { checked, CMAP, CONF, examineAll, ids, listed, NOW_MS, type Answers } from './checked-cluster.ts';
 
 const on3 =
@@ -79,6 +79,17 @@ test('a stopped node is one finding, is not kept, and is still listed as offline
     ['one-link'],
   );
   assert.ok(ids({ ...checkup, findings: printedFindings(checkup.findings) }).includes('warning node-absent'));
+});
+
+test('the faults of HA are kept for the commands, which do not ask Pacemaker', () => {
+  const listKept = (scene: Parameters<typeof pacemaker>[0]): string[] =>
+    listNews(
+      checked(() => pacemaker(scene)),
+      [],
+    ).map(({ id }) => id);
+  assert.ok(listKept({ properties: { 'stonith-enabled': 'false' } }).includes('no-fencing'));
+  assert.ok(listKept({ on: '' }).includes('ha-not-running'));
+  assert.ok(listKept({ options: 'maintenance-mode="true"' }).includes('ha-paused'));
 });
 
 test('on the bundled engine it finds another key, another file, an edit that was not loaded, and a pause', () => {

@@ -14,6 +14,7 @@ export const RUNNING_TWICE: Fault = {
 
 export const HA_FAILED: Fault = {
   id: 'ha-failed',
+  healthCheck: 'too',
   check: 'workloads',
   needs: [],
   severity: 'error',
@@ -25,6 +26,7 @@ export const HA_FAILED: Fault = {
 
 export const HA_NOT_RUNNING: Fault = {
   id: 'ha-not-running',
+  healthCheck: 'too',
   check: 'workloads',
   needs: [],
   severity: 'warning',
@@ -47,6 +49,7 @@ export const NO_DC: Fault = {
 export const HA_STOPPED: Fault = {
   ...RECOVERY,
   id: 'ha-stopped',
+  healthCheck: 'too',
   during: ['ha', 'restart'],
   explanation: 'A node is a cluster member, but its HA service is not responding.',
 };
@@ -54,6 +57,7 @@ export const HA_STOPPED: Fault = {
 export const HA_PAUSED: Fault = {
   ...RECOVERY,
   id: 'ha-paused',
+  healthCheck: 'too',
   impact: 'off',
   during: ['ha'],
   explanation: 'Pacemaker is in maintenance mode, and does not recover resources.',

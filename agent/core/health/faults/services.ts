@@ -127,6 +127,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
   {
     ...OUTAGE,
     id: 'pacemaker-stopped',
+    healthCheck: 'too',
     check: 'recovery',
     needs: ['processes'],
     during: ['restart'],
