@@ -1,4 +1,5 @@
 /** Decides when the agent reports although nothing has told it of a change. A report costs about 10 ms, so an idle node makes fewer. Pure. */
+import type { EngineStatus } from '../core/engine/engine.ts';
 import type { NodeReport } from './api.ts';
 
 /** A node is idle when nothing has changed for this time. */
@@ -9,6 +10,7 @@ const IDLE_REPORT_MS = 5_500;
 export class Heartbeat {
   #changedMs: number;
   #reportedMs = -Infinity;
+  #engine = '';
 
   /** All times are those of a monotonic clock. */
   constructor(nowMs: number) {
@@ -17,6 +19,13 @@ export class Heartbeat {
 
   noteChange(nowMs: number): void {
     this.#changedMs = nowMs;
+  }
+
+  /** The latency of the links changes all the time on a busy node, and can wait for the next beat. */
+  isNews(status: EngineStatus | null): boolean {
+    const before = this.#engine;
+    this.#engine = JSON.stringify(status, (key, value: unknown) => (key === 'latencyUs' ? undefined : value));
+    return this.#engine !== before;
   }
 
   /** A fault or a running change may end without any notification. */

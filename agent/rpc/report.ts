@@ -28,7 +28,7 @@ import type { ConfFile, RejectedConf, NodeReport, ServiceState } from './api.ts'
 /** A pmxcfs that takes longer hangs: the report then shows no file system, and does not wait for it. */
 const ANSWER_MS = 2_000;
 /** A call of systemctl costs more than all the rest of a report. */
-const SERVICES_MAX_AGE_MS = 30_000;
+const SERVICES_MAX_AGE_MS = 60_000;
 
 /** Quorum as the tree has it. While pmxcfs tells nothing, what the engine says counts. */
 function presentEngine(

@@ -95,7 +95,9 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   let stopTail = (): void => undefined;
   const tree = new TreeClient(layout);
   const pages = new FolderPages(tree);
-  const engine = new NodeEngine(layout, () => soon());
+  const engine = new NodeEngine(layout, () => {
+    if (pace.isNews(engine.status())) soon();
+  });
   const node = thisNode(layout, engine, tree, { onTrial: () => openTrial(layout) });
   const operations = new Map<string, AbortController>();
   /** The newest reports of running network tests, by operation. */

@@ -1,6 +1,8 @@
 /** The agent of an idle node asks systemd less often, and makes fewer reports. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { nodeId } from '../../../agent/core/totem/ids.ts';
+import { report } from './node-reports.ts';
 import { createUnitReader } from '../../../agent/os/unit-states.ts';
 import { Heartbeat } from '../../../agent/rpc/heartbeat.ts';
 
@@ -43,4 +45,13 @@ test('an idle node reports at every third beat, and one in a change at each', ()
     return beats.filter((nowMs) => nowMs >= 60_000).length;
   };
   assert.deepEqual([countReports(null), countReports('A change is open.')], [10, 30]);
+});
+
+test('a new latency is no reason for a report, but a link that goes down is', () => {
+  const pace = new Heartbeat(0);
+  const status = report({ local: 1 }).engine ?? assert.fail();
+  const path = { link: 0, peer: nodeId(2), address: '', since: null, mtu: null, failures: 0 };
+  const isNews = (latencyUs: number, connected = true): boolean =>
+    pace.isNews({ ...status, links: [{ ...path, latencyUs, connected, state: connected ? 'up' : 'down' }] });
+  assert.deepEqual([isNews(100), isNews(900), isNews(900, false)], [true, false, true]);
 });
