@@ -189,6 +189,18 @@ describe('the shared configuration', () => {
     );
   });
 
+  test('announces the reset of a node with HA guests that the app cannot log in to', () => {
+    const resetOf = (ageS: number): string | null => {
+      const offline = members('db2').replace('"id":1,"online":1', '"id":1,"online":0');
+      return assess(
+        read((name) => ({ 'tree-members': offline.replace('db2', name), 'ha-files': haFiles({ db1: ageS }) })),
+        ['db1'],
+      ).health.reset;
+    };
+    assert.match(resetOf(10) ?? '', /^db1 runs HA guests without a working \/etc\/pve/);
+    assert.equal(resetOf(200), null);
+  });
+
   test('counts down when pmxcfs keeps hanging, or the LRM of a node with guests does', () => {
     const hung = on('db2', { 'tree-hangs': 'yes', 'tree-conf': { kind: 'late' } });
     assert.equal(see(hung).health.reset, null);

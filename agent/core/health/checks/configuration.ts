@@ -4,7 +4,16 @@ import { namesOf } from '../cluster/hosts.ts';
 import { listLiveNodes, listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import type { AssessedNode } from '../cluster/nodes.ts';
 import { haOf } from '../cluster/proxmox-ha.ts';
-import { findWatchdogStall, hasSilentLrm, isSteady, measureSilence, SILENT_S } from '../cluster/proxmox-node.ts';
+import {
+  ageOf,
+  findWatchdogStall,
+  listGivenUp,
+  LONG_SILENT_S,
+  hasSilentLrm,
+  isSteady,
+  measureSilence,
+  SILENT_S,
+} from '../cluster/proxmox-node.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { findPacemakerStatus } from '../cluster/workloads.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
@@ -75,6 +84,8 @@ function checkPmxcfs(facts: Facts): Finding[] {
   });
 }
 
+const AVERT_RESET = 'The reset is averted if HA can renew its lock in /etc/pve within a minute of the fault.';
+
 const checkWatchdogs = (facts: Facts): Finding[] =>
   listProxmoxNodes(facts).flatMap(({ entry, name, observation }) => {
     const stall = entry?.resetsAtMs === undefined ? null : findWatchdogStall(observation);
@@ -83,9 +94,29 @@ const checkWatchdogs = (facts: Facts): Finding[] =>
       message: `${name} ${stall.reason}, so its watchdog will reset it.`,
       nodes: [name],
       evidence: [{ node: name, text: '/run/watchdog-mux.active exists.' }],
-      remedy: 'The reset is averted if HA can renew its lock in /etc/pve within a minute of the fault.',
+      remedy: AVERT_RESET,
     });
   });
+
+/** Root's keys are in /etc/pve, so the app is often locked out of such a node. An LRM with active guests has the watchdog open. */
+function checkUnseenWatchdogs(facts: Facts): Finding[] {
+  const peers = listProxmoxNodes(facts).filter(({ observation }) => isQuorateHost(observation));
+  const source = peers.find((peer) => haOf(peer)?.manager?.disarm === null);
+  const ha = source && haOf(source);
+  if (source === undefined || !ha) return [];
+  return facts.nodes.flatMap(({ faults, host, name, nodeId, state }) => {
+    const lacksPmxcfs = faults[0]?.part === 'files' || listGivenUp(source.observation).includes(nodeId);
+    const guest = ha.manager?.services.find((service) => service.node === name && service.state === 'started');
+    if (state !== 'member' || host?.isLive === true || !lacksPmxcfs || guest === undefined) return [];
+    if (ageOf(source.observation, ha.lrms[name]?.timestamp ?? 0) > LONG_SILENT_S) return [];
+    return reportFault(WATCHDOG_STALLED, {
+      message: `${name} runs HA guests without a working /etc/pve, so its watchdog will reset it within a minute.`,
+      nodes: [name],
+      evidence: [{ node: source.name, text: `ha-manager: service ${guest.sid} (${name}, started)` }],
+      remedy: AVERT_RESET,
+    });
+  });
+}
 
 const checkCib = (facts: Facts): Finding[] =>
   listLiveNodes(facts).flatMap(({ name, observation: host, state }) => {
@@ -143,6 +174,7 @@ export const probeConfiguration: Probe = (facts) => {
   return [
     ...checkPmxcfs(facts),
     ...checkWatchdogs(facts),
+    ...checkUnseenWatchdogs(facts),
     ...checkCib(facts),
     ...answerFor('configuration', 'yes', namesOf(served)),
     ...answerFor('configuration', 'unknown', namesOf(facts.nodes.filter((node) => !served.includes(node)))),
