@@ -75,10 +75,9 @@ export function findRemainingFaults(plan: RepairPlan, before: Assessment, now: A
   const unconfirmed = repaired.filter((name) => silent.includes(name));
   if (unconfirmed.length > 0) return [`The state of ${listed(unconfirmed)} is unknown.`];
 
-  // A resource that is still starting has no answer. Neither has one that only the discarded CIB had.
-  const awaited =
-    listStarted(plan, 'pacemaker').length > 0 && plan.keepData === null ? listSubjects(before, 'workloads', 'yes') : [];
-  const stopped = awaited.filter((name) => !listSubjects(now, 'workloads', 'yes', 'off').includes(name));
+  // The HA of Proxmox VE is still disarmed now, so only the resources of a restarted Pacemaker are awaited.
+  const awaited = listStarted(plan, 'pacemaker').length > 0 ? listSubjects(before, 'workloads', 'yes') : [];
+  const stopped = listSubjects(now, 'workloads', 'unknown').filter((name) => awaited.includes(name));
   return stopped.length === 0
     ? []
     : [`${listed(stopped)} ran before the repair, and ${isOrAre(stopped)} not running yet.`];

@@ -93,3 +93,16 @@ test('a Corosync beside the bundled engine is no part of the cluster, whether it
   const { causes, steps } = cluster.plan({}, evidence);
   assert.deepEqual([causes, steps], [[], []]);
 });
+
+test('the last known file of a node that is back, and that the app cannot read yet, is not reported', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  const old = cluster.conf.replace('version: 5', 'version: 4\n  rrp_mode: passive').replace('linknumber', 'ringnumber');
+  const { hosts } = cluster.evidence(({ hostname }) => (hostname === 'n3' ? { diskConf: old, sharedConf: old } : {}));
+  const listFileFindings = (isLive: boolean): string[] =>
+    assessHosts(
+      hosts.map((host) => (host.id === 'host-n3' ? { ...host, isLive } : host)),
+      'demo',
+    ).assessment.findings.flatMap(({ check, id, severity }) => (check === 'reboot' && severity !== 'info' ? id : []));
+  assert.notDeepEqual(listFileFindings(true), []);
+  assert.deepEqual(listFileFindings(false), []);
+});

@@ -93,6 +93,6 @@ test('a resource that ran before the repair must run once after it, and one that
     findRemainingFaults(plan, start, assess(cluster, undefined, web)).join();
   assert.deepEqual([listFaults({}), listFaults(failed, failedBefore)], ['', '']);
   assert.match(listFaults({ nodes: ['n1', 'n3'] }), /web is running twice/);
-  for (const web of [failed, { state: 'stopped', nodes: [] }, { state: 'starting' }] as const)
+  for (const web of [failed, { state: 'stopped', nodes: [] }, { state: 'starting', nodes: [] }] as const)
     assert.match(listFaults(web), /web/);
 });

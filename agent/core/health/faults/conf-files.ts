@@ -213,7 +213,7 @@ const findRestartRisks = (hosts: readonly HostFacts[]): Occurrence[] =>
   );
 
 function findOldDialect(facts: Facts): Occurrence[] {
-  const old = facts.hosts.find(({ observation }) => isOldDialect(clusterConfOf(observation) ?? ''));
+  const old = listAnswering(facts).find(({ observation }) => isOldDialect(clusterConfOf(observation) ?? ''));
   if (old === undefined) return [];
   if (corosyncMajorOf(old.observation) === 3) {
     const message =
