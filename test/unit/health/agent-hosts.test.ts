@@ -147,6 +147,8 @@ test('the quorum that a new cluster or its second node still lacks is no alarm, 
   };
   const starting = report({ local: 1, nodes: 1, state: { kind: 'down', reason: 'starting' }, files: false });
   const alone = report({ local: 1, nodes: 2, ring: [1] });
+  const restarting = report({ local: 1, nodes: 1, files: false });
+  assert.deepEqual([levelOf(restarting, 'h1'), levelOf(restarting, '')], ['notice', 'read-only']);
   assert.deepEqual(
     [levelOf(starting, 'h1'), levelOf(alone, 'h2'), levelOf(alone, 'h1')],
     ['notice', 'notice', 'read-only'],

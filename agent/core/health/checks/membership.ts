@@ -39,8 +39,10 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const withDown = (word: string): string => (failed === 0 ? word : `${word}. ${counted(failed, 'node')} down`);
   const why = whyHalted(cluster);
   // A new cluster has no quorum until its engine runs, and neither has a single node until the second one has joined.
-  const isPlanned = nodes.some(({ isChanging }) => isChanging) && away.every(({ isChanging }) => isChanging);
-  if (why !== null && isPlanned && cluster.writeFault === undefined) {
+  const impaired = nodes.filter(
+    ({ fault, state, storeFault }) => state === 'away' || fault === 'files' || storeFault !== undefined,
+  );
+  if (why !== null && nodes.some(({ isChanging }) => isChanging) && impaired.every(({ isChanging }) => isChanging)) {
     const pause = hasFiles ? '/etc/pve is read-only' : 'services that need quorum are paused';
     return {
       level: 'notice',
@@ -58,8 +60,10 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const survives = survivable(cluster, cut?.lost ?? []);
   const halts = hasFiles ? 'makes the cluster read-only' : 'pauses services that need quorum';
   if (cut !== null) {
-    // The ring has yet to decide who stays in it, so nothing is promised.
-    if (survives > 0)
+    // The ring has yet to decide who stays in it, so nothing is promised. The links of a node that joins come up after it has become a member.
+    const isJoining = (pair: readonly number[]): boolean =>
+      nodes.some(({ isChanging, nodeId }) => isChanging && pair.includes(nodeId));
+    if (survives > 0 || (failed === 0 && cluster.apart.every(isJoining)))
       return { level: 'notice', label: cut.words, fault: cut.words, survives, headline: `${cut.words}.` };
     return { level: 'degraded', label: withDown('Degraded'), survives, headline: `Degraded. ${cut.words}.` };
   }
