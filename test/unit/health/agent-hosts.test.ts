@@ -9,12 +9,13 @@ import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { HostReport } from '../../../electron/host/fleet/host-report.ts';
 import { HostSources } from '../../../electron/host/fleet/host-sources.ts';
-import { conf, NAMES, observe, pacemaker, said } from '../adopted/recorded-cluster.ts';
+import { conf, NAMES, observe, pacemaker, partition, recorded, said } from '../adopted/recorded-cluster.ts';
 import { report, view } from '../app/node-reports.ts';
 
 type Answers = Record<string, Answer | string>;
 
 const FILE = setConfigVersion(conf, 3);
+const runningCorosync = { running: 'corosync', cmap: recorded('knet.cmap'), quorum: partition([1, 2, 3], 3, 3) };
 const UNMOUNTED = { 'tree-mount': said('', 1) };
 
 function reportOf(local: number, ring = [1, 2, 3]): NodeReport {
@@ -109,6 +110,16 @@ test('a node whose agent does not report stays a member, and the cluster is not 
     [findings.map(({ id }) => id), members[2]?.state, health.isSound],
     [['agent-silent'], 'member', false],
   );
+});
+
+test('a member without its agent and its pmxcfs stores no writes, so no further failure is tolerated', () => {
+  const { health } = view(
+    hostOf(1),
+    hostOf(2),
+    hostOf(3, { ...UNMOUNTED, ...runningCorosync, installation: 'unit\ncorosync\n' }, null),
+  );
+  assert.deepEqual([health.level, health.survives], ['degraded', 0]);
+  assert.match(health.headline, /db3 cannot store changes/);
 });
 
 test('a second host with the name and the id of a node is a clone, whichever the app lists first', () => {
