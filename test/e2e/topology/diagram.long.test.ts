@@ -60,6 +60,20 @@ test('a healthy cluster shows its links, addresses and guests', async () => {
   await review('3-healthy', true);
 });
 
+test('remote and guest nodes stand beside the ring, with their resources', async () => {
+  const [cluster = assert.fail()] = invent({ nodes: 3 }).clusters;
+  const services = { role: null, mode: null, fencing: null, failures: [] };
+  const remoteNodes = [
+    { ...services, name: 'edge1', container: null, state: 'online', resources: [{ id: 'worker', note: null }] },
+    { ...services, name: 'guest1', container: 'vm1', state: 'offline', resources: [] },
+  ];
+  served.show(withCluster({ ...cluster, topology: { ...cluster.topology, remoteNodes } }));
+  await shows('remote-nodes', /edge1 remote node\s*worker\s*guest1 guest node\s*offline/);
+  await review('remote-nodes', true);
+  served.show(invent({ nodes: 3 }));
+  await at('remote-nodes').waitFor({ state: 'detached' });
+});
+
 test('no failure moves a node', async () => {
   const measure = async (): Promise<unknown> => {
     await page.evaluate('new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))');

@@ -4,8 +4,8 @@ import { hasAgent, hasSystemd, runsPacemaker } from '../observation/host-state.t
 import { valueOf } from '../observation/observation.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { onNodes, reportFault } from '../faults/fault.ts';
-import { pacemakerFault } from '../faults/pacemaker.ts';
 import type { Probe } from './check.ts';
+import { NOT_ENABLED } from './reboot.ts';
 
 /** The unit of Pacemaker starts Corosync, so crmsh enables only that one. */
 const listBootStates = ({ nodes }: Facts) =>
@@ -28,5 +28,5 @@ export const probePacemakerBoot: Probe = (facts) => {
     summary: `Pacemaker is disabled at boot on ${names}`,
     evidence: disabled.map(({ name }) => ({ node: name, text: 'pacemaker.service is disabled.' })),
     remedy: `Run "systemctl enable pacemaker" on ${names}, or disable it on all nodes if you start the cluster by hand.`,
-  })).map((found) => reportFault(pacemakerFault('pacemaker-disabled'), found));
+  })).map((found) => reportFault(NOT_ENABLED, found));
 };

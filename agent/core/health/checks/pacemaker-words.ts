@@ -90,7 +90,7 @@ export function adviseOnObstacles(cluster: PacemakerCluster, obstacles: readonly
     'fail-count': `Fix the cause of the failures, then reset the fail counts with ${describeCleanup(cluster, failed)}.`,
     ban: `If the bans are no longer needed, remove them with ${quoteAll(clear)}. Pacemaker may then move the resources.`,
     condition: 'Check the node attribute or the time that the rule tests.',
-    unavailable: `Bring ${listSome(distinct(of('unavailable').map(({ node }) => node)))} back online.`,
+    unavailable: `Make ${listSome(distinct(of('unavailable').map(({ node }) => node)))} available again.`,
     constraint: 'Change the constraints so that they allow another node.',
   };
   const kinds = OBSTACLES.filter((kind) => of(kind).length > 0);

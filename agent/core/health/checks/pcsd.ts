@@ -33,7 +33,7 @@ export const probePcsd: Probe = (facts) => {
   const saying = (state: PcsdStates[string]) => answers.filter(({ said }) => said === state);
   const nodesOf = (some: typeof answers) => facts.nodes.filter((node) => some.some(({ name }) => name === node.name));
   const quote = (some: typeof answers, words: string) =>
-    some.map(({ asker, name }) => ({ node: asker, text: `"pcs pcsd status" prints "${name}: ${words}".` }));
+    some.map(({ asker, name }) => ({ node: asker, text: `pcsd on ${name} ${words}.` }));
   const offline = saying('offline');
   const refused = saying('unauthenticated');
   const askers = listed([...new Set(refused.map(({ asker }) => asker))]);
@@ -42,13 +42,13 @@ export const probePcsd: Probe = (facts) => {
     ...onNodes(nodesOf(offline), (names) => ({
       message: `pcs cannot reach pcsd on ${names}, so it cannot change the cluster.`,
       summary: `pcsd is unreachable on ${names}`,
-      evidence: quote(offline, 'Offline'),
+      evidence: quote(offline, 'does not respond'),
       remedy: `Run "systemctl enable --now pcsd" on ${names}, and open TCP port 2224. If the address of a node has changed, run "pcs host auth NAME addr=ADDRESS".`,
     })).map((found) => reportFault(pacemakerFault('pcsd-unreachable'), found)),
     ...onNodes(nodesOf(refused), (names) => ({
       message: `pcs on ${askers} is not authenticated to ${names}, so it cannot change the cluster.`,
       summary: `pcs is not authenticated to ${names}`,
-      evidence: quote(refused, 'Unable to authenticate'),
+      evidence: quote(refused, 'answers 401 Unauthorized'),
       remedy: `Run "pcs host auth ${namesOf(nodesOf(refused)).join(' ')}" on ${askers}, with the password of hacluster.`,
     })).map((found) => reportFault(pacemakerFault('pcsd-unauthenticated'), found)),
   ];

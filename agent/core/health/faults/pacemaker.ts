@@ -130,14 +130,6 @@ const ENTRIES = {
     ...NO_FENCING,
     explanation: 'Pacemaker knows a node of our agent by another name, and cannot move guests to it.',
   },
-  'pacemaker-disabled': {
-    ...NO_RECOVERY,
-    releasedId: 'pacemaker-disabled',
-    check: 'reboot',
-    needs: ['units'],
-    during: ['membership', 'host'],
-    explanation: 'Pacemaker starts at boot on some nodes only, so the others stay out of the cluster after a reboot.',
-  },
   'pcsd-unreachable': {
     ...NO_RECOVERY,
     releasedId: 'pcsd-unreachable',

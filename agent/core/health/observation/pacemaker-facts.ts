@@ -15,7 +15,7 @@ export interface ResourceDetails {
 }
 
 /** A location constraint that now gives a node a negative score. */
-export interface Ban {
+interface Ban {
   readonly id: string;
   readonly resource: string;
   readonly node: string;

@@ -3,6 +3,7 @@ import { runsPacemaker } from '../../health/observation/host-state.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
 import type { PcsdStates } from '../../health/observation/pacemaker-facts.ts';
 import { NO_FILE, textOf, type Answer, type Question } from '../../health/readers/sections.ts';
+import { quote } from '../../shell-word.ts';
 import { ASK_SCHEDULER, readCibVersion, readCostS, SCHEDULER_S } from '../../pacemaker/scheduler.ts';
 
 interface Schedule {
@@ -43,12 +44,35 @@ function isSchedulerDue({ answers, last, nowMs }: Schedule): boolean {
   return isOld && ageS >= (isDc(last) ? Math.max(15, 200 * costS) : Math.max(240, 2000 * costS));
 }
 
-/** pcs before 0.11 has the words of this command the other way around. It exits with an error when a node is not online. */
+/**
+ * Sends the request of "pcs pcsd status" with the same tokens, and prints the same words. pcs itself needs a second of processor time
+ * for that. Like pcs, it accepts the self-signed certificates of pcsd.
+ */
+// shellcheck skip: This is a Python program.
+const CHECK_AUTH = String.raw`import http.client, json, os, re, ssl, threading
+path = "/var/lib/pcsd/known-hosts"
+known = json.load(open(path))["known_hosts"] if os.path.exists(path) else {}
+nodes = re.findall(r"\bnode\s*\{[^}]*?^\s*name:\s*(\S+)", open("/etc/corosync/corosync.conf").read(), re.M)
+context = ssl._create_unverified_context()
+states = {}
+def check(node):
+    host = known.get(node, {})
+    dest = (host.get("dest_list") or [{"addr": node, "port": 2224}])[0]
+    try:
+        link = http.client.HTTPSConnection(dest["addr"], dest["port"], timeout=8, context=context)
+        link.request("GET", "/remote/check_auth", headers={"Cookie": "token=" + host.get("token", "")})
+        states[node] = {200: "Online", 401: "Unable to authenticate"}.get(link.getresponse().status, "Offline")
+    except (OSError, http.client.HTTPException):
+        states[node] = "Offline"
+threads = [threading.Thread(target=check, args=(node,)) for node in nodes]
+for thread in threads: thread.start()
+for thread in threads: thread.join()
+for node in states: print("  %s: %s" % (node, states[node]))`;
+
+/** Red Hat 8 has no python3 by default, but the interpreter of pcs. */
 const ASK_PCSD = `command -v pcs >/dev/null || exit ${NO_FILE}
 grep -qs '"token"' /var/lib/pcsd/known-hosts || grep -qs '^[[:space:]]*cluster_uuid:' /etc/corosync/corosync.conf || exit ${NO_FILE}
-printed=$(pcs --request-timeout=5 pcsd status 2>&1)
-case $printed in *Usage:*) printed=$(pcs --request-timeout=5 status pcsd 2>&1) ;; esac
-printf '%s\\n' "$printed"`;
+"$(command -v python3 || echo /usr/libexec/platform-python)" -BIS -c ${quote(CHECK_AUTH)}`;
 
 const PCSD_STATES = { Online: 'online', Offline: 'offline', 'Unable to authenticate': 'unauthenticated' } as const;
 
@@ -59,15 +83,15 @@ export function readPcsdStates(text: string): PcsdStates {
       words.startsWith(said) ? [[node, state] as const] : [],
     );
   });
-  if (states.length === 0) throw new Error(text.trim().split('\n').at(-1) || 'pcs printed nothing');
+  if (states.length === 0) throw new Error(text.trim().split('\n').at(-1) || 'corosync.conf names no node');
   return Object.fromEntries(states.toSorted(([a], [b]) => a.localeCompare(b)));
 }
 
-/** pcs takes most of a second. A fault is checked more often, so that its finding soon follows the fix. */
+/** A fault is checked more often, so that its finding soon follows the fix. */
 function isPcsdDue({ answers, last, nowMs }: Schedule): boolean {
   if (last === null || !runsPacemaker(last)) return false;
   const hasFault = Object.values(valueOf(last.pcsd) ?? {}).some((state) => state !== 'online');
-  return nowMs - (answers.get('pcsd')?.atMs ?? -Infinity) >= (hasFault ? 120_000 : 270_000);
+  return nowMs - (answers.get('pcsd')?.atMs ?? -Infinity) >= (hasFault ? 60_000 : 240_000);
 }
 
 export const PACEMAKER_QUESTIONS: readonly (ScheduledQuestion & {

@@ -1,0 +1,129 @@
+/** The checks on answers that a pcs cluster has given, and when the costly questions are asked. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { listDueQuestions } from '../../../agent/core/inspect/observation/signs.ts';
+import { readTransition } from '../../../agent/core/pacemaker/scheduler.ts';
+import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
+import { facts, NAMES, said } from '../adopted/recorded-cluster.ts';
+import { answerOf, assessAnswers, listFaults } from './pacemaker-answers.ts';
+
+/** The nodes were recorded as hp1 to hp3, and get the names of the cluster "payroll". */
+function load(state: string): Record<string, string> {
+  const text = readFileSync(join(import.meta.dirname, '../../fixtures/pacemaker/states', `${state}.json`), 'utf8');
+  return JSON.parse(text.replaceAll(/hp(\d)/g, 'db$1')) as Record<string, string>;
+}
+
+const PCS = { 'tool-signs': 'pcs\npcs-known-hosts\n' };
+
+test('a failed fencing is the cause of the outage, and is confirmed only for a node that is off', () => {
+  const { pcsd: _, ...answers } = load('fencing-failed');
+  const cluster = assessAnswers({ ...answers, ...PCS });
+  assert.deepEqual(listFaults(cluster), [
+    'error fencing-failed: vip, app and db are down, because fencing of db3 has failed.',
+  ]);
+  assert.match(
+    cluster.findings[0]?.remedy?.text ?? '',
+    /Only after you have verified that it is off, run "pcs stonith confirm db3"/,
+  );
+  assert.match(assessAnswers(answers).findings[0]?.remedy?.text ?? '', /"stonith_admin --confirm db3"/);
+});
+
+test('a failed stop quotes its exit reason, and pcsd is checked beside it', () => {
+  const [stop = '', ...others] = listFaults(assessAnswers({ ...load('failed-stop'), ...PCS }));
+  assert.match(stop, /^error stop-failed: app is blocked: .* The stop of app on db\d failed: device is busy\.$/);
+  assert.ok(
+    others.includes('warning pcsd-unreachable: pcs cannot reach pcsd on db3, so it cannot change the cluster.'),
+  );
+});
+
+test('pcs must be authenticated, unless crmsh manages the cluster', () => {
+  const answers = {
+    ...load('deliberately-off'),
+    pcsd: '  db1: Online\n  db2: Unable to authenticate\n  db3: Online\n',
+  };
+  assert.match(
+    listFaults(assessAnswers(answers))[0] ?? '',
+    /^warning pcsd-unauthenticated: .* not authenticated to db2,/,
+  );
+  assert.match(answerOf(assessAnswers(answers), 'management', 'db3'), /^yes/);
+  assert.doesNotMatch(listFaults(assessAnswers({ ...answers, 'tool-signs': 'crm\ncrm-key\n' })).join(), /pcsd/);
+});
+
+test('what an administrator has switched off is a note at most', () => {
+  const cluster = assessAnswers(load('deliberately-off'));
+  assert.deepEqual(listFaults(cluster), [
+    'info resource-unmanaged: legacy is unmanaged: Pacemaker does not recover it.',
+  ]);
+  assert.equal(answerOf(cluster, 'workloads', 'report'), 'off: It depends on old, which is disabled.');
+});
+
+test('without an answer of the scheduler, recovery is unknown and raises no alarm', () => {
+  const { scheduler: _, ...answers } = load('bans-prevent-failover');
+  assert.deepEqual(
+    [listFaults(assessAnswers(answers)), answerOf(assessAnswers(answers), 'recovery', 'app')],
+    [[], 'unknown: '],
+  );
+  assert.match(
+    answerOf(assessAnswers(load('bans-prevent-failover')), 'recovery', 'app'),
+    /^no: .* is banned from db2 and db3/,
+  );
+});
+
+test('Pacemaker that is disabled at boot is off on all nodes, and a fault on some', () => {
+  const assess = (...boots: string[]) => {
+    const hosts = NAMES.map((id, index) => {
+      const units = said(`Id=pacemaker.service\nLoadState=loaded\nActiveState=active\nUnitFileState=${boots[index]}\n`);
+      const answers = { running: said('corosync\npacemakerd\n'), system: said(`${id}\nsystemd\n`), units };
+      return { id, isLive: true, observation: facts(id, answers).observation };
+    });
+    const cluster = assessCluster({ hosts }) ?? assert.fail();
+    return [
+      cluster.verdict.checks
+        .flatMap(({ id, results }) => (id === 'reboot' ? results : []))
+        .find(({ answer }) => answer !== 'unknown')?.answer,
+      cluster.findings.filter(({ check }) => check === 'reboot').length,
+    ];
+  };
+  assert.deepEqual(assess('disabled', 'disabled', 'disabled'), ['off', 0]);
+  assert.deepEqual(assess('enabled', 'disabled', 'enabled'), ['no', 1]);
+});
+
+test('the scheduler is asked only after a change of the CIB, and first on the DC', () => {
+  const before = load('bans-prevent-failover');
+  const dc = /current_dc[^>]* name="(\w+)"/.exec(before['monitor'] ?? '')?.[1];
+  const listAsking = (changed: Record<string, string>, afterS: number): string[] =>
+    NAMES.filter((name) => {
+      const toAnswers = (texts: Record<string, string>) =>
+        Object.entries({ running: 'corosync\npacemakerd\n', ...texts }).map(
+          ([key, text]) => [key, said(text)] as const,
+        );
+      const now = toAnswers({ ...before, ...changed });
+      const first = facts(name, Object.fromEntries(toAnswers(before)));
+      const last = facts(name, Object.fromEntries(now), first, 1000).observation;
+      const answers = new Map(now.map(([key, answer]) => [key, { ...answer, atMs: 0 }]));
+      return listDueQuestions({ answers, last, nowMs: afterS * 1000 }, new Set(['pacemaker']), true).some(
+        (question) => question.name === 'scheduler',
+      );
+    });
+  assert.deepEqual(listAsking({}, 86_400), []);
+  const cleared = { monitor: before['monitor']?.replaceAll(/<ban .*/g, '') ?? '' };
+  assert.deepEqual([listAsking(cleared, 5), listAsking(cleared, 25)], [[dc], NAMES]);
+  const attribute = { cib: before['cib']?.replace('num_updates="', '$&9') ?? '' };
+  assert.deepEqual([listAsking(attribute, 5), listAsking(attribute, 120)], [[], [dc]]);
+});
+
+test('the summary of Pacemaker 2.0 is read too, with its old names for the roles', () => {
+  // Written by hand, in the format of the recordings.
+  const { actions } = readTransition(`Transition Summary:
+ * Promote    db:1     ( Slave -> Master n2 )
+ * Start      app      (                 n2 )   due to unrunnable vip start (blocked)`);
+  assert.deepEqual(
+    actions.map(({ isBlocked, isPromoted, reason, resource, to }) => [resource, to, isPromoted, isBlocked, reason]),
+    [
+      ['db', 'n2', true, false, ''],
+      ['app', 'n2', false, true, 'unrunnable vip start'],
+    ],
+  );
+});
