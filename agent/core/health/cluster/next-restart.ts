@@ -1,8 +1,7 @@
 /** Compares the corosync.conf on a node's disk with what its Corosync runs. Pure. */
 import { cmapOf, model, parse, type CorosyncConf } from '../../conf/index.ts';
 import { findDrift, recoverRunningConf } from '../../conf/running-conf.ts';
-import { differingSettings, readBackBundled } from '../../engine/read-back.ts';
-import { usesBundledEngine, hasLostProvider, corosyncMajorOf, runningKeysOf } from '../observation/host-state.ts';
+import { hasLostProvider, corosyncMajorOf, runningKeysOf } from '../observation/host-state.ts';
 import { valueOf, statusOf, type Observation } from '../observation/observation.ts';
 import { describeFirstError } from './conf-faults.ts';
 
@@ -19,28 +18,12 @@ function listUnloadedKeys(host: Observation): string[] {
   return keys;
 }
 
-/** Corosync has these keys only from its file, so one that the file lacks was deleted there. */
-const ONLY_FROM_FILE =
-  /^(totem\.(token|token_coefficient|consensus)|quorum\.two_node|nodelist\.node\.\d+\.ring\d_addr)$/;
-
-/** A clause for each setting that runs with another value than the file has. Only `isThorough` compares engines other than Corosync 3. */
-export function describeUnloadedSettings(host: Observation, isThorough: boolean): string[] {
-  const conf = valueOf(host.diskConf);
-  const engine = valueOf(host.engine);
-  const running = runningKeysOf(host);
-  if (conf === null || engine?.state.kind !== 'operational') return [];
-  if (corosyncMajorOf(host) === 3)
-    return listUnloadedKeys(host).map(
-      (key) => `${key} is ${running.get(key) ?? 'not set'} instead of ${cmapOf(conf).get(key) ?? 'its default'}`,
-    );
-  if (!isThorough) return [];
-  if (usesBundledEngine(host)) return readBackBundled(conf, engine);
-  const written = cmapOf(conf);
-  const deleted = [...running].filter(([key]) => ONLY_FROM_FILE.test(key) && !written.has(key));
-  return [
-    ...(running.size === 0 ? [] : differingSettings(written, (key) => running.get(key) ?? null)),
-    ...deleted.map(([key, value]) => `${key} is ${value} instead of its default`),
-  ];
+/** A clause for each setting that runs with another value than the file has. */
+export function describeUnloadedSettings(host: Observation): readonly string[] {
+  const writtenAs = (key: string): string => cmapOf(valueOf(host.diskConf) ?? '').get(key) ?? 'its default';
+  const describe = (key: string): string =>
+    `${key} is ${runningKeysOf(host).get(key) ?? 'not set'} instead of ${writtenAs(key)}`;
+  return valueOf(host.unloadedSettings) ?? listUnloadedKeys(host).map(describe);
 }
 
 /** Nodes that differ in one of these cannot exchange packets. */

@@ -1,5 +1,5 @@
 /** Finds a ring that stays whole and does not get its messages through, as when a path loses only large packets. */
-import type { Occurrence } from '../faults/fault.ts';
+import type { Details } from '../finding.ts';
 
 /** A node that cannot deliver its messages sends each of them again about once a second (seen on Corosync 3.1.7). */
 const MANY_PER_SECOND = 4;
@@ -22,7 +22,7 @@ function lastingRate(readings: readonly RetransmitCount[]): number | null {
 /** `series`: the readings of the live observation, and those of a health check. */
 export function manyRetransmits(
   nodes: readonly { readonly name: string; readonly series: readonly (readonly RetransmitCount[])[] }[],
-): Occurrence[] {
+): (Details & { readonly message: string })[] {
   const evidence = nodes.flatMap(({ name, series }) => {
     const rate = Math.round(Math.max(...series.map((readings) => lastingRate(readings) ?? 0)));
     return rate < MANY_PER_SECOND ? [] : { node: name, text: `stats.srp.mcast_retx is rising by ${rate} per second.` };

@@ -186,7 +186,7 @@ function findUnloadedFiles(facts: Facts): Occurrence[] {
     return { message, nodes: [name], evidence: [{ node: name, text }], remedy };
   });
   const edited = hosts.flatMap((host) => {
-    const clauses = host.versions === null ? describeUnloadedSettings(host.observation, isExamined(host)) : [];
+    const clauses = host.versions === null ? describeUnloadedSettings(host.observation) : [];
     return clauses.length === 0 ? [] : { name: host.name, clauses };
   });
   const evidence = edited.flatMap(({ clauses, name }) =>

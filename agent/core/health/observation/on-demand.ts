@@ -81,6 +81,8 @@ export interface OnDemandValues {
   readonly retransmits: readonly RetransmitCount[];
   /** The pauses in the log of the bundled engine, also those before its start `ageS` seconds ago. */
   readonly engineLog: { readonly pauses: readonly Pause[]; readonly ageS: number | null };
+  /** A clause for each setting that runs with another value than the file has. Absent on Corosync 3, which is compared live. */
+  readonly unloadedSettings: readonly string[];
   readonly disks: readonly (DiskFacts & { readonly totalBytes: number })[];
   /** How long the disk of the cluster's data takes for a write, and a sentence on how that was measured. */
   readonly diskWait: { readonly folder: string; readonly ms: number; readonly how: string };

@@ -2,13 +2,22 @@
 import { readLeftFlags } from '../../ceph/noout.ts';
 import { readCephConf } from '../../conf/ceph.ts';
 import { readMigration } from '../../conf/datacenter.ts';
+import { cmapOf } from '../../conf/index.ts';
+import { differingSettings, readBackBundled } from '../../engine/read-back.ts';
 import { storageServers } from '../../firewall/rules/service-flows.ts';
 import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { readStorages } from '../../guests/conf/storage-conf.ts';
 import { faultsOfFile, fileBehind } from '../../guests/conf/unreadable-files.ts';
 import { needsOfFile, vmSettings } from '../../guests/conf/vm-settings.ts';
-import { addressesOf } from '../../health/observation/host-state.ts';
-import { known, knownOrAbsent, unreadable, type Fact, type Observation } from '../../health/observation/observation.ts';
+import { addressesOf, corosyncMajorOf, runningKeysOf, usesBundledEngine } from '../../health/observation/host-state.ts';
+import {
+  known,
+  knownOrAbsent,
+  unreadable,
+  valueOf,
+  type Fact,
+  type Observation,
+} from '../../health/observation/observation.ts';
 import type { OnDemandValues, VmFacts } from '../../health/observation/on-demand.ts';
 import { readLookups } from '../../health/readers/machine-questions.ts';
 import { textOf, type Answer, type Answers } from '../../health/readers/sections.ts';
@@ -54,6 +63,7 @@ export function withOnDemandFacts(observation: Observation, subject: Subject, to
       readInterfaces(addressesOf(observation), links, text('connections')),
     ),
     pings: read('pings', 'ping', (results) => readPings(results, pingedAddresses(subject))),
+    unloadedSettings: knownOrAbsent(compareSettings(observation), atMs),
     disks: read('disks', 'stat', readDisks),
     diskWait:
       answers.get('disk-times')?.kind === 'late'
@@ -77,6 +87,25 @@ export function withOnDemandFacts(observation: Observation, subject: Subject, to
           failedReplication: read('proxmox-replication', 'cat', readReplication),
         }),
   };
+}
+
+/** Corosync has these keys only from its file, so one that the file lacks was deleted there. */
+const ONLY_FROM_FILE =
+  /^(totem\.(token|token_coefficient|consensus)|quorum\.two_node|nodelist\.node\.\d+\.ring\d_addr)$/;
+
+function compareSettings(host: Observation): string[] | null {
+  const conf = valueOf(host.diskConf);
+  const engine = valueOf(host.engine);
+  const running = runningKeysOf(host);
+  if (conf === null || engine?.state.kind !== 'operational' || corosyncMajorOf(host) === 3) return null;
+  if (usesBundledEngine(host)) return readBackBundled(conf, engine);
+  if (running.size === 0) return null;
+  const written = cmapOf(conf);
+  const deleted = [...running].filter(([key]) => ONLY_FROM_FILE.test(key) && !written.has(key));
+  return [
+    ...differingSettings(written, (key) => running.get(key) ?? null),
+    ...deleted.map(([key, value]) => `${key} is ${value} instead of its default`),
+  ];
 }
 
 const readCounts = (text: string): OnDemandValues['retransmits'] =>
