@@ -93,7 +93,8 @@ const INTRODUCTION = `#!/bin/sh
 # Then drop the files on the Ringmaster window.
 #
 # It changes nothing. On Proxmox VE it reads config.db from a copy in a temporary directory, which it removes.
-# It sends nothing but name lookups, pings and ARP probes for the addresses in corosync.conf, and TCP probes of SSH and the QDevice.
+# It sends nothing but name lookups, pings and ARP probes for the addresses in corosync.conf, TCP probes of SSH and the QDevice,
+# and on a pcs cluster one request to pcsd on each node.
 # On Proxmox VE it also logs in to two other nodes by SSH, as a migration does, and runs "true" there.
 # The output is plain text. It has names, addresses, corosync.conf, resource names, firewall rules and the last log lines of the cluster services.
 # It has no keys and no passwords: see hide_secrets. Do not edit it, because Ringmaster offers no repair for a changed capture.`;

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { findRemoteNode } from '../../../agent/core/health/topology/remote-nodes.ts';
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
 import { pickQuestions } from '../../../agent/core/inspect/observation/questions.ts';
 import { failureScript, readFailureForecast } from '../../../agent/core/pacemaker/simulate-failure.ts';
@@ -268,6 +269,8 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
       ),
       ['edge null worker', 'guest vm inner', 'web-0 web-podman-0 httpd', 'web-1 web-podman-1 httpd'],
     );
+    const findHost = (name: string) => findRemoteNode(describeTopology(cluster), [name])?.name;
+    assert.deepEqual(['Edge.example.org', 'db1'].map(findHost), ['edge', undefined]);
     assert.equal(answerOf(cluster, 'recovery', 'worker'), 'yes: If edge failed, it would start on db2.');
     assert.deepEqual(
       ['inner', 'web'].map((id) => answerOf(cluster, 'recovery', id).split(':')[0]),
