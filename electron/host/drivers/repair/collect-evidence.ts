@@ -26,6 +26,7 @@ import { recoverRunningConfs } from '../../../../agent/core/repair/conf-files.ts
 import type { ClusterEvidence, HostLogin, RepairHost } from '../../../../agent/core/repair/evidence.ts';
 import { SERVER_CERTIFICATES } from '../../../../agent/core/repair/qdevice-certificates.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
+import type { NodeReport } from '../../../../agent/rpc/api.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';
 import { runReading } from '../../command-scope.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
@@ -208,19 +209,26 @@ function observeNow(host: RemoteHost): Promise<Observation | null> {
 
 /** A host that stops responding has only unreadable facts, and those block the plan. */
 async function askState(host: RemoteHost, questions: readonly Question[]): Promise<HostAnswers> {
-  const [answers, observed] = await Promise.all([ask(host, questions), observeNow(host)]);
-  const told = { answers, asked: questions.map(({ name }) => name), report: host.report };
+  // The observation is made of the agent's report, so both are taken at the same moment.
+  const observing = observeNow(host).then((observed) => ({ observed, report: host.report }));
+  const [answers, { observed, report }] = await Promise.all([ask(host, questions), observing]);
+  const told = { answers, asked: questions.map(({ name }) => name), report };
   if (observed === null) {
     const lost = new Map<string, Answer>(['conf', 'running'].map((name) => [name, { kind: 'cut' }]));
     lost.set('system', { kind: 'said', code: 0, text: host.entry.name });
     return { ...told, observation: readObservation(lost, Date.now()) };
   }
-  if (told.report === null) return { ...told, observation: observed };
+  if (report === null) return { ...told, observation: observed };
   return {
     ...told,
-    observation: await addSharedConf(completeObservation(observed, answers, told.report.clockMs), host),
+    observation: await addSharedConf(completeObservation(observed, answers, report.clockMs), host),
   };
 }
+
+/** The agent reads its services before its engine, so a report from the moment of a start or stop contradicts itself. */
+const isEngineChanging = (report: NodeReport | null): boolean =>
+  report?.engine?.state.kind === 'down' &&
+  report.services.some(({ name, state }) => name === 'engine' && state === 'running');
 
 /** Assesses the fresh observations. No operation excuses a fault here, and a host that has not answered counts as unreachable. */
 function assess(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[]): Assessment {
@@ -274,12 +282,14 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
   const hosts = probed.flat().filter((host) => kind !== 'agent' || host.reachable);
   if (hosts.length === 0) throw new Error(noMemberReachable(view.name));
   let states: { readonly host: RemoteHost; readonly told: HostAnswers }[] = [];
+  let rounds = 0;
   // A plan for a membership that is about to change would be outdated before it is approved.
   const isSettled = async (): Promise<boolean> => {
     states = await Promise.all(hosts.map(async (host) => ({ host, told: await askState(host, questions) })));
     const observed = states.map(({ host, told }) => describeHost(host, told.observation));
     const isNode = ({ id }: ObservedHost): boolean => view.members.some(({ hostId }) => hostId === id);
-    return !isMembershipChanging(listReporters(observed.filter(isNode)));
+    const isTorn = ++rounds < 3 && states.some(({ told }) => isEngineChanging(told.report));
+    return !isTorn && !isMembershipChanging(listReporters(observed.filter(isNode)));
   };
   await until(isSettled, hosts[0]?.capture ? 0 : MEMBERSHIP_MS, 1000);
   const stopped = listStoppedLabNodes(fleet, view);
