@@ -3,7 +3,6 @@ import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import { splitManualSteps } from '../../agent/core/conf/repair-advice.ts';
 import { listEffects, type Finding } from '../../agent/core/health/finding.ts';
-import type { Found } from '../palette/match.ts';
 import { SEVERITY_WORDS } from '../words/health-words.ts';
 
 /** Shows findings, whichever rule has made them. Nothing when there are none. */

@@ -5,6 +5,7 @@ import type { HostView } from '../../electron/host/api.ts';
 import { useNow } from '../design/environment.ts';
 import { route } from '../routing/route.ts';
 import { needsUser, useFleet } from '../stores/fleet.ts';
+import { installAgent } from '../stores/install-agent.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import Menu from '../ui/Menu.vue';
@@ -15,7 +16,7 @@ import { hostAddress, hostWords } from '../words/host-words.ts';
 import { duration } from '../words/time.ts';
 import HostKey from './HostKey.vue';
 import SecretPrompt from './SecretPrompt.vue';
-import { connectNow, hostEntries, installAgent } from './host-menu.ts';
+import { connectNow, hostEntries } from './host-menu.ts';
 
 const { host } = defineProps<{ host: HostView }>();
 const fleet = useFleet();

@@ -5,19 +5,15 @@ import { backend } from '../connection/backend.ts';
 import { consoleEntries } from '../console/console-menu.ts';
 import { hostGuestsEntries } from '../guests/host-guests.ts';
 import { goTo } from '../routing/route.ts';
-import { useDrawer } from '../stores/drawer.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { installAgent } from '../stores/install-agent.ts';
 import { useJoining } from '../stores/joining.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { disabledBecause } from '../ui/procedure-entry.ts';
 import { isAdopted } from '../words/cluster-words.ts';
 import { whyNotCreate, whyNotJoin } from '../words/procedure-words.ts';
-
-/** Installs the agent and shows how that goes. */
-export const installAgent = ({ id }: HostView): Promise<boolean> =>
-  useToasts().attempt('Could not install the agent', async () => useDrawer().follow(await backend.installAgent(id)));
 
 export const connectNow = ({ id }: HostView): Promise<boolean> =>
   useToasts().attempt('Could not reconnect', () => backend.reconnect(id));

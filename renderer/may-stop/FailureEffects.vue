@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, onScopeDispose, shallowRef, watch } from 'vue';
-import type { Effect, FailureForecast } from '../../agent/core/may-stop/failure-forecast.ts';
+import type { Effect, FailureForecast } from '../../agent/core/health/failure-forecast.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';

@@ -1,11 +1,18 @@
 /** Asks crm_simulate(8) what Pacemaker would do if nodes failed. It works on a copy of the CIB, and changes nothing. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { describeObstacles } from '../health/checks/pacemaker-words.ts';
-import type { Effect, FailureForecast, NodeLoss } from '../may-stop/failure-forecast.ts';
+import type { Effect, FailureForecast, NodeLoss } from '../health/failure-forecast.ts';
 import { CRM_MON, readTransition, withCibCopy } from './scheduler.ts';
 import { readPacemakerStatus } from './status.ts';
-import { diagnose, type Scene } from './why-stopped.ts';
-import { applyTransition, isService, listWorkloads, withGuestNodes, type Outcome, type Workload } from './workloads.ts';
+import { diagnose, type Scene } from '../health/pacemaker/why-stopped.ts';
+import {
+  applyTransition,
+  isService,
+  listWorkloads,
+  withGuestNodes,
+  type Outcome,
+  type Workload,
+} from '../health/pacemaker/workloads.ts';
 
 /**
  * The script for root's shell on a node. It prints nothing where no Pacemaker runs, and otherwise the status, a form feed and the

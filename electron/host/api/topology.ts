@@ -1,6 +1,6 @@
 /** The calls of the diagram, for what is too large or too expensive for every snapshot. */
 import type { LinkPair } from '../../../agent/core/health/topology/link-pairs.ts';
-import type { FailureForecast } from '../../../agent/core/may-stop/failure-forecast.ts';
+import type { FailureForecast } from '../../../agent/core/health/failure-forecast.ts';
 
 export interface TopologyCalls {
   /** One entry for each direction that a reachable node reports. */

@@ -1,5 +1,5 @@
 /** The interface between the calls of the page and the kinds of cluster. `pick-driver.ts` chooses the driver. */
-import type { FailureForecast, NodeLoss } from '../../../agent/core/may-stop/failure-forecast.ts';
+import type { FailureForecast, NodeLoss } from '../../../agent/core/health/failure-forecast.ts';
 import type { ApplyHealth } from '../../../agent/core/health/baseline/compare.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { AgentClient } from '../agent/client.ts';

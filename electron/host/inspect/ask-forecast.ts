@@ -1,5 +1,5 @@
 /** Asks Pacemaker what it would do without a node. Changes nothing. */
-import { NO_FORECAST, type FailureForecast, type NodeLoss } from '../../../agent/core/may-stop/failure-forecast.ts';
+import { NO_FORECAST, type FailureForecast, type NodeLoss } from '../../../agent/core/health/failure-forecast.ts';
 import { failureScript, readFailureForecast } from '../../../agent/core/pacemaker/simulate-failure.ts';
 import { forecastScript, readForecast } from '../../../agent/core/pacemaker/stop-forecast.ts';
 import { sanitized } from '../agent/received.ts';

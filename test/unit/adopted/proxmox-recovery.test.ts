@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.ts';
-import type { Ties } from '../../../agent/core/health/readers/proxmox-rules.ts';
+import type { Ties } from '../../../agent/core/health/observation/ha-rules.ts';
 import { readHaRules, type RuledHa } from '../../../electron/host/drivers/proxmox/ha-rules.ts';
 import type { Service } from '../../../electron/host/drivers/proxmox/ha-status.ts';
 

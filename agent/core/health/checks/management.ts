@@ -9,7 +9,7 @@ import { isBooting } from '../cluster/proxmox-node.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 import type { Finding } from '../finding.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
-import { settledValueOf } from '../observation/outcomes.ts';
+import { settledValueOf } from '../observation/settled.ts';
 import type { PeerLogin } from '../readers/peer-logins.ts';
 import { answerFor, type Probe } from './check.ts';
 

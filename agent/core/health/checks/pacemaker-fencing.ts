@@ -2,8 +2,8 @@
 import { listed } from '../../conf/named-node.ts';
 import { propertyName, readWatchdogWait } from '../../conf/watchdogs/fencing-properties.ts';
 import { isOrAre } from '../../counted.ts';
-import { listLevels } from '../../pacemaker/fencing/can-fence.ts';
-import { isService, withGuestNodes } from '../../pacemaker/workloads.ts';
+import { listLevels } from '../pacemaker/fencing-levels.ts';
+import { isService, withGuestNodes } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';

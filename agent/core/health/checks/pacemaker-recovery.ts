@@ -1,6 +1,6 @@
 /** The fourth check on Pacemaker: the scheduler would recover each resource if its node failed. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import { diagnose, type Diagnosis, type Obstacle, type Scene } from '../../pacemaker/why-stopped.ts';
+import { diagnose, type Diagnosis, type Obstacle, type Scene } from '../pacemaker/why-stopped.ts';
 import {
   applyTransition,
   isService,
@@ -8,7 +8,7 @@ import {
   withGuestNodes,
   type Outcome,
   type Workload,
-} from '../../pacemaker/workloads.ts';
+} from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault, type PacemakerFaultId } from '../faults/pacemaker.ts';

@@ -1,8 +1,8 @@
 /** The third check on Pacemaker: each resource that should run, runs. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { diagnose, isSwitchedOff, type Diagnosis, type Scene } from '../../pacemaker/why-stopped.ts';
-import { applyTransition, isService, willServe, type Workload } from '../../pacemaker/workloads.ts';
+import { diagnose, isSwitchedOff, type Diagnosis, type Scene } from '../pacemaker/why-stopped.ts';
+import { applyTransition, isService, willServe, type Workload } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault, type Fault, type Occurrence } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';

@@ -1,8 +1,8 @@
 /** Describes the obstacles and the failed actions of Pacemaker resources, and what removes them. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { OBSTACLES, type Obstacle } from '../../pacemaker/why-stopped.ts';
-import type { Workload } from '../../pacemaker/workloads.ts';
+import { OBSTACLES, type Obstacle } from '../pacemaker/why-stopped.ts';
+import type { Workload } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import type { Evidence } from '../finding.ts';
 import type { FailedAction } from '../observation/observation.ts';

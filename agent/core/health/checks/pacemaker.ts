@@ -1,7 +1,7 @@
 /** The third and fourth checks on Pacemaker: its resources run, and would recover. This file has the faults of Pacemaker as a whole. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { isService } from '../../pacemaker/workloads.ts';
+import { isService } from '../pacemaker/workloads.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { isAgentCluster } from '../cluster/hosts.ts';
 import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';

@@ -1,5 +1,5 @@
 /** Says on which nodes the HA manager of Proxmox VE may run a guest. Pure. */
-import type { AffinityRule } from '../readers/proxmox-rules.ts';
+import type { AffinityRule } from '../observation/ha-rules.ts';
 
 export interface PlacedService {
   /** vm:100 or ct:101 */

@@ -1,6 +1,6 @@
 /** Predicts where the HA manager of Proxmox VE recovers the guests of failed nodes. The status and What if both use it. Pure. */
 import { listed } from '../../conf/named-node.ts';
-import type { Effect, FailureForecast, NodeLoss } from '../../may-stop/failure-forecast.ts';
+import type { Effect, FailureForecast, NodeLoss } from '../failure-forecast.ts';
 import { mayChoose, rulesOf, withPartners, type PlacedService } from './ha-placement.ts';
 import type { HaScene } from './ha-scene.ts';
 

@@ -1,9 +1,9 @@
 /** Puts together what the nodes of Proxmox VE have told about HA. The checks and What if read this one description. Pure. */
+import type { Ties } from '../observation/ha-rules.ts';
 import { hasSystemd } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
-import { hasSettled } from '../observation/outcomes.ts';
+import { hasSettled } from '../observation/settled.ts';
 import type { HaManager } from '../readers/proxmox-ha.ts';
-import type { Ties } from '../readers/proxmox-rules.ts';
 import type { HaPlacement } from './ha-placement.ts';
 import { findLrmReports, haOf, isHaDisarmed, quorateOf } from './proxmox-ha.ts';
 import {

@@ -1,5 +1,5 @@
 /** Gathers what the hosts with quorum know about Pacemaker: its status, its CIB and the forecast of its scheduler. Pure. */
-import { listWorkloads, type Workload } from '../../pacemaker/workloads.ts';
+import { listWorkloads, type Workload } from '../pacemaker/workloads.ts';
 import { valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
 import type { SchedulerForecast } from '../observation/pacemaker-facts.ts';
 import type { Facts } from './facts.ts';

@@ -1,7 +1,7 @@
 /** Says from the observation of one Proxmox VE node whether its pmxcfs and its HA services do their jobs. Pure. */
 import { clockOf, isQuorateHost } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
-import { hasSettled, settledValueOf } from '../observation/outcomes.ts';
+import { hasSettled, settledValueOf } from '../observation/settled.ts';
 
 /** The CRM and each LRM write their status every 10 s or less. After this time "ha-manager status" prints "dead?". */
 export const SILENT_S = 30;

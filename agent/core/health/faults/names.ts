@@ -3,9 +3,9 @@ import { plainAddress, specialOf } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { HostFacts } from '../cluster/facts.ts';
 import { valueOf } from '../observation/observation.ts';
-import { settledValueOf } from '../observation/outcomes.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import type { Evidence, Finding } from '../finding.ts';
+import { settledValueOf } from '../observation/settled.ts';
 import { reportFault, type Fault } from './fault.ts';
 import { PMXCFS_EFFECTS } from './pmxcfs.ts';
 

@@ -5,7 +5,7 @@ import { listProxmoxNodes } from '../cluster/live-nodes.ts';
 import { listGivenUp } from '../cluster/proxmox-node.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { hasHungMount } from '../observation/host-state.ts';
-import { settledValueOf } from '../observation/outcomes.ts';
+import { settledValueOf } from '../observation/settled.ts';
 import { onNodes, type Fault } from './fault.ts';
 
 /** The faults that follow on a node without a working /etc/pve. */

@@ -15,7 +15,7 @@ import type { Cabling } from '../topology/cabling.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { Constraints, PcsdStates, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
 import type { OnDemandValues } from './on-demand.ts';
-import type { OutcomeFacts } from './outcomes.ts';
+import type { OutcomeValues } from './outcomes.ts';
 import type { CibFencing, HostSettings, SbdDetails } from './settings.ts';
 import type { TrialState } from './trial-state.ts';
 
@@ -173,6 +173,11 @@ export interface Installation {
   /** Only its mount or its unit is left. */
   readonly isDeleted: boolean;
 }
+
+/** `isChange`: the observer has seen this value replace another one, at `sinceMs`. Otherwise it may be of any age. */
+export type Reading<T> = Fact<T> & { readonly isChange?: true };
+
+export type OutcomeFacts = { readonly [Name in keyof OutcomeValues]?: Reading<OutcomeValues[Name]> };
 
 type OnDemandFacts = { readonly [Name in keyof OnDemandValues]?: Fact<OnDemandValues[Name]> };
 

@@ -1,12 +1,18 @@
 /** The questions by which the checks measure outcomes directly, and the facts that they yield. They change nothing. Pure. */
 import { GIVEN_UP_S, measureSilence, SILENT_S } from '../../health/cluster/proxmox-node.ts';
-import { valueOf, type Fact, type Observation } from '../../health/observation/observation.ts';
-import { hasSettled, type OutcomeFacts, type Reading } from '../../health/observation/outcomes.ts';
+import {
+  valueOf,
+  type Fact,
+  type Observation,
+  type OutcomeFacts,
+  type Reading,
+} from '../../health/observation/observation.ts';
+import { hasSettled } from '../../health/observation/settled.ts';
 import { HOST_NAMES_SHELL, readHostNames } from '../../health/readers/host-names.ts';
 import { PEER_LOGINS_SHELL, readPeerLogins } from '../../health/readers/peer-logins.ts';
 import { readManager, runsLrm } from '../../health/readers/proxmox-ha.ts';
 import { PROCESS_GROUPS_SHELL, readGivenUp, readPmxcfsView } from '../../health/readers/proxmox-members.ts';
-import { HA_RULES_SHELL, HA_TIES_SHELL, readHaRuleFiles, readHaTies } from '../../health/readers/proxmox-rules.ts';
+import { HA_RULES_SHELL, HA_TIES_SHELL, readHaRuleFiles, readHaTies } from './proxmox-rules.ts';
 import { readUnitLogs, UNIT_LOGS_SHELL } from '../../health/readers/unit-logs.ts';
 
 /** Each interval is in seconds. A new value is read again soon, because it counts only once it has lasted. */

@@ -1,7 +1,7 @@
 /** Decides whether Pacemaker can fence a node. Pure. */
 import { isFencingEnabled } from '../../conf/watchdogs/fencing-properties.ts';
+import { listLevels } from '../../health/pacemaker/fencing-levels.ts';
 import { fenceDevices, readConfiguration, watchdogWaitOf } from '../configuration.ts';
-import type { Constraints } from '../../health/observation/pacemaker-facts.ts';
 import { readConstraints } from '../constraints.ts';
 import { readXml } from '../xml.ts';
 
@@ -54,21 +54,4 @@ export function judgeFenceability(cib: string, { fencerOutput, name, sbd }: Fenc
   return levels.length === 0 || levels.some((level) => level.every((id) => devices.includes(id)))
     ? { kind: 'fenceable', devices }
     : { kind: 'no-level' };
-}
-
-/** The devices of each fencing level of a node. Levels for its name win over those for a pattern. */
-export function listLevels(levels: Constraints['fencingLevels'], name: string): (readonly string[])[] {
-  const named = levels.filter(({ target }) => target === name);
-  const applying = named.length > 0 ? named : levels.filter(({ pattern }) => matches(pattern, name));
-  return applying.map(({ devices }) => devices);
-}
-
-/** A POSIX pattern that JavaScript cannot read counts as a match, which can only keep the node in standby. */
-function matches(pattern: string, name: string): boolean {
-  if (pattern === '') return false;
-  try {
-    return pattern.includes('[[:') || new RegExp(pattern).test(name);
-  } catch {
-    return true;
-  }
 }

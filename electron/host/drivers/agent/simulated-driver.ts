@@ -1,5 +1,5 @@
 /** The demo uses the driver of our agent, without the features that need a kernel, Corosync or Pacemaker. */
-import { NO_FORECAST } from '../../../../agent/core/may-stop/failure-forecast.ts';
+import { NO_FORECAST } from '../../../../agent/core/health/failure-forecast.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { agentDriver } from './driver.ts';
 

@@ -1,7 +1,7 @@
 /** Answers What if for Proxmox VE from the observations of its nodes, as the status does. */
 import { predictRecovery } from '../../../../agent/core/health/cluster/ha-recovery.ts';
 import { describeHa } from '../../../../agent/core/health/cluster/ha-scene.ts';
-import type { FailureForecast, NodeLoss } from '../../../../agent/core/may-stop/failure-forecast.ts';
+import type { FailureForecast, NodeLoss } from '../../../../agent/core/health/failure-forecast.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 
 export function forecastRecovery(fleet: Fleet, clusterId: string, loss: NodeLoss): FailureForecast {

@@ -1,5 +1,5 @@
 /** Describes HA of Proxmox VE with the same fields as Pacemaker. Pure. */
-import type { AffinityRule } from '../../../../agent/core/health/readers/proxmox-rules.ts';
+import type { AffinityRule } from '../../../../agent/core/health/observation/ha-rules.ts';
 import { onlyNodes } from '../../../../agent/core/health/cluster/ha-placement.ts';
 import type { HaResource, HaView, ShownResource, ShownRule } from '../../api.ts';
 import type { ProxmoxState } from './state.ts';

@@ -1,6 +1,6 @@
 /** Presents the resources of Pacemaker as administrators see them, and applies a transition of the scheduler to them. Pure. */
-import type { PacemakerResource, PacemakerStatus } from '../health/observation/observation.ts';
-import type { Transition } from '../health/observation/pacemaker-facts.ts';
+import type { PacemakerResource, PacemakerStatus } from '../observation/observation.ts';
+import type { Transition } from '../observation/pacemaker-facts.ts';
 
 /** A resource, or a bundle with all its parts. */
 export interface Workload extends PacemakerResource {

@@ -2,8 +2,8 @@
  * Says why a resource runs nowhere, now or after the loss of a node. The scheduler decides whether it runs. This file only looks for
  * the reason among the facts that Pacemaker reports, and admits when it finds none. Pure.
  */
-import type { PacemakerStatus } from '../health/observation/observation.ts';
-import type { Constraints, Dependency } from '../health/observation/pacemaker-facts.ts';
+import type { PacemakerStatus } from '../observation/observation.ts';
+import type { Constraints, Dependency } from '../observation/pacemaker-facts.ts';
 import type { Workload } from './workloads.ts';
 
 /** `ban`: a constraint of "ban" or "move". `condition`: a rule on the time or a node attribute. `constraint`: any other one. */

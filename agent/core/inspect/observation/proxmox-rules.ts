@@ -5,20 +5,7 @@ import { judgeLines } from '../../guests/conf/proxmox-lines.ts';
 import { readSections } from '../../guests/conf/sections.ts';
 import { ownStoragesIn } from '../../guests/storages/own-storages.ts';
 import { listFullReplicas } from '../../guests/storages/proxmox-volumes.ts';
-
-export interface AffinityRule {
-  readonly id: string;
-  /** `only`: a strict node affinity, or a restricted group. `other`: a kind of a newer version. */
-  readonly kind: 'only' | 'prefer' | 'together' | 'apart' | 'other';
-  readonly isGroup: boolean;
-  readonly sids: readonly string[];
-  /** The highest priority first. */
-  readonly nodes: readonly { readonly name: string; readonly priority: number }[];
-  /** Only a group has this. It is null for a rule, where each resource has its own. */
-  readonly failback: boolean | null;
-  /** Why the manager does not apply it; null when it does. */
-  readonly unused: string | null;
-}
+import type { AffinityRule, HaRules, Ties } from '../../health/observation/ha-rules.ts';
 
 const split = (list: string): string[] => list.split(/[\s,;]+/).filter((word) => word !== '');
 
@@ -82,12 +69,6 @@ export const HA_RULES_SHELL = `cd /etc/pve || exit 1
 grep -sHvE '^[[:space:]]*(comment|#)' ha/resources.cfg ha/groups.cfg ha/rules.cfg
 exit 0`;
 
-export interface HaRules {
-  readonly rules: readonly AffinityRule[];
-  /** The requested state of each resource, so that a new request is a change of this fact. */
-  readonly requests: readonly string[];
-}
-
 export function readHaRuleFiles(text: string): HaRules {
   const files = splitFiles(text);
   const sectionsOf = (name: string) => readSections(files.get(`ha/${name}.cfg`) ?? '').sections;
@@ -111,13 +92,6 @@ export function readHaRuleFiles(text: string): HaRules {
     rules: [...rules, ...readGroups(files.get('ha/groups.cfg') ?? '', services)],
     requests: services.map(({ sid, state }) => `${sid} ${state}`),
   };
-}
-
-/** The facts that tie a guest to some nodes. HA knows none of them. */
-export interface Ties {
-  readonly localStorages: readonly string[];
-  readonly replicas: readonly string[];
-  readonly hasDevices: boolean;
 }
 
 /** Prints only the lines about disks and devices, so no password or note leaves the node. */
