@@ -104,7 +104,7 @@ const trouble = computed<Strip | null>(() => {
   if (cluster === null || (route.value.screen === 'overview' && cluster.asOfMs === null)) return null;
   const { asOfMs, checkup, health } = cluster;
   // The drawer shows the progress of a change that the app makes.
-  const hasFailedNode = cluster.facts.nodes.some((one) => one.state === 'away' && !one.isChanging && !one.inStandby);
+  const hasFailedNode = cluster.facts.nodes.some((one) => one.state === 'absent' && !one.isChanging && !one.inStandby);
   const isChanging =
     health.level === 'notice' && !hasFailedNode && cluster.findings.some(({ id }) => id === 'changing');
   if ((health.isSound || isChanging || isAsPlanned(cluster) || awaitsNewNodes(cluster)) && asOfMs === null) return null;

@@ -126,7 +126,7 @@ export function verdictOf(cluster: ReportedFacts, known: readonly Check[], findi
 function isInMembership(found: Finding, { nodes }: ReportedFacts): boolean {
   const { isInHeadline = false, isLasting = false } = entryOf(found);
   const isOut = (name: string): boolean =>
-    nodes.some((node) => node.name === name && (node.state === 'away' || node.fault === 'files'));
+    nodes.some((node) => node.name === name && (node.state === 'absent' || node.fault === 'files'));
   const isHarmless = rankOf(found) >= HARMS.indexOf('redundancy');
   return isInHeadline || (isHarmless && !isLasting && found.nodes.length > 0 && found.nodes.every(isOut));
 }

@@ -40,7 +40,7 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind): StopFac
     ...withHaGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }),
     work: workOf(known, self),
     rooms: nodes
-      .filter((one) => one !== self && one.state === 'works' && one.inStandby !== true)
+      .filter((one) => one !== self && one.state === 'member' && one.inStandby !== true)
       .map(({ freeMemory = null, name }) => ({ node: name, free: freeMemory })),
   };
 }
@@ -49,7 +49,7 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind): StopFac
 function workOf({ details, guests }: Known, node: NodeFacts | undefined): NodeWork {
   const work = details?.work ?? { doubts: [] };
   const { hasAll = false, jobs = [] } = work.backups ?? {};
-  const locked = (hasAll || node?.state === 'away' ? [] : (guests ?? []))
+  const locked = (hasAll || node?.state === 'absent' ? [] : (guests ?? []))
     .filter((guest) => guest.node === node?.name && guest.lock === 'backup')
     .map(({ vmid }) => ({ vmid }));
   return { ...work, backups: { hasAll, jobs: [...jobs, ...locked] } };
@@ -63,7 +63,7 @@ function withMeasurements(nodes: readonly NodeFacts[], details: StopDetails | nu
   const isComplete =
     details.isFromPmxcfs === true && [...free.keys()].every((name) => nodes.some((one) => one.name === name));
   return nodes.map((one) => {
-    const isSilent = isComplete && one.state === 'works' && one.hasReported !== true && !free.has(one.name);
+    const isSilent = isComplete && one.state === 'member' && one.hasReported !== true && !free.has(one.name);
     return { ...one, state: isSilent ? 'behind' : one.state, freeMemory: one.freeMemory ?? free.get(one.name) ?? null };
   });
 }

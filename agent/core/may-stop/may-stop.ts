@@ -39,7 +39,7 @@ function findings(facts: StopFacts): readonly Finding[] {
       ),
     ];
   const self = nodes.find((one) => one.nodeId === nodeId);
-  if (self === undefined || self.state === 'away') {
+  if (self === undefined || self.state === 'absent') {
     const name = self?.name ?? `node ${nodeId}`;
     const away = fact('away', `${name} is offline: the other nodes are already running without it.`);
     return [away, ...workFindings(facts, name)];

@@ -13,7 +13,7 @@ import { costs, fact, prevents } from './reasons.ts';
 const votesWords = (votes: number, expected: number, needed: number): string =>
   `${votes} of ${expected} ${expected === 1 ? 'vote' : 'votes'}, ${needed} needed`;
 
-const isWorking = ({ state }: NodeFacts): boolean => state !== 'away';
+const isWorking = ({ state }: NodeFacts): boolean => state !== 'absent';
 
 export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
   const { hasFiles, nodes, quorum, writeFault } = facts;

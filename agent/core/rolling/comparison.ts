@@ -91,7 +91,7 @@ export function compare(moment: TurnFacts): Step | null {
 
 /** Asks which daemons of Ceph are up in the cluster. Only a node that runs Ceph can tell, so it tries each, beginning with `first`. */
 export function cephDaemons(inquiry: Inquiry, first: string): Result<readonly string[], string> {
-  const inRing = inquiry.seen.cluster.nodes.flatMap(({ name, state }) => (state === 'away' ? [] : name));
+  const inRing = inquiry.seen.cluster.nodes.flatMap(({ name, state }) => (state === 'absent' ? [] : name));
   for (const node of inRing.toSorted((a, b) => Number(b === first) - Number(a === first))) {
     const up = inquiry.ask({ kind: 'ceph-daemons', node });
     if (!up.ok) return up;

@@ -18,7 +18,7 @@ export function watchNodes(moment: TurnFacts): Step | null {
     if (own.ok && own.value.boot !== boots[name])
       return pause(moment, `${name} rebooted unexpectedly. Find the cause before you continue.`);
   }
-  for (const { name } of watched.filter(({ state }) => state === 'away')) {
+  for (const { name } of watched.filter(({ state }) => state === 'absent')) {
     const own = nodeIn(seen, name);
     const isUpdated = name === turn.node && run.kind === 'update' && /^(update|reboot)$/.test(turn.phase);
     // It has not died: the update has stopped its services, which the run starts again.

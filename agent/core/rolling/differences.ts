@@ -16,7 +16,7 @@ function straysIn(run: Run, { guests }: SeenCluster): (Stray & { readonly node: 
 }
 
 const isOffline = ({ cluster }: SeenCluster, node: string): boolean =>
-  cluster.nodes.some(({ name, state }) => name === node && state === 'away');
+  cluster.nodes.some(({ name, state }) => name === node && state === 'absent');
 
 /** A turn ends only with current replicas, unless the person has accepted an old one or has aborted. */
 function oldReplicas({ abort, known, nodes }: Run, inquiry: Inquiry): Fault[] {

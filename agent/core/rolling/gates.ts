@@ -43,8 +43,8 @@ export const faultsOfCheckup = ({ findings }: Replies['checkup']): Fault[] =>
 
 /** The node is in the ring, answers, has ended its boot, and HA counts on it. */
 export function whyAbsent(seen: SeenCluster, name: string): string | null {
-  const { state = 'away', storeFault } = seen.cluster.nodes.find((one) => one.name === name) ?? {};
-  if (state === 'away') return `${name} is offline.`;
+  const { state = 'absent', storeFault } = seen.cluster.nodes.find((one) => one.name === name) ?? {};
+  if (state === 'absent') return `${name} is offline.`;
   const own = nodeIn(seen, name);
   if (!own.ok) return own.error;
   if (own.value.isRebooting) return `${name} was told to reboot but has not shut down yet.`;

@@ -20,7 +20,7 @@ export function withRunning(run: Run, items: readonly Running[]): Run {
 function bootsIn({ ledger, turn }: Run, { cluster, nodes }: SeenCluster): Ledger['boots'] {
   const up = cluster.nodes.flatMap(({ name, state }) => {
     const own = nodes.get(name);
-    return state !== 'away' && own?.ok === true && !own.value.isRebooting ? [[name, own.value.boot] as const] : [];
+    return state !== 'absent' && own?.ok === true && !own.value.isRebooting ? [[name, own.value.boot] as const] : [];
   });
   const all = Object.entries({ ...Object.fromEntries(up), ...ledger?.boots });
   return Object.fromEntries(all.filter(([name]) => name !== turn?.node || !isRebootDue(turn)).sort());
@@ -38,7 +38,7 @@ const tripOf = (item: Running): Trip => ({
 function tripsIn({ ran, trips }: Ledger, seen: SeenCluster, nowMs: number): Trip[] {
   const places = new Map(runningIn(seen).map((one) => [keyOfWorkload(one), one.nodes[0]]));
   // A guest on a node that has left the ring counts as down.
-  const inRing = seen.cluster.nodes.flatMap(({ name, state }) => (state === 'away' ? [] : name));
+  const inRing = seen.cluster.nodes.flatMap(({ name, state }) => (state === 'absent' ? [] : name));
   const unknown = new Set(
     seen.guests.flatMap(({ node, state, vmid }) => (state === 'unknown' && inRing.includes(node) ? `${vmid}` : [])),
   );

@@ -67,7 +67,7 @@ export const haStateOf = ({ ha }: SeenCluster, node: string): string | null =>
 export function roomsBeside(seen: SeenCluster, node: string): NodeRoom[] {
   return seen.cluster.nodes.flatMap(({ inStandby, name, state }) => {
     const own = nodeIn(seen, name);
-    const takes = state === 'works' && inStandby !== true && (haStateOf(seen, name) ?? 'online') === 'online';
+    const takes = state === 'member' && inStandby !== true && (haStateOf(seen, name) ?? 'online') === 'online';
     return name !== node && takes && own.ok ? [{ node: name, free: own.value.freeMemory }] : [];
   });
 }

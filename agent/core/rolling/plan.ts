@@ -79,7 +79,7 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
 }
 
 const absenceRemedy = ({ cluster }: SeenCluster): string[] =>
-  cluster.nodes.some(({ state }) => state === 'away')
+  cluster.nodes.some(({ state }) => state === 'absent')
     ? [
         'A rolling update or reboot takes a node down only while all others are online, including skipped ones. Start each offline node, or remove it from the cluster.',
       ]

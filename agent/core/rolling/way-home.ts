@@ -12,7 +12,7 @@ import { act, actionKey, goOn, waitForGate, waitForTime, type TurnFacts, type St
 /** An abort does not wait for a node whose absence has paused the run, unless that is back and only has to finish its boot. */
 export function awaitsNode({ run: { abort }, seen, turn }: TurnFacts): boolean {
   const state = seen.cluster.nodes.find(({ name }) => name === turn.node)?.state;
-  return state !== undefined && (abort?.waitsForNode !== false || (abort.givenUp === null && state !== 'away'));
+  return state !== undefined && (abort?.waitsForNode !== false || (abort.givenUp === null && state !== 'absent'));
 }
 
 /** The services of the cluster ran when the turn began. A boot or an update starts only those that are enabled. */
@@ -45,7 +45,7 @@ function giveBackToHa(moment: TurnFacts): Step | null {
   const guest = ignoredByHa(run, seen).find(({ vmid }) =>
     turn.guests.some((one) => one.vmid === vmid && one.way === 'shut-down'),
   );
-  const node = seen.cluster.nodes.find(({ name, state }) => state === 'works' && nodeIn(seen, name).ok)?.name;
+  const node = seen.cluster.nodes.find(({ name, state }) => state === 'member' && nodeIn(seen, name).ok)?.name;
   if (guest === undefined || node === undefined) return null;
   return act(moment, { kind: 'mend', node, command: guest.command }, `Return ${guest.name} to HA`);
 }
@@ -81,7 +81,7 @@ function bringHome(moment: TurnFacts, place: Placement): Step {
   if (guest === undefined) return done();
   const { busyWith, ha, memory, memoryUsed, node, state } = guest;
   if (state === 'unknown') {
-    const isDead = seen.cluster.nodes.some((one) => one.name === node && one.state === 'away');
+    const isDead = seen.cluster.nodes.some((one) => one.name === node && one.state === 'absent');
     if (isDead && run.abort !== null) return done();
     return waitForGate(moment, `It is unknown whether ${name} is running on ${node}.`, about);
   }

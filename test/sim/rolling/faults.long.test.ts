@@ -58,7 +58,9 @@ const DEFECTS: readonly (readonly [string, Defect, keyof typeof FAULTS, RegExp])
   ],
   [
     'a node that is away is overlooked',
-    sees(({ cluster }) => ({ cluster: { ...cluster, nodes: cluster.nodes.filter(({ state }) => state !== 'away') } })),
+    sees(({ cluster }) => ({
+      cluster: { ...cluster, nodes: cluster.nodes.filter(({ state }) => state !== 'absent') },
+    })),
     'another node is cut off',
     /while another node was down/,
   ],

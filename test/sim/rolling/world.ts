@@ -204,7 +204,7 @@ export class World {
           nodeId,
           inStandby,
           votes: 1,
-          state: isUp ? 'works' : 'away',
+          state: isUp ? 'member' : 'absent',
         })),
         quorum: this.#votes(),
         deciding,

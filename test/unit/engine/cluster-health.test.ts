@@ -62,7 +62,7 @@ describe('the health of a cluster', () => {
       nodeId: index + 1,
       name: `pve${index + 1}`,
       votes: 1,
-      state: index < off ? 'away' : 'works',
+      state: index < off ? 'absent' : 'member',
       ...(index === 0 && first),
     }));
     const totalVotes = count - off;
@@ -96,8 +96,8 @@ describe('the health of a cluster', () => {
         hasFiles: true,
         reporter: { ...reporter, readOnly: { reason } },
         nodes: [
-          { nodeId: 1, name: 'pve1', votes: 1, state: 'away', isOn },
-          { nodeId: 2, name: 'pve2', votes: 1, state: 'works' },
+          { nodeId: 1, name: 'pve1', votes: 1, state: 'absent', isOn },
+          { nodeId: 2, name: 'pve2', votes: 1, state: 'member' },
         ],
         quorum: { ...quorumOf([1, 1]), totalVotes: 1, quorum: 1, flags: ['2Node'], quorate: engine === 'corosync' },
       };

@@ -50,7 +50,7 @@ function compare(count: number, more: Partial<QuorumSettings>, away: readonly nu
     nodeId: id,
     name: `pve${id}`,
     votes: 1,
-    state: away.includes(id) ? 'away' : 'works',
+    state: away.includes(id) ? 'absent' : 'member',
   }));
   const facts: StopFacts = {
     kind: 'off',
@@ -98,7 +98,7 @@ for (const [name, more, counts] of [
   });
 
 test('the vote of the witness counts only where the survivor has it', () => {
-  const nodes = [1, 2].map((id): NodeFacts => ({ nodeId: id, name: `pve${id}`, votes: 1, state: 'works' }));
+  const nodes = [1, 2].map((id): NodeFacts => ({ nodeId: id, name: `pve${id}`, votes: 1, state: 'member' }));
   const members = [1, 2].map((id) => ({ nodeId: id, votes: id === 1 }));
   // The report of either node gives the same answers.
   for (const totalVotes of [3, 2]) {

@@ -23,7 +23,7 @@ interface Case {
 function factsOf({ nodes = 3, away = [], behind = [], flags = [], more = {} }: Case): StopFacts {
   const all = Array.from({ length: nodes }, (_, index): NodeFacts => {
     const nodeId = index + 1;
-    const state = away.includes(nodeId) ? 'away' : behind.includes(nodeId) ? 'behind' : 'works';
+    const state = away.includes(nodeId) ? 'absent' : behind.includes(nodeId) ? 'behind' : 'member';
     return { nodeId, name: `pve${nodeId}`, votes: 1, state };
   });
   const totalVotes = nodes - away.length;
@@ -42,7 +42,7 @@ function factsOf({ nodes = 3, away = [], behind = [], flags = [], more = {} }: C
     guests: [],
     pacemaker: null,
     rooms: all
-      .filter(({ nodeId, state }) => nodeId !== 1 && state === 'works')
+      .filter(({ nodeId, state }) => nodeId !== 1 && state === 'member')
       .map(({ name: node }) => ({ node, free: 8 * GIB })),
     ...more,
   };

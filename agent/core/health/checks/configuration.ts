@@ -146,7 +146,7 @@ function isServed(node: AssessedNode, facts: Facts): boolean {
     const isAnswering = host === null || host.pacemaker.state === 'known';
     return isAnswering && status?.dc !== null && !['offline', 'pending', 'unclean'].includes(state);
   }
-  if (cluster.nodes.some(({ nodeId, state }) => nodeId === node.nodeId && state !== 'works')) return false;
+  if (cluster.nodes.some(({ nodeId, state }) => nodeId === node.nodeId && state !== 'member')) return false;
   if (host?.agent.state === 'known') return true;
   const peers = (partitions[0]?.reporters ?? []).map(({ observation }) => observation);
   if (peers.some(({ agent }) => valueOf(agent)?.fileSystem?.stores)) return true;

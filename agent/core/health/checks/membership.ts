@@ -9,7 +9,7 @@ import { listStoreFaults } from '../cluster/store-faults.ts';
 import { explainStoreFaults } from '../node/store-fault.ts';
 
 /**
- * From the best to the worst. `notice`: a node or a link is down and more failures can be survived, the absent nodes are away on
+ * From the best to the worst. `notice`: a node or a link is down and more failures can be survived, the absent nodes are absent on
  * purpose, or there are warnings. `at-risk`: there is an error, although the ring may be whole. `degraded`: a node has failed, and
  * one more failure stops writes.
  */
@@ -34,13 +34,13 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const { hasFiles, nodes, reporter } = cluster;
   if (!reporter.isLive)
     return { level: 'unreachable', label: 'Unreachable', survives: 0, headline: 'Unreachable: no node is responding.' };
-  const away = nodes.filter(({ state }) => state === 'away');
-  const failed = away.filter(({ inStandby, isChanging }) => inStandby !== true && isChanging !== true).length;
+  const absent = nodes.filter(({ state }) => state === 'absent');
+  const failed = absent.filter(({ inStandby, isChanging }) => inStandby !== true && isChanging !== true).length;
   const withDown = (word: string): string => (failed === 0 ? word : `${word}. ${counted(failed, 'node')} down`);
   const why = whyHalted(cluster);
   // A new cluster has no quorum until its engine runs, and neither has a single node until the second one has joined.
   const impaired = nodes.filter(
-    ({ fault, state, storeFault }) => state === 'away' || fault === 'files' || storeFault !== undefined,
+    ({ fault, state, storeFault }) => state === 'absent' || fault === 'files' || storeFault !== undefined,
   );
   if (why !== null && nodes.some(({ isChanging }) => isChanging) && impaired.every(({ isChanging }) => isChanging)) {
     const pause = hasFiles ? '/etc/pve is read-only' : 'services that need quorum are paused';
@@ -77,7 +77,7 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
       survives,
       headline: `Degraded: one more failure ${halts}.${causes}`,
     };
-  const fault = failed > 0 ? `${counted(failed, 'node')} down` : faultWords(cluster, away, losesMessages);
+  const fault = failed > 0 ? `${counted(failed, 'node')} down` : faultWords(cluster, absent, losesMessages);
   if (fault === null) {
     const headline =
       survives === 0 && nodes.length > 1 ? `All nodes are online. One failure ${halts}.` : 'All nodes are online.';
@@ -94,7 +94,7 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
 
 /** `lost`: members that count as failed already. */
 function survivable({ apart, deciding, nodes, quorum }: ReportedFacts, lost: readonly NodeFacts[]): number {
-  const ring = nodes.filter((one) => one.state !== 'away' && !lost.includes(one));
+  const ring = nodes.filter((one) => one.state !== 'absent' && !lost.includes(one));
   const left = { ...quorum, totalVotes: lost.reduce((sum, { votes }) => sum - votes, quorum.totalVotes) };
   const isJoined = (a: number, b: number): boolean => !apart.some((pair) => pair.includes(a) && pair.includes(b));
   // The failing member may be the one that connects the others.
@@ -123,14 +123,14 @@ function cutWords({ apart, detours, nodes }: ReportedFacts): { words: string; lo
 }
 
 /** The most important fault of a ring in which no node has failed; null when it has none. */
-function faultWords(cluster: ReportedFacts, away: readonly NodeFacts[], losesMessages: boolean): string | null {
+function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesMessages: boolean): string | null {
   const { detours, linksDown, nodes, witnessAway } = cluster;
-  const changing = away.filter(({ isChanging }) => isChanging).length;
+  const changing = absent.filter(({ isChanging }) => isChanging).length;
   const faulty = (part: NodeFacts['fault']): number => nodes.filter(({ fault }) => fault === part).length;
   const nameOf = (id: number): string => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   const [detour] = detours;
   if (changing > 0) return `${counted(changing, 'node')} being changed`;
-  if (away.length > 0) return `${counted(away.length, 'node')} in standby`;
+  if (absent.length > 0) return `${counted(absent.length, 'node')} in standby`;
   if (faulty('files') > 0) return `/etc/pve is not working on ${counted(faulty('files'), 'node')}`;
   if (detours.length > 1) return `${detours.length} pairs of nodes can reach each other only through other nodes`;
   if (detour !== undefined)
@@ -146,7 +146,7 @@ function faultWords(cluster: ReportedFacts, away: readonly NodeFacts[], losesMes
 function whyHalted({ deciding, nodes, quorum, reporter, writeFault }: ReportedFacts): string | null {
   const { engine, name, readOnly } = reporter;
   // A node cannot see that an absent one runs, so it advises to expect fewer votes. Then both parts would write.
-  const isAbsentOn = nodes.some(({ isOn, state }) => state === 'away' && isOn === true);
+  const isAbsentOn = nodes.some(({ isOn, state }) => state === 'absent' && isOn === true);
   if (engine === 'down') return `: no reachable node is a cluster member, and the cluster engine on ${name} is down`;
   if (engine === 'outdated') return ` until ${name} has the new corosync.conf`;
   if (writeFault?.scope === 'cluster') return `. ${writeFault.text.replace(/\.$/, '')}`;
@@ -181,7 +181,7 @@ function whyHalted({ deciding, nodes, quorum, reporter, writeFault }: ReportedFa
 
 /** The fewest absent nodes that restore quorum when they return; null when all of them are not enough. */
 function nodesMissing(nodes: readonly NodeFacts[], quorum: ReportedFacts['quorum']): number | null {
-  const votes = nodes.filter(({ state }) => state === 'away').map((one) => one.votes);
+  const votes = nodes.filter(({ state }) => state === 'absent').map((one) => one.votes);
   votes.sort((a, b) => b - a);
   let sum = quorum.totalVotes;
   for (const [index, vote] of votes.entries()) {

@@ -20,7 +20,7 @@ function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[]
   const setUp = isAgentCluster(facts)
     ? ' If it was never set up there, set up fencing again, in the app or with "pvecm ha add --fence".'
     : '';
-  const members = cluster.nodes.filter(({ inStandby, state }) => state !== 'away' && inStandby !== true);
+  const members = cluster.nodes.filter(({ inStandby, state }) => state !== 'absent' && inStandby !== true);
   const stateOf = (nodeId: number): string => status.nodes.find((node) => node.nodeId === nodeId)?.state ?? 'offline';
   return Object.entries({ offline: 'is not running', pending: 'has not joined the cluster' }).flatMap(
     ([state, cause]) => {

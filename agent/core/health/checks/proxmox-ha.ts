@@ -42,7 +42,7 @@ function findFrozenGuests({ cluster }: Facts, { manager, source }: HaScene, live
     if (guests.length === 0) return [];
     const evidence = guests.map((sid) => ({ node: source.name, text: `ha-manager: service ${sid} (${name}, freeze)` }));
     const frozen = `${listed(guests)} ${isOrAre(guests)} frozen`;
-    if (state === 'away') {
+    if (state === 'absent') {
       const message = `${frozen} on ${name}, which is ${node.isOn === true ? 'cut off' : 'offline'}: HA will not recover ${guests.length === 1 ? 'it' : 'them'}.`;
       const action = { kind: 'recover-guests', nodeId, name } as const;
       const remedy = { text: describeRecovery(node, isDisarmed), action };

@@ -113,7 +113,7 @@ function checkWatchdogs(facts: Facts): Finding[] {
 function checkNodes(facts: Facts): ReturnType<Probe> {
   const { cluster, nodes } = facts;
   const classify = ({ inStandby, isChanging, isOn, nodeId, state }: NodeFacts) => {
-    if (state !== 'away') return 'member';
+    if (state !== 'absent') return 'member';
     if (inStandby === true || isChanging === true) return 'planned';
     return nodes.some((node) => node.nodeId === nodeId && node.role === 'unknown') ? 'unknown' : isOn ? 'on' : 'off';
   };

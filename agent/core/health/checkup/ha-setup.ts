@@ -14,7 +14,7 @@ interface Setup {
 
 export function listSetupGaps({ checks, isQuorate, resources }: Setup, { nodes }: ClusterFacts): Finding[] {
   // These checks ask every node, so they would only repeat that one is absent.
-  if (resources.length === 0 || !isQuorate || nodes.some(({ state }) => state === 'away')) return [];
+  if (resources.length === 0 || !isQuorate || nodes.some(({ state }) => state === 'absent')) return [];
   return checks
     .filter(({ id, state }) => state !== 'pass' && !OBSERVED.includes(id))
     .map(({ detail }) => finding('ha-lacks', 'warning', `The HA setup is incomplete. ${detail}`));

@@ -113,7 +113,7 @@ function clusterFacts(
   const live = members.flatMap(({ host, nodeId }) => (host?.isLive === true ? { nodeId, status: host.status } : []));
   const nodes = members.map((member) => nodeFacts(member, primary));
   // The others have yet to notice that these are gone: their votes still count.
-  const leaving = nodes.filter((node, index) => node.state === 'away' && members[index]?.state === 'member');
+  const leaving = nodes.filter((node, index) => node.state === 'absent' && members[index]?.state === 'member');
   const linksDown = brokenLinks(live, nodes);
   const detours = detoursIn(live, nodes);
   const files = agent?.fileSystem;
@@ -148,7 +148,7 @@ function clusterFacts(
 
 /** One node may notice a detour before the others do, and may still tell of one to a node that has left. */
 function detoursIn(live: readonly LiveNode[], nodes: readonly NodeFacts[]): ReportedFacts['detours'] {
-  const ring = new Set(nodes.flatMap(({ nodeId, state }) => (state === 'away' ? [] : nodeId)));
+  const ring = new Set(nodes.flatMap(({ nodeId, state }) => (state === 'absent' ? [] : nodeId)));
   const told = live
     .filter(({ nodeId }) => ring.has(nodeId))
     .flatMap(({ status }) => status.detours ?? [])
@@ -173,7 +173,7 @@ function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {
     hasReported: host?.isLive === true,
     inStandby,
     ...(entry?.isChanging === true && { isChanging: true }),
-    ...(state === 'away' &&
+    ...(state === 'absent' &&
       entry !== undefined &&
       (host?.isLive === true || entry.contact === 'connected') && { isOn: true }),
     ...((part === 'files' || part === 'machine') && { fault: part }),
@@ -187,11 +187,11 @@ function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {
 function stateOf(member: AssessedNode, primary: Reporter): NodeFacts['state'] {
   const outage = member.faults[0]?.part;
   const agent = agentOf(member);
-  if (member.state === 'absent' || outage === 'engine') return 'away';
+  if (member.state === 'absent' || outage === 'engine') return 'absent';
   if (outage === 'files' || (agent !== null && agent.fileSystem?.synced !== true)) return 'behind';
   // The votes of an earlier ring count until enough members have /etc/pve (quorum/succession.ts).
   const { predecessors = [] } = primary.status.quorum;
-  return member.host !== primary && predecessors.length > 0 ? 'behind' : 'works';
+  return member.host !== primary && predecessors.length > 0 ? 'behind' : 'member';
 }
 
 const pairOf = (a: number, b: number): [number, number] => (a < b ? [a, b] : [b, a]);
@@ -201,7 +201,7 @@ const pairOf = (a: number, b: number): [number, number] => (a < b ? [a, b] : [b,
  * counts only if it has the peer as a member too.
  */
 function brokenLinks(live: readonly LiveNode[], nodes: readonly NodeFacts[]): BrokenLink[] {
-  const ring = new Set(nodes.flatMap(({ nodeId, state }) => (state === 'away' ? [] : nodeId)));
+  const ring = new Set(nodes.flatMap(({ nodeId, state }) => (state === 'absent' ? [] : nodeId)));
   const found = new Map<string, BrokenLink>();
   for (const { nodeId, status } of live) {
     if (!ring.has(nodeId)) continue;

@@ -111,5 +111,5 @@ export function findOutdatedNodes(facts: Facts): OutdatedNodes | null {
 /** An apply needs quorum, and on Proxmox VE all nodes. */
 export function canApply(facts: Facts): boolean {
   const { nodes, quorum } = facts.cluster;
-  return quorum.quorate && !(isProxmoxCluster(facts) && nodes.some(({ state }) => state === 'away'));
+  return quorum.quorate && !(isProxmoxCluster(facts) && nodes.some(({ state }) => state === 'absent'));
 }

@@ -4,6 +4,7 @@ import type { EngineStateFacts } from '../node/facts.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import type { StoreFault } from '../node/store-fault.ts';
+import type { MemberStatus } from '../observation/engine-status.ts';
 import type { Observation } from '../observation/observation.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
@@ -12,14 +13,14 @@ export interface NodeFacts {
   readonly nodeId: number;
   readonly name: string;
   readonly votes: number;
-  /** `behind`: in the ring, but its /etc/pve does not serve, or lacks the latest files. `away`: not in the ring. */
-  readonly state: 'works' | 'behind' | 'away';
+  /** The states of the engine, and `behind`: a member whose /etc/pve is not served, or lacks the latest files. */
+  readonly state: MemberStatus['state'] | 'behind';
   /** The node itself answers. Of the other nodes only the ring tells. */
   readonly hasReported?: boolean;
   readonly inStandby?: boolean;
-  /** The app is changing it, so it may be away on purpose. */
+  /** The app is changing it, so it may be absent on purpose. */
   readonly isChanging?: boolean;
-  /** It is away, and the app reaches it over SSH. */
+  /** It is absent, and the app reaches it over SSH. */
   readonly isOn?: boolean;
   /** Its /etc/pve does not work, or its name, an address or a disk is wrong. */
   readonly fault?: 'files' | 'machine';

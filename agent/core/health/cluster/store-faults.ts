@@ -7,7 +7,7 @@ import type { ClusterFacts, NodeFacts } from './facts.ts';
 import type { Reporter } from './identify.ts';
 
 export const listStoreFaults = (nodes: readonly NodeFacts[]): StoreFault[] =>
-  nodes.flatMap(({ state, storeFault }) => (state === 'away' ? [] : (storeFault ?? [])));
+  nodes.flatMap(({ state, storeFault }) => (state === 'absent' ? [] : (storeFault ?? [])));
 
 /**
  * `quorum.quorate` is false on every node that refuses writes. That may be a fault of the reporter alone, so the votes of the
@@ -25,7 +25,7 @@ export function withStoreFaults(
   const files = valueOf(primary.observation.agent)?.fileSystem ?? null;
   const hasQuorum = files?.stores?.hasQuorum ?? quorum.totalVotes >= quorum.quorum;
   if (!hasQuorum || primary.status.state.kind !== 'operational') return { quorum: votes };
-  const ring = nodes.filter(({ state }) => state !== 'away');
+  const ring = nodes.filter(({ state }) => state !== 'absent');
   const isWaiting = files?.synced === false && hasFrozenMember(ring, votes);
   const isBlocked = !hasEnoughStores(ring, quorum.totalVotes, votes) && files?.writability.kind !== 'writable';
   if (isWaiting || isBlocked)

@@ -38,7 +38,7 @@ const nameIn = ({ cluster }: Facts, id: number): string =>
 function describeAddressFix(facts: Facts, nodeId: number): string {
   const { nodes, quorum } = facts.cluster;
   const hosts = listAnswering(facts).map(({ observation }) => observation);
-  const isOnline = quorum.quorate && nodes.some((node) => node.nodeId === nodeId && node.state !== 'away');
+  const isOnline = quorum.quorate && nodes.some((node) => node.nodeId === nodeId && node.state !== 'absent');
   if (isOnline || hosts.some((host) => corosyncMajorOf(host) !== 3)) return 'Otherwise correct corosync.conf.';
   if (isAgentCluster(facts)) return `Otherwise corosync.conf needs the new address. ${USE_REPAIR}`;
   const byHand = hosts.some(isProxmox)

@@ -83,7 +83,7 @@ export class AdoptedEdge implements RollingEdge {
     if (good.size === 0) throw new Error(looks.flatMap(([, look]) => (look.ok ? [] : look.error)).join(' '));
     const { guests, ha, nodes } = await this.#workloads.see(good);
     const { facts } = this.#fleet.cluster(this.#clusterId);
-    this.#answering = facts.nodes.flatMap(({ name, state }) => (state !== 'away' && good.has(name) ? name : []));
+    this.#answering = facts.nodes.flatMap(({ name, state }) => (state !== 'absent' && good.has(name) ? name : []));
     const rivals = [...new Set([...good.values()].flatMap((look) => look.rivals))].map(
       (author) => `${author} is running another rolling update or reboot of these nodes. Wait until it finishes.`,
     );
