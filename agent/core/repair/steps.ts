@@ -256,7 +256,7 @@ function withUndo(tasks: readonly Task[], toStep: (task: Task) => Step, decision
 }
 
 export function listSteps(decisions: Decisions): Step[] {
-  const { backupDirectory, disarming, evidence, key, members, nameSteps, qdevice, removed, survey, text } = decisions;
+  const { disarming, evidence, key, members, nameSteps, qdevice, removed, survey, text } = decisions;
   const reference = findReference(members);
   const strays = planRejoinSteps(survey.rejoining, survey.stopped, decisions);
   const leaving = survey.strays.filter(
