@@ -20,8 +20,10 @@ function split(file: Buffer): Lines {
   return { mark, end, lines: whole.match(/[^\r\n]*(?:\r\r\n|\r\n|\r|\n)/g) ?? [] };
 }
 
+/* eslint-disable no-restricted-globals -- The edit must keep every other byte, and the page does not import this file. */
 const joined = (mark: string, lines: readonly string[]): Buffer => Buffer.from(mark + lines.join(''), 'latin1');
 const optionLine = (key: string, value: string): string => `\t${key} ${Buffer.from(value).toString('latin1')}`;
+/* eslint-enable no-restricted-globals */
 const isEmpty = (line = ''): boolean => line.trim() === '';
 
 export const sectionIn = (file: Buffer, id: string): Section | undefined =>
