@@ -35,7 +35,7 @@ import { greetCorosync } from './greeting.ts';
 import { CpgGroup } from './group.ts';
 import { Connections } from './connections.ts';
 import { DirectMessages, readBlockedAcks } from './direct-messages.ts';
-import { counterKeys, linkReading, linkKeys, linkStatuses, trackedLinkKeys } from './links.ts';
+import { counterKeys, linkReading, linkKeys, linkStatuses, trackedLinkKeys, withUntestedLinks } from './links.ts';
 import { type Corosync, CS, csError, loadCorosync } from './libraries.ts';
 import { VOTE_FLAG, type QuorumRing, type VoteInfo } from './library-quorum.ts';
 import { reloadReport } from './reload-report.ts';
@@ -82,6 +82,8 @@ class CorosyncEngine implements GroupEngine {
   #links: readonly LinkStatus[] = [];
   #reading: LinkReading | null = null;
   #lookingAtLinks = false;
+  /** The links have changed during a reading. */
+  #areLinksOutdated = false;
   /** The pending question whether Corosync answers. Only one at a time, because each occupies a thread. */
   #asked: Promise<unknown> | null = null;
   #standsStill = false;
@@ -309,7 +311,11 @@ class CorosyncEngine implements GroupEngine {
     const setFor = this.#expectedSetFor;
     if (setFor !== null && members.some((node) => !setFor.has(node))) this.#connections?.noteExpectedSetFor([]);
     this.#consensusTimeouts = timeouts;
+    const joined = members.filter((node) => !this.#members.includes(node));
     this.#members = members;
+    // Corosync reports a new member before it reports the link over which that member has come.
+    this.#links = withUntestedLinks(this.#links, joined);
+    if (joined.length > 0) void this.#lookAtLinks();
   }
 
   /** Returns when the engine is closed; throws when Corosync is gone. */
@@ -373,6 +379,7 @@ class CorosyncEngine implements GroupEngine {
   /** Reads on a thread of the pool, so that a hung Corosync does not block this process. */
   async #lookAtLinks(): Promise<void> {
     const connections = this.#connections;
+    this.#areLinksOutdated = this.#lookingAtLinks;
     if (connections === null || this.#lookingAtLinks || this.#votes === null) return;
     void this.#answers();
     const self = nodeId(this.#votes.nodeId);
@@ -394,6 +401,7 @@ class CorosyncEngine implements GroupEngine {
       else this.#show(this.#compose());
     } finally {
       this.#lookingAtLinks = false;
+      if (this.#areLinksOutdated) void this.#lookAtLinks();
     }
   }
 

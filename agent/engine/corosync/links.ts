@@ -60,6 +60,10 @@ export function linkStatuses(
   });
 }
 
+/** A link that was down before its peer joined has an unknown state until it is read again. */
+export const withUntestedLinks = (links: readonly LinkStatus[], peers: readonly NodeId[]): LinkStatus[] =>
+  links.map((link) => (link.state === 'down' && peers.includes(link.peer) ? { ...link, state: 'untested' } : link));
+
 /** knet counts the beginning of a link as its first failure. */
 const failuresOf = (downCount: number): number => Math.max(0, downCount - 1);
 
