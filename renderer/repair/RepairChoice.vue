@@ -1,5 +1,4 @@
 <script setup lang="ts" generic="Value extends string">
-import type { Value } from '../../agent/pmxcfs/store/changed-rows.ts';
 /** One decision that a repair needs. `name` begins the test id of each option. */
 defineProps<{
   name: string;

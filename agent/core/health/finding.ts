@@ -26,13 +26,13 @@ interface Remedy {
   readonly command?: string;
 }
 
-/** The six checks that decide the status of a cluster, in the order in which they are shown. */
+/** The six checks that decide the status of a cluster, in the order in which they are shown. manual/health-check.md describes them. */
 export const CHECK_IDS = ['quorum', 'configuration', 'workloads', 'recovery', 'management', 'reboot'] as const;
 export type CheckId = (typeof CHECK_IDS)[number];
 
 /** What a failed check costs, the worst first: data is at risk, a node will be reset, a service is down, or redundancy is lost. */
 export const HARMS = ['data', 'reset', 'service', 'redundancy'] as const;
-export type Harm = (typeof HARMS)[number];
+type Harm = (typeof HARMS)[number];
 
 /** What a fault means for its check: it fails with this harm, has no answer, or is switched off. With `advice` it still passes. */
 export type Impact = Harm | 'unknown' | 'off' | 'advice';

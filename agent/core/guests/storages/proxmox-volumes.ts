@@ -22,7 +22,7 @@ const jobsOf = (files: Files, vmid: number) =>
   readSections(files.get('replication.cfg') ?? '').sections.filter(({ id }) => id.startsWith(`${vmid}-`));
 
 /** The nodes that get a copy of the guest's local disks regularly. A migration there sends only the changes. */
-export const replicasOf = (files: Files, vmid: number): string[] =>
+const replicasOf = (files: Files, vmid: number): string[] =>
   jobsOf(files, vmid).flatMap(({ options }) =>
     options.has('remove_job') || !isOff(options.get('disable') ?? '0') ? [] : (options.get('target') ?? []),
   );

@@ -2,15 +2,6 @@
 import type { Facts } from '../cluster/facts.ts';
 import { firstSentence, CHECK_IDS, type CheckId, type Finding } from '../finding.ts';
 
-export const CHECK_TITLES: Readonly<Record<CheckId, string>> = {
-  quorum: 'One partition has quorum, with all its nodes and links',
-  configuration: 'The shared configuration works on each node',
-  workloads: 'Each workload that should run, runs exactly once',
-  recovery: 'Each workload would recover if its node failed',
-  management: 'The nodes can manage each other',
-  reboot: 'Each node would come back after a reboot',
-};
-
 /** The worst first. `off`: an administrator has switched it off, or it does not apply. */
 const ANSWERS = ['no', 'unknown', 'yes', 'off'] as const;
 export type Answer = (typeof ANSWERS)[number];

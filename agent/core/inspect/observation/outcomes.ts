@@ -13,7 +13,7 @@ import { PEER_LOGINS_SHELL, readPeerLogins } from '../../health/readers/peer-log
 import { readManager, runsLrm } from '../../health/readers/proxmox-ha.ts';
 import { PROCESS_GROUPS_SHELL, readGivenUp, readPmxcfsView } from '../../health/readers/proxmox-members.ts';
 import { HA_RULES_SHELL, HA_TIES_SHELL, readHaRuleFiles, readHaTies } from './proxmox-rules.ts';
-import { readUnitLogs, UNIT_LOGS_SHELL } from '../../health/readers/unit-logs.ts';
+import { readUnitLogs, UNIT_LOGS_SHELL } from './unit-logs.ts';
 
 /** Each interval is in seconds. A new value is read again soon, because it counts only once it has lasted. */
 const CONFIRM_S = 15;

@@ -66,7 +66,7 @@ export async function askProxmox(fleet: Fleet, clusterId: string, node: string):
  * Prints the files of the guests and storages. A form feed and its path come before each file, because no line of these files
  * has a form feed.
  */
-export const proxmoxScript = (nodes: readonly string[]): string =>
+const proxmoxScript = (nodes: readonly string[]): string =>
   `cd /etc/pve && limited 5 ls nodes >/dev/null || exit 1
 for file in .rrd storage.cfg replication.cfg ${nodes.map((node) => `nodes/${quote(node)}/qemu-server/*.conf nodes/${quote(node)}/lxc/*.conf`).join(' ')}; do
   [ -f "$file" ] && printf '\\f%s\\n' "$file" && timeout -k 1 5 cat "$file"
