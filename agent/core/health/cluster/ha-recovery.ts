@@ -6,7 +6,7 @@ import type { HaScene } from './ha-scene.ts';
 
 type Scene = Omit<HaScene, 'manager' | 'source'>;
 
-export interface Recovery extends Omit<Effect, 'name'> {
+interface Recovery extends Omit<Effect, 'name'> {
   /** HA may make a choice that leaves the guest down. */
   readonly isAtRisk?: true;
   /** The nodes whose faults are in the way. */

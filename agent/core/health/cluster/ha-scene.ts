@@ -18,7 +18,7 @@ import {
   SILENT_S,
 } from './proxmox-node.ts';
 
-export interface SceneNode {
+interface SceneNode {
   readonly name: string;
   readonly nodeId: number;
   readonly isMember: boolean;
