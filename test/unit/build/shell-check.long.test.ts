@@ -36,7 +36,7 @@ describe('a mistake is found, at its line', { skip }, () => {
       '4 SC2086',
     ],
     'in a script that is quoted inside another': [
-      "import { quote } from './shell-word.ts';\nconst a = 'rm $1';\nconst b = `sh -c ${quote(a)} 2>/dev/null`;",
+      "import { quote } from './core/shell-word.ts';\nconst a = 'rm $1';\nconst b = `sh -c ${quote(a)} 2>/dev/null`;",
       '2 SC2086',
     ],
     'in plain words after sh -c': ["run('sh', ['-c', 'source a']);", '1 SC3046'],
@@ -102,7 +102,7 @@ describe('an exception', { skip }, () => {
 
 describe('the check sees the text that the running program has', () => {
   const calls = [
-    "import { lastLinesScript, startScript } from './updates/upgrade.ts';",
+    "import { lastLinesScript, startScript } from './core/updates/upgrade.ts';",
     "lastLinesScript('run-1', 20);",
     "startScript('run-1');",
   ];
