@@ -31,7 +31,7 @@ const describeChange = ({ kind, node, path }: LostChange): LostFile => ({
   version: [node.version.epoch, node.version.index],
 });
 
-export interface Examination {
+export interface CopyComparison {
   readonly file: string;
   readonly self: { readonly nodeId: number; readonly name: string };
   present(): Side;
@@ -40,7 +40,7 @@ export interface Examination {
 }
 
 /** Null when the database holds no lost change of this cluster. Rejects when it cannot be read. */
-export async function examineCopy({ file, isFresh, present, self }: Examination): Promise<SetAsideRecord | null> {
+export async function examineCopy({ file, isFresh, present, self }: CopyComparison): Promise<SetAsideRecord | null> {
   const copy = await readCopy(file);
   const winner = present();
   const { changes, fork, isCertain, isRelated } = findLostChanges(copy, winner, self.name);

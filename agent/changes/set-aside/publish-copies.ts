@@ -10,7 +10,7 @@ import type { NodeLayout } from '../../os/layout.ts';
 import { regularly } from '../../os/regularly.ts';
 import { setAsideDatabases } from '../../pmxcfs/store/replaced-databases.ts';
 import { messageOf } from '../../core/result.ts';
-import { examineCopy, type Examination } from './examine-copy.ts';
+import { examineCopy, type CopyComparison } from './examine-copy.ts';
 import { isReleased, notedDatabases, readNote, removeNote, setReleased, writeNote } from './local-notes.ts';
 import {
   dismissalFile,
@@ -24,7 +24,7 @@ import {
   type SetAsideRecord,
 } from './record.ts';
 
-export interface PublisherPort extends Pick<Examination, 'self' | 'present'> {
+export interface PublisherPort extends Pick<CopyComparison, 'self' | 'present'> {
   /** The folder of the database. */
   readonly directory: string;
   readonly tree: TreeAccess;

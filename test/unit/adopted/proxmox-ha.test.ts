@@ -1,9 +1,8 @@
 /** HA of Proxmox VE during a change: the reading of the watchdog, the time limits, and the alarm for frozen guests. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { diagnose, setValue } from '../../../agent/core/conf/index.ts';
+import { diagnose, setValue, cmapOf } from '../../../agent/core/conf/index.ts';
 import { applyEdits } from '../../../agent/core/conf/edits.ts';
-import { cmapOf } from '../../../agent/core/conf/index.ts';
 import { checkProxmoxTimeouts } from '../../../agent/core/conf/watchdogs/proxmox-limits.ts';
 import { findManager, isHaDisarmed } from '../../../agent/core/health/cluster/proxmox-ha.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';

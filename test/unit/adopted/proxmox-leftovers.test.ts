@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { knownOrAbsent, absent, unreadable } from '../../../agent/core/health/observation/observation.ts';
 import { hasConfOf, nodesNamedIn, proxmoxMembers } from '../../../electron/host/drivers/proxmox/former-nodes.ts';
-import { KEYS, KNOWN_HOSTS, leftoversOf } from '../../../electron/host/drivers/proxmox/leftovers.ts';
-import type { FormerNode } from '../../../electron/host/drivers/proxmox/leftovers.ts';
+import { KEYS, KNOWN_HOSTS, leftoversOf, type FormerNode } from '../../../electron/host/drivers/proxmox/leftovers.ts';
 import { FORMER_NODE, keyOf } from './former-node.ts';
 
 const all = (prefix: string, other: Partial<FormerNode> = {}) =>

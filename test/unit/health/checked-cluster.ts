@@ -6,10 +6,9 @@ import { cmapOf, newConf, setValue } from '../../../agent/core/conf/index.ts';
 import { checkUp, type Checkup, type ExaminedNode } from '../../../agent/core/health/checkup/checkup.ts';
 import { observeAgent, withAgentFacts } from '../../../agent/core/health/observation/from-agent.ts';
 import { usesBundledEngine } from '../../../agent/core/health/observation/host-state.ts';
-import { statusOf } from '../../../agent/core/health/observation/observation.ts';
+import { statusOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import { questionsFor, type Subject } from '../../../agent/core/inspect/checkup/questions.ts';
 import { withOnDemandFacts } from '../../../agent/core/inspect/checkup/read-answers.ts';
-import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import { observe, partition, said } from '../adopted/recorded-cluster.ts';
 

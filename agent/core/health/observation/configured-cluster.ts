@@ -1,7 +1,6 @@
 /** Finds the cluster that a host's corosync.conf describes. A damaged file still makes the host a node, and never a standalone host. */
 import { engineErrorsOf } from '../../conf/diagnose.ts';
-import { applyEdits, model, parse, remembered, syntaxErrorOf } from '../../conf/index.ts';
-import type { ConfNode, Dialect } from '../../conf/index.ts';
+import { applyEdits, model, parse, remembered, syntaxErrorOf, type ConfNode, type Dialect } from '../../conf/index.ts';
 import { proxmoxName } from '../../conf/named-node.ts';
 import { nodeId } from '../../totem/ids.ts';
 import type { MemberStatus } from './engine-status.ts';

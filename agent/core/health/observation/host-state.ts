@@ -1,9 +1,8 @@
 /** Answers common questions about a host from its observation. Null means that the observation does not tell. */
 import { BUNDLED } from '../../quorum/engine-kind.ts';
 import type { InterfaceAddress } from '../readers/machine-questions.ts';
-import { valueOf, type Observation } from './observation.ts';
+import { valueOf, NOT_COLLECTED, type Observation } from './observation.ts';
 import { majorOf, type AdoptedManager, type Major } from './versions.ts';
-import { NOT_COLLECTED } from './observation.ts';
 
 export const packageOf = ({ software }: Pick<Observation, 'software'>, name: string): string | null =>
   valueOf(software)?.packages[name] ?? null;

@@ -6,14 +6,13 @@ import { leftFlagsScript } from '../../ceph/noout.ts';
 import { familyOf } from '../../conf/address.ts';
 import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
 import { formatLookups, hangScript } from '../../health/readers/machine-questions.ts';
-import type { Question } from '../../health/readers/sections.ts';
+import type { Question, Answers } from '../../health/readers/sections.ts';
 import { forwardingScript } from '../../health/readers/ssh-forwarding.ts';
 import { VM_SUPPORT_SCRIPT } from '../../health/readers/vm-support.ts';
 import { quoteAll } from '../../shell-word.ts';
 import { VERSIONS_SCRIPT } from '../../updates/versions.ts';
 import { BACKUPS_SCRIPT, REPLICATION_SCRIPT } from './proxmox-jobs.ts';
 import type { OnDemandValues } from '../../health/observation/on-demand.ts';
-import type { Answers } from '../../health/readers/sections.ts';
 
 interface ListedNode {
   readonly nodeId: number;

@@ -19,8 +19,7 @@ import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import type { Answer, Question } from '../../health/readers/sections.ts';
 import { SBD_FILES } from '../../pacemaker/fencing/sbd.ts';
 import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
-import { CLOCK_QUESTIONS, QUESTIONS, TREE_CONF, UNITS } from './questions.ts';
-import type { Change, ObservationQuestion } from './questions.ts';
+import { CLOCK_QUESTIONS, QUESTIONS, TREE_CONF, UNITS, type Change, type ObservationQuestion } from './questions.ts';
 import type { TimedAnswers } from './read-observation.ts';
 
 /** Pacemaker logs every change of the CIB on every node. */
