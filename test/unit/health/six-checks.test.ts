@@ -44,6 +44,13 @@ test('a stopped Corosync is one finding, with the offline node as its effect', (
   assert.ok(answersOf(health.checks, 'quorum').includes('yes db1,db2'));
 });
 
+test('a node that runs in a partition of its own is cut off, and not offline', () => {
+  const majority = [1, 2].map((local) => ({ ...pacemaker(), quorum: partition([1, 2], 3, local) }));
+  const { findings } = assess([...majority, { ...pacemaker(), quorum: partition([3], 1) }]);
+  const split = findings.find(({ id }) => id === 'split-brain') ?? assert.fail();
+  assert.deepEqual(listEffects(split), ['db3 is cut off from the other nodes.']);
+});
+
 test('the headline leads with the worst harm, in whatever order the faults were found', () => {
   const { facts: cluster, health } = assess(HEALTHY);
   const harms = ['data', 'reset', 'service', 'redundancy'] as const;

@@ -124,9 +124,14 @@ function checkNodes(facts: Facts): ReturnType<Probe> {
     text: 'Check that the host is powered on, and check its logs.',
     ...(isAgentCluster(facts) && { command: 'pvecm explain' }),
   };
+  const isCutOff = (wanted: string): boolean =>
+    nodes.some(
+      ({ name, nodeId }) =>
+        name === wanted && facts.partitions.slice(1).some(({ nodeIds }) => nodeIds.includes(nodeId)),
+    );
   const report = (names: readonly string[], severity: Severity): Finding =>
     reportFault(NODE_ABSENT, {
-      message: `${listed(names)} ${isOrAre(names)} offline.`,
+      message: `${listed(names)} ${isOrAre(names)} ${names.every(isCutOff) ? 'cut off from the other nodes' : 'offline'}.`,
       severity,
       nodes: names,
       evidence: [
