@@ -157,7 +157,8 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
     const masked = hasHaGuests
       ? ['pve-ha-crm', 'pve-ha-lrm', 'watchdog-mux'].filter((unit) => bootOf(node, unit) === 'masked')
       : [];
-    return [...needed.filter((unit) => /^(disabled|enabled-runtime)$/.test(bootOf(node, unit))), ...masked];
+    // systemd calls a disabled unit indirect while it has an alias, as ringmaster-pmxcfs has.
+    return [...needed.filter((unit) => /^(disabled|enabled-runtime|indirect)$/.test(bootOf(node, unit))), ...masked];
   };
   return live.flatMap((node) => {
     const units = listMissing(node);
