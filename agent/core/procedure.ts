@@ -153,7 +153,7 @@ export const fullSentence = (error: unknown): string => messageOf(error).replace
 export interface Clock {
   /** Milliseconds since 1970. It jumps when somebody sets the clock: it tells people when, and measures nothing. */
   now(): number;
-  /** Milliseconds by a clock that nobody sets, for deadlines and durations. It begins anew when the machine boots. */
+  /** Monotonic time in milliseconds, for deadlines and durations. Setting the system clock does not affect it, but a reboot resets it. */
   monotonic(): number;
   /** Resolves after that many milliseconds, or at once when the signal is aborted. Never rejects. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;

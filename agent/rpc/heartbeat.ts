@@ -1,4 +1,4 @@
-/** Decides when the agent reports although nothing has told it of a change. A report costs about 10 ms, so an idle node makes fewer. Pure. */
+/** Schedules the agent's periodic status reports. A report costs about 10 ms, so an idle node sends them less often. */
 import type { EngineStatus } from '../core/engine/engine.ts';
 import type { NodeReport } from './api.ts';
 

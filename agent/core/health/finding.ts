@@ -30,11 +30,11 @@ interface Remedy {
 export const CHECK_IDS = ['quorum', 'configuration', 'workloads', 'recovery', 'management', 'reboot'] as const;
 export type CheckId = (typeof CHECK_IDS)[number];
 
-/** What a failed check costs, the worst first: data is at risk, a node will be reset, a service is down, or redundancy is lost. */
+/** The consequences of a failed check, worst first: data is at risk, a node will be reset, a service is down, or redundancy is lost. */
 export const HARMS = ['data', 'reset', 'service', 'redundancy'] as const;
 type Harm = (typeof HARMS)[number];
 
-/** What a fault means for its check: it fails with this harm, has no answer, or is switched off. With `advice` it still passes. */
+/** The effect of a fault: its check fails with this harm, has no answer, or is switched off. With `advice`, the check still passes. */
 export type Impact = Harm | 'unknown' | 'off' | 'advice';
 
 /** `repair`: Repair has steps, or names the network fault. `commands`: Repair prints commands. `remedy`: the finding itself says what to do. */

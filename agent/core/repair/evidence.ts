@@ -45,7 +45,7 @@ export interface HostLogin {
   readonly needsSudo: boolean;
 }
 
-/** What only a repair reads on a host with our agent. */
+/** Additional facts that a repair reads on a host with our agent. */
 interface AgentDetails {
   /** The services that its supervisor has, and whether each runs. */
   readonly services: Readonly<Partial<Record<ServiceName, boolean>>>;

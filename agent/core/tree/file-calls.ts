@@ -1,4 +1,4 @@
-/** What all callers of pmxcfs share: the folder of Ringmaster, and the errors. */
+/** Definitions shared by all callers of pmxcfs: Ringmaster's folder and the errors. */
 
 /** The folder of Ringmaster in the tree. */
 export const FOLDER = 'ringmaster';

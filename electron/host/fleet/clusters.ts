@@ -65,7 +65,7 @@ export interface Clusters {
   readonly settling: boolean;
   /** The cluster of a host, as of the last update. */
   clusterOf(hostId: string): string | null;
-  /** What the last update has assessed, for a health check to assess it again. */
+  /** Returns the observations of the last update, so that a health check can assess them again. */
   observed(clusterId: string): ObservedCluster<ObservedHost>;
 }
 

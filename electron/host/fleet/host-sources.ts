@@ -10,7 +10,7 @@ import { observeReport } from './host-report.ts';
 import { newsIn, newsInObservation } from './pace.ts';
 import { showObservation } from './shown-report.ts';
 
-/** When this differs, the files and processes that the shell has read may contradict the report. */
+/** Summarizes the fields of a report that reflect files and processes. If the summary changes, the shell's last reading may be outdated. */
 const describeFiles = ({ engine, fileSystem, leftCluster, localConfigVersion, underWay }: NodeReport): string =>
   JSON.stringify([
     engine && [engine.engine, engine.configVersion, engine.state.kind === 'down'],

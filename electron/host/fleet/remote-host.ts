@@ -76,7 +76,7 @@ export class RemoteHost {
   #stopped = false;
   #watcher: HostWatcher | null = null;
   #polling: Polling | null = null;
-  /** What the shell and the agent have told. */
+  /** The latest facts from the shell and from the agent. */
   protected readonly sources = new HostSources();
   #isAgentless = false;
   /** `agent` has failed by itself, and not in an installation. */

@@ -1,5 +1,5 @@
 /**
- * The production QDevice beside a simulated cluster. Its connections are cut and mended, its answers are late, and it is killed and
+ * The production QDevice beside a simulated cluster. Its connections fail and recover, its answers are delayed, and it is killed and
  * started again, with and without its disk. It is part of no partition: a half may reach it or not.
  */
 import { decodeQuorumMessage, encodeQuorumMessage } from '../../../agent/core/quorum/messages.ts';

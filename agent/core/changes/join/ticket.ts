@@ -1,4 +1,4 @@
-/** What a member hands to a new node for its join. */
+/** The data that a member sends to a joining node. */
 import type { EngineKind } from '../../conf/engines.ts';
 
 export interface WatchdogTerms {

@@ -108,7 +108,7 @@ function simulateLoss(cluster: PacemakerCluster, running: readonly Workload[], n
 
 export function checkRecovery(cluster: PacemakerCluster): (CheckResult | Finding)[] {
   const { forecast, status, workloads } = cluster;
-  // What Pacemaker is about to stop needs no recovery.
+  // A resource that Pacemaker is about to stop needs no recovery.
   const running = workloads.filter(
     (workload) =>
       isService(workload) &&

@@ -21,7 +21,7 @@ function listAnswers({ hosts, nodes }: Facts) {
     return nodes.flatMap(({ host, name, state }) => {
       const said = pcsd.value[name];
       const upS = host?.isLive === true ? engineAgeOf(host.observation) : null;
-      // The answer may be from the time when that node was down.
+      // Ignore "offline" if the node has started since pcs was asked: it may really have been down then.
       const isOutdated = said === 'offline' && upS !== null && upS < ageS + START_S;
       return said === undefined || state !== 'member' || isOutdated ? [] : { asker, name, said };
     });

@@ -116,7 +116,7 @@ export interface Facts {
 }
 
 /**
- * What a change does for a while. `files`: the copies of corosync.conf differ. `membership`: the nodelist, the votes or the QDevice
+ * The temporary effects of a change. `files`: the copies of corosync.conf differ. `membership`: the nodelist, the votes or the QDevice
  * change. `ha`: HA is disarmed, which on Proxmox VE 8 stops its services. `restart`: the cluster services restart. `host`: a join or a
  * removal writes and deletes the files of its host.
  */

@@ -59,8 +59,8 @@ export function ringOf(host: Reporter): string {
 }
 
 /**
- * Where a nodelist comes from: `primary` reports it, or it is that of a file which may have been edited. `owns` checks whether a
- * host has an address or a host name.
+ * The source of a nodelist. Either the host `primary` reported it, or it comes from a file that may have been edited. In the second
+ * case, `owns` checks whether an address or a host name belongs to a host.
  */
 type Nodelist<Host> = { readonly primary: Reporter } | { readonly owns: (host: Host, address: string) => boolean };
 

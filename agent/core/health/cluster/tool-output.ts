@@ -14,7 +14,7 @@ export const quoteLog = ({ name, observation }: Named, unit: string): Evidence[]
     text: line.includes(`${unit}.service`) ? line : `${unit}.service: ${line}`,
   }));
 
-/** What a node that is not a member says about itself. */
+/** Quotes the status that a node reports about itself while it is not a member. */
 export function quoteOutage(node: Named): Evidence[] {
   const { agent, engine } = node.observation;
   const logs = ['corosync', 'ringmaster-pmxcfs'].flatMap((unit) => quoteLog(node, unit));

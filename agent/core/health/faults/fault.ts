@@ -13,7 +13,7 @@ export interface Occurrence extends Details, Pick<Finding, 'message' | 'subjects
 
 export interface Fault {
   readonly id: string;
-  /** The id of its findings, where a release has used another one. Programs rely on it. */
+  /** The id that an earlier release gave to this fault. Findings keep that id, because programs rely on it. */
   readonly releasedId?: string;
   /** The check that it fails, or puts at risk. */
   readonly check: CheckId;
@@ -34,7 +34,7 @@ export interface Fault {
   readonly isLasting?: true;
   /** The state of the nodes and their votes already says this. It is listed only with its effects. */
   readonly isInHeadline?: true;
-  /** What it means, for the manual. */
+  /** The description of this fault in the manual. */
   readonly explanation: string;
   readonly fix: Fix;
   /** Missing where a check or a node reports the fault. `hosts`: those that answer now. */

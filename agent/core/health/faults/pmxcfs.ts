@@ -91,7 +91,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     explains: [...PMXCFS_EFFECTS, 'tree-hangs', 'node-tree-hangs'],
     explanation: 'pmxcfs does not answer reads on a node.',
     find(_hosts, facts) {
-      // A write may only be waiting for another node, but pmxcfs reads from its own memory.
+      // A blocked write may be waiting for another node. pmxcfs serves reads from memory, so require that reading fails too.
       const hung = listProxmoxNodes(facts).filter(
         ({ observation }) => hasHungMount(observation) && observation.sharedConf.state === 'unreadable',
       );

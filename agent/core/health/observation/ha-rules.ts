@@ -1,4 +1,4 @@
-/** What restricts the nodes on which the HA of Proxmox VE may run a guest. */
+/** The Proxmox VE HA settings that restrict the nodes on which a guest may run. */
 
 export interface AffinityRule {
   readonly id: string;

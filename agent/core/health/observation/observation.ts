@@ -1,5 +1,5 @@
 /**
- * What is known about one host, as plain JSON without secrets. agent/core/inspect/observation collects it with a shell, and
+ * The known facts about one host, as plain JSON without secrets. agent/core/inspect/observation collects it with a shell, and
  * from-agent.ts adds the report of our agent. It keeps the files apart from the running state.
  */
 import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
@@ -185,7 +185,7 @@ export type FactName = Exclude<keyof Observation, 'atMs' | 'source' | 'version'>
 
 export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly version: 1;
-  /** Who has told the status of the engine. Our agent reports few other facts, and a shell adds the rest. */
+  /** The source of the engine status. Our agent reports few other facts, and a shell adds the rest. */
   readonly source: 'agent' | 'shell';
   /** The last contact. It found no sign that the facts have changed since they were read. */
   readonly atMs: number;
@@ -239,7 +239,7 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
 
   /** The apply or firewall change for which the app has started a rollback timer on this host. */
   readonly trial: Fact<TrialState>;
-  /** What a shell finds of our agent. Missing in older recordings. */
+  /** The state of our agent's installation, read through a shell. Missing in older recordings. */
   readonly installation?: Fact<Installation>;
   /** Unreadable where the agent is installed, but does not report. */
   readonly agent: Fact<AgentFacts>;

@@ -92,7 +92,7 @@ export interface OnDemandValues {
   readonly treeSettings: {
     /** Of the whole cluster. */
     readonly guests: number;
-    /** What datacenter.cfg says of migrations, or why that is wrong. */
+    /** The migration setting in datacenter.cfg, or the reason why it is invalid. */
     readonly migration: Result<MigrationSetting, string>;
     /** The servers and networks of storage.cfg and ceph.conf. */
     readonly storages: readonly { readonly name: string; readonly address: string }[];

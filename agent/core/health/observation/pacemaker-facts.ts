@@ -85,11 +85,11 @@ export interface Transition {
 }
 
 export interface SchedulerForecast {
-  /** What Pacemaker is about to do. */
+  /** The actions that Pacemaker will take next. */
   readonly next: Transition;
   /** The scores of the resources that no node accepts: `n1: -INFINITY, n2: -INFINITY`. */
   readonly refused: Readonly<Record<string, string>>;
-  /** What it would do if a node failed. A node is missing if it runs nothing, or if the time has run out. */
+  /** The simulated actions after each node's failure. A node has no entry if it runs nothing, or if the simulation ran out of time. */
   readonly losses: Readonly<Record<string, Transition>>;
 }
 

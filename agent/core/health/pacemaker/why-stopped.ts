@@ -103,7 +103,7 @@ function explainPlacement(scene: Scene, workload: Workload, isPromotion: boolean
   const found = status.nodes
     .filter(({ name }) => !lost.includes(name))
     .map((node) => ({ node, obstacle: findObstacle(scene, workload, node.name, isPromotion) }))
-    // Many resources cannot run on a remote node at all, so one counts only if the resource is free to use it, but it is down.
+    // Many resources never run on remote nodes. List a remote node only if it is unavailable, or the resource has failed there.
     .filter(
       ({ node, obstacle }) =>
         node.nodeId !== null || obstacle?.kind === 'unavailable' || obstacle?.kind === 'fail-count',

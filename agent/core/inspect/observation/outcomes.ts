@@ -86,7 +86,7 @@ interface FactReader {
   fact<T>(name: string, parse: (text: string) => T | null, key?: string): Fact<T>;
 }
 
-/** The caller keeps the older fact while a value stays the same, so the mark remains only on values that have changed. */
+/** Sets `isChange` on every known value after the first reading. The caller discards unchanged values, so only real changes keep it. */
 export function readOutcomes(answers: FactReader, isFirstReading: boolean): Required<OutcomeFacts> {
   const read = <T>(name: string, parse: (text: string) => T): Reading<T> => {
     const fact = answers.fact(name, parse, 'outcome');
