@@ -18,12 +18,30 @@ export type Action =
   /** These open the dialog or the page for it. */
   | { readonly kind: 'add-link' | 'add-witness' | 'edit-conf' };
 
-interface Remedy {
-  /** Whole sentences. */
+/** One command of a fix. It runs as root. */
+export interface FixStep {
+  /** The name of the node that runs it. */
+  readonly node: string;
+  /** Its purpose, as an imperative. */
+  readonly title: string;
+  /** Complete, with the real names quoted, and no placeholder. The cluster's own tool, as an administrator would type it. */
+  readonly command: string;
+}
+
+export interface Remedy {
+  /** Whole sentences. They do not repeat the commands of the steps. */
   readonly text: string;
   readonly action?: Action;
   /** A shell command for the node, which is safe to run at any time. */
   readonly command?: string;
+  /** In order. The finding, Repair, `pvecm doctor` and a capture all show exactly these. */
+  readonly steps?: readonly FixStep[];
+  /** A statement that the administrator must confirm before Repair runs the steps. */
+  readonly confirmation?: string;
+  /** Repair must not run the steps, because that is unsafe or the app cannot. It prints them instead. */
+  readonly isManual?: true;
+  /** The fix does not last across a reboot. */
+  readonly isTemporary?: true;
 }
 
 /** The six checks that decide the status of a cluster, in the order in which they are shown. manual/health-check.md describes them. */
