@@ -103,7 +103,7 @@ export class HostApp {
       operations: () => this.#operations.views(),
       // The desktop shell gives its alarms without a window too.
       isShown: () => this.#renderers.count > 0 || this.#shell !== 'browser',
-      examine: (id) => runReading(() => checkCluster(this.#fleet, id)),
+      examine: (id, ignoresOperation) => runReading(() => checkCluster(this.#fleet, id, ignoresOperation)),
       haState: async (id) =>
         this.#fleet.cluster(id).engine === 'corosync' && this.#fleet.cluster(id).adopted === null
           ? within(this.api.haState(id), HA_MS, `no response within ${HA_MS / 1000} s`)

@@ -42,6 +42,13 @@ export async function runPlan({ app }: FreshApp, clusterId: string, plan: Review
   return find()?.error ?? (step === undefined ? 'done' : `still at ${step.where}: ${step.title}`);
 }
 
+/** No command of the cluster cures a resource's own fault, so the test ends it once the app names that resource. */
+export async function fixApplications(target: Pick<Target, 'lab'>, state: BrokenState, plan: ReviewedRepair, log: Log) {
+  for (const { application } of state.faults)
+    if (application && plan.causes.some(({ title }) => title.includes(application.id)))
+      await runStep(target, application.fix, log);
+}
+
 /** Returns false when the plan has no command that is new. */
 export async function followCommands(
   target: Pick<Target, 'lab'>,
@@ -54,9 +61,7 @@ export async function followCommands(
   const signature = JSON.stringify(commands);
   if (commands.length === 0 || done.has(signature)) return false;
   done.add(signature);
-  for (const { application } of state.faults)
-    if (application && plan.causes.some(({ title }) => title.includes(application.id)))
-      await runStep(target, application.fix, log);
+  await fixApplications(target, state, plan, log);
   for (const { command, where } of commands) {
     log(`${where}# ${command}`);
     await runStep(target, { nodes: NODES.filter((name) => name === where), script: command }, log);

@@ -9,6 +9,7 @@ import type { FreshApp } from './fresh-app.ts';
 import { findDoubleStarts, findProblems, hasSplitBrain } from './oracle.ts';
 import {
   describePlan,
+  fixApplications,
   followCommands,
   MAX_ACTIONS,
   MAX_FAILURES,
@@ -64,6 +65,7 @@ async function repairUntilHealthy(target: Target, state: BrokenState, session: F
     if (text !== last) log(`plan: ${text}`);
     last = text;
     const hasSteps = typeof found !== 'string' && found.plan.steps.length > 0;
+    if (hasSteps) await fixApplications(target, state, found.plan, log);
     const outcome = hasSteps ? await runPlan(session, found.clusterId, found.plan) : null;
     if (outcome !== null) log(`repair: ${outcome}`);
     if (outcome !== null && outcome !== 'done' && failures.push(outcome) > MAX_FAILURES) break;

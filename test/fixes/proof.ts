@@ -1,5 +1,6 @@
 /** The types of the data in proofs/ and unprovoked/. Each file there exports `PROOFS` or `UNPROVOKED`. */
 import type { Finding } from '../../agent/core/health/finding.ts';
+import type { RepairRequest } from '../../agent/core/repair/plan-types.ts';
 
 /** Shows on a real cluster that the fix of a fault works. `Rig` is whatever its test file passes to the runner. */
 export interface Proof<Rig> {
@@ -8,6 +9,8 @@ export interface Proof<Rig> {
   provoke(rig: Rig): Promise<void>;
   /** Only for advice in words. It does literally what the text says, with the commands that the text quotes. */
   byHand?(rig: Rig, finding: Finding): Promise<void>;
+  /** The choices in the Repair dialog. With `byHand`, the planner of Repair runs only if this is set. */
+  readonly request?: RepairRequest;
   /** Asks the cluster's own tools, once, and throws while the fault exists. The runner also calls it before the fix, where it must throw. */
   verify(rig: Rig): Promise<void>;
   /** Removes what the fix leaves behind. It also runs after a failure. */

@@ -55,8 +55,11 @@ type Harm = (typeof HARMS)[number];
 /** The effect of a fault: its check fails with this harm, has no answer, or is switched off. With `advice`, the check still passes. */
 export type Impact = Harm | 'unknown' | 'off' | 'advice';
 
-/** `repair`: Repair has steps, or names the network fault. `commands`: Repair prints commands. `remedy`: the finding itself says what to do. */
-export type Fix = 'repair' | 'commands' | 'remedy';
+/**
+ * `repair`: the planner of Repair has steps. `steps`: Repair runs the steps of the remedy. `commands`: the administrator runs them.
+ * `remedy`: its text says what to do.
+ */
+export type Fix = 'repair' | 'steps' | 'commands' | 'remedy';
 
 export interface Finding {
   /** The kind of finding. Programs may rely on it. Several findings may have the same one. */
@@ -86,7 +89,38 @@ export interface Finding {
 
 /** Maintenance mode may be on purpose, so only errors lead to the commands. A finding with a button of its own needs none. */
 export const isRepairable = ({ fix, remedy, severity }: Finding): boolean =>
-  fix === 'repair' || (fix === 'commands' && severity === 'error' && remedy?.action === undefined);
+  fix === 'repair' ||
+  fix === 'steps' ||
+  (fix === 'commands' && severity === 'error' && remedy?.action === undefined && remedy?.steps === undefined);
+
+/** Repair follows advice, and switches on what an administrator has switched off, only when it is asked to. */
+export const isFixedByDefault = (found: Finding): boolean =>
+  isRepairable(found) && (found.fix !== 'steps' || (found.impact !== 'off' && found.impact !== 'advice'));
+
+/** Identifies a finding while its wording changes. */
+export const findingKey = ({ fault, id, nodes, subjects = [] }: Finding): string =>
+  [fault ?? id, nodes.join(), subjects.join()].join(' ').trim();
+
+export const withEffects = (found: Finding): Finding[] => [found, ...(found.effects ?? []).flatMap(withEffects)];
+
+/** The part of a finding that tells whether its fix has worked. */
+export interface FixTarget {
+  readonly fault: string;
+  /** The check that the fix restores. Null for advice, with which the check passes anyway. */
+  readonly check: CheckId | null;
+  readonly nodes: readonly string[];
+  readonly subjects: readonly string[];
+  /** The nodes that must respond. A fix may leave the others offline, such as a node that is confirmed as off. */
+  readonly sources: readonly string[];
+}
+
+export const toFixTarget = ({ check, fault, id, impact, nodes, remedy, subjects = [] }: Finding): FixTarget => ({
+  fault: fault ?? id,
+  check: impact === 'advice' ? null : (check ?? null),
+  nodes,
+  subjects,
+  sources: remedy?.steps?.length ? remedy.steps.map(({ node }) => node) : nodes,
+});
 
 /** A pure function. A rule whose facts are unknown finds nothing. */
 export type Rule<Facts, Found extends Finding = Finding> = (facts: Facts) => readonly Found[];

@@ -120,6 +120,7 @@ export function withAssessedCauses(
   const isShown = ({ command, where }: ManualCommand): boolean => shown.size === shown.add(`${where} ${command}`).size;
   const causes = findings.flatMap((finding): RepairCause | [] => {
     const { evidence: lines, id, message, nodes, remedy, severity } = finding;
+    if (remedy?.steps?.length) return [];
     const isRoot = ROOT_CAUSES.has(id);
     const commands = source === undefined ? [] : (COMMANDS.get(id)?.(finding, source, evidence, plan) ?? []);
     const isUrgent = isRoot || (id === 'no-tree' && commands.length > 0);
@@ -137,7 +138,7 @@ export function withAssessedCauses(
     if (endsWithSteps) return { ...cause, advice: null };
     const advice =
       remedy?.text.replace(USE_REPAIR, '').replace(/ +/g, ' ').trim() || 'The repair has no steps for this.';
-    return { ...cause, advice, commands: commands.filter((command) => !isShown(command)) };
+    return { ...cause, advice, finding, commands: commands.filter((command) => !isShown(command)) };
   });
   const hasRootCause = findings.some(({ id }) => id === 'no-quorum-provider' || id === 'forked-nodelist');
   return { ...plan, causes: [...causes, ...plan.causes.filter(({ kind }) => kind !== 'unknown' || !hasRootCause)] };

@@ -9,7 +9,7 @@ interface ReportingNode {
 }
 
 function describeOutage(name: string, { id, message, remedy }: Finding): RepairCause | [] {
-  if (id !== 'silent' && id !== STORE_FAILED) return [];
+  if ((id !== 'silent' && id !== STORE_FAILED) || remedy?.steps?.length) return [];
   const cause = {
     nodes: [name],
     details: [message],

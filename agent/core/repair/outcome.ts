@@ -4,7 +4,7 @@ import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
 import type { Answer, CheckResult } from '../health/checks/check.ts';
 import type { Assessment } from '../health/cluster/assess.ts';
-import type { CheckId, Finding } from '../health/finding.ts';
+import { withEffects, type CheckId, type Finding } from '../health/finding.ts';
 import { haveSameSettings } from './conf-files.ts';
 import type { ServiceName } from './evidence.ts';
 import { diskConfOf } from './host.ts';
@@ -34,6 +34,13 @@ const staysInquorate = ({ causes }: RepairPlan): boolean =>
 function isOwed(found: Finding, plan: RepairPlan, before: Assessment): boolean {
   const { check, fix, id, impact, nodes, remedy, subjects } = found;
   const abandoned = listAbandoned(plan);
+  // The steps of a finding run after those of the planner, and have a check of their own.
+  if (
+    plan.causes.some(
+      ({ finding, isSelected }) => isSelected && finding && withEffects(finding).some((own) => own.id === id),
+    )
+  )
+    return false;
   if (impact === 'data' && check !== 'recovery') return true;
   if (nodes.length > 0 && nodes.every((name) => abandoned.includes(name))) return false;
   if (staysInquorate(plan)) return id === 'node-absent';
@@ -47,7 +54,12 @@ function isOwed(found: Finding, plan: RepairPlan, before: Assessment): boolean {
   if (id === 'forced-quorum') return abandoned.length === 0;
   const isOld = resultsOf(before).some(({ finding }) => finding?.id === id && finding.nodes.join() === nodes.join());
   const started = listStarted(plan, check === 'quorum' ? 'corosync' : 'pmxcfs');
-  return fix !== 'remedy' || !isOld || nodes.some((name) => started.includes(name));
+  return (
+    fix === 'repair' ||
+    (fix === 'commands' && remedy?.steps === undefined) ||
+    !isOld ||
+    nodes.some((name) => started.includes(name))
+  );
 }
 
 /** No check knows what the plan has installed. Our agent's removal of nodes changes the file again. */

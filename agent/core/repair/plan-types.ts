@@ -1,5 +1,6 @@
 /** The output of the repair planner. The page shows it as it is. */
 import type { Diagnostic } from '../conf/index.ts';
+import type { Finding } from '../health/finding.ts';
 import type { ServiceName } from './evidence.ts';
 
 /**
@@ -25,6 +26,8 @@ export interface RepairRequest {
   readonly strayNodes?: StrayChoice | undefined;
   /** Whether to undo or complete an edit that Corosync has not loaded. The default is `undo`. */
   readonly fileEdit?: FileEditChoice | undefined;
+  /** Whether to run the steps of a finding, by its key. `isFixedByDefault()` decides for the others. */
+  readonly fixes?: Readonly<Record<string, boolean>> | undefined;
 }
 
 export type CauseKind =
@@ -60,6 +63,10 @@ export interface RepairCause {
   readonly commands?: readonly ManualCommand[];
   /** It says whose data wins when the network works again, which `keepData` can change. */
   readonly isMergeForecast?: true;
+  /** The finding that this cause repeats. */
+  readonly finding?: Finding;
+  /** Set where Repair can run the steps of that finding: whether the plan has them. */
+  readonly isSelected?: boolean;
 }
 
 export interface ManualCommand {
@@ -136,6 +143,9 @@ type SubjectAction =
 /** The app runs these with a timer on each node, which arms HA again if the app dies. `hostIds`: the quorate nodes. */
 type HaAction = { readonly kind: 'disarm-ha'; readonly hostIds: readonly string[] } | { readonly kind: 'arm-ha' };
 
+/** A step of the finding with this key. */
+type FixAction = { readonly kind: 'fix'; readonly key: string };
+
 interface NodeCommand extends ManualCommand {
   readonly hostId: string;
 }
@@ -156,7 +166,7 @@ export interface RepairStep {
   readonly undo?: string;
   /** Once this step is done, the cluster runs the new file. */
   readonly commits?: true;
-  readonly action: RepairAction | SubjectAction | HaAction;
+  readonly action: RepairAction | SubjectAction | HaAction | FixAction;
 }
 
 interface ProposedConf {

@@ -1,4 +1,6 @@
 /** Types for the repair of a broken cluster. */
+import type { FixTarget } from '../../../agent/core/health/finding.ts';
+import type { FixOutcome } from '../../../agent/core/health/fix-outcome.ts';
 import type { RepairPlan, RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 
 export type * from '../../../agent/core/repair/plan-types.ts';
@@ -20,4 +22,6 @@ export interface RepairCalls {
   planRepair(clusterId: string, request: RepairRequest): Promise<ReviewedRepair>;
   /** Plans again with the same request. The operation fails without a change unless that gives the approved plan. */
   repair(clusterId: string, request: RepairRequest, approval: RepairApproval): Promise<{ operation: string }>;
+  /** Reads all facts again, also the slow ones, and tells whether the fix of a finding has worked. Changes nothing. */
+  checkAgain(clusterId: string, target: FixTarget): Promise<FixOutcome>;
 }

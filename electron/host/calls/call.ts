@@ -8,7 +8,6 @@ import { requireFeature } from '../drivers/capabilities.ts';
 import { checkGate } from '../drivers/check-gate.ts';
 import type { ClusterDriver, DriverContext, Features, Method } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
-import type { Checkups } from '../fleet/checkups.ts';
 import type { Screens } from '../guests/screens.ts';
 import type { Uploads } from '../guests/uploads.ts';
 import type { LinkHistories } from '../network/link-history.ts';
@@ -20,7 +19,6 @@ import type { OwnTasks } from '../task-log/own-tasks.ts';
 /** The state of the back end. */
 export interface CallContext extends DriverContext {
   readonly captures: OpenCaptures;
-  readonly checkups: Checkups;
   readonly commandLog: CommandLog;
   readonly consoles: Consoles;
   readonly screens: Screens;

@@ -14,6 +14,7 @@ import type {
   TerminalSize,
 } from '../api.ts';
 import type { ApplyChecks } from '../fleet/apply-checks.ts';
+import type { Checkups } from '../fleet/checkups.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { Operations } from '../operations.ts';
 import type { RollingEdge } from '../rolling/app-led.ts';
@@ -25,6 +26,7 @@ export interface DriverContext {
   readonly fleet: Fleet;
   readonly operations: Operations;
   readonly applyChecks: ApplyChecks;
+  readonly checkups: Checkups;
   /** The applies on clusters whose nodes keep no record of them. */
   readonly history: AdoptedHistory;
   readonly bundleDirectory: string;

@@ -23,7 +23,8 @@ const INSPECT_MS = 10_000;
 /** The app does not watch a simulated host, whose shell can answer only these questions of the observation. */
 const OF_SIMULATED = pickQuestions('now', 'installation', 'conf', 'key', 'addresses', 'tree-conf');
 
-export async function checkCluster(fleet: Fleet, clusterId: string): Promise<ClusterCheckup> {
+/** `ignoresOperation`: the running operation excuses no fault. A repair checks its own result this way. */
+export async function checkCluster(fleet: Fleet, clusterId: string, ignoresOperation = false): Promise<ClusterCheckup> {
   const before = fleet.cluster(clusterId);
   const asked = await Promise.all(
     before.members.map(async (member) => {
@@ -32,7 +33,7 @@ export async function checkCluster(fleet: Fleet, clusterId: string): Promise<Clu
     }),
   );
   const { findings, members } = fleet.cluster(clusterId);
-  const checkup = checkUp(fleet.observed(clusterId), asked);
+  const checkup = checkUp({ ...fleet.observed(clusterId), ...(ignoresOperation && { operation: null }) }, asked);
   const live = [...members.flatMap((member) => member.findings ?? []), ...findings];
   return sanitized({ ...checkup, news: listNews(checkup, live), atMs: Date.now() });
 }

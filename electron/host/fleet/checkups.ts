@@ -25,7 +25,7 @@ export interface CheckupPorts {
   operations(): readonly Pick<OperationView, 'clusterId' | 'endedMs' | 'guests' | 'kind' | 'state'>[];
   /** A page or the tray shows the verdict. */
   isShown(): boolean;
-  examine(clusterId: string): Promise<ClusterCheckup>;
+  examine(clusterId: string, ignoresOperation: boolean): Promise<ClusterCheckup>;
   /** Null for a cluster that cannot have HA, and for one without our agent, whose assessment has its HA. */
   haState(clusterId: string): Promise<HaView | null>;
   /** Stores the findings in the cluster, for its commands. Never rejects. */
@@ -86,10 +86,10 @@ export class Checkups {
   }
 
   /** A check-up that begins now, or after the one that runs: that one may have missed what the caller has just done. */
-  async run(clusterId: string): Promise<ClusterCheckup> {
+  async run(clusterId: string, ignoresOperation = false): Promise<ClusterCheckup> {
     const entry = this.#entryOf(clusterId);
     await entry.running?.catch(() => null);
-    return entry.running ?? this.#start(this.#cluster(clusterId), entry, true);
+    return entry.running ?? this.#start(this.#cluster(clusterId), entry, true, ignoresOperation);
   }
 
   close(): void {
@@ -164,7 +164,7 @@ export class Checkups {
     }
   }
 
-  #start(cluster: ClusterState, entry: Entry, isAsked: boolean): Promise<ClusterCheckup> {
+  #start(cluster: ClusterState, entry: Entry, isAsked: boolean, ignoresOperation = false): Promise<ClusterCheckup> {
     const state = this.#fingerprint(cluster, entry);
     const begunMs = performance.now();
     const end = (hasFault: boolean): void => {
@@ -177,7 +177,7 @@ export class Checkups {
     };
     const work = async (): Promise<ClusterCheckup> => {
       try {
-        const checkup = await this.#examine(cluster.id);
+        const checkup = await this.#examine(cluster.id, ignoresOperation);
         const after = this.#cluster(cluster.id);
         // It may have seen a change on some nodes and not yet on others.
         if (!isAsked && (this.#isChanging(after) || after.configVersion !== cluster.configVersion)) return checkup;
@@ -199,8 +199,8 @@ export class Checkups {
     return entry.running;
   }
 
-  async #examine(clusterId: string): Promise<ClusterCheckup> {
-    const checkup = await this.#ports.examine(clusterId);
+  async #examine(clusterId: string, ignoresOperation: boolean): Promise<ClusterCheckup> {
+    const checkup = await this.#ports.examine(clusterId, ignoresOperation);
     const { facts, name } = this.#cluster(clusterId);
     // A /etc/pve that hangs or has no quorum would hold the question up, and HA does nothing then.
     if (!facts.quorum.quorate || checkup.findings.some(({ id }) => id === 'tree-hangs')) return checkup;

@@ -128,7 +128,7 @@ export class RemoteHost {
   }
 
   /** Runs scripts that change nothing in the session that watches the host. Null without that session. */
-  get watcher(): Pick<HostWatcher, 'ask' | 'exec'> | null {
+  get watcher(): Pick<HostWatcher, 'ask' | 'exec' | 'inspectAll'> | null {
     return this.observation === null ? null : this.#watcher;
   }
 

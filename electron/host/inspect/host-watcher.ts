@@ -31,6 +31,7 @@ interface WatcherEvents {
 
 interface Contact {
   isThorough: boolean;
+  isComplete: boolean;
   readonly changes: Set<Change>;
   readonly result: Promise<HostReading>;
 }
@@ -65,6 +66,13 @@ export class HostWatcher {
     return this.#schedule(true);
   }
 
+  /** Also repeats the expensive and the slow questions. */
+  inspectAll(): Promise<HostReading> {
+    const reading = this.#schedule(true);
+    if (this.#next !== null) this.#next.isComplete = true;
+    return reading;
+  }
+
   async ask(questions: readonly Question[]): Promise<Answers> {
     return (await this.#open()).ask(questions);
   }
@@ -91,10 +99,11 @@ export class HostWatcher {
   #schedule(isThorough: boolean, changes: readonly Change[] = []): Promise<HostReading> {
     const next: Contact = this.#next ?? {
       isThorough,
+      isComplete: false,
       changes: new Set(),
       result: this.#running.then(() => {
         this.#next = null;
-        return this.#contact(next.isThorough, next.changes);
+        return this.#contact(next);
       }),
     };
     this.#next = next;
@@ -105,7 +114,7 @@ export class HostWatcher {
   }
 
   /** Nothing is stored before all answers are in, so a sign is never used up without its questions. */
-  async #contact(isThorough: boolean, announced: ReadonlySet<Change>): Promise<HostReading> {
+  async #contact({ changes: announced, isComplete, isThorough }: Contact): Promise<HostReading> {
     const last = this.#last;
     const answers = new Map(this.#answers);
     const ask = async (questions: readonly Question[]): Promise<void> => {
@@ -134,7 +143,7 @@ export class HostWatcher {
     const signs = listSignQuestions(contact, isThorough || announced.size > 0);
     await askTwice(signs);
     const changes = new Set([...announced, ...findChanges(this.#answers, contact)]);
-    const due = listDueQuestions(contact, changes, isThorough);
+    const due = listDueQuestions(isComplete ? { ...contact, last: null } : contact, changes, isThorough);
     const blocked = due.filter((question) => isBlocked(question, signs, answers));
     for (const { name } of blocked) answers.set(name, { kind: 'late', atMs: Date.now() });
     await askTwice(due.filter((question) => !blocked.includes(question)));

@@ -10,13 +10,15 @@ export interface Unchecked {
   readonly reason: string;
 }
 
-const SUBJECTS = {
+const PINGS = 'large packets';
+
+export const UNCHECKED_SUBJECTS: Readonly<Partial<Record<FactName, string>>> = {
   diskConf: 'corosync.conf',
   keyDigest: 'the key',
   runningConf: "Corosync's runtime settings and its record of scheduling pauses",
   lookups: 'names',
   interfaces: 'MTU and shared NICs',
-  pings: 'large packets',
+  pings: PINGS,
   disks: 'free space',
   diskWait: 'disk speed',
   programs: 'versions',
@@ -30,13 +32,13 @@ const SUBJECTS = {
   processes: 'fencing',
   pacemaker: 'fencing',
   cib: 'fencing',
-} satisfies Partial<Record<FactName, string>>;
+};
 
 export function listUnchecked(node: string, observation: Observation): Unchecked[] {
   const { engine, pings, runningConf, statistics } = observation;
   const reasons = new Map<string, string>();
-  for (const [name, check] of Object.entries(SUBJECTS)) {
-    const fact = observation[name as keyof typeof SUBJECTS];
+  for (const [name, check] of Object.entries(UNCHECKED_SUBJECTS)) {
+    const fact = observation[name as FactName];
     // The others are not collected where they do not apply.
     const isNeeded = name === 'diskConf' || name === 'keyDigest';
     if (fact?.state === 'unreadable' && (isNeeded || fact.reason !== NOT_COLLECTED)) reasons.set(check, fact.reason);
@@ -50,6 +52,6 @@ export function listUnchecked(node: string, observation: Observation): Unchecked
         : 'this Corosync version does not record scheduling pauses',
     );
   const unanswered = (valueOf(pings) ?? []).flatMap(({ address, passes }) => (passes === 'none' ? address : []));
-  if (unanswered.length > 0) reasons.set(SUBJECTS.pings, `pings to ${unanswered.join(', ')} returned no result`);
+  if (unanswered.length > 0) reasons.set(PINGS, `pings to ${unanswered.join(', ')} returned no result`);
   return [...reasons].map(([check, reason]) => ({ check, node, reason }));
 }

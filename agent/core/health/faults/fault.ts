@@ -36,7 +36,10 @@ export interface Fault {
   readonly isInHeadline?: true;
   /** The description of this fault in the manual. */
   readonly explanation: string;
-  readonly fix: Fix;
+  /** `repair` where the planner of Repair fixes it. Otherwise the fix of a finding follows from its remedy. */
+  readonly fix?: Fix;
+  /** Repair runs its steps before those of the planner, because it hides facts or would make those steps fail. */
+  readonly precedesRepair?: true;
   /** Missing where a check or a node reports the fault. `hosts`: those that answer now. */
   find?(hosts: readonly HostFacts[], facts: Facts): Occurrence | readonly Occurrence[];
 }
@@ -44,13 +47,14 @@ export interface Fault {
 /** Adds the fields of its entry to a finding. An error always fails its check, and a note never does. */
 export function annotate(found: Finding, { check, during, fix, id, impact }: Fault): Finding {
   const own = found.impact ?? impact;
+  const { isManual, steps = [] } = found.remedy ?? {};
   const isAdvice = found.severity === 'info' && own !== 'off' && own !== 'unknown';
   return {
     ...found,
     fault: id,
     check,
     impact: isAdvice ? 'advice' : own === 'advice' && found.severity === 'error' ? 'redundancy' : own,
-    fix,
+    fix: steps.length === 0 ? (fix ?? 'remedy') : isManual ? 'commands' : 'steps',
     ...(during === 'never' && { isUrgent: true }),
   };
 }

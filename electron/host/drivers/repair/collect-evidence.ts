@@ -8,7 +8,8 @@ import { assessCluster, type Assessment } from '../../../../agent/core/health/cl
 import { listReporters, type ObservedHost } from '../../../../agent/core/health/cluster/identify.ts';
 import { fixSyntax, shortName } from '../../../../agent/core/health/observation/configured-cluster.ts';
 import { corosyncMajorOf, runsDaemon } from '../../../../agent/core/health/observation/host-state.ts';
-import { known, valueOf, type Observation } from '../../../../agent/core/health/observation/observation.ts';
+import { asSettled } from '../../../../agent/core/health/observation/settled.ts';
+import { hostnameOf, known, valueOf, type Observation } from '../../../../agent/core/health/observation/observation.ts';
 import {
   askScript,
   readSections,
@@ -253,14 +254,44 @@ function assess(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[])
   return assessment;
 }
 
-/** Reads the hosts of a cluster again, without the facts that only a plan needs. */
-export async function assessAgain(fleet: Fleet, clusterId: string): Promise<Assessment> {
+/**
+ * Reads the hosts of a cluster again, without the facts that only a plan needs. `settled`: a value that has just changed counts at
+ * once, so a fix cannot hide its fault by disturbing it. `complete`: the slow facts are read as well.
+ */
+export async function assessAgain(
+  fleet: Fleet,
+  clusterId: string,
+  depth?: 'complete' | 'settled',
+): Promise<Assessment> {
   const read = async (host: RemoteHost): Promise<ObservedHost[]> => {
-    const observation = (await responds(host)) ? await observeNow(host) : null;
-    return observation === null ? [] : [describeHost(host, observation)];
+    if (!(await responds(host))) return [];
+    if (depth === 'complete')
+      await withinOr(host.watcher?.inspectAll().catch(() => null) ?? Promise.resolve(null), ALL_MS, null);
+    const observation = await observeNow(host);
+    return observation === null ? [] : [describeHost(host, depth === undefined ? observation : asSettled(observation))];
   };
   const hosts = await Promise.all(findHosts(fleet, fleet.cluster(clusterId)).map(read));
   return assess(fleet, clusterId, hosts.flat());
+}
+
+/** The hosts that can run the steps of a finding. The name of a node takes precedence, because a clone has its host name too. */
+export function listLogins(fleet: Fleet, clusterId: string, { qnetd }: ClusterEvidence): Map<string, HostLogin> {
+  const view = fleet.cluster(clusterId);
+  const hostsByName = (host: RemoteHost) => {
+    const name = host.observation === null ? '' : hostnameOf(host.observation);
+    const node = view.members.find((member) => shortName(member.name) === shortName(name));
+    return (node?.hostId ?? host.id) === host.id ? [[name, host] as const] : [];
+  };
+  const named = [
+    ...(qnetd === null ? [] : [[qnetd.name, fleet.host(qnetd.id)] as const]),
+    ...findHosts(fleet, view).flatMap(hostsByName),
+    ...view.members.flatMap(({ hostId, name }) => (hostId === null ? [] : [[name, fleet.host(hostId)] as const])),
+  ];
+  return new Map(
+    named.flatMap(([name, { entry, id, ssh }]) =>
+      ssh === null ? [] : [[name, { id, sshArguments: listSshArguments(entry), needsSudo: ssh.usesSudo }]],
+    ),
+  );
 }
 
 function describeDisarming(hosts: readonly RemoteHost[]): ClusterEvidence['disarming'] {

@@ -4,6 +4,7 @@ import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { within } from '../../../../agent/os/wait.ts';
 import { Procedure, type Say } from '../../../../agent/core/procedure.ts';
 import { withAssessedCauses } from '../../../../agent/core/repair/assessed-causes.ts';
+import { withFixes } from '../../../../agent/core/repair/fixes.ts';
 import { withNodeOutages } from '../../../../agent/core/repair/node-outages.ts';
 import { findRemainingFaults } from '../../../../agent/core/repair/outcome.ts';
 import { planRepair } from '../../../../agent/core/repair/plan.ts';
@@ -19,7 +20,8 @@ import { prepareProcedure, type HostStep } from '../adopted/membership/procedure
 import { HaHold } from '../proxmox/disarm.ts';
 import { until } from '../adopted/wait.ts';
 import type { DriverContext } from '../driver.ts';
-import { collectEvidence, assessAgain } from './collect-evidence.ts';
+import { collectEvidence, assessAgain, listLogins } from './collect-evidence.ts';
+import { listFixSteps, listSelected } from './run-fixes.ts';
 
 /** The commands limit their own waits. Pacemaker's unit allows 30 minutes for a stop, and SBD_DELAY_START delays its start. */
 const STEP_MS = 15 * 60_000;
@@ -28,66 +30,72 @@ const SETTLE_MS = 90_000;
 const STAMP_LENGTH = 'YYYYMMDD-hhmmss'.length;
 
 /** `stamp` names the backup directory, and is part of the id, so that planning again gives the same commands. */
-function review(evidence: ClusterEvidence, request: RepairRequest, stamp: string): ReviewedRepair {
-  const plan = planRepair(evidence, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
+async function review({ checkups, fleet }: DriverContext, clusterId: string, request: RepairRequest, stamp: string) {
+  const evidence = await collectEvidence(fleet, clusterId, request.text);
+  const { allFindings, findings } = evidence.assessment;
+  const cluster = fleet.cluster(clusterId);
+  const { adopted, members } = cluster;
+  const planned = planRepair(evidence, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
+  const explained = withAssessedCauses(
+    adopted === null ? withNodeOutages(planned, members) : planned,
+    adopted === null ? findings.filter(({ id }) => id === 'split-brain') : findings,
+    evidence,
+  );
+  const news = checkups.stateOf(cluster).last?.news ?? [];
+  const logins = listLogins(fleet, clusterId, evidence);
+  const plan = withFixes(explained, { findings: allFindings, news, logins }, request, evidence);
   const digest = hash('sha256', JSON.stringify([plan.steps, plan.confirmations]));
-  return { ...plan, id: `${stamp}-${digest.slice(0, 16)}` };
+  return { evidence, plan: { ...plan, id: `${stamp}-${digest.slice(0, 16)}` } };
 }
 
 export async function reviewRepair(
-  { fleet }: DriverContext,
+  context: DriverContext,
   clusterId: string,
   request: RepairRequest,
 ): Promise<ReviewedRepair> {
   const stamp = new Date().toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, STAMP_LENGTH);
-  const evidence = await collectEvidence(fleet, clusterId, request.text);
-  const plan = review(evidence, request, stamp);
-  const { findings } = evidence.assessment;
-  const { adopted, members } = fleet.cluster(clusterId);
-  return {
-    ...plan,
-    ...withAssessedCauses(
-      adopted === null ? withNodeOutages(plan, members) : plan,
-      adopted === null ? findings.filter(({ id }) => id === 'split-brain') : findings,
-      evidence,
-    ),
-  };
+  return (await review(context, clusterId, request, stamp)).plan;
 }
 
 const VERIFY = { id: 'verify', title: 'Check that the cluster has not changed since the plan', command: null };
 
-async function verifyPlan(fleet: Fleet, clusterId: string, request: RepairRequest, planId: string) {
-  const before = await collectEvidence(fleet, clusterId, request.text);
-  const plan = review(before, request, planId.slice(0, STAMP_LENGTH));
+async function verifyPlan(context: DriverContext, clusterId: string, request: RepairRequest, planId: string) {
+  const planAgain = () => review(context, clusterId, request, planId.slice(0, STAMP_LENGTH));
+  let { evidence, plan } = await planAgain();
+  // A finding of the last health check may be minutes old.
+  if (listSelected(plan).some((found) => !evidence.assessment.allFindings.includes(found))) {
+    await context.checkups.run(clusterId, true);
+    ({ evidence, plan } = await planAgain());
+  }
   if (plan.blockers.length > 0) throw new Error(`${plan.blockers.join(' ')} Nothing was changed.`);
   if (plan.id !== planId)
     throw new Error('The cluster has changed since this repair was planned. Nothing was changed. Review the new plan.');
   const [first] = plan.steps;
   if (first === undefined) throw new Error('This plan has no steps. Nothing was changed.');
-  return { before, first, plan };
+  return { before: evidence, first, plan };
 }
 
 export function startRepair(
-  { fleet, operations }: DriverContext,
+  context: DriverContext,
   clusterId: string,
   request: RepairRequest,
   { confirmed, planId }: RepairApproval,
 ): string {
+  const { fleet, operations } = context;
   const { name } = fleet.cluster(clusterId);
-  const stamp = planId.slice(0, STAMP_LENGTH);
   return operations.start(
     {
       kind: 'repair',
       title: `Repair ${name}`,
-      result: `The repair of ${name} is complete. Each node has its backups in ${BACKUP_DIRECTORY}/${stamp}-repair.`,
+      result: `The repair of ${name} is complete.`,
       cancellable: true,
       locks: [clusterId],
       clusterId,
     },
-    async ({ signal, step }) => {
+    async ({ addToResult, signal, step }) => {
       const verifying = new Procedure([VERIFY], { signal, onStep: (state) => step({ ...state, where: name }) });
       const { before, first, plan } = await verifying.step(VERIFY.id, () =>
-        verifyPlan(fleet, clusterId, request, planId),
+        verifyPlan(context, clusterId, request, planId),
       );
       const check: HostStep = {
         id: 'health',
@@ -103,11 +111,20 @@ export function startRepair(
               ? null
               : `All steps are done, but the cluster is not healthy. ${faults.join(' ')}`;
           }),
+        outcome: () => `Each node has its backups in ${plan.backupDirectory}.`,
       };
-      const steps = toHostSteps(fleet, plan.steps, before);
-      const { run } = prepareProcedure({ tool: null, confirmations: plan.confirmations, steps: [...steps, check] });
+      const planned = plan.steps.filter(({ action }) => action.kind !== 'fix');
+      const runFix = (fix: RepairStep, log: Say): Promise<void> => runStep(fleet, fix, log);
+      // These are two procedures, so that HA is armed again before the steps of the findings run.
+      const parts = [
+        planned.length === 0 ? [] : [...toHostSteps(fleet, planned, before), check],
+        listFixSteps(context, { clusterId, plan, before, signal, runStep: runFix }),
+      ];
       try {
-        await run({ onStep: step, signal, author: author() }, { confirmed, passwords: {} });
+        for (const steps of parts.filter(({ length }) => length > 0)) {
+          const { run } = prepareProcedure({ tool: null, confirmations: plan.confirmations, steps });
+          await run({ onStep: step, onOutcome: addToResult, signal, author: author() }, { confirmed, passwords: {} });
+        }
       } finally {
         for (const { id } of before.hosts) fleet.host(id).refresh();
       }

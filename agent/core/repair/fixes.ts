@@ -1,0 +1,111 @@
+/** Adds the steps of the findings to a plan. The rule that finds a fault builds them; this file only selects and orders them. */
+import { entryOf } from '../health/faults/catalogue.ts';
+import { findingKey, isFixedByDefault, type CheckId, type Finding } from '../health/finding.ts';
+import type { ClusterEvidence, HostLogin } from './evidence.ts';
+import type { RepairCause, RepairPlan, RepairRequest, RepairStep } from './plan-types.ts';
+import { formatScript } from './script.ts';
+
+export interface FixSources {
+  /** Those of the assessment that no other finding explains. */
+  readonly findings: readonly Finding[];
+  /** Those that only the last health check has. */
+  readonly news: readonly Finding[];
+  /** The hosts that the app is logged in to, by the names that steps use. */
+  readonly logins: ReadonlyMap<string, HostLogin>;
+}
+
+/** Causes come before their effects: a workload starts only after a lost node is fenced, and that takes quorum. */
+const ORDER: readonly (CheckId | undefined)[] = [
+  'quorum',
+  'configuration',
+  'management',
+  'reboot',
+  'recovery',
+  'workloads',
+];
+
+const stepsOf = ({ remedy }: Finding) => remedy?.steps ?? [];
+
+const isEffect = ({ check }: Finding): boolean => check === 'recovery' || check === 'workloads';
+
+/** The plan would be outdated after this fix, or would overtake what the administrator has confirmed. */
+const runsAlone = ({ check, remedy }: Finding): boolean =>
+  check === 'quorum' || check === 'configuration' || remedy?.confirmation !== undefined;
+
+function toCause(finding: Finding, isSelected: boolean | undefined): RepairCause {
+  const { evidence, message, nodes, remedy } = finding;
+  return {
+    kind: 'finding',
+    nodes,
+    title: message.replace(/\.$/, ''),
+    details: evidence.map(({ node, text }) => `${node}: ${text}`),
+    advice: isSelected === true ? null : (remedy?.text ?? null),
+    commands: isSelected === true ? [] : stepsOf(finding).map(({ command, node }) => ({ where: node, command })),
+    finding,
+    ...(isSelected !== undefined && { isSelected }),
+  };
+}
+
+export function withFixes(
+  plan: RepairPlan,
+  { findings, logins, news }: FixSources,
+  request: RepairRequest,
+  evidence: ClusterEvidence,
+): RepairPlan {
+  const choiceOf = (found: Finding): boolean | undefined => request.fixes?.[findingKey(found)];
+  const isRunnable = (found: Finding): boolean =>
+    found.fix === 'steps' &&
+    request.text === undefined &&
+    !evidence.hasOpenTrial &&
+    stepsOf(found).every(({ node }) => logins.has(node));
+  const liveKeys = findings.map(findingKey);
+  const all = [...findings, ...news.filter((found) => !liveKeys.includes(findingKey(found)))]
+    .filter((found) => stepsOf(found).length > 0)
+    .sort((a, b) => ORDER.indexOf(a.check) - ORDER.indexOf(b.check));
+  const hasOwnSteps = plan.steps.length > 0;
+  const isDisturbed = plan.causes.some(({ kind }) => kind === 'network' || kind === 'service-hung');
+  // Most findings are effects of what the planner repairs, and go away by themselves.
+  const mustWait = (found: Finding): boolean =>
+    entryOf(found).precedesRepair !== true &&
+    found.impact !== 'data' &&
+    (hasOwnSteps || (isDisturbed && isEffect(found)));
+  const isNotable = (found: Finding): boolean =>
+    findings.includes(found) ? found.severity !== 'info' : isFixedByDefault(found);
+  const shown = all.filter((found) => choiceOf(found) !== undefined || (isNotable(found) && !mustWait(found)));
+  const selected = shown.filter((found) => isRunnable(found) && (choiceOf(found) ?? isFixedByDefault(found)));
+  const causes = shown.map((found) => toCause(found, isRunnable(found) ? selected.includes(found) : undefined));
+  if (selected.length === 0) return { ...plan, causes: [...causes, ...plan.causes] };
+
+  const keepsPlan = hasOwnSteps && !selected.some((found) => runsAlone(found) || entryOf(found).precedesRepair);
+  const own = keepsPlan ? plan.steps : [];
+  const added = selected.flatMap((found) =>
+    stepsOf(found).map(({ command, node, title }): Omit<RepairStep, 'id'> => {
+      const action = { kind: 'fix', key: findingKey(found) } as const;
+      return { title, where: node, hostId: logins.get(node)?.id ?? '', command, input: null, action };
+    }),
+  );
+  const confirmations = selected.flatMap((found) => {
+    const text = found.remedy?.confirmation;
+    return text === undefined ? [] : { id: findingKey(found), text };
+  });
+  const isPostponed = !keepsPlan && (hasOwnSteps || plan.blockers.length > 0);
+  const postpone = (cause: RepairCause): RepairCause =>
+    isPostponed && cause.advice === null ? { ...cause, advice: 'Run Repair again after these steps.' } : cause;
+  const fixed: RepairPlan = {
+    ...plan,
+    causes: [...causes, ...plan.causes.filter(({ kind }) => kind !== 'unknown').map(postpone)],
+    steps: [...own, ...added.map((step, index) => ({ id: `${own.length + index + 1}-fix`, ...step }))],
+    confirmations: [...(keepsPlan ? plan.confirmations : []), ...confirmations],
+    // The blockers, warnings and notes of the planner are about its own steps.
+    blockers: [],
+    notes: keepsPlan ? plan.notes : [],
+    warnings: [
+      ...(keepsPlan ? plan.warnings : []),
+      ...selected.flatMap(({ remedy }) =>
+        remedy?.isTemporary === true ? `"${remedy.steps?.[0]?.title}" does not last across a reboot.` : [],
+      ),
+    ],
+  };
+  const hosts = [...evidence.hosts, ...(evidence.qnetd === null ? [] : [evidence.qnetd]), ...logins.values()];
+  return { ...fixed, script: formatScript(evidence.name, fixed, hosts) };
+}

@@ -1,0 +1,105 @@
+/** Runs the steps that a plan has taken from the findings, and checks that each fix has worked. */
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { findingKey, toFixTarget, withEffects, type Finding } from '../../../../agent/core/health/finding.ts';
+import { isSameFault, listFreshFindings } from '../../../../agent/core/health/fix-outcome.ts';
+import type { ClusterEvidence } from '../../../../agent/core/repair/evidence.ts';
+import type { Say } from '../../../../agent/core/procedure.ts';
+import type { RepairPlan, RepairStep } from '../../api.ts';
+import type { HostStep } from '../adopted/membership/procedure.ts';
+import type { DriverContext } from '../driver.ts';
+import { waitForFixes } from './check-fixes.ts';
+import { assessAgain } from './collect-evidence.ts';
+
+const SETTLE_MS = 90_000;
+/** On Proxmox VE, the lock of a former HA manager takes 120 s to expire. */
+const PROXMOX_HA_MS = 210_000;
+const OUTPUT_LINES = 4;
+
+export interface FixRun {
+  readonly clusterId: string;
+  readonly plan: RepairPlan;
+  readonly before: ClusterEvidence;
+  readonly signal: AbortSignal;
+  runStep(step: RepairStep, log: Say): Promise<void>;
+}
+
+export const listSelected = ({ causes }: RepairPlan): Finding[] =>
+  causes.flatMap(({ finding, isSelected }) => (isSelected === true && finding) || []);
+
+export function listFixSteps(context: DriverContext, run: FixRun): HostStep[] {
+  const { before, clusterId, plan, signal } = run;
+  const fixed = listSelected(plan);
+  if (fixed.length === 0) return [];
+  const liveKeys = before.assessment.allFindings.map(findingKey);
+  const isLive = (found: Finding): boolean => liveKeys.includes(findingKey(found));
+  const output: string[] = [];
+
+  /** An earlier step may have ended the fault, and a node that was confirmed as off may have come back. */
+  async function listDueSteps(found: Finding, steps: readonly RepairStep[]): Promise<readonly RepairStep[]> {
+    const needsRecheck = found.remedy?.confirmation !== undefined || (isLive(found) && steps[0] !== plan.steps[0]);
+    if (!needsRecheck) return steps;
+    const assessment = await assessAgain(context.fleet, clusterId, 'settled');
+    const checkup = isLive(found) ? null : await context.checkups.run(clusterId, true);
+    const due = listFreshFindings({ assessment, checkup })
+      .filter((now) => isSameFault(toFixTarget(found), now) && now.fix === 'steps')
+      .flatMap(({ remedy }) => remedy?.steps ?? []);
+    const isDue = ({ command, where }: RepairStep): boolean =>
+      due.some((step) => step.node === where && step.command === command);
+    // A fix that has changed in any other way is not the one that was approved.
+    return steps.filter(isDue).length >= due.length || steps.every(isDue) ? steps.filter(isDue) : [];
+  }
+
+  const steps = fixed.flatMap((found) => {
+    const own = plan.steps.filter(({ action }) => action.kind === 'fix' && action.key === findingKey(found));
+    let due: Promise<readonly RepairStep[]> | undefined;
+    return own.map((step): HostStep => {
+      const { command, id, title, where } = step;
+      return {
+        id,
+        title,
+        command,
+        where,
+        commits: true,
+        async run({ log }) {
+          due ??= listDueSteps(found, own);
+          if (!(await due).includes(step)) return log('Not run: the fault has changed or is gone.');
+          await run.runStep(step, (line) => {
+            output.push(`${where}: ${line.trim()}`);
+            log(line);
+          });
+        },
+      };
+    });
+  });
+  const fixedKeys = fixed.flatMap(withEffects).map(findingKey);
+  const otherKeys = before.assessment.allFindings
+    .flatMap(withEffects)
+    .map(findingKey)
+    .filter((key) => !fixedKeys.includes(key));
+  const waitsForHa =
+    before.kind === 'proxmox' && fixed.some(({ check }) => check === 'recovery' || check === 'workloads');
+  const awaited = {
+    fixed,
+    otherKeys,
+    needsCheckup: !fixed.every(isLive),
+    timeoutMs: waitsForHa ? PROXMOX_HA_MS : SETTLE_MS,
+  };
+  let others: readonly string[] = [];
+  const check: HostStep = {
+    id: 'check-fixes',
+    title: 'Check that the fault is gone',
+    where: listed([...new Set(steps.map(({ where }) => where))]),
+    command: null,
+    commits: true,
+    async run() {
+      const { hasWorked, sentences } = await waitForFixes(context, clusterId, awaited, signal);
+      others = sentences;
+      if (hasWorked) return;
+      const printed =
+        output.length === 0 ? 'The commands printed nothing.' : `Output: ${output.slice(-OUTPUT_LINES).join(' ')}`;
+      throw new Error(`All steps are done, but the check does not pass. ${sentences.join(' ')} ${printed}`);
+    },
+    outcome: () => (others.length === 0 ? null : `The check still fails for another reason. ${others.join(' ')}`),
+  };
+  return [...steps, check];
+}

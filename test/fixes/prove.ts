@@ -1,0 +1,237 @@
+/** Proves fixes on a real cluster: provokes each fault, runs its fix exactly as the app shows it, and asks the cluster's own tools. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { entryOf } from '../../agent/core/health/faults/catalogue.ts';
+import { findingKey, toFixTarget, withEffects, type Finding } from '../../agent/core/health/finding.ts';
+import { messageOf } from '../../agent/core/result.ts';
+import { until } from '../../agent/os/wait.ts';
+import type { ClusterView, RepairRequest, ReviewedRepair } from '../../electron/host/api.ts';
+import type { HostApp } from '../../electron/host/app.ts';
+import type { Ran } from '../../electron/lab/run.ts';
+import type { Proof } from './proof.ts';
+
+/** The runner needs this much of a rig. A `Host` of the lab and a `TargetNode` both serve as a node. */
+export interface ProofRig {
+  readonly app: HostApp;
+  /** Every host on which a printed command may run. */
+  readonly nodes: readonly { readonly name: string; attempt(script: string): Promise<Ran> }[];
+}
+
+const FINDING_MS = 150_000;
+const REPAIR_MS = 420_000;
+const VERIFY_MS = 60_000;
+/** A plan is refused when the cluster has changed since, and a fix may have to wait for a second run. */
+const MAX_REPAIRS = 3;
+
+const log = (line: string): void => console.log(`${new Date().toISOString().slice(11, 19)} ${line}`);
+
+/** A fault may split the cluster into two for the app. The larger one counts. */
+const clusterOf = ({ app }: ProofRig): ClusterView =>
+  app.snapshot().clusters.toSorted((a, b) => b.members.length - a.members.length)[0] ??
+  assert.fail('the app shows no cluster');
+
+/** The findings that the page shows: those of the cluster, its nodes, its checks and its last health check. */
+function listShown(rig: ProofRig): Finding[] {
+  const { checkup, findings, health, members } = clusterOf(rig);
+  const ofChecks = health.checks.flatMap(({ results }) => results.flatMap(({ finding }) => finding ?? []));
+  const all = [
+    ...findings,
+    ...(checkup.last?.news ?? []),
+    ...ofChecks,
+    ...members.flatMap((node) => node.findings ?? []),
+  ];
+  return all.filter((found, index) => all.findIndex((other) => findingKey(other) === findingKey(found)) === index);
+}
+
+const reports = (found: Finding, faults: readonly string[]): boolean =>
+  withEffects(found).some((own) => faults.includes(entryOf(own).id));
+
+/** The findings whose fixes the page offers for these faults. An effect has the fix of its cause. */
+function findCauses(rig: ProofRig, faults: readonly string[]): Finding[] {
+  const shown = listShown(rig);
+  const effects = shown.flatMap((found) => withEffects(found).slice(1)).map(findingKey);
+  return shown.filter((found) => reports(found, faults) && !effects.includes(findingKey(found)));
+}
+
+const describeShown = (rig: ProofRig): string =>
+  listShown(rig)
+    .flatMap(withEffects)
+    .map((found) => `  ${findingKey(found)}: ${found.message}`)
+    .join('\n');
+
+/** Reads all facts as "Check again" does, so that no test waits for the next slow question. */
+async function readAgain(rig: ProofRig, faults: readonly string[]): Promise<void> {
+  const { api } = rig.app;
+  for (const { connection, id } of rig.app.snapshot().hosts)
+    if (connection.kind !== 'connected') await api.reconnect(id);
+  const fault = faults.find((id) => entryOf({ id }).healthCheck !== undefined) ?? '';
+  await api.checkAgain(clusterOf(rig).id, { fault, check: null, nodes: [], subjects: [], sources: [] });
+}
+
+/** Polls the view often, and reads the nodes again every few seconds. */
+async function waitFor(rig: ProofRig, faults: readonly string[], isThere: () => boolean): Promise<boolean> {
+  const needsCheckup = faults.some((id) => entryOf({ id }).healthCheck === 'only');
+  const look = async (): Promise<boolean> => {
+    if (await until(isThere, needsCheckup ? 0 : 3000, 200).catch(() => false)) return true;
+    await readAgain(rig, faults).catch((error: unknown) => log(`reading failed: ${messageOf(error)}`));
+    return until(isThere, 1000, 200).catch(() => false);
+  };
+  return until(look, FINDING_MS, 2000);
+}
+
+const describePlan = ({ blockers, causes, steps }: ReviewedRepair): string =>
+  [
+    ...causes.map(({ advice, kind, title }) => `  cause ${kind}: ${title}. ${advice ?? ''}`),
+    ...blockers.map((text) => `  blocker: ${text}`),
+    ...steps.map(({ action, command, title, where }) => `  ${where}: ${action.kind === 'fix' ? command : title}`),
+  ].join('\n');
+
+/** Resolves to the error of the operation, or to null. Other findings are deselected, so each proof runs only its own fix. */
+async function repair(rig: ProofRig, wanted: readonly Finding[], choices: RepairRequest) {
+  const { api } = rig.app;
+  const others = listShown(rig).filter(({ fix }) => fix === 'steps');
+  const own = wanted.filter(({ fix }) => fix === 'steps');
+  const fixes = Object.fromEntries([
+    ...others.map((found) => [findingKey(found), false] as const),
+    ...own.map((found) => [findingKey(found), true] as const),
+  ]);
+  const request = { ...choices, fixes };
+  const clusterId = clusterOf(rig).id;
+  const plan = await api.planRepair(clusterId, request);
+  log(`plan:\n${describePlan(plan)}`);
+  if (plan.steps.length === 0) return 'Repair has no steps.';
+  for (const found of own) {
+    const key = findingKey(found);
+    const planned = plan.steps.flatMap(({ action, command, title, where }) =>
+      action.kind === 'fix' && action.key === key ? { node: where, title, command } : [],
+    );
+    if (
+      JSON.stringify(planned) !==
+      JSON.stringify(found.remedy?.steps?.map(({ command, node, title }) => ({ node, title, command })))
+    )
+      return `Repair does not have the steps of the finding ${key}: ${JSON.stringify(found.remedy?.steps)}`;
+  }
+  const confirmed = plan.confirmations.map(({ id }) => id);
+  const { operation } = await api.repair(clusterId, request, { planId: plan.id, confirmed });
+  const view = () => rig.app.snapshot().operations.find(({ id }) => id === operation) ?? assert.fail();
+  await until(() => view().state !== 'running', REPAIR_MS, 200);
+  const { error, state, steps } = view();
+  if (state === 'done') return null;
+  for (const step of steps) log(`  ${step.state} ${step.where}: ${step.title} ${step.output.join(' | ')}`);
+  // Only a plan that has changed nothing may be tried again. A fix must work at its first run.
+  assert.match(
+    error ?? '',
+    /Nothing was changed/,
+    `the repair has ${state === 'running' ? 'not ended' : 'failed'}: ${error}`,
+  );
+  return error;
+}
+
+async function runPrinted({ nodes }: ProofRig, { remedy }: Finding): Promise<void> {
+  for (const { command, node } of remedy?.steps ?? []) {
+    log(`${node}# ${command}`);
+    const host = nodes.find(({ name }) => name === node) ?? assert.fail(`the rig has no host named ${node}`);
+    const ran = await host.attempt(command);
+    assert.equal(ran.code, 0, `${node}# ${command}\n${JSON.stringify(ran)}`);
+  }
+}
+
+async function applyFixes<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>[]): Promise<Finding[]> {
+  const isRun = ({ fix }: Finding): boolean => fix === 'repair' || fix === 'steps';
+  const all = proofs.flatMap(({ faults }) => findCauses(rig, faults));
+  const printed = new Set<string>();
+  for (const proof of proofs) {
+    const causes = findCauses(rig, proof.faults);
+    const [first] = causes;
+    if (first !== undefined) await proof.byHand?.(rig, first);
+    const hasFix = causes.some((found) => isRun(found) || found.remedy?.steps !== undefined);
+    assert.ok(first === undefined || hasFix || proof.byHand, `${proof.faults.join()} has neither steps nor byHand`);
+    for (const found of causes.filter(({ fix }) => fix === 'commands'))
+      if (printed.size < printed.add(findingKey(found)).size) await runPrinted(rig, found);
+  }
+  // Advice in words may be all that a fault of the planner needs, as with a cable.
+  const listDue = (): Finding[] =>
+    proofs.flatMap(({ byHand, faults, request }) =>
+      findCauses(rig, faults).filter(({ fix }) => fix === 'steps' || (fix === 'repair' && (!byHand || request))),
+    );
+  const choices = proofs.reduce<RepairRequest>((made, { request }) => ({ ...made, ...request }), {});
+  let repairs = 0;
+  let refusal: string | null = null;
+  const hasRepaired = async (): Promise<boolean> => {
+    const due = listDue();
+    if (due.length === 0) return true;
+    refusal = await repair(rig, due, choices);
+    if (refusal !== null) log(refusal);
+    if (refusal !== null) return false;
+    // A fix of the quorum or the configuration postpones the planner's steps.
+    const isMixed = new Set(due.map(({ fix }) => fix)).size > 1;
+    if (isMixed)
+      await readAgain(
+        rig,
+        proofs.flatMap(({ faults }) => faults),
+      );
+    return !isMixed || ++repairs === MAX_REPAIRS;
+  };
+  assert.ok(await until(hasRepaired, VERIFY_MS, 3000), `${refusal}\n${describeShown(rig)}`);
+  return all;
+}
+
+/** Proves these at once, so they must be independent. Throws at the first failure. */
+export async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>[]): Promise<void> {
+  const faults = proofs.flatMap((proof) => proof.faults);
+  const listReported = (): string[] => {
+    const shown = listShown(rig);
+    return faults.filter((id) => shown.some((found) => reports(found, [id])));
+  };
+  try {
+    log(`provoking ${faults.join()}`);
+    for (const proof of proofs) await proof.provoke(rig);
+    if (!(await waitFor(rig, faults, () => listReported().length === faults.length)))
+      assert.fail(
+        `the app does not report ${faults.filter((id) => !listReported().includes(id)).join()}:\n${describeShown(rig)}`,
+      );
+    log(`reported:\n${describeShown(rig)}`);
+    for (const proof of proofs)
+      await assert.rejects(async () => proof.verify(rig), `verify passes before the fix of ${proof.faults.join()}`);
+
+    const fixed = await applyFixes(rig, proofs);
+    if (!(await waitFor(rig, faults, () => listReported().length === 0)))
+      assert.fail(`after the fix, the app still reports ${listReported().join()}:\n${describeShown(rig)}`);
+    for (const found of fixed.filter(({ fix }) => fix === 'commands' || fix === 'remedy')) {
+      let outcome = '';
+      const isGone = async (): Promise<boolean> => {
+        const result = await rig.app.api.checkAgain(clusterOf(rig).id, toFixTarget(found));
+        outcome = JSON.stringify(result);
+        // Another fault of the rig, such as missing fencing, may fail the same check.
+        return result.state === 'fixed' || result.state === 'fails';
+      };
+      assert.ok(await until(isGone, VERIFY_MS, 3000), `"Check again" of ${findingKey(found)} says ${outcome}`);
+    }
+    for (const proof of proofs) {
+      const passes = (): Promise<boolean> =>
+        proof.verify(rig).then(
+          () => true,
+          () => false,
+        );
+      if (!(await until(passes, VERIFY_MS, 1500))) await proof.verify(rig);
+    }
+    log(`proved ${faults.join()}`);
+  } finally {
+    for (const proof of proofs.toReversed()) await proof.restore?.(rig);
+  }
+}
+
+/** Adds a test for each proof, or for each list of independent proofs. `FIXES_ONLY=id,id` selects proofs by their faults. */
+export function testProofs<Rig extends ProofRig>(
+  getRig: () => Rig | Promise<Rig>,
+  groups: readonly (Proof<Rig> | readonly Proof<Rig>[])[],
+): void {
+  const only = process.env['FIXES_ONLY']?.split(',');
+  for (const group of groups) {
+    const all: readonly Proof<Rig>[] = 'faults' in group ? [group] : group;
+    const proofs = all.filter(({ faults }) => only === undefined || faults.some((id) => only.includes(id)));
+    if (proofs.length > 0)
+      test(`the fix works: ${proofs.flatMap(({ faults }) => faults).join(', ')}`, async () =>
+        prove(await getRig(), proofs));
+  }
+}
