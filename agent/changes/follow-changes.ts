@@ -21,7 +21,7 @@ import { networkAddresses } from '../os/network-addresses.ts';
 import { agentVersion } from '../os/program.ts';
 import { regularly } from '../os/regularly.ts';
 import { openServices } from '../os/services.ts';
-import { hasGivenUp, isConfirmed, prove, triesAgain, whyNotAgain } from '../rollout/last-good/choose-conf.ts';
+import { hasGivenUp, isConfirmed, prove, triesAgain, whyNotAgain, isEdited } from '../rollout/last-good/choose-conf.ts';
 import { storedRecord } from '../node/conf-record.ts';
 import { findRepairedConf, repairedConfStore } from '../node/repaired-conf.ts';
 import { keepLastGood } from '../rollout/last-good/keep-last-good.ts';
@@ -186,6 +186,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     confirmed: {
       has: (text) => isConfirmed(record.read(), text),
       hasGivenUp: (text) => hasGivenUp(record.read(), text),
+      isEdited: (text) => isEdited(record.read(), text),
       triesAgain: (text) => triesAgain(record.read(), text),
       add: (text, engineKind, started) => record.change((one) => prove(one, { text, engine: engineKind, started })),
     },

@@ -107,8 +107,10 @@ export class BeginByHand {
    * file.
    */
   async #putBack(text: string, local: string, why: string, seen: Look): Promise<boolean> {
-    const { digest, log, tree } = this.#ports;
+    const { confirmed, digest, log, tree } = this.#ports;
     const version = versionOf(local) ?? '?';
+    // The engines report only their version, so an edit that keeps it looks as if they had loaded it.
+    if (confirmed.isEdited(local)) return false;
     if (!wasCommonConf(local, digest(local), seen)) {
       if (why !== this.#said) log('warning', `corosync.conf from /etc/pve was not installed: ${why}`);
       this.#said = why;

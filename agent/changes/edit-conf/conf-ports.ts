@@ -83,6 +83,8 @@ export interface ConfPartPorts {
     hasGivenUp(text: string): boolean;
     /** This node tries a file again that it had given up, because the cluster had confirmed it. */
     triesAgain(text: string): boolean;
+    /** The cluster has confirmed another file with the config_version of this one. */
+    isEdited(text: string): boolean;
     /** `isWhole`: all of its settings are in effect. Resolves when it is on disk. */
     add(text: string, engine: EngineKind, isWhole: boolean): Promise<void>;
   };

@@ -14,6 +14,7 @@
  */
 import { dialectOfEngine } from '../../core/conf/engines.ts';
 import { model, parse, plannedChanges } from '../../core/conf/index.ts';
+import { versionOf } from '../../core/conf/read-model.ts';
 import { couldBothHaveQuorum } from '../../core/conf/two-quorums.ts';
 import type { ConfRecord, ProvenConf, RefusedConf } from '../../node/conf-record.ts';
 import { deadlineIn, timeLeft, type Instant } from '../../core/stored-deadline.ts';
@@ -114,6 +115,10 @@ const isStarted = (proven: readonly ProvenConf[], text: string): boolean =>
 
 /** The cluster has confirmed this file, all of its settings. */
 export const isConfirmed = ({ proven }: ConfRecord, text: string): boolean => isStarted(proven, text);
+
+/** Somebody has changed a confirmed file on this node's disk, and has kept its config_version. */
+export const isEdited = ({ proven }: Pick<ConfRecord, 'proven'>, text: string): boolean =>
+  !proven.some((known) => known.text === text) && proven.some((known) => versionOf(known.text) === versionOf(text));
 
 /** The engine starts with this file whatever speaks against it. */
 export const isKept = (record: ConfRecord, text: string): boolean =>

@@ -9,6 +9,7 @@ import {
   startWith,
   triesAgain,
   whyNotAgain,
+  isEdited,
   type Candidate,
   type Fault,
 } from '../../../agent/rollout/last-good/choose-conf.ts';
@@ -128,6 +129,7 @@ export const confPorts = (
     confirmed: {
       has: (text) => isConfirmed(machine.knownConfs, text),
       hasGivenUp: (text) => hasGivenUp(machine.knownConfs, text),
+      isEdited: (text) => isEdited(machine.knownConfs, text),
       triesAgain: (text) => triesAgain(machine.knownConfs, text),
       add: async (text, engine, started) => {
         if (options.forgetsConfirmed === true) return;
