@@ -165,3 +165,15 @@ test('the quorum that a new cluster or its second node still lacks is no alarm, 
     ['notice', 'notice', 'read-only'],
   );
 });
+
+test('a guest without HA is in the check, and fails it when it runs twice outside of a migration', () => {
+  const check = (...guests: string[]) => {
+    const { findings, health } = view(...guests.map((text, index) => hostOf(index + 1, { 'agent-guests': text })));
+    const { answer, results } = health.checks.find(({ id }) => id === 'workloads') ?? assert.fail();
+    return [answer, results.flatMap(({ subjects }) => subjects), findings.map(({ message }) => message)];
+  };
+  assert.deepEqual(check('vm:100\n', 'ct:101\n', ''), ['yes', ['vm:100', 'ct:101'], []]);
+  assert.deepEqual(check('vm:100\n', 'vm:100\nmigrating 100\n', ''), ['yes', ['vm:100'], []]);
+  assert.deepEqual(check('vm:100\n', '', 'vm:100\n'), ['no', ['vm:100'], ['vm:100 is running twice: on db1 and db3.']]);
+  assert.deepEqual(check('', '', '')[2], []);
+});

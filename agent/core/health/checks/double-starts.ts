@@ -2,19 +2,13 @@
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { reportFault } from '../faults/fault.ts';
-import { isAgentCluster } from '../cluster/hosts.ts';
-import type { Facts } from '../cluster/facts.ts';
-import { findDoubleStarts } from '../cluster/workloads.ts';
+import { findDoubleStarts, listPlacements, listAgentGuests } from '../cluster/workloads.ts';
 import { RUNNING_TWICE } from './ha-faults.ts';
-import type { Probe } from './check.ts';
-
-/** During a backup or migration our agent handles a guest outside of Pacemaker, whose status then proves nothing. */
-const listDoubleStarts = (facts: Facts) =>
-  isAgentCluster(facts) && facts.partitions.length < 2 ? [] : findDoubleStarts(facts);
+import { answerFor, type Probe } from './check.ts';
 
 /** One finding names them all, so that the headline hides none. */
-export const probeDoubleStarts: Probe = (facts) =>
-  [...Map.groupBy(listDoubleStarts(facts), ({ isPromotion }) => isPromotion)].map(([isPromotion, all]) => {
+const reportDoubleStarts: Probe = (facts) =>
+  [...Map.groupBy(findDoubleStarts(facts), ({ isPromotion }) => isPromotion)].map(([isPromotion, all]) => {
     const describe = (some: typeof all): string => {
       const ids = some.map(({ id }) => id);
       return `${listed(ids)} ${isOrAre(ids)} ${isPromotion ? 'promoted' : 'running'}`;
@@ -34,3 +28,10 @@ export const probeDoubleStarts: Probe = (facts) =>
         'Two copies can corrupt shared data. Decide which copy to keep, and stop the other one or power off its node.',
     });
   });
+
+export const probeDoubleStarts: Probe = (facts) => {
+  // The probe of Pacemaker answers for the HA guests.
+  const managed = (listPlacements(facts) ?? []).map(({ id }) => id);
+  const guests = listAgentGuests(facts).filter((id) => !managed.includes(id));
+  return [...reportDoubleStarts(facts), ...answerFor('workloads', 'yes', guests)];
+};

@@ -1,5 +1,7 @@
 /** Says which resources and guests run where, over all partitions of a cluster. Pure. */
+import { hasAgent } from '../observation/host-state.ts';
 import { hostnameOf, valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
+import { listClones } from './clones.ts';
 import type { Facts } from './facts.ts';
 import type { Partition } from './partitions.ts';
 
@@ -60,30 +62,35 @@ function sightGuests(observation: Observation, name: string, leaving: readonly s
   return [{ fromMs: guests.sinceMs, untilMs: guests.atMs, placements }];
 }
 
-function listSightings({ nodes, partitions }: Pick<Facts, 'nodes' | 'partitions'>): Sighting[] {
-  const hosts = nodes.flatMap(({ host, name, stray }) => {
+const listLiveHosts = ({ nodes }: Pick<Facts, 'nodes'>) =>
+  nodes.flatMap(({ host, name, stray }) => {
     const found = host ?? stray;
     return found?.isLive === true ? { ...found, name, isStray: host === undefined } : [];
   });
+
+function listGuestSightings(hosts: ReturnType<typeof listLiveHosts>): Sighting[] {
   const leaving = hosts.flatMap(({ observation }) => valueOf(observation.guests)?.leaving ?? []);
+  return hosts.flatMap(({ name, observation }) => sightGuests(observation, name, leaving));
+}
+
+function listResourceSightings({ nodes, partitions }: Pick<Facts, 'nodes' | 'partitions'>): Sighting[] {
   // A node that was forked keeps the nodes and resources of this cluster in its CIB. Those of a real other cluster only have the same ids.
   const hasOurCib = ({ nodes: listed }: PacemakerStatus, own: string): boolean =>
     listed.some(({ name }) => name !== own && nodes.some((node) => node.name === name));
-  const forks = hosts.flatMap(({ isStray, observation }) => {
+  const forks = listLiveHosts({ nodes }).flatMap(({ isStray, observation }) => {
     const status = valueOf(observation.pacemaker);
     const engine = valueOf(observation.engine);
     if (!isStray || status === null || engine === null || !hasOurCib(status, hostnameOf(observation))) return [];
     return { nodeIds: [engine.localNode], reporters: [{ observation }] };
   });
-  return [
-    ...[...partitions, ...forks].flatMap(sightResources),
-    ...hosts.flatMap(({ name, observation }) => sightGuests(observation, name, leaving)),
-  ];
+  return [...partitions, ...forks].flatMap(sightResources);
 }
 
 /** Lists the resources and guests on the reachable nodes. Returns null when no node has reported them. */
 export function listPlacements(facts: Pick<Facts, 'nodes' | 'partitions'>): Placement[] | null {
-  const sightings = listSightings(facts);
+  // Our agent reports its guests itself, in more detail.
+  const hosts = listLiveHosts(facts).filter(({ observation }) => !hasAgent(observation));
+  const sightings = [...listResourceSightings(facts), ...listGuestSightings(hosts)];
   const all = Map.groupBy(
     sightings.flatMap(({ placements }) => placements),
     ({ id }) => id,
@@ -98,6 +105,15 @@ export function listPlacements(facts: Pick<Facts, 'nodes' | 'partitions'>): Plac
       }));
 }
 
+/** The guests that have a process on a node of our agent. One that is stopped is not in the check, unless HA wants it to run. */
+export const listAgentGuests = (facts: Pick<Facts, 'nodes'>): string[] => [
+  ...new Set(
+    listLiveHosts(facts).flatMap(({ observation }) =>
+      hasAgent(observation) ? (valueOf(observation.guests)?.running ?? []) : [],
+    ),
+  ),
+];
+
 interface DoubleStart extends Pick<Placement, 'id' | 'nodes'> {
   readonly isPromotion: boolean;
 }
@@ -105,8 +121,15 @@ interface DoubleStart extends Pick<Placement, 'id' | 'nodes'> {
 /** Two sightings count only if their times overlap. Otherwise the resource may just have moved in between. */
 export function findDoubleStarts(facts: Pick<Facts, 'nodes' | 'partitions' | 'unlisted'>): DoubleStart[] {
   // HA recovers the guests of a node that was deleted from the nodelist, although they still run there.
-  const outside = facts.unlisted.flatMap((observation) => sightGuests(observation, hostnameOf(observation), []));
-  const seen = [...listSightings(facts), ...outside].flatMap(({ placements, ...time }) =>
+  const outside = facts.unlisted.flatMap((observation) => {
+    const clone = listClones(facts).find((found) => found.observation === observation);
+    return sightGuests(observation, clone?.name ?? hostnameOf(observation), []);
+  });
+  const hosts = listLiveHosts(facts);
+  // During a backup or migration our agent handles a guest outside of Pacemaker, whose status then proves nothing.
+  const isMoot = facts.partitions.length < 2 && hosts.some(({ observation }) => hasAgent(observation));
+  const resources = isMoot ? [] : listResourceSightings(facts);
+  const seen = [...resources, ...listGuestSightings(hosts), ...outside].flatMap(({ placements, ...time }) =>
     placements.map((placement) => ({ ...placement, ...time })),
   );
   return [...Map.groupBy(seen, ({ id }) => id)].flatMap(([id, all]): DoubleStart | [] => {

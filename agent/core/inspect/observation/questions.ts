@@ -9,6 +9,7 @@ import { READ_STATS } from '../../health/readers/read-cmap.ts';
 import { NO_FILE, readFile, type Question } from '../../health/readers/sections.ts';
 import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
 import { READ_CIB_S, READ_PUBLIC_CIB } from '../../pacemaker/read-cib.ts';
+import { AGENT_GUESTS_SHELL } from './agent-guests.ts';
 import { AGENT_TRACES } from './installation.ts';
 import { CRM_MON } from '../../pacemaker/scheduler.ts';
 import { PACEMAKER_QUESTIONS, type ScheduledQuestion } from './pacemaker-questions.ts';
@@ -28,7 +29,7 @@ export interface ObservationQuestion extends Question, Partial<Pick<ScheduledQue
   readonly everyS?: number | ((last: Observation) => number);
   /** Even a procedure relies on the signs for this one. */
   readonly isExpensive?: true;
-  readonly needs?: 'corosync' | 'pacemaker' | 'proxmox' | 'pmxcfs';
+  readonly needs?: 'corosync' | 'pacemaker' | 'proxmox' | 'pmxcfs' | 'agent';
 }
 
 const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 sbd pve-cluster pve-ha-manager pve-manager';
@@ -153,6 +154,7 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   ),
   { name: 'tree-mount', command: "grep -m 1 ' /etc/pve fuse' /proc/mounts", after: ['services', 'pmxcfs'] },
   { name: 'guests', command: GUESTS, after: ['guests'], everyS: 20, needs: 'proxmox' },
+  { name: 'agent-guests', command: AGENT_GUESTS_SHELL, after: ['guests'], everyS: 20, needs: 'agent' },
   // This comes before the reads, because one that hangs is a request that waits.
   { name: 'tree-hangs', command: hangScript('/etc/pve'), after: ['pmxcfs'], needs: 'proxmox' },
   { name: 'tree-conf', command: readFile(TREE_CONF), after: ['pmxcfs', 'files', 'services'], needs: 'pmxcfs' },

@@ -28,6 +28,7 @@ import { NO_FILE, textOf, type Answer } from '../../health/readers/sections.ts';
 import { readSbd } from '../../pacemaker/fencing/sbd.ts';
 import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readSchedulerForecast } from '../../pacemaker/scheduler.ts';
+import { readAgentGuests } from './agent-guests.ts';
 import { readPcsdStates } from './pacemaker-questions.ts';
 import { readPacemakerStatus } from '../../pacemaker/status.ts';
 import { draftConfFromCib } from '../../repair/conf-from-cib.ts';
@@ -135,7 +136,8 @@ export function readObservation(
     ...corosync,
     ...(installation.state === 'known' && { pmxcfs: absent(nowMs) }),
   });
-  const found = { ...host, ...files, ...corosync, ...settings, ...ha, installation, agent: absent(nowMs) };
+  const guests = installation.state === 'known' ? read.fact('agent-guests', readAgentGuests) : ha.guests;
+  const found = { ...host, ...files, ...corosync, ...settings, ...ha, guests, installation, agent: absent(nowMs) };
   const facts = { ...found, ...adaptToAgent(found) };
   const withAges = Object.entries(facts).map(([name, fact]) => {
     const before = previous?.[name as keyof typeof facts];

@@ -19,6 +19,7 @@ import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import type { Answer, Question } from '../../health/readers/sections.ts';
 import { SBD_FILES } from '../../pacemaker/fencing/sbd.ts';
 import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
+import { AGENT_GUEST_SIGNS } from './agent-guests.ts';
 import { CLOCK_QUESTIONS, QUESTIONS, TREE_CONF, UNITS, type Change, type ObservationQuestion } from './questions.ts';
 import type { TimedAnswers } from './read-observation.ts';
 
@@ -57,7 +58,7 @@ const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
   ],
   ring: ['/var/log/corosync/corosync.log', '/var/log/cluster/corosync.log', '/run/corosync.pid'],
   pacemaker: [PACEMAKER_LOG],
-  guests: ['/run/qemu-server', '/sys/fs/cgroup/lxc'],
+  guests: ['/run/qemu-server', '/sys/fs/cgroup/lxc', ...AGENT_GUEST_SIGNS],
 };
 
 const FILE_SIGNS: Question = {
@@ -193,6 +194,7 @@ function isUseless({ name, needs }: ObservationQuestion, last: Observation, chan
   if ((needs === 'corosync' || needs === 'pacemaker') && usesBundledEngine(last)) return !changes.has('services');
   if (name === 'links' && listKnetLinks(last).length > 0) return true;
   if (name === 'cib' && isProxmox(last)) return true;
+  if (needs === 'agent') return !hasAgent(last);
   if (needs === 'corosync') return !runsCorosync(last) && !mayHaveStarted;
   if (needs === 'pacemaker') return isProxmox(last) || (!runsPacemaker(last) && !mayHaveStarted);
   return needs !== undefined && !(name.startsWith('tree-') ? hasPmxcfs(last) : isProxmox(last));
@@ -204,7 +206,7 @@ function isAwaited({ name }: Question, contact: Contact, last: Observation, isTh
   const hasFailedUnit = Object.values(valueOf(units) ?? {}).some(({ state }) => state === 'failed');
   if (name === 'units') return hasFailedUnit && (isThorough || isOlder(contact, name, 60));
   // A guest runs twice only if two readings overlap in time, so a new list is soon confirmed.
-  if (name === 'guests')
+  if (name === 'guests' || name === 'agent-guests')
     return guests.state === 'known' && guests.value.running.length > 0 && guests.atMs - guests.sinceMs < 10_000;
   // Some releases of Corosync 2 do not have the state of their rings among the counters.
   if (name === 'links') return listOldCounters(last).length > 0 && !hasOneLink(last) && isOlder(contact, name, 24);
