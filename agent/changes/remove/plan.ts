@@ -181,7 +181,10 @@ function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes,
     `The cluster has ${votes(before)} now, and will have ${votes(after)} without ${listed(names)}.`,
     ...nodes
       .filter(({ state }) => state === 'member')
-      .map(({ name }) => `${name} stops its cluster engine and becomes standalone, keeping its own files and guests.`),
+      .map(
+        ({ name }) =>
+          `${name} stops its cluster engine and becomes standalone, keeping its own files and guests. The other nodes can no longer log in there.`,
+      ),
     ...absentWords(nodes.filter(({ state }) => state === 'absent').map(({ name }) => name)),
     keepsKey
       ? 'The cluster key is not replaced, because sbd is armed and a new key could cause a loss of quorum.'
@@ -197,9 +200,11 @@ function absentWords(names: readonly string[]): string[] {
   return names.length === 1
     ? [
         `${names.join()} is offline. If it is powered on again, it detects that it was removed, and neither votes nor writes.`,
+        `It accepts the root SSH keys of the cluster until you run "pvecm leave" there, or reinstall it.`,
       ]
     : [
         `${listed(names)} are offline. If they are powered on again, they detect that they were removed, and do not vote or write to /etc/pve.`,
+        `They accept the root SSH keys of the cluster until you run "pvecm leave" there, or reinstall them.`,
       ];
 }
 

@@ -5,6 +5,7 @@
  */
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { listedNodes } from '../../core/engine/settings.ts';
 import { moveFile, syncDirectory } from '../../os/durable-file.ts';
 import { qdeviceKeyFile } from '../../engine/qdevice/wire.ts';
 import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layout.ts';
@@ -15,7 +16,8 @@ import { TREE_CONF } from '../conf-write.ts';
 import { forgetTookPart } from '../../pmxcfs/store/restore.ts';
 import { forgetConfRecord } from '../conf-record.ts';
 import type { TreeAccess } from '../node.ts';
-import { namesIn, removeAll } from '../tree/tree-files.ts';
+import { forgetLogin } from '../ssh/node-keys.ts';
+import { namesIn, removeAll, readOrNull } from '../tree/tree-files.ts';
 import { forgetCertificates } from '../qdevice/certificates.ts';
 
 /** The cluster's files that were set aside, for a person. Only root reads them. */
@@ -59,6 +61,8 @@ export function copyTree({ treeState }: Pick<NodeLayout, 'treeState'>): string |
 /** Removes what belongs to the cluster and its other nodes from the tree. Returns the names of those nodes. */
 export async function keepOwnFiles(tree: TreeAccess, hostname: string): Promise<string[]> {
   const others = (await namesIn(tree, 'nodes')).filter((name) => name !== hostname);
+  for (const { name } of listedNodes((await readOrNull(tree, TREE_CONF)) ?? '').nodes)
+    if (name !== null && name !== hostname) await forgetLogin(tree, name);
   for (const name of others) await removeAll(tree, `nodes/${name}`);
   for (const path of [FOLDER, `priv/${FOLDER}`]) await removeAll(tree, path);
   for (const name of ['', '.bak', '.new'].map((end) => `${TREE_CONF}${end}`)) await removeAll(tree, name);

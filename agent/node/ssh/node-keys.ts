@@ -52,6 +52,10 @@ export async function forgetNodeKeys(tree: TreeAccess, node: NodePlace): Promise
   return removed;
 }
 
+/** Keeps this node from logging in as root. Its host keys stay known. */
+export const forgetLogin = async (tree: TreeAccess, name: string): Promise<void> =>
+  void (await edit(tree, LOGINS, (text) => replaceLines(text, withoutLogin({ name, addresses: [] }), [])));
+
 /** After nodes got other names or addresses, the lines of their keys name the new ones. May be repeated. */
 export async function renameNodeKeys(tree: TreeAccess, before: readonly EngineNode[], after: readonly EngineNode[]) {
   for (const old of before) {
