@@ -379,7 +379,7 @@ describe('a node of Proxmox VE that is off', () => {
     return adopted([
       { name: 'db1', facts: facts('db1', { ...proxmox(clusters), cmap: cmapFor(clusters), quorum: without('3') }) },
       { name: 'db3', facts: facts('db3', { ...proxmox(own), ...stopped, ...more }) },
-    ]).view.findings.flatMap(({ remedy }) => (remedy?.action?.kind === 'bring-back' ? remedy.action.name : []));
+    ]).view.findings.flatMap(({ id, nodes }) => (id === 'stranded' ? nodes : []));
   };
 
   test('is stranded only with an older file of the same cluster, which still lists it', () => {

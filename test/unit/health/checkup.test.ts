@@ -227,6 +227,7 @@ test('a link flaps only as often as no restart and no pause explains', () => {
     links: [{ peer: 3 - nodeId, link: 0, downs }],
     pauses: [],
     runsForS: 600,
+    isKnet: true,
     returnsOf: () => 0,
     ...more,
   });
@@ -238,6 +239,9 @@ test('a link flaps only as often as no restart and no pause explains', () => {
   assert.deepEqual(found(end(1, 3), end(2, 3, { pauses })), []);
   assert.deepEqual([found(end(1, 3)), found(end(1, 3, { returnsOf: () => 3 }))], [['warning'], []]);
   assert.deepEqual(found(end(1, 3, { runsForS: 9e6 }), end(2, 3, { runsForS: 9e6 })), ['info']);
+  const listResets = (...ends: LinkEnd[]) => flappingLinks(ends, String)[0]?.remedy?.steps?.map(({ node }) => node);
+  assert.deepEqual(listResets(end(1, 3), end(2, 3)), ['db1', 'db2']);
+  assert.equal(listResets(end(1, 3, { isKnet: false }), end(2, 3, { isKnet: false })), undefined);
 });
 
 test('machines that a node cannot run are found, also before its upgrade to Debian 13', () => {

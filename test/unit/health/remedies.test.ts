@@ -105,7 +105,7 @@ const STATES = {
 } satisfies Record<string, (id: number) => NodeState>;
 
 /** The findings of the live view and of the health check. */
-function findAll(type: ClusterType, state: (id: number) => NodeState): readonly Finding[] {
+function assess(type: ClusterType, state: (id: number) => NodeState): readonly Finding[] {
   const examined = NODES.map((node) =>
     examine(inspect(type, node.nodeId, state(node.nodeId)).observation, {
       node,
@@ -114,8 +114,11 @@ function findAll(type: ClusterType, state: (id: number) => NodeState): readonly 
       usesCorosync: true,
     }),
   );
-  return printedFindings(checkUp({ hosts: examined.map((node) => ({ ...node, isLive: true })) }, examined).findings);
+  return checkUp({ hosts: examined.map((node) => ({ ...node, isLive: true })) }, examined).findings;
 }
+
+const findAll = (type: ClusterType, state: (id: number) => NodeState): readonly Finding[] =>
+  printedFindings(assess(type, state));
 
 const adviceOf = ({ remedy }: Finding): string => `${remedy?.text ?? ''} ${remedy?.command ?? ''}`;
 
@@ -172,7 +175,7 @@ test('a typo on disk is reported with its line, and nothing advises loading it',
 
 test('a start of Corosync is advised only where its file can work', () => {
   for (const type of ALL_TYPES) {
-    assert.match(findAdvice(type, 'stopped', 'stopped'), /systemctl start corosync/);
+    assert.match(findAdvice(type, 'stopped', 'stopped'), /"Repair…".*systemctl start corosync/);
     for (const state of ['down after a typo', 'down after a wrong value'] as const) {
       assert.match(findAdvice(type, state, 'stopped'), /"Repair…"/);
       assert.doesNotMatch(findAdvice(type, state, 'stopped'), /systemctl start/);
@@ -219,6 +222,21 @@ test('a changed address leads to the repair, and not to a start of the node', ()
   assert.equal(stranded?.remedy?.action, undefined);
 });
 
+test('a finding that the repair cures advises the repair, and has no other button', () => {
+  const findings = ALL_TYPES.flatMap((type) => Object.values(STATES).flatMap((state) => assess(type, state)));
+  const cured = findings.filter(({ fix }) => fix === 'repair');
+  assert.ok(new Set(cured.map(({ id }) => id)).size >= 6);
+  for (const { id, remedy } of cured) {
+    assert.match(remedy?.text ?? '', /"Repair…"/, id);
+    assert.equal(remedy?.action, undefined, id);
+  }
+});
+
+test('a stopped node is told to start Pacemaker too, where the others run it', () => {
+  const findings = assess('pcs', (id) => ({ members: id === 3 ? [] : [1, 2] }));
+  assert.match(findings.map(adviceOf).join(), /"systemctl start corosync pacemaker"/);
+});
+
 test('lost quorum leads to the repair, and names the native command with its condition', () => {
   assert.match(
     NO_QUORUM_FOR_TREE,
@@ -226,7 +244,7 @@ test('lost quorum leads to the repair, and names the native command with its con
   );
   assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /"Repair…".*"corosync-quorumtool -e/);
   assert.match(listRefusals('pcs', MOVED, [1]).join(), /"Repair…".*"corosync-quorumtool -e/);
-  assert.match(findAdvice('pcs', 'every node alone', 'drift'), /^Changes cannot be applied/);
+  assert.match(findAdvice('pcs', 'every node alone', 'drift'), /installs one file on all nodes\. Choose "Repair…"/);
 });
 
 test('a QDevice without a client is not blamed on the network', () => {

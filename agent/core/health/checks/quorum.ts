@@ -1,7 +1,7 @@
 /** The first check: one partition has quorum, with all its nodes and links. The cluster engines answer it. */
 import { isOrAre } from '../../counted.ts';
 import { listed } from '../../conf/named-node.ts';
-import { describeQuorumRecovery } from '../../conf/repair-advice.ts';
+import { describeQuorumRecovery, USE_REPAIR } from '../../conf/repair-advice.ts';
 import type { Facts, NodeFacts } from '../cluster/facts.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { findWatchdogStall } from '../cluster/proxmox-node.ts';
@@ -75,11 +75,11 @@ function checkQDevice(facts: Facts): Finding[] {
   const remedy =
     !isOurs && lacking.some(({ client }) => client === 'none')
       ? {
-          text: 'corosync-qdevice is stopped, or has exited because of an invalid configuration. Check its log, fix the cause, and start it.',
+          text: `corosync-qdevice is stopped, or has exited because of an invalid configuration or certificate. ${USE_REPAIR}`,
           command: 'journalctl -b -u corosync-qdevice -n 20',
         }
       : {
-          text: `Check that the QDevice server is running, and that the nodes can reach its TCP port${isOurs ? '' : ' and run corosync-qdevice'}.`,
+          text: `The QDevice server may be stopped or unreachable, or may reject the nodes. ${USE_REPAIR}`,
           command: isOurs ? 'pvecm qdevice status' : 'corosync-qdevice-tool -s',
         };
   const message = `The QDevice ${witness.host} is not voting${names.length === 0 ? '' : ` for ${listed(names)}`}.`;

@@ -18,7 +18,7 @@ import {
   quoteLookup,
   resolverOf,
 } from '../faults/names.ts';
-import type { Finding } from '../finding.ts';
+import type { Finding, FixStep } from '../finding.ts';
 import { shortName } from '../observation/configured-cluster.ts';
 import { hasAgent, hasSystemd, isProxmox, runsPacemaker } from '../observation/host-state.ts';
 import { hostnameOf, valueOf } from '../observation/observation.ts';
@@ -138,6 +138,22 @@ function findMainUnit(live: readonly LiveNode[]): string | null {
 const isStartedByHand = (live: readonly LiveNode[], unit: string | null): boolean =>
   (unit === 'pacemaker' || unit === 'corosync') && live.every((node) => bootOf(node, unit) === 'disabled');
 
+function listEnableSteps(node: LiveNode, units: readonly string[]): FixStep[] {
+  const masked = units.filter((unit) => bootOf(node, unit) === 'masked');
+  const enable = hasSystemd(node.observation)
+    ? `systemctl enable ${units.join(' ')}`
+    : units.map((unit) => `update-rc.d ${unit} defaults && update-rc.d ${unit} enable`).join(' && ');
+  const unmask = {
+    node: node.name,
+    title: `Unmask ${listed(masked)}`,
+    command: `systemctl unmask ${masked.join(' ')}`,
+  };
+  return [
+    ...(masked.length > 0 ? [unmask] : []),
+    { node: node.name, title: `Start ${listed(units)} at boot`, command: enable },
+  ];
+}
+
 function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
   const hasHaGuests = live.some((node) =>
     Object.values(haOf(node)?.requested ?? {}).some((state) => state !== 'ignored'),
@@ -163,8 +179,6 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
   return live.flatMap((node) => {
     const units = listMissing(node);
     if (units.length === 0) return [];
-    const isMasked = units.some((unit) => bootOf(node, unit) === 'masked');
-    const commands = [...(isMasked ? ['unmask'] : []), 'enable'].map((verb) => `systemctl ${verb} ${units.join(' ')}`);
     return reportFault(NOT_ENABLED, {
       message: `${listed(units)} would not start on ${node.name} after a reboot.`,
       nodes: [node.name],
@@ -172,7 +186,7 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
         node: node.name,
         text: `"systemctl is-enabled ${unit}" prints ${bootOf(node, unit)}.`,
       })),
-      remedy: `Run "${commands.join(' && ')}" there.`,
+      remedy: { text: 'Enabling a service does not start or restart it.', steps: listEnableSteps(node, units) },
     });
   });
 }

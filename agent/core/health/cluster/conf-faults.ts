@@ -15,7 +15,7 @@ import {
 } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import type { Facts, HostFacts } from './facts.ts';
-import { listAnswering, isProxmoxCluster } from './hosts.ts';
+import { listAnswering } from './hosts.ts';
 
 const LOCAL_CONF = '/etc/corosync/corosync.conf';
 export const SHARED_CONF = '/etc/pve/corosync.conf';
@@ -106,10 +106,4 @@ export function findOutdatedNodes(facts: Facts): OutdatedNodes | null {
   const services = runsDaemon(source.observation, 'pacemakerd') ? 'Corosync and Pacemaker' : 'Corosync';
   const repair = corosyncMajorOf(source.observation) === 3 ? `${USE_REPAIR} By hand:` : 'To fix this,';
   return { names, remedy: `${repair} ${copy}, and then restart ${services} on ${listed(names)}.` };
-}
-
-/** An apply needs quorum, and on Proxmox VE all nodes. */
-export function canApply(facts: Facts): boolean {
-  const { nodes, quorum } = facts.cluster;
-  return quorum.quorate && !(isProxmoxCluster(facts) && nodes.some(({ state }) => state === 'absent'));
 }

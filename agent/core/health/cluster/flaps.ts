@@ -3,7 +3,7 @@
  * another key, so only the losses that remain without those say something about the network.
  */
 import { listed } from '../../conf/named-node.ts';
-import { finding, type Finding } from '../finding.ts';
+import { finding, type Finding, type Remedy } from '../finding.ts';
 import type { Pause } from '../readers/read-cmap.ts';
 
 /** Fewer losses than this are not worth a word. */
@@ -19,6 +19,8 @@ export interface LinkEnd {
   /** `downs`: how often the engine has lost the link since it started. */
   readonly links: readonly { readonly peer: number; readonly link: number; readonly downs: number }[];
   readonly pauses: readonly Pause[];
+  /** Only the counters of Corosync can be reset while it runs. */
+  readonly isKnet: boolean;
   /** Seconds since the engine started; null when unknown. */
   readonly runsForS: number | null;
   /** How often that node has left the ring and returned; null when unknown. */
@@ -71,10 +73,28 @@ export function flappingLinks(ends: readonly LinkEnd[], nameOf: (nodeId: number)
         node: own.name,
         text: `The node has lost link ${link} to ${nameOf(peer)} ${downsOf(own, peer, link)} times since its cluster engine started.`,
       })),
-      remedy: 'Check the cable, the switch and the load on that network.',
+      remedy: adviseOnFlaps(link, some),
     });
     return { ...found, subjects: [`link ${link}`] };
   });
+}
+
+const CHECK_NETWORK = 'Check the cable, the switch and the load on that network.';
+
+/** The counters never fall by themselves, so the finding would outlast its cause for days. */
+function adviseOnFlaps(link: number, flaps: readonly Flap[]): Remedy | string {
+  const ends = [...new Set(flaps.flatMap((flap) => flap.ends.flatMap((end) => end ?? [])))];
+  if (!ends.every(({ isKnet }) => isKnet))
+    return `${CHECK_NETWORK} The count starts again when the cluster engine of one of these nodes restarts.`;
+  return {
+    text: `${CHECK_NETWORK} Then reset the counters, so that only new failures are reported.`,
+    confirmation: `The cause of the failures of link ${link} is fixed.`,
+    steps: ends.map(({ name }) => ({
+      node: name,
+      title: 'Reset the link statistics',
+      command: 'corosync-cmapctl -m stats -C knet',
+    })),
+  };
 }
 
 /** Less than once a day: work on a switch does that to a cluster that runs for months. */

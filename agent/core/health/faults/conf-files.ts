@@ -7,7 +7,6 @@ import { visibleLine } from '../../visible-text.ts';
 import { listAnswering, groupsBy, isAgentCluster } from '../cluster/hosts.ts';
 import { isExamined } from './on-demand.ts';
 import {
-  canApply,
   describeCorrection,
   findOutdatedNodes,
   hasInvalidCopy,
@@ -74,7 +73,7 @@ function listComparable(facts: Facts): HostFacts[] {
   );
 }
 
-const NO_APPLY = `Changes cannot be applied while the cluster is in this state. ${USE_REPAIR}`;
+const CHOOSE_FILE = `A node that restarts with a different file may fail to rejoin the cluster. The repair shows the differences, and installs one file on all nodes. ${USE_REPAIR}`;
 
 const findUninstalledCopies = (facts: Facts): Occurrence[] =>
   listComparable(facts).flatMap((host) => {
@@ -94,13 +93,7 @@ const findUninstalledCopies = (facts: Facts): Occurrence[] =>
       message: `On ${name} /etc/corosync/corosync.conf ${how}.`,
       nodes: [name],
       evidence: [{ node: name, text: `/etc/corosync/corosync.conf: ${firstLineNotIn(conf, shared)}` }],
-      remedy: hasAgent(observation)
-        ? { text: 'Apply the correct file to distribute it to all nodes.', action: { kind: 'edit-conf' } }
-        : tree > local
-          ? 'pmxcfs installs the file automatically once the node is in the quorate partition. If it does not, check "journalctl -u pve-cluster" there.'
-          : canApply(facts)
-            ? 'Apply the file again on the Configuration page. This increases its version, and pmxcfs installs it on every node.'
-            : NO_APPLY,
+      remedy: CHOOSE_FILE,
     };
   });
 
@@ -109,8 +102,8 @@ function findDifferingFiles(facts: Facts): Occurrence[] {
     listComparable(facts).map(({ name, observation }) => ({ name, text: clusterConfOf(observation) })),
   );
   if (found.length === 0) return [];
-  const remedy = findOutdatedNodes(facts)?.remedy ?? (canApply(facts) ? null : NO_APPLY);
-  return remedy === null ? found : found.map((drift) => ({ ...drift, remedy }));
+  const remedy = findOutdatedNodes(facts)?.remedy ?? CHOOSE_FILE;
+  return found.map((drift) => ({ ...drift, remedy }));
 }
 
 function differingFiles(files: readonly { readonly name: string; readonly text: string | null }[]): Occurrence[] {
@@ -133,10 +126,6 @@ function differingFiles(files: readonly { readonly name: string; readonly text: 
         { node: listed(nodes), text: firstLineNotIn(text, most[0]) },
         { node: listed(most[1]), text: firstLineNotIn(most[0], text) },
       ],
-      remedy: {
-        text: 'Compare the files under Configuration and apply the correct one to all nodes. A node that restarts with a different file may fail to rejoin the cluster.',
-        action: { kind: 'edit-conf' },
-      },
     };
   });
 }
@@ -156,9 +145,14 @@ function firstLineNotIn(text: string, other: string): string {
 }
 
 const APPLY_FILE = {
-  text: 'Apply the file under Configuration: all nodes load it, and Ringmaster verifies the result.',
-  action: { kind: 'edit-conf' },
+  fix: 'remedy',
+  remedy: {
+    text: 'Apply the file under Configuration: all nodes load it, and Ringmaster verifies the result.',
+    action: { kind: 'edit-conf' },
+  },
 } as const;
+
+const LOAD_FILE = { remedy: `The repair loads the file, or restores the running settings. ${USE_REPAIR}` };
 
 /** Null unless the engine runs another config_version than the file on the disk has. */
 function compareVersions(host: Observation): { running: number; disk: number } | null {
@@ -178,12 +172,18 @@ function findUnloadedFiles(facts: Facts): Occurrence[] {
       ({ isLive, observation }) => isLive && !hasInvalidCopy(observation) && whyRestartFails(observation) === null,
     )
     .map((host) => ({ ...host, versions: compareVersions(host.observation) }));
-  const remedy = isAgentCluster(facts) || canApply(facts) ? APPLY_FILE : NO_APPLY;
+  // The repair has nothing to do for a file that all nodes have, as long as they are online and run its config_version.
+  const copies = hosts.flatMap(({ observation }) => [valueOf(observation.diskConf), clusterConfOf(observation)]);
+  const isAgreed =
+    new Set(copies).size === 1 &&
+    hosts.every(({ versions }) => versions === null) &&
+    facts.cluster.nodes.every(({ state }) => state !== 'absent');
+  const fix = isAgentCluster(facts) || (isAgreed && facts.cluster.quorum.quorate) ? APPLY_FILE : LOAD_FILE;
   const outdated = hosts.flatMap(({ name, observation, versions }) => {
     if (versions === null) return [];
     const message = `${observation.source === 'agent' ? 'The cluster engine' : 'Corosync'} on ${name} is running version ${versions.running}, but the file on disk is version ${versions.disk}.`;
     const text = `/etc/corosync/corosync.conf has config_version ${versions.disk}, but the cluster engine reports ${versions.running}.`;
-    return { message, nodes: [name], evidence: [{ node: name, text }], remedy };
+    return { message, nodes: [name], evidence: [{ node: name, text }], ...fix };
   });
   const edited = hosts.flatMap((host) => {
     const clauses = host.versions === null ? describeUnloadedSettings(host.observation) : [];
@@ -197,7 +197,7 @@ function findUnloadedFiles(facts: Facts): Occurrence[] {
     ...onNodes(edited, (names) => ({
       message: `${names} ${edited.length === 1 ? 'runs' : 'run'} with settings that differ from the local corosync.conf. The settings in the file take effect at the next restart.`,
       evidence,
-      remedy,
+      ...fix,
     })),
   ];
 }

@@ -5,10 +5,11 @@ import { namesOf } from '../cluster/hosts.ts';
 import { finding, type CheckId, type Details, type Finding, type Fix, type Impact, type Severity } from '../finding.ts';
 import type { FactName } from '../observation/observation.ts';
 
-/** One case of a fault. It may be more or less severe than its entry says. */
+/** One case of a fault. It may have another severity or fix than its entry says. */
 export interface Occurrence extends Details, Pick<Finding, 'message' | 'subjects'> {
   readonly severity?: Severity;
   readonly impact?: Impact;
+  readonly fix?: Fix;
 }
 
 export interface Fault {
@@ -54,14 +55,17 @@ export function annotate(found: Finding, { check, during, fix, id, impact }: Fau
     fault: id,
     check,
     impact: isAdvice ? 'advice' : own === 'advice' && found.severity === 'error' ? 'redundancy' : own,
-    fix: steps.length === 0 ? (fix ?? 'remedy') : isManual ? 'commands' : 'steps',
+    fix: steps.length === 0 ? (found.fix ?? fix ?? 'remedy') : isManual ? 'commands' : 'steps',
     ...(during === 'never' && { isUrgent: true }),
   };
 }
 
-export function reportFault(fault: Fault, { impact, message, severity, subjects, ...details }: Occurrence): Finding {
+export function reportFault(
+  fault: Fault,
+  { fix, impact, message, severity, subjects, ...details }: Occurrence,
+): Finding {
   const found = finding(fault.releasedId ?? fault.id, severity ?? fault.severity, message, details);
-  return annotate({ ...found, ...(impact && { impact }), ...(subjects && { subjects }) }, fault);
+  return annotate({ ...found, ...(fix && { fix }), ...(impact && { impact }), ...(subjects && { subjects }) }, fault);
 }
 
 /** One occurrence for all these nodes, or none without any. `describe` gets their names as a list in words. */

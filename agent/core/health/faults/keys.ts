@@ -31,8 +31,7 @@ function findDifferingKeys(hosts: Hosts): Occurrence[] {
         { node: listed(nodes), text: describeKey(digest) },
         { node: listed(most[1]), text: describeKey(most[0]) },
       ],
-      remedy:
-        'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another path) from a node with quorum. Then restart the cluster engine on each node that is offline.',
+      remedy: `${USE_REPAIR} By hand: copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another path) from a node with quorum. Then restart the cluster engine on each node that is offline.`,
     };
   });
 }

@@ -34,13 +34,13 @@ const listStrangeAddresses = (hosts: readonly HostFacts[]): StrangeAddress[] =>
 const nameIn = ({ cluster }: Facts, id: number): string =>
   cluster.nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
 
-/** An apply reaches only the online nodes, and needs quorum. */
 function describeAddressFix(facts: Facts, nodeId: number): string {
   const { nodes, quorum } = facts.cluster;
   const hosts = listAnswering(facts).map(({ observation }) => observation);
   const isOnline = quorum.quorate && nodes.some((node) => node.nodeId === nodeId && node.state !== 'absent');
-  if (isOnline || hosts.some((host) => corosyncMajorOf(host) !== 3)) return 'Otherwise correct corosync.conf.';
-  if (isAgentCluster(facts)) return `Otherwise corosync.conf needs the new address. ${USE_REPAIR}`;
+  if (hosts.some((host) => corosyncMajorOf(host) === 1 || corosyncMajorOf(host) === 2))
+    return 'Otherwise correct corosync.conf.';
+  if (isOnline || isAgentCluster(facts)) return `Otherwise corosync.conf needs the new address. ${USE_REPAIR}`;
   const byHand = hosts.some(isProxmox)
     ? quorum.quorate
       ? CHANGE_ADDRESS_ON_PROXMOX
@@ -69,8 +69,8 @@ function findLinksDown(facts: Facts): Occurrence[] {
         .map(({ nodes: [a, b] }) => ({ node: nameOf(a), text: `No connection to ${nameOf(b)}.` })),
       // Only another link that works proves that both nodes run and have the same key.
       remedy: isLast
-        ? 'No link between these nodes works. A node that is paused, is restarting or has a different key causes the same symptoms as a network failure.'
-        : `Check the network that link ${link} uses between these nodes.`,
+        ? `No link between these nodes works. A node that is paused, is restarting or has a different key causes the same symptoms as a network failure. ${USE_REPAIR}`
+        : `The repair checks the interfaces, routes and firewalls that link ${link} uses. ${USE_REPAIR}`,
     };
   });
 }
@@ -82,14 +82,16 @@ function findFlaps(hosts: readonly HostFacts[], facts: Facts): Occurrence[] {
       const links = (valueOf(observation.engine)?.links ?? []).map((link) => ({ ...link, downs: link.failures }));
       // The log of the bundled engine outlasts its counters.
       const pauses = log.pauses.filter(({ atMs }) => clockOf(observation) - atMs <= (log.ageS ?? Infinity) * 1000);
-      return { name, nodeId, links, pauses, runsForS: log.ageS, returnsOf: () => null };
+      return { name, nodeId, links, pauses, runsForS: log.ageS, isKnet: false, returnsOf: () => null };
     }
     const { links = [], pauses = [] } = valueOf(observation.statistics) ?? {};
     const returnsOf = (peer: number): number | null => {
       const joins = runningKeysOf(observation).get(`runtime.members.${peer}.join_count`);
       return joins === undefined ? null : Number(joins) - 1;
     };
-    return nodeId === null ? [] : { name, nodeId, links, pauses, runsForS: engineAgeOf(observation), returnsOf };
+    return nodeId === null
+      ? []
+      : { name, nodeId, links, pauses, runsForS: engineAgeOf(observation), isKnet: true, returnsOf };
   });
   return flappingLinks(ends, (id) => nameIn(facts, id));
 }

@@ -1,6 +1,7 @@
 /** The faults of the names that a node needs at its start: its own, and those that corosync.conf has as addresses. Pure. */
 import { plainAddress, specialOf } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import type { HostFacts } from '../cluster/facts.ts';
 import { valueOf } from '../observation/observation.ts';
 import { namesOf } from '../cluster/hosts.ts';
@@ -80,6 +81,7 @@ const NAME_DIFFERS: Fault = {
   ...NAME,
   id: 'name-differs',
   explanation: 'A name that corosync.conf uses as an address resolves differently on two nodes.',
+  fix: 'repair',
 };
 
 export const NAME_FAULTS: readonly Fault[] = [
@@ -132,7 +134,7 @@ function findDifference(resolvers: readonly Resolver[], name: string): Finding[]
       message: `corosync.conf uses ${name} as an address, but that name resolves differently on ${other.name} than on ${first.name}.`,
       nodes: [first.name, other.name],
       evidence: [quoteLookup(first, name), quoteLookup(other, name)],
-      remedy: 'Make /etc/hosts consistent on all nodes, or use the IP address in corosync.conf.',
+      remedy: `${USE_REPAIR} By hand: map ${name} to the same address in /etc/hosts on all nodes.`,
     }),
   ];
 }
@@ -151,7 +153,7 @@ export const checkRingNames = (
         message: `corosync.conf uses ${name} as an address, but that name ${describeProblem(problem)} on ${listed(namesOf(nodes))}. After a restart, an affected node cannot rejoin the cluster.`,
         nodes: namesOf(nodes),
         evidence: nodes.map((node) => quoteLookup(node, name)),
-        remedy: `Map ${name} to its network address in /etc/hosts on the affected nodes, or use the IP address in corosync.conf.`,
+        remedy: `${USE_REPAIR} By hand: map ${name} to its network address in /etc/hosts on the affected nodes, and start the cluster services where they are not running.`,
       });
     }),
     ...findDifference(resolvers, name),

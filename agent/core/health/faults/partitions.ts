@@ -41,7 +41,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
           node: reporterOf(partition),
           text: `Quorate with ${partition.votes.total} of ${partition.votes.expected} expected votes. Members: ${namesIn(partition).join(', ')}.`,
         })),
-        remedy: `Each partition may start the same guests or resources. ${USE_REPAIR} By hand: decide which partition keeps its data${prefer}, and power off the nodes of the others.`,
+        remedy: `Each partition may start the same guests or resources. ${USE_REPAIR} If the app cannot reach all nodes, decide which partition keeps its data${prefer}, and power off the nodes of the others.`,
       };
     },
   },
@@ -61,7 +61,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
       return {
         message: `The partition (${namesIn(quorate).join(', ')}) has quorum with a nodelist that lacks ${listed(names)}.`,
         evidence: [{ node: reporterOf(quorate), text: `The running nodelist does not have ${listed(names)}.` }],
-        remedy: `If the omitted nodes reach quorum too, that is a split brain. If they were removed, stop Corosync there and delete their corosync.conf. Otherwise, restore the full nodelist. ${USE_REPAIR}`,
+        remedy: `If the omitted nodes reach quorum too, that is a split brain. If they were removed, stop Corosync there and delete their corosync.conf. Otherwise, the repair restores the full nodelist. ${USE_REPAIR}`,
       };
     },
   },

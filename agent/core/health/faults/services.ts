@@ -40,9 +40,16 @@ function describeStart(facts: Facts, host: HostFacts): string {
   const conf = valueOf(observation.diskConf);
   const error = corosyncMajorOf(observation) === 3 && conf !== null ? describeFirstError(conf) : null;
   if (error !== null) return `corosync.conf has an error in ${error} ${describeCorrection(facts, host)}`;
-  return hasSystemd(observation)
-    ? 'Check "journalctl -b -u corosync" on the affected nodes, then run "systemctl start corosync".'
-    : 'Start Corosync on the affected nodes: service corosync start.';
+  // Corosync alone would leave the node without its resources and its QDevice vote.
+  const units = [
+    'corosync',
+    ...(hasQDevice(observation) === true ? ['corosync-qdevice'] : []),
+    ...(facts.hosts.some((other) => usesPacemaker(other.observation)) ? ['pacemaker'] : []),
+  ];
+  const start = hasSystemd(observation)
+    ? `check "journalctl -b -u corosync" on the affected nodes, then run "systemctl start ${units.join(' ')}".`
+    : `run "${units.map((unit) => `service ${unit} start`).join(' && ')}" on the affected nodes.`;
+  return `${USE_REPAIR} By hand: ${start}`;
 }
 
 const seenOn = (hosts: readonly HostFacts[], text: string): Evidence[] =>
@@ -72,7 +79,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     explanation:
       'A node of Proxmox VE has missed a change of corosync.conf, and its Corosync exits when it meets the others.',
     find: (hosts) =>
-      strandedOf(hosts).map(({ node: { name }, nodeId, source, version, hasMoved, clusterVersion }) => {
+      strandedOf(hosts).map(({ node: { name }, source, version, hasMoved, clusterVersion }) => {
         const loaded = runningKeysOf(source.observation).get('totem.config_version');
         // A reload fails where an address has changed. A restart of this node alone then does not bring it back.
         const canRejoin = !hasMoved || loaded === undefined || Number(loaded) >= clusterVersion;
@@ -86,12 +93,8 @@ export const SERVICE_FAULTS: readonly Fault[] = [
               text: `The node has quorum, and /etc/pve/corosync.conf has config_version ${clusterVersion}.`,
             },
           ],
-          remedy: canRejoin
-            ? {
-                text: 'Copy the cluster’s corosync.conf to the node and restart Corosync. The node then starts its guests that are set to start at boot.',
-                action: { kind: 'bring-back', nodeId, name },
-              }
-            : `Corosync on ${source.name} still uses the old address of ${name}. ${USE_REPAIR} By hand: if HA is in use, disarm it first. Copy /etc/pve/corosync.conf from ${source.name} to /etc/corosync/corosync.conf on ${name}. Run "systemctl restart corosync" on that node, and then on every other node.`,
+          // Proxmox VE keeps the config.db with the most changes, which may be that of this node. The repair compares them first.
+          remedy: `${canRejoin ? '' : `Corosync on ${source.name} still uses the old address of ${name}. `}Do not just copy the file: the node's /etc/pve could then replace the cluster's. ${USE_REPAIR}`,
         };
       }),
   },
@@ -222,7 +225,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
       );
       return onNodes(failed, (names) => ({
         message: `corosync-qdevice.service has failed on ${names}, and corosync.conf has no QDevice.`,
-        remedy: `A QDevice was only half removed, or never set up. ${USE_REPAIR} By hand: run "systemctl disable corosync-qdevice" and "systemctl reset-failed corosync-qdevice" there.`,
+        remedy: `A QDevice was only half removed, or never set up. ${USE_REPAIR} By hand: run "systemctl disable corosync-qdevice" and "systemctl reset-failed corosync-qdevice" there, and delete /etc/corosync/qdevice/net/nssdb on all nodes.`,
       }));
     },
   },

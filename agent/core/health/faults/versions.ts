@@ -105,7 +105,11 @@ export const VERSION_FAULTS: readonly Fault[] = [
       // Our agent installs Pacemaker on one node after the other.
       return groups.length < 2 || isAgentCluster(facts)
         ? []
-        : { message: `The nodes are managed by different software: ${groupWords(groups)}.` };
+        : {
+            message: `The nodes are managed by different software: ${groupWords(groups)}.`,
+            remedy:
+              'Install and start the missing software, or remove those nodes from the cluster. A node that only adds a vote needs no change.',
+          };
     },
   },
 ];
