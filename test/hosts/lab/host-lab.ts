@@ -138,6 +138,11 @@ export class HostLab {
     return parseRuns(await readFile(this.#runLog, 'utf8'));
   }
 
+  /** The command line that runs a program on the side of the switches, where the port of a NIC is named like net10-hp1. */
+  onSwitches(line: readonly string[]): [string, ...string[]] {
+    return this.#rack.inside(line);
+  }
+
   /** Lets root of `from` log in to `to` by key, without questions. */
   async allowLogin(from: Host, to: Host): Promise<void> {
     const key = await from.run(

@@ -33,7 +33,6 @@ export const NOT_ENABLED: Fault = {
   impact: 'redundancy',
   during: ['membership', 'ha', 'host'],
   explanation: 'A service that the cluster needs does not start at boot on a node.',
-  fix: 'remedy',
 };
 
 /** The name by which the cluster software looks for this host. Pacemaker needs the host name only if the nodelist has no name for it. */

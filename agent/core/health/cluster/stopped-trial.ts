@@ -81,7 +81,6 @@ export const TIMER_STOPPED_FAULT: Fault = {
   during: 'never',
   explains: ['node-timer-stopped'],
   explanation: 'A change is on trial, and the timer that would roll it back is not running.',
-  fix: 'remedy',
   find: (_hosts, { cluster: { stoppedTrial } }) =>
     stoppedTrial === undefined ? [] : describeStoppedTrial(stoppedTrial),
 };

@@ -165,7 +165,7 @@ const qdeviceOnLink: CablingRule = (nodes) =>
     }),
     (names) =>
       `The route to the QDevice shares an interface with a link on ${names}. One failure can take away both the link and the QDevice vote.`,
-    'Reach the QDevice through a NIC that no link uses.',
+    'Route to the QDevice through a NIC that no link uses. An open connection keeps its old address, so then restart the QDevice client on one node at a time.',
   );
 
 const cabledNodes = new WeakMap<Facts, CabledNode[]>();
@@ -193,7 +193,6 @@ const entry = (id: string, severity: Severity, rule: CablingRule, explanation: s
     severity,
     impact: 'advice',
     explanation,
-    fix: 'remedy',
     rule,
     find: (_hosts: unknown, facts: Facts) => rule(listCabledNodes(facts)),
   }) as const;

@@ -1,7 +1,7 @@
 /** The faults of a change that is running, or has been rolled back. The comparison with its baseline finds the last three. */
 import type { Fault } from './fault.ts';
 
-const OF_CHANGE = { check: 'configuration', needs: [], fix: 'remedy' } as const;
+const OF_CHANGE = { check: 'configuration', needs: [] } as const;
 
 export const CHANGING: Fault = {
   ...OF_CHANGE,

@@ -128,14 +128,17 @@ export const LINK_FAULTS: readonly Fault[] = [
     needs: ['ringFaults'],
     severity: 'error',
     explanation: 'Corosync 1 or 2 has marked one of its redundant rings as faulty.',
-    fix: 'commands',
     find: (hosts) =>
       hosts.flatMap(({ name, observation }) =>
         (valueOf(observation.ringFaults) ?? []).map(({ link, fault }) => ({
           message: `Ring ${link} is faulty on ${name}: ${fault}.`,
           nodes: [name],
           subjects: [linkSubject(link)],
-          remedy: `Repair that network, then run on ${name}: corosync-cfgtool -r.`,
+          remedy: {
+            text: 'Check the cable and the switch of that network, and then enable the ring again.',
+            confirmation: `The network of ring ${link} works again.`,
+            steps: [{ node: name, title: 'Enable the faulty rings on all nodes', command: 'corosync-cfgtool -r' }],
+          },
         })),
       ),
   },

@@ -65,7 +65,7 @@ function findMissingEvidence(hosts: readonly HostFacts[], facts: Facts): string 
     : `no node reports whether pve-cluster is running on ${listed(namesOf(unseen))}.`;
 }
 
-const MISSING = { check: 'reboot', needs: [], severity: 'info', impact: 'advice', fix: 'remedy' } as const;
+const MISSING = { check: 'reboot', needs: [], severity: 'info', impact: 'advice' } as const;
 
 export const MISSING_FACT_FAULTS: readonly Fault[] = [
   {

@@ -41,7 +41,6 @@ const VERSIONS = {
   needs: ['software'],
   severity: 'warning',
   impact: 'advice',
-  fix: 'remedy',
 } as const;
 
 const listMajors = (facts: Facts): string[] =>
