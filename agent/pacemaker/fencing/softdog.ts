@@ -1,6 +1,7 @@
 /** Finds a node's watchdog, and gives a node without a card the kernel's softdog, to which Proxmox VE falls back too. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { LOAD_SOFTDOG, LOADS_SOFTDOG, SOFTDOG_DROP_IN } from '../../core/pacemaker/fencing/sbd.ts';
 import { replaceFile } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
 
@@ -12,13 +13,10 @@ export type Watchdog = 'card' | 'softdog' | 'softdog until reboot' | 'loadable' 
 
 const WATCHDOGS: readonly Watchdog[] = ['card', 'softdog', 'softdog until reboot', 'loadable', 'container', 'none'];
 
-const DROP_IN = '/etc/systemd/system/sbd.service.d/ringmaster-softdog.conf';
-
-/** modules-load.d(5) would obey Ubuntu's blacklist of watchdogs, and would load softdog beside a card that is added later. */
 // shellcheck skip: This is a unit of systemd.
 const DROP_IN_TEXT = `# Written by Ringmaster: this node has no watchdog card, so sbd feeds the kernel's softdog.
 [Service]
-ExecStartPre=/bin/sh -c '[ -e /dev/watchdog ] || modprobe softdog'
+${LOAD_SOFTDOG}
 `;
 
 /**
@@ -28,8 +26,7 @@ ExecStartPre=/bin/sh -c '[ -e /dev/watchdog ] || modprobe softdog'
 export const WATCHDOG_SHELL = `if [ -e /dev/watchdog ]; then
   if [ ! -d /sys/module/softdog ] || [ "$(cat /sys/class/watchdog/watchdog0/identity 2>/dev/null || echo Software Watchdog)" != 'Software Watchdog' ]
   then echo watchdog card
-  elif [ -f ${DROP_IN} ] || [ ! -e /sys/module/softdog/initstate ] ||
-    grep -qsE '^[[:space:]]*softdog([[:space:]]|$)' /etc/modules /etc/modules-load.d/*.conf /usr/lib/modules-load.d/*.conf
+  elif [ ! -e /sys/module/softdog/initstate ] || ${LOADS_SOFTDOG}
   then echo watchdog softdog
   else echo watchdog softdog until reboot; fi
 elif [ "$(readlink /proc/self/ns/pid)" != 'pid:[4026531836]' ] || [ "$(readlink /proc/self/ns/net)" != "$(readlink /proc/1/ns/net)" ] ||
@@ -90,6 +87,6 @@ export async function ensureWatchdog(machine: WatchdogMachine, node: string, may
     const why = mayLoad ? whyNoSoftdog(watchdog) : null;
     throw new Error(`${node} has no /dev/watchdog${why === null ? '' : `, and ${why}`}`);
   }
-  await machine.write(DROP_IN, DROP_IN_TEXT);
+  await machine.write(SOFTDOG_DROP_IN, DROP_IN_TEXT);
   return true;
 }

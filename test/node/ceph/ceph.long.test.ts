@@ -52,7 +52,7 @@ describe('a cluster with Ceph', { skip: whyNoLab || (unpacked === null && "Debia
       JSON.stringify(unchecked),
     );
     return findings.flatMap(({ id, remedy }) =>
-      id === 'ceph-noout' ? (/"(.*)"/.exec(remedy?.text ?? '')?.[1] ?? '') : [],
+      id === 'ceph-noout' ? (remedy?.steps?.[0]?.command ?? '') : [],
     );
   };
 

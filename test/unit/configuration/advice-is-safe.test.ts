@@ -67,7 +67,8 @@ test('the advice of the health check ends its finding and does no harm, alone an
   forAllClusters(70, [...TIMER_FINDINGS, 'no-fencing'], (cluster) => {
     const before = checkHealth(cluster);
     const advised = before.filter(({ id }) => TIMER_FINDINGS.includes(id));
-    const textOf = ({ remedy }: Finding): string => remedy?.text ?? '';
+    const textOf = ({ remedy }: Finding): string =>
+      remedy?.steps?.map(({ command }) => command).join('\n') ?? remedy?.text ?? '';
     for (const found of advised) {
       const after = checkHealth(follow(cluster, textOf(found)));
       const isNew = ({ id, severity }: Finding): boolean =>

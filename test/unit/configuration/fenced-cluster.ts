@@ -178,11 +178,10 @@ function listHarmsNow(cluster: FencedCluster): string[] {
 const STEP = new RegExp(
   [
     /crm_attribute --name (?<name>[\w-]+) --(?:update (?<value>\w+)|delete)/,
-    /"sbd (?:-d \S+ )+-1 (?<watchdog>\d+) -4 (?<msgwait>\d+) create"/,
+    /sbd (?:-d \S+ )+-1 (?<watchdog>\d+) -4 (?<msgwait>\d+) create/,
     /(?<raised>[\w-]+)(?: of sbd\.service)? from \d+ s to (?<to>\d+) s/,
-    /(?<![\w-])(?<key>[\w-]+)=(?<assigned>\w+)(?<option> and remove -1 from SBD_OPTS)?/,
-    /Use the same (?<same>SBD_.*?) on all nodes/,
-    /(?<restart>restart Corosync|start the cluster again)/,
+    /(?<![\w-])(?<key>[\w-]+)=(?<assigned>\w+)(?<option> and remove -1 from SBD_OPTS|\|' -e \S+SBD_OPTS=\|)?/,
+    /(?<restart>restart Corosync|start the cluster again|systemctl (?:re)?start corosync)/,
   ]
     .map(({ source }) => source)
     .join('|'),
@@ -220,16 +219,12 @@ export function follow(start: FencedCluster, advice: string): FencedCluster {
     assert.ok(isRead && !(usesNewNames && prefix === 'stonith'), `the CIB does not use ${name}: ${advice}`);
   };
   for (const { 0: step, groups = {} } of advice.matchAll(STEP)) {
-    const { assigned, key, msgwait, name, option, raised, restart, same, to, value, watchdog } = groups;
+    const { assigned, key, msgwait, name, option, raised, restart, to, value, watchdog } = groups;
     const target = name ?? raised ?? key ?? '';
     const wanted = value ?? to ?? assigned;
     if (restart !== undefined) {
       const fatal = known.filter((harm) => harm.endsWith(NO_START) || harm.endsWith(RESET));
       assert.deepEqual(fatal, [], `at the restart in: ${advice}`);
-    } else if (same !== undefined) {
-      const model = { ...cluster.nodes.at(-1)?.settings };
-      const names = same.match(/SBD_\w+/g) ?? [];
-      onEachNode(step, (_node, settings) => names.forEach((own) => (settings[own] = model[own] ?? '')));
     } else if (watchdog !== undefined) {
       cluster.disks = cluster.disks.map(() => ({ watchdogS: Number(watchdog), msgwaitS: Number(msgwait) }));
     } else if (wanted === undefined) {

@@ -372,8 +372,8 @@ test('a flag of Ceph that was left behind is one finding, however many nodes tel
     /^Ceph has the noout flag set on h1, although its OSDs are up/,
   );
   assert.deepEqual(
-    checkup.findings.flatMap(({ id, remedy }) => (id === 'ceph-noout' ? remedy?.text : [])),
-    ['If the maintenance is over, run "ceph osd unset-group noout h1" on db1.'],
+    checkup.findings.flatMap(({ id, remedy }) => (id === 'ceph-noout' ? remedy?.steps : [])),
+    [{ node: 'db1', title: 'Unset noout', command: 'ceph osd unset-group noout h1' }],
   );
   const late = await node.answer('osd dump', '', 124).shell(leftFlagsScript(20));
   assert.match(uncheckedWords(checked(() => ({ ceph: late }))).join(), /Ceph flags: "ceph osd dump" timed out/);

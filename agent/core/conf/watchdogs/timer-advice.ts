@@ -42,22 +42,36 @@ export interface TimerWishes {
   readonly delaysStart?: boolean;
 }
 
-/** Each has the steps as sentences, and is empty when nothing is to be done. */
-export interface TimerAdvice {
-  readonly startTimeout: string;
-  readonly startDelay: string;
-  readonly fencingTimeout: string;
-  readonly watchdogWait: string;
-  /** SBD_WATCHDOG_TIMEOUT, or the headers of the disks. */
-  readonly watchdog: string;
-  /** What must be corrected before sbd starts again. */
-  readonly beforeRestart: string;
+/** A null `value` deletes the property. `watchdog` and `headers` include the restart that they need. */
+export type TimerEdit =
+  | { readonly kind: 'property'; readonly name: string; readonly value: number | null }
+  | { readonly kind: 'start-timeout' | 'start-delay' | 'watchdog'; readonly seconds: number }
+  | { readonly kind: 'headers'; readonly node: string; readonly command: string };
+
+export interface TimerStep {
+  readonly text: string;
+  /** Missing when a fact that the edit needs is unknown. */
+  readonly edit?: TimerEdit;
 }
 
-export const RESTART_IN_TURN = 'then restart Corosync on one node at a time';
+type Steps = readonly TimerStep[];
+
+/** Each has its steps, or their sentences. It is empty when nothing is to be done. */
+export interface TimerAdvice<Part = string> {
+  readonly startTimeout: Part;
+  readonly startDelay: Part;
+  readonly fencingTimeout: Part;
+  readonly watchdogWait: Part;
+  /** SBD_WATCHDOG_TIMEOUT, or the headers of the disks. */
+  readonly watchdog: Part;
+  /** What must be corrected before sbd starts again. */
+  readonly beforeRestart: Part;
+}
+
+const RESTART_IN_TURN = 'then restart Corosync on one node at a time';
 
 /** crmsh keeps the timeout in this file, which would override the file of "systemctl edit". */
-const SBD_DROP_IN = '/etc/systemd/system/sbd.service.d/sbd_delay_start.conf';
+export const SBD_DROP_IN = '/etc/systemd/system/sbd.service.d/sbd_delay_start.conf';
 
 export const describeStartTimeout = (seconds: number): string =>
   `set TimeoutStartSec=${seconds} under [Service] in ${SBD_DROP_IN}, and run "systemctl daemon-reload"`;
@@ -65,24 +79,30 @@ export const describeStartTimeout = (seconds: number): string =>
 export const describeSetProperty = (name: string, value: string | number): string =>
   `Run "crm_attribute --name ${name} --update ${value}".`;
 
-export const joinSteps = (...steps: readonly string[]): string => steps.filter((step) => step !== '').join(' ');
+export const describeSteps = (steps: Steps): string => steps.map(({ text }) => text).join(' ');
+
+const setProperty = (name: string, value: number | null): TimerStep => ({
+  text: value === null ? `Run "crm_attribute --name ${name} --delete".` : describeSetProperty(name, value),
+  edit: { kind: 'property', name, value },
+});
 
 const longest = (values: readonly (number | null)[]): number => Math.max(0, ...values.map((value) => value ?? 0));
 
 interface WatchdogChange {
   /** The settings of each node afterwards. */
   readonly after: readonly SbdSetup[];
-  readonly step: string;
+  readonly steps: Steps;
 }
 
 function planDiskless(nodes: readonly NodeSbdSetup[], leastS: number): WatchdogChange {
   const watchdogS = longest([leastS, ...nodes.map(({ sbd }) => sbd.watchdogS)]);
   const option = nodes.some(({ sbd }) => sbd.hasTimeoutOption === true) ? ' and remove -1 from SBD_OPTS' : '';
+  const text = `On every node, set SBD_WATCHDOG_TIMEOUT=${watchdogS}${option}, ${RESTART_IN_TURN}.`;
   return {
     after: nodes.map(({ sbd }) => ({ ...sbd, watchdogS })),
-    step: nodes.every(({ sbd }) => sbd.watchdogS === watchdogS)
-      ? ''
-      : `On every node, set SBD_WATCHDOG_TIMEOUT=${watchdogS}${option}, ${RESTART_IN_TURN}.`,
+    steps: nodes.every(({ sbd }) => sbd.watchdogS === watchdogS)
+      ? []
+      : [{ text, edit: { kind: 'watchdog', seconds: watchdogS } }],
   };
 }
 
@@ -93,19 +113,24 @@ function planHeaders(nodes: readonly NodeSbdSetup[], wantedS: number | undefined
   const msgwaitS = longest([leastWaitS(watchdogS), ...disks.map((disk) => disk.msgwaitS)]);
   const unchanged = nodes.map(({ sbd }) => sbd);
   const isAlike = disks.every((disk) => disk.watchdogS === watchdogS && disk.msgwaitS === msgwaitS);
-  if (isAlike && findShortMsgwait(disks) === undefined) return { after: unchanged, step: '' };
+  if (isAlike && findShortMsgwait(disks) === undefined) return { after: unchanged, steps: [] };
   // Device names may differ between the nodes.
   const writer = nodes.find(({ sbd }) => sbd.disks.length > 0 && sbd.hasUnreadableDisk !== true);
   if (writer === undefined)
-    return { after: unchanged, step: 'Make all sbd disks readable first, because they need new headers together.' };
+    return {
+      after: unchanged,
+      steps: [{ text: 'Make all sbd disks readable first, because they need new headers together.' }],
+    };
   const devices = quoteAll(writer.sbd.disks.flatMap(({ device }) => ['-d', device]));
+  const command = `sbd ${devices} -1 ${watchdogS} -4 ${msgwaitS} create`;
+  const text = `Put Pacemaker into maintenance mode, and stop the cluster on all nodes. Run "${command}" on ${writer.name}, start the cluster again, and end maintenance mode.`;
   return {
     after: unchanged.map((sbd) => ({
       ...sbd,
       watchdogS,
       disks: writer.sbd.disks.map(({ device }) => ({ device, watchdogS, msgwaitS })),
     })),
-    step: `Put Pacemaker into maintenance mode, and stop the cluster on all nodes. Run "sbd ${devices} -1 ${watchdogS} -4 ${msgwaitS} create" on ${writer.name}, start the cluster again, and end maintenance mode.`,
+    steps: [{ text, edit: { kind: 'headers', node: writer.name, command } }],
   };
 }
 
@@ -116,35 +141,34 @@ function planWatchdogWait({ fencing, nodes }: TimerSubject, after: readonly SbdS
   const waitS = leastWaitS(longest(timeouts));
   const cib = fencing?.cib;
   const hasDisk = nodes.some(({ sbd }) => sbd.hasDisk);
-  if (nodes.length === 0) return { waitS: presentS, step: '' };
+  if (nodes.length === 0) return { waitS: presentS, steps: [] };
   if (fencing === undefined || cib === undefined) {
-    const step = `Unless it is 0, raise ${describeProperty(cib, 'watchdog-timeout')} to at least ${waitS}.`;
-    return { waitS: Math.max(waitS, presentS), step: hasDisk ? '' : step };
+    const text = `Unless it is 0, raise ${describeProperty(cib, 'watchdog-timeout')} to at least ${waitS}.`;
+    return { waitS: Math.max(waitS, presentS), steps: hasDisk ? [] : [{ text }] };
   }
   const inUse = namesToSet(cib, 'watchdog-timeout').filter((name) => readWatchdogWait(cib, name) !== 0);
-  if (inUse.length === 0) return { waitS: 0, step: '' };
-  if (mustNotWaitForWatchdog(fencing, hasDisk)) {
-    const steps = namesToDelete(cib, 'watchdog-timeout').map((name) => `Run "crm_attribute --name ${name} --delete".`);
-    return { waitS: 0, step: joinSteps(...steps) };
-  }
+  if (inUse.length === 0) return { waitS: 0, steps: [] };
+  if (mustNotWaitForWatchdog(fencing, hasDisk))
+    return { waitS: 0, steps: namesToDelete(cib, 'watchdog-timeout').map((name) => setProperty(name, null)) };
   const short = inUse.filter((name) => {
     const seconds = readWatchdogWait(cib, name);
     return seconds < 0 ? new Set(timeouts).size > 1 : seconds < waitS;
   });
   return {
     waitS: Math.max(waitS, presentS),
-    step: joinSteps(...short.map((name) => describeSetProperty(name, waitS))),
+    steps: short.map((name) => setProperty(name, waitS)),
   };
 }
 
-function planFencingTimeout(fencing: PacemakerFencing | undefined, seconds: number): string {
-  if (fencing === undefined) return `Raise ${describeProperty(undefined, 'timeout')} to at least ${seconds}.`;
+function planFencingTimeout(fencing: PacemakerFencing | undefined, seconds: number): Steps {
+  if (fencing === undefined)
+    return [{ text: `Raise ${describeProperty(undefined, 'timeout')} to at least ${seconds}.` }];
   const { cib, timeout } = fencing;
   const short =
     cib === undefined
       ? [timeout.name].filter(() => timeout.seconds < seconds)
       : namesToSet(cib, 'timeout').filter((name) => readFencingTimeout(cib, name) < seconds);
-  return joinSteps(...short.map((name) => describeSetProperty(name, seconds)));
+  return short.map((name) => setProperty(name, seconds));
 }
 
 /** An administrator who has turned the delay off has nodes that boot slowly enough, and "yes" follows the watchdog by itself. */
@@ -162,15 +186,17 @@ function planStart(before: readonly SbdSetup[], after: readonly SbdSetup[], requ
   ]);
   const neededS = computeStartTimeoutS(sleepS);
   const timeouts = before.map(({ startTimeoutS }) => startTimeoutS);
-  return {
-    timeout: timeouts.some((timeoutS) => timeoutS !== null && timeoutS < neededS)
-      ? `On every node, ${describeStartTimeout(longest([neededS, ...timeouts]))}.`
-      : '',
-    delay: setsDelay ? `On every node, set SBD_DELAY_START=${delayS}.` : '',
-  };
+  const seconds = longest([neededS, ...timeouts]);
+  const timeout: Steps = timeouts.some((timeoutS) => timeoutS !== null && timeoutS < neededS)
+    ? [{ text: `On every node, ${describeStartTimeout(seconds)}.`, edit: { kind: 'start-timeout', seconds } }]
+    : [];
+  const delay: Steps = setsDelay
+    ? [{ text: `On every node, set SBD_DELAY_START=${delayS}.`, edit: { kind: 'start-delay', seconds: delayS } }]
+    : [];
+  return { timeout, delay };
 }
 
-export function adviseTimers(subject: TimerSubject, wishes: TimerWishes = {}): TimerAdvice {
+export function planTimerSteps(subject: TimerSubject, wishes: TimerWishes = {}): TimerAdvice<Steps> {
   const { confs, fencing, nodes } = subject;
   const times = confs.map((conf) => fencingTimes({ conf }));
   const ringS = longest([subject.ringS ?? 0, ...times.map((own) => own.ringS)]);
@@ -196,15 +222,28 @@ export function adviseTimers(subject: TimerSubject, wishes: TimerWishes = {}): T
   );
   const delayS = longest(required.map(({ startDelayS }) => startDelayS));
   const start = planStart(before, after, delayS, wishes.delaysStart === true);
-  const change = joinSteps(diskless.step, headers.step);
-  const watchdog = change === '' ? '' : joinSteps(start.timeout, start.delay, fencingTimeout, wait.step, change);
+  const change = [...diskless.steps, ...headers.steps];
+  const watchdog =
+    change.length === 0 ? [] : [...start.timeout, ...start.delay, ...fencingTimeout, ...wait.steps, ...change];
   const cannotStart = before.some(({ startDelayS, startTimeoutS }) => outlastsStartTimeout(startDelayS, startTimeoutS));
   return {
     startTimeout: start.timeout,
-    startDelay: start.delay === '' ? '' : joinSteps(start.timeout, start.delay),
+    startDelay: start.delay.length === 0 ? [] : [...start.timeout, ...start.delay],
     fencingTimeout,
-    watchdogWait: wait.step === '' ? '' : joinSteps(wait.waitS === 0 ? '' : fencingTimeout, wait.step),
+    watchdogWait: wait.steps.length === 0 || wait.waitS === 0 ? wait.steps : [...fencingTimeout, ...wait.steps],
     watchdog,
-    beforeRestart: isDistrusting ? watchdog : cannotStart ? start.timeout : '',
+    beforeRestart: isDistrusting ? watchdog : cannotStart ? start.timeout : [],
+  };
+}
+
+export function adviseTimers(subject: TimerSubject, wishes: TimerWishes = {}): TimerAdvice {
+  const plan = planTimerSteps(subject, wishes);
+  return {
+    startTimeout: describeSteps(plan.startTimeout),
+    startDelay: describeSteps(plan.startDelay),
+    fencingTimeout: describeSteps(plan.fencingTimeout),
+    watchdogWait: describeSteps(plan.watchdogWait),
+    watchdog: describeSteps(plan.watchdog),
+    beforeRestart: describeSteps(plan.beforeRestart),
   };
 }

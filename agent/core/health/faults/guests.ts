@@ -5,6 +5,7 @@
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
 import { quote } from '../../shell-word.ts';
+import type { FixStep, Remedy } from '../finding.ts';
 import { clockOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { VmFacts } from '../observation/on-demand.ts';
@@ -41,14 +42,38 @@ const lacksOn = (node: string, support: VmSupport, vms: readonly VmFacts[], call
 const named = (vmids: readonly number[]): string =>
   `${verbFor(vmids, 'VM', 'VMs')} ${listed(vmids.toSorted((one, other) => one - other).map(String))}`;
 
+const setMachine = (node: string, vmid: number, machine: string): FixStep => ({
+  node,
+  title: `Set the machine type of VM ${vmid}`,
+  command: `qm set ${vmid} --machine ${quote(machine)}`,
+});
+
+/** A new type is other hardware for the guest, so the administrator chooses the moment. */
+function adviseMachine(all: Hosts, vmids: readonly number[]): Remedy | null {
+  const hosts = listVmHosts(all);
+  const supports = [...hosts.map(({ support }) => support), freshSystem(NEXT)];
+  const steps = hosts.flatMap(({ name, support, vms }) =>
+    vms.flatMap(({ isQ35, vmid }) => {
+      const machine = vmids.includes(vmid) ? commonMachine(isQ35, support, supports) : null;
+      return machine === null ? [] : setMachine(name, vmid, machine);
+    }),
+  );
+  const text =
+    'Choose a machine type that all nodes support. A running VM gets it when it is shut down and started again.';
+  return steps.length === 0 ? null : { text, steps, isManual: true };
+}
+
 /** One occurrence for each option. `predicate` ends the sentence that begins with the machines. */
-const groupByOption = (all: readonly Found[], predicate: (option: string) => string): Occurrence[] =>
-  [...Map.groupBy(all, ({ option }) => option)].map(([option, same]) => ({
-    message: `${named([...new Set(same.map(({ vmid }) => vmid))])} ${predicate(option)}.`,
-    nodes: [...new Set(same.map(({ node }) => node))],
-    evidence: same.map(({ node, reason, vmid }) => ({ node, text: `VM ${vmid}: ${reason}.` })),
-    remedy: same[0]?.remedy ?? null,
-  }));
+const groupByOption = (hosts: Hosts, all: readonly Found[], predicate: (option: string) => string): Occurrence[] =>
+  [...Map.groupBy(all, ({ option }) => option)].map(([option, same]) => {
+    const vmids = [...new Set(same.map(({ vmid }) => vmid))];
+    return {
+      message: `${named(vmids)} ${predicate(option)}.`,
+      nodes: [...new Set(same.map(({ node }) => node))],
+      evidence: same.map(({ node, reason, vmid }) => ({ node, text: `VM ${vmid}: ${reason}.` })),
+      remedy: (option === 'machine' ? adviseMachine(hosts, vmids) : null) ?? same[0]?.remedy ?? null,
+    };
+  });
 
 const vmsOn = ({ observation }: Hosts[number]): readonly VmFacts[] => valueOf(observation.treeFiles)?.vms ?? [];
 
@@ -61,7 +86,7 @@ const listVmHosts = (hosts: Hosts) =>
 function findUpgradeRisks(all: Hosts): Occurrence[] {
   const hosts = listVmHosts(all).filter(({ support }) => support.system === FORMER);
   const lacks = hosts.flatMap(({ name, vms }) => lacksOn(name, freshSystem(NEXT), vms, 'Debian 13'));
-  const lacking = groupByOption(lacks, (option) =>
+  const lacking = groupByOption(all, lacks, (option) =>
     option === 'machine'
       ? 'will be assigned a different machine type on Debian 13 and cannot be live-migrated there'
       : `will not start after an upgrade to Debian 13, because of ${option}`,
@@ -69,11 +94,11 @@ function findUpgradeRisks(all: Hosts): Occurrence[] {
   // A start pins the type, so these machines were started by an older agent, or never.
   const unpinned = hosts.flatMap(({ name, support, vms }): Occurrence | [] => {
     const loose = vms.filter(({ isWindows, needs }) => isWindows && needs.machine === null);
-    const lines = loose.flatMap(({ isQ35, vmid }) => {
+    const steps = loose.flatMap(({ isQ35, vmid }) => {
       const machine = commonMachine(isQ35, support, []);
-      return machine === null ? [] : `qm set ${vmid} --machine ${machine}`;
+      return machine === null ? [] : setMachine(name, vmid, machine);
     });
-    if (lines.length === 0) return [];
+    if (steps.length === 0) return [];
     return {
       message: `Windows in ${named(loose.map(({ vmid }) => vmid))} may detect different hardware after an upgrade to Debian 13.`,
       severity: 'info',
@@ -82,7 +107,11 @@ function findUpgradeRisks(all: Hosts): Occurrence[] {
         node: name,
         text: `The configuration of VM ${vmid} does not pin a machine type.`,
       })),
-      remedy: { text: `Pin the machine type on ${name} before the upgrade.`, command: lines.join('; ') },
+      remedy: {
+        text: `Pin the machine type on ${name} before the upgrade.`,
+        command: steps.map(({ command }) => command).join('; '),
+        steps,
+      },
     };
   });
   return [...lacking, ...unpinned];
@@ -134,7 +163,7 @@ function findFailedBackups(hosts: Hosts): Occurrence[] {
         text: `${vmid === null ? 'The job' : `Guest ${vmid}`}${storage === null ? '' : ` to ${storage}`}, ${utc(endMs)}: ${asSentence(error ?? '')}`,
       })),
       remedy: {
-        text: `Read the task log on ${node}, fix the cause, and run the backup again.`,
+        text: `Read the task log on ${node}, fix the cause, and run the backup job again.${own.some(({ isGone }) => isGone) ? ' Remove the guests that no longer exist from the job.' : ''}`,
         command: `pvenode task log ${quote(own[0]?.upid ?? '')}`,
       },
     };
@@ -155,6 +184,12 @@ const findFailedReplication = (hosts: Hosts): Occurrence[] =>
         remedy: {
           text: `Check that ${target} is reachable and has the same storage, with enough free space. Proxmox VE retries within 30 minutes.`,
           command: `cat ${quote(`/var/log/pve/replicate/${jobs[0]?.id ?? ''}`)}`,
+          steps: jobs.map(({ id }) => ({
+            node,
+            title: `Retry job ${id} once the cause is fixed`,
+            command: `pvesr schedule-now ${quote(id)}`,
+          })),
+          isManual: true,
         },
       };
     }),
@@ -180,7 +215,7 @@ export const GUEST_FAULTS = onDemand(GUESTS, {
     explanation: 'The node of a VM lacks its CPU type, firmware or machine type.',
     find(hosts) {
       const lacks = listVmHosts(hosts).flatMap(({ name, support, vms }) => lacksOn(name, support, vms));
-      return groupByOption(lacks.filter(preventsStart), (option) => `cannot start, because of ${option}`);
+      return groupByOption(hosts, lacks.filter(preventsStart), (option) => `cannot start, because of ${option}`);
     },
   },
   'debian-upgrade': {
@@ -194,7 +229,7 @@ export const GUEST_FAULTS = onDemand(GUESTS, {
       const lacks = listVmHosts(hosts).flatMap(({ name, support }) =>
         lacksOn(name, support, hosts.filter((other) => other.name !== name).flatMap(vmsOn)),
       );
-      return groupByOption(lacks, (option) => `cannot migrate to some nodes because of ${option}`);
+      return groupByOption(hosts, lacks, (option) => `cannot migrate to some nodes because of ${option}`);
     },
   },
 });

@@ -1,5 +1,6 @@
 /** Faults of the machines under the nodes: /etc/pve, disks, Ceph and clocks. */
 import { quote } from '../../shell-word.ts';
+import type { Remedy } from '../finding.ts';
 import { clocks } from '../network/rules.ts';
 import { unwritableDisks } from '../node/machine.ts';
 import { hasAgent } from '../observation/host-state.ts';
@@ -15,16 +16,43 @@ const SLOW_MS = 1_000;
 /** Clocks that a time server over the internet sets may differ by less. Milliseconds. */
 const CLOCK_WARNING_MS = 500;
 
-const unwritable = (id: string, state: string): Entry => ({
+const freeSpace = (folder: string): Remedy => ({
+  text: 'Delete or move files on that disk. The command lists its largest directories.',
+  command: `du -xh --max-depth=3 "$(findmnt -n -o TARGET -T ${quote(folder)} | tail -n 1)" | sort -h | tail`,
+});
+
+/** A remount would hide the damage for which the kernel has made the file system read-only. */
+const remount = (folder: string, node: string): Remedy => ({
+  text: 'Check the kernel log first. After disk errors, fix the disk and reboot, so that the file system is checked. If there are none, remount it, and remove any "ro" from its line in /etc/fstab.',
+  command: 'dmesg --level=err,warn',
+  steps: [
+    {
+      node,
+      title: 'Remount the disk',
+      command: `mount -o remount,rw "$(findmnt -n -o TARGET -T ${quote(folder)} | tail -n 1)"`,
+    },
+  ],
+  isManual: true,
+});
+
+const unwritable = (id: string, state: string, advise: (folder: string, node: string) => Remedy): Entry => ({
   needs: ['disks'],
   impact: 'redundancy',
   explains: [`node-${id}`, 'disk-low'],
   explanation: `A disk that holds cluster data or logs is ${state}.`,
   find: (hosts) =>
     hosts.flatMap(({ name, observation }) =>
-      unwritableDisks({ disks: valueOf(observation.disks) ?? [], hostname: name })
-        .filter((found) => found.id === id)
-        .map(({ evidence, message, remedy }) => ({ message, summary: 'Disk fault', nodes: [name], evidence, remedy })),
+      listOnce(valueOf(observation.disks) ?? [], ({ device }) => device).flatMap((disk) =>
+        unwritableDisks({ disks: [disk], hostname: name })
+          .filter((found) => found.id === id)
+          .map(({ evidence, message, remedy }) => ({
+            message,
+            summary: 'Disk fault',
+            nodes: [name],
+            evidence,
+            remedy: disk.freeFiles === 0 && !disk.isReadOnly ? remedy : advise(disk.folder, name),
+          })),
+      ),
     ),
 });
 
@@ -94,16 +122,19 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
       },
     })),
   },
-  'disk-read-only': unwritable('disk-read-only', 'read-only'),
-  'disk-full': unwritable('disk-full', 'full'),
+  'disk-read-only': unwritable('disk-read-only', 'read-only', remount),
+  'disk-full': unwritable('disk-full', 'full', freeSpace),
   'disk-low': {
     explanation: 'A disk that holds cluster data or logs has less than 5% and 512 MiB free.',
     ...onEachHost('disks', (disks, { name }) => {
       const low = disks.find(({ freeBytes, totalBytes }) => freeBytes < Math.min(LOW.bytes, totalBytes * LOW.share));
       if (low === undefined) return false;
       const seen = `${Math.floor(low.freeBytes / MIB)} of ${Math.round(low.totalBytes / MIB)} MiB are free.`;
-      const remedy = { text: 'Free up disk space.', command: `df -h ${low.folder}` };
-      return { message: `The disk that holds ${low.folder} on ${name} is nearly full.`, seen, remedy };
+      return {
+        message: `The disk that holds ${low.folder} on ${name} is nearly full.`,
+        seen,
+        remedy: freeSpace(low.folder),
+      };
     }),
   },
   'disk-slow': {
@@ -130,7 +161,11 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
           message: `Ceph has the noout flag set on ${target ?? 'the whole cluster'}, although its OSDs are up: it will not rebalance data if one of them fails.`,
           nodes: nodes.flatMap(({ name }) => (name === (setFor ?? target) ? name : [])),
           evidence: [{ node, text: `"ceph osd dump" shows the flag.${origin}` }],
-          remedy: `If the maintenance is over, run "${unset}" on ${node}.`,
+          remedy: {
+            text: 'Unset the flag when the maintenance is over.',
+            confirmation: 'The maintenance for which noout was set is over.',
+            steps: [{ node, title: 'Unset noout', command: unset }],
+          },
         };
       });
     },

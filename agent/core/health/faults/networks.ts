@@ -3,6 +3,7 @@ import { familyOf, networkOf, plainAddress } from '../../conf/address.ts';
 import { isInNetwork } from '../../conf/datacenter.ts';
 import { bundledLinks, cmapOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import { quote } from '../../shell-word.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { addressesOf, hasAgent, isProxmox, usesBundledEngine } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -57,6 +58,7 @@ function findDifferingMtus(hosts: Hosts, facts: Facts, link: number): Occurrence
   });
   const groups = [...Map.groupBy(ends, ({ mtu }) => mtu)].sort((a, b) => a[1].length - b[1].length || b[0] - a[0]);
   if (groups.length < 2) return null;
+  const [usual] = groups.at(-1) ?? [];
   const sizes = listed(groups.map(([mtu, some]) => `${mtu} on ${listed(some.map(({ node }) => node))}`));
   return {
     message: `The MTU of link ${link} differs: ${sizes}.`,
@@ -64,7 +66,16 @@ function findDifferingMtus(hosts: Hosts, facts: Facts, link: number): Occurrence
     evidence: groups.flatMap(([, some]) =>
       some.map(({ card, mtu, node }) => ({ node, text: `${card} has MTU ${mtu}.` })),
     ),
-    remedy: MTU_REMEDY,
+    remedy: {
+      text: `${MTU_REMEDY} These steps choose ${usual}, which also affects other traffic on the interface. Put the value into the network configuration too.`,
+      steps: ends.flatMap(({ card, mtu, node }) =>
+        mtu === usual
+          ? []
+          : { node, title: `Set the MTU of ${card}`, command: `ip link set ${quote(card)} mtu ${usual}` },
+      ),
+      isManual: true,
+      isTemporary: true,
+    },
   };
 }
 
@@ -125,6 +136,7 @@ function findSharing(
     return isSpared || shared.length === 0 ? [] : { name: host.name, shared };
   });
   const lacksFreeLink = sharing.some(({ shared }) => shared.length === links.length);
+  const free = links.find((link) => !sharing.some(({ shared }) => shared.some((own) => own.link === link)));
   const harm = lacksFreeLink
     ? 'The competing traffic delays cluster traffic, and nodes may drop out of the cluster.'
     : 'At least one other cluster link is not affected by the load on the shared NIC.';
@@ -133,8 +145,14 @@ function findSharing(
     severity: lacksFreeLink ? 'warning' : 'info',
     evidence: sharing.flatMap(({ name, shared }) => shared.map(({ text }) => ({ node: name, text }))),
     remedy: lacksFreeLink
-      ? { text: 'Add a link on a dedicated NIC.', action: { kind: 'add-link' } }
-      : 'Give that link the highest knet_link_priority.',
+      ? {
+          text: 'Add a link on a dedicated NIC, and give it the highest knet_link_priority.',
+          action: { kind: 'add-link' },
+        }
+      : {
+          text: `Give ${free === undefined ? 'a link on a dedicated NIC' : `link ${free}`} the highest knet_link_priority, with link_mode passive.`,
+          action: { kind: 'edit-conf' },
+        },
   }));
 }
 
@@ -167,7 +185,8 @@ function migrationUses(facts: Facts, host: HostFacts): Use[] {
 function findMigrationSetting(all: Hosts): Occurrence | Occurrence[] {
   const hosts = all.filter(({ observation }) => hasAgent(observation));
   const settings = hosts.flatMap(({ observation }) => valueOf(observation.treeSettings)?.migration ?? []);
-  const remedy = 'Change "migration:" in /etc/pve/datacenter.cfg.';
+  const remedy =
+    'In /etc/pve/datacenter.cfg, write "migration: secure", followed by ",network=" and a network if it has its own.';
   const wrong = settings.find((setting) => !setting.ok);
   if (wrong !== undefined) return { message: `Guest data cannot be migrated: ${wrong.error}.`, remedy };
   const network = hosts.map(migrationNetwork).find((own) => own !== null);

@@ -2,16 +2,18 @@
 import { listed } from '../../conf/named-node.ts';
 import { propertyName } from '../../conf/watchdogs/fencing-properties.ts';
 import { longestDelayS, sbdWaitS, type PacemakerFencing } from '../../conf/watchdogs/fencing-setup.ts';
-import { describeSetProperty } from '../../conf/watchdogs/timer-advice.ts';
 import { computeTimers, mustNotWaitForWatchdog } from '../../conf/watchdogs/timer-limits.ts';
 import { leastWaitS } from '../../conf/watchdogs/times.ts';
+import { quote } from '../../shell-word.ts';
+import type { FixStep } from '../finding.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { fencingSetupOf } from '../observation/fencing.ts';
-import { hasAgent, runsDaemon } from '../observation/host-state.ts';
+import { hasAgent, isQuorateHost, runsDaemon } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { CibFencing } from '../observation/settings.ts';
 import { confOf, onDemand, seenOn, type Entry, type Seen } from './on-demand.ts';
-import { adviseOnTimers, lenientRingS, listEarlyNodes, listSbdNodes, ringSOf } from './sbd-timers.ts';
+import { fixTimers, setProperty } from './sbd-steps.ts';
+import { lenientRingS, listEarlyNodes, listSbdNodes, ringSOf } from './sbd-timers.ts';
 
 interface Subject {
   readonly facts: Facts;
@@ -34,6 +36,12 @@ const onCib = (explanation: string, find: (subject: Subject) => Seen | Seen[]): 
   },
 });
 
+const setOption = ({ name: node }: HostFacts, id: string, name: string, value: string | null): FixStep => ({
+  node,
+  title: value === null ? `Delete ${name} of ${id}` : `Set ${name} of ${id}`,
+  command: `crm_resource --resource ${quote(id)} ${value === null ? `--delete-parameter ${name}` : `--set-parameter ${name} --parameter-value ${quote(value)}`}`,
+});
+
 const nodesDiffer = onCib('Pacemaker’s nodes do not match corosync.conf.', ({ facts, host }) => {
   const known = valueOf(host.observation.pacemaker)?.nodes.filter(({ nodeId }) => nodeId !== null) ?? [];
   const stale = known.filter(({ nodeId }) => !facts.nodes.some((node) => node.nodeId === nodeId));
@@ -44,10 +52,22 @@ const nodesDiffer = onCib('Pacemaker’s nodes do not match corosync.conf.', ({ 
   );
   const odd = [...stale, ...renamed];
   if (odd.length === 0) return [];
+  const gone = odd.flatMap(({ name, state }) => (state === 'offline' || state === 'unclean' ? name : []));
   return {
     message: `Pacemaker's nodes do not match corosync.conf: ${listed(odd.map(({ name }) => name))}. Pacemaker may try to fence a node that no longer exists.`,
     seen: `crm_mon lists ${listed(odd.map(({ name, nodeId }) => `${name} with ID ${nodeId}`))}.`,
-    remedy: 'If the node was removed or renamed, run "crm_node --force --remove NAME" for its old name.',
+    remedy:
+      gone.length === 0
+        ? 'Restart Corosync and Pacemaker on that node, so that it takes its name from corosync.conf. Then check again.'
+        : {
+            text: 'Remove the old names from Pacemaker.',
+            confirmation: `No host runs the cluster or its resources as ${listed(gone)} any more.`,
+            steps: gone.map((name) => ({
+              node: host.name,
+              title: `Remove ${name}`,
+              command: `crm_node --force --remove ${quote(name)}`,
+            })),
+          },
   };
 });
 
@@ -57,13 +77,17 @@ const dlmPolicy = onCib('DLM runs, but no-quorum-policy is not freeze.', ({ cib,
   return {
     message: 'DLM needs no-quorum-policy=freeze. Without quorum it cannot stop, and the failed stop fences every node.',
     seen: `no-quorum-policy is ${policy}.`,
-    remedy: describeSetProperty('no-quorum-policy', 'freeze'),
+    remedy: {
+      text: 'Freeze the resources without quorum.',
+      steps: [setProperty(host.name, 'no-quorum-policy', 'freeze')],
+    },
   };
 });
 
 const quorumIgnored = onCib('no-quorum-policy is ignore.', ({ cib, facts: { nodes }, host }) => {
   if (cib.properties['no-quorum-policy'] !== 'ignore') return [];
   const { quorum } = confOf(host);
+  const isQuorate = isQuorateHost(host.observation);
   const needsBoth = nodes.length === 2 && !quorum.twoNode && quorum.device === null;
   return {
     message:
@@ -71,7 +95,11 @@ const quorumIgnored = onCib('no-quorum-policy is ignore.', ({ cib, facts: { node
     // With two_node each of two nodes has quorum alone, so the policy changes little.
     severity: nodes.length > 2 ? 'warning' : 'info',
     seen: 'no-quorum-policy is ignore.',
-    remedy: `${needsBoth ? 'Set "two_node: 1" or add a QDevice first, so that one node alone keeps quorum. ' : ''}${describeSetProperty('no-quorum-policy', 'stop')}`,
+    remedy: {
+      text: `${needsBoth ? 'Set "two_node: 1" or add a QDevice first, so that one node alone keeps quorum. ' : ''}Let a node without quorum stop its resources.${isQuorate ? '' : ' Wait until the cluster has quorum, or they stop at once.'}`,
+      steps: [setProperty(host.name, 'no-quorum-policy', 'stop')],
+      ...((needsBoth || !isQuorate) && { isManual: true }),
+    },
   };
 });
 
@@ -84,7 +112,11 @@ const watchdogWait = onCib('Pacemaker’s wait for the watchdog does not fit sbd
   const { hasDisk, watchdogS } = slowest.sbd;
   const name = propertyName(cib, 'watchdog-timeout');
   const seen = `${name} is ${watchdogWaitS} s, and the watchdog timeout on ${slowest.name} is ${watchdogS} s.`;
-  const warn = (message: string): Seen => ({ message, seen, remedy: adviseOnTimers(facts).watchdogWait });
+  const warn = (message: string): Seen => ({
+    message,
+    seen,
+    remedy: fixTimers(facts, 'watchdogWait', `Adjust ${name} to sbd.`),
+  });
   if (mustNotWaitForWatchdog(fencing, hasDisk))
     return warn(`${name} is set, although sbd has a disk. A node that still reads the disk does not reset itself.`);
   const harm = 'A node may count as fenced while it still runs.';
@@ -102,7 +134,7 @@ const fencingTimeout = onCib('The fencing timeout is too short.', ({ facts, fenc
   if (!isEnabled || leastS === null || timeout.seconds >= leastS - 1) return [];
   const waitS = sbd === null ? 0 : (sbdWaitS(fencing, sbd) ?? 0);
   const seen = `${timeout.name} is ${timeout.seconds} s, token and consensus take ${ringSOf(host)} s${waitS === 0 ? '' : `, and sbd needs ${waitS} s`}.`;
-  const found = { seen, remedy: adviseOnTimers(facts).fencingTimeout };
+  const found = { seen, remedy: fixTimers(facts, 'fencingTimeout', `Raise ${timeout.name}.`) };
   return timeout.seconds <= waitS
     ? { ...found, message: `${timeout.name} ends before sbd can confirm that a node is fenced.`, impact: 'redundancy' }
     : { ...found, message: `${timeout.name} leaves less margin than crmsh and SUSE recommend.`, severity: 'info' };
@@ -115,7 +147,7 @@ const startDelay = onCib('SBD_DELAY_START is too short for a VM.', ({ facts, fen
   return {
     message: `A fenced VM can boot before its fencing is confirmed, and Pacemaker then exits there: ${listed(early.map(({ name }) => name))}.`,
     seen: `sbd on ${first.name} delays its start by ${first.sbd.startDelayS} s.`,
-    remedy: adviseOnTimers(facts).startDelay,
+    remedy: fixTimers(facts, 'startDelay', 'Delay the start of sbd. That takes effect at the next boot.'),
   };
 });
 
@@ -127,21 +159,35 @@ const fenceRace = onCib('Two nodes have no fencing delay.', ({ fencing, host }) 
   return {
     message: 'If the link between the two nodes fails, they can fence each other at the same time.',
     seen: 'No fence device has pcmk_delay_max or pcmk_delay_base, and priority-fencing-delay is not set.',
-    remedy: 'Set pcmk_delay_max=30s on the fence device, or add a QDevice in the app.',
+    remedy: {
+      text: 'Delay fencing by a random time, or add a QDevice in the app.',
+      steps: fencing.devices.map(({ id }) => setOption(host, id, 'pcmk_delay_max', '30s')),
+    },
   };
 });
 
-const unsafeOptions = onCib('A fence device has action or method=cycle.', ({ fencing }) =>
+const unsafeOptions = onCib('A fence device has action or method=cycle.', ({ fencing, host }) =>
   fencing.devices.flatMap(({ id, options }) => {
+    // Pacemaker takes the option for the action that a reboot maps to.
+    const kept = options['action'] === 'off' ? [setOption(host, id, 'pcmk_reboot_action', 'off')] : [];
     const action = {
       message: `The fence device ${id} has the deprecated option "action", which overrides what Pacemaker asks for.`,
       seen: `action is ${options['action']}.`,
-      remedy: 'Remove it, and use pcmk_off_action or pcmk_reboot_action instead.',
+      remedy: {
+        text:
+          kept.length === 0
+            ? 'Remove the option.'
+            : 'Replace it with pcmk_reboot_action, so that a fenced node still stays off.',
+        steps: [...kept, setOption(host, id, 'action', null)],
+      },
     };
     const cycle = {
       message: `The fence device ${id} can report success before the node is off.`,
       seen: 'method is cycle.',
-      remedy: 'Set method=onoff on the device.',
+      remedy: {
+        text: 'Let the device switch the node off, verify that, and switch it on again.',
+        steps: [setOption(host, id, 'method', 'onoff')],
+      },
     };
     return [...(options['action'] ? [action] : []), ...(options['method'] === 'cycle' ? [cycle] : [])];
   }),

@@ -1,6 +1,6 @@
 /** The sbd nodes of a health check, and the one set of timer values from which all its findings take their advice. */
 import type { PacemakerFencing, SbdSetup } from '../../conf/watchdogs/fencing-setup.ts';
-import { adviseTimers, type TimerAdvice } from '../../conf/watchdogs/timer-advice.ts';
+import { planTimerSteps, type TimerAdvice, type TimerStep } from '../../conf/watchdogs/timer-advice.ts';
 import { computeTimers } from '../../conf/watchdogs/timer-limits.ts';
 import { clusterFencingOf, sbdSetupOf } from '../observation/fencing.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -16,7 +16,7 @@ export interface SbdNode extends HostFacts {
   readonly details: SbdDetails;
 }
 
-const listAdopted = (facts: Facts): HostFacts[] =>
+export const listAdopted = (facts: Facts): HostFacts[] =>
   listAnswering(facts).filter(({ observation }) => !hasAgent(observation));
 
 /** The nodes on which sbd runs. */
@@ -52,14 +52,14 @@ export const differsInStartDelay = (nodes: readonly SbdNode[]): boolean =>
   new Set(nodes.map(({ details }) => details.settings['SBD_DELAY_START'])).size > 1 &&
   nodes.some(({ sbd }) => sbd.startDelayS > 0);
 
-export function adviseOnTimers(facts: Facts): TimerAdvice {
+export function adviseOnTimers(facts: Facts): TimerAdvice<readonly TimerStep[]> {
   const hosts = listAdopted(facts);
   const setup = clusterFencingOf(hosts);
   const fencing = setup?.manager === 'pacemaker' ? setup : undefined;
   const nodes = listSbdNodes(facts);
   const confs = [...new Set(hosts.map(confTextOf).filter(Boolean))];
   const isEarly = fencing?.isEnabled === true && listEarlyNodes(facts, fencing).length > 0;
-  return adviseTimers(
+  return planTimerSteps(
     { confs, ringS: Math.max(0, ...hosts.map(ringSOf)), fencing, nodes },
     { delaysStart: isEarly || differsInStartDelay(nodes) },
   );

@@ -1,6 +1,9 @@
 /** Faults of the SSH between the nodes, which migrations and changes of the cluster need. */
-import { finding, type Finding } from '../finding.ts';
-import { isProxmox } from '../observation/host-state.ts';
+import { familyOf, plainAddress, specialOf } from '../../conf/address.ts';
+import { quoteAll } from '../../shell-word.ts';
+import type { Facts } from '../cluster/facts.ts';
+import { finding, type Finding, type Remedy } from '../finding.ts';
+import { addressesOf, isProxmox } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { onDemand, onEachHost } from './on-demand.ts';
 
@@ -8,10 +11,35 @@ export const loginsRefused = (name: string): Finding =>
   finding('ssh-refused', 'warning', `The other nodes cannot log in to ${name}, so no guest can migrate there.`, {
     nodes: [name],
     remedy: {
-      text: `Run "pvecm updatecerts" on ${name}, and on the other nodes if that does not help.`,
+      text: `Restore the keys of the cluster on ${name}, and on the other nodes if that does not help.`,
       command: 'pvecm updatecerts',
+      steps: [{ node: name, title: 'Restore the SSH keys of the cluster', command: 'pvecm updatecerts' }],
     },
   });
+
+/** sshd takes the first value of a keyword, and a Match block overrides the global one. Debian includes this folder first. */
+const FORWARDING_FILE = '/etc/ssh/sshd_config.d/00-migration.conf';
+const FORWARDING = [
+  'DisableForwarding no',
+  'AllowTcpForwarding local',
+  'AllowStreamLocalForwarding local',
+  'PermitOpen any',
+];
+
+/** A migration may come from any address of a node, because datacenter.cfg chooses its network. */
+function allowForwarding(node: string, { hosts, nodes }: Facts): Remedy {
+  const addresses = [
+    ...nodes.flatMap((other) => (other.name === node ? [] : other.addresses)),
+    ...hosts.flatMap((other) => (other.name === node ? [] : addressesOf(other.observation))),
+  ].flatMap(({ address }) => (familyOf(address) === null || specialOf(address) !== null ? [] : plainAddress(address)));
+  const lines = quoteAll([`Match User root Address ${[...new Set(addresses)].join(',')}`, ...FORWARDING]);
+  const command = `printf '%s\\n' ${lines} > ${FORWARDING_FILE} && sshd -t && systemctl reload ssh`;
+  return {
+    text: 'Allow local forwarding for root from the other nodes. A node that joins later needs its addresses in that file too.',
+    confirmation: `The security policy of ${node} allows SSH forwarding for root from the other nodes.`,
+    steps: [{ node, title: 'Allow forwarding', command }],
+  };
+}
 
 const SSH = { check: 'management', impact: 'redundancy' } as const;
 
@@ -19,15 +47,15 @@ export const SSH_FAULTS = onDemand(SSH, {
   'ssh-refused': { explanation: 'A node refuses the SSH keys of the other nodes.' },
   'ssh-no-forwarding': {
     explanation: 'The sshd of a node forbids the forwarding that a live migration needs.',
-    ...onEachHost('forwardingBan', (setting, { name, observation }, { nodes }) => {
+    ...onEachHost('forwardingBan', (setting, { name, observation }, facts) => {
       const { guests = 0, migration } = valueOf(observation.treeSettings) ?? {};
       // Only Proxmox VE sends an insecure migration past SSH.
       const isBypassed = isProxmox(observation) && migration?.ok === true && migration.value.isInsecure;
-      if (guests === 0 || nodes.length < 2 || isBypassed) return false;
+      if (guests === 0 || facts.nodes.length < 2 || isBypassed) return false;
       return {
         message: `VMs cannot be live-migrated to ${name}: its sshd forbids forwarding.`,
         seen: `"sshd -T" prints ${setting}.`,
-        remedy: `Allow local forwarding for root in /etc/ssh/sshd_config on ${name}, for instance in a Match block for the other nodes, and reload sshd.`,
+        remedy: allowForwarding(name, facts),
       };
     }),
   },

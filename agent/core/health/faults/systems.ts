@@ -1,10 +1,13 @@
 /** Faults of the operating systems of the nodes: time, versions, names of interfaces, and the programs that corosync.conf needs. */
 import { plainAddress } from '../../conf/address.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
+import { quote } from '../../shell-word.ts';
+import { groupsBy } from '../cluster/hosts.ts';
+import type { Remedy } from '../finding.ts';
 import { hasGhostMemberBug } from '../cluster/missed-change.ts';
-import { addressesOf, packageOf, runsPacemaker } from '../observation/host-state.ts';
+import { addressesOf, packageOf, proxmoxVersionOf, runsPacemaker } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
-import { confTextOf, lookUp, onDemand, withEvidence } from './on-demand.ts';
+import { confTextOf, lookUp, onDemand, withEvidence, type Entry, type Hosts } from './on-demand.ts';
 import { mixed } from './versions.ts';
 
 const SYSTEM = { check: 'reboot', severity: 'info' } as const;
@@ -21,17 +24,85 @@ const SUPPORTED = {
 
 const isOlder = (version: string, other: string): boolean => version.localeCompare(other, 'en', { numeric: true }) < 0;
 
-const describeUnsupported = ({ observation }: HostFacts): string =>
-  Object.entries(SUPPORTED)
-    .flatMap(([name, { excluded, oldest }]) => {
-      const version = usedPackageOf(observation, name)?.replace(/^\d+:/, '');
-      if (version === undefined) return [];
-      if (excluded !== null && version.startsWith(excluded)) return `${name} ${version} is excluded by SUSE.`;
-      return isOlder(/^[\d.]*\d/.exec(version)?.[0] ?? oldest, oldest)
-        ? `${name} ${version} is older than ${oldest}.`
-        : [];
-    })
+const listUnsupported = ({ observation }: HostFacts) =>
+  Object.entries(SUPPORTED).flatMap(([name, { excluded, oldest }]) => {
+    const version = usedPackageOf(observation, name)?.replace(/^\d+:/, '');
+    if (version === undefined) return [];
+    if (excluded !== null && version.startsWith(excluded))
+      return { name, text: `${name} ${version} is excluded by SUSE.` };
+    return isOlder(/^[\d.]*\d/.exec(version)?.[0] ?? oldest, oldest)
+      ? { name, text: `${name} ${version} is older than ${oldest}.` }
+      : [];
+  });
+
+const describeUnsupported = (host: HostFacts): string =>
+  listUnsupported(host)
+    .map(({ text }) => text)
     .join(' ');
+
+/** yum is also a name of dnf. */
+const UPDATERS = [
+  [/debian|ubuntu/i, 'apt-get update && apt-get install --only-upgrade --yes'],
+  [/suse|sles/i, 'zypper --non-interactive update'],
+  [/red hat|rocky|alma|centos|oracle|fedora/i, 'yum --assumeyes update'],
+] as const;
+
+/** An update may restart the cluster services, so Repair does not run it. */
+function updatePackages(hosts: Hosts, packagesOf: (host: HostFacts) => readonly string[], text: string): Remedy {
+  const steps = hosts.flatMap((host) => {
+    const names = packagesOf(host).join(' ');
+    const updater = UPDATERS.find(([system]) => system.test(valueOf(host.observation.system)?.os ?? ''))?.[1];
+    if (names === '' || updater === undefined) return [];
+    return { node: host.name, title: `Update ${names}`, command: `${updater} ${names}` };
+  });
+  const advice = `${text} Drain and update one node at a time, and restart its cluster services afterwards.`;
+  return steps.length === 0 ? { text: advice } : { text: advice, steps, isManual: true };
+}
+
+/** Replaces the remedy of an entry with one that depends on the hosts. */
+const withRemedy = ({ find, ...entry }: Entry, advise: (hosts: Hosts) => Remedy | null): Entry => ({
+  ...entry,
+  find: (hosts, facts) =>
+    [find?.(hosts, facts) ?? []].flat().map((found) => ({ ...found, remedy: advise(hosts) ?? found.remedy ?? null })),
+});
+
+function mixedPackage(subject: string, name: string): Entry {
+  const read = ({ observation }: HostFacts): string | null => usedPackageOf(observation, name);
+  const text = 'Update the outdated nodes.';
+  return withRemedy(mixed(subject, read, text), (hosts) => {
+    const isOutdated = (own: string | null): boolean =>
+      own !== null && hosts.some((other) => isOlder(own, read(other) ?? own));
+    return updatePackages(hosts, (host) => (isOutdated(read(host)) ? [name] : []), text);
+  });
+}
+
+/** The zone of most nodes wins. */
+function useSameZone(hosts: Hosts): Remedy | null {
+  const [[offset, names = []] = []] = groupsBy(hosts, (host) => settingsOf(host)?.utcOffset ?? null);
+  const [zone] = hosts.flatMap((host) => (names.includes(host.name) ? (settingsOf(host)?.timeZone ?? []) : []));
+  if (zone === undefined) return null;
+  return {
+    text: 'Use the same zone on all nodes, so that logs and scheduled jobs agree.',
+    confirmation: `The scheduled jobs of these nodes may run by the time in ${zone}.`,
+    steps: hosts
+      .filter((host) => (settingsOf(host)?.utcOffset ?? offset) !== offset)
+      .map(({ name }) => ({
+        node: name,
+        title: 'Set the time zone',
+        command: `timedatectl set-timezone ${quote(zone)}`,
+      })),
+  };
+}
+
+/** Proxmox VE 8 has Corosync 3.1.9 at most. */
+function adviseOnDefect(hosts: Hosts): Remedy {
+  const affected = hosts.filter(describeDefect);
+  if (affected.some(({ observation }) => Number.parseInt(proxmoxVersionOf(observation) ?? '', 10) < 9))
+    return {
+      text: 'Proxmox VE 8 has no package with the fix, which comes with the upgrade to Proxmox VE 9. Until then, change corosync.conf only while all nodes are online.',
+    };
+  return updatePackages(affected, () => ['corosync'], 'Update to corosync 3.1.10-pve3 or later.');
+}
 
 /** Other distributions add fixes without changing the version, so only the packages of Proxmox can be judged. */
 function describeDefect({ observation }: HostFacts): string | null {
@@ -62,8 +133,6 @@ function readNics(host: HostFacts, { nodes }: Facts): string | null {
   return runsPacemaker(host.observation) && !nics.includes(undefined) ? nics.join(' + ') : null;
 }
 
-const UPDATE = 'Update the outdated nodes.';
-
 const settingsOf = ({ observation }: HostFacts) => valueOf(observation.hostSettings);
 
 export const SYSTEM_FAULTS = onDemand(SYSTEM, {
@@ -75,7 +144,7 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
     find: (hosts) =>
       withEvidence(hosts, describeMissingHeuristics, (names) => ({
         message: `A heuristic of the QDevice cannot run on ${names}, so that side loses every tie.`,
-        remedy: 'Install the program on every node, or correct its path in corosync.conf.',
+        remedy: 'Install the program on every node and make it executable, or correct its path in corosync.conf.',
       })),
   },
   'unsupported-version': {
@@ -85,7 +154,11 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
     find: (hosts) =>
       withEvidence(hosts, describeUnsupported, (names) => ({
         message: `The cluster software on ${names} is too old, or is a build with known defects.`,
-        remedy: 'Update the packages.',
+        remedy: updatePackages(
+          hosts,
+          (host) => listUnsupported(host).map(({ name }) => name),
+          'Update the packages, or the operating system if it has no newer ones.',
+        ),
       })),
   },
   'corosync-defect': {
@@ -94,7 +167,7 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
     find: (hosts) =>
       withEvidence(hosts, describeDefect, (names) => ({
         message: `Corosync on ${names} has a known defect: a node that boots with an older config_version can hang /etc/pve on all nodes.`,
-        remedy: 'Update to corosync 3.1.10-pve3 or later.',
+        remedy: adviseOnDefect(hosts),
       })),
   },
   'time-service': {
@@ -116,13 +189,16 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
     ({ observation }) => valueOf(observation.programs)?.qemu,
     'Update the outdated nodes: a running VM may fail to migrate to an older QEMU version.',
   ),
-  'time-zones': mixed(
-    'time zones',
-    (host) => settingsOf(host)?.utcOffset?.replace(/^/, 'UTC'),
-    'Set the same zone with "timedatectl set-timezone", so that logs and scheduled jobs agree.',
+  'time-zones': withRemedy(
+    mixed(
+      'time zones',
+      (host) => settingsOf(host)?.utcOffset?.replace(/^/, 'UTC'),
+      'Set the same zone with "timedatectl set-timezone", so that logs and scheduled jobs agree.',
+    ),
+    useSameZone,
   ),
-  'mixed-sbd': mixed('sbd versions', ({ observation }) => usedPackageOf(observation, 'sbd'), UPDATE),
-  'mixed-knet': mixed('libknet versions', ({ observation }) => packageOf(observation, 'libknet1'), UPDATE),
+  'mixed-sbd': mixedPackage('sbd versions', 'sbd'),
+  'mixed-knet': mixedPackage('libknet versions', 'libknet1'),
   'mixed-distribution': mixed(
     'operating systems',
     ({ observation }) => valueOf(observation.system)?.os,
@@ -136,6 +212,6 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
   'nic-names': mixed(
     'interface names for the cluster links',
     readNics,
-    'Use the same names on all nodes, or make sure that no resource names an interface.',
+    'Give the interfaces the same names on all nodes (systemd.link(5)), or make sure that no resource names an interface.',
   ),
 });

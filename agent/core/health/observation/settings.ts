@@ -5,6 +5,8 @@ export interface HostSettings {
   readonly architecture: string | null;
   /** `+0100` */
   readonly utcOffset: string | null;
+  /** `Europe/Vienna`. Missing when /etc/localtime is not a link. */
+  readonly timeZone?: string | undefined;
   /** Null without systemd. Then the time services are unknown too. */
   readonly platform: 'container' | 'vm' | 'metal' | null;
   readonly timeServices: readonly string[];
@@ -13,7 +15,9 @@ export interface HostSettings {
 }
 
 export interface SbdDetails {
-  /** The variables of its settings file. */
+  /** The path of its settings file. Missing in older recordings. */
+  readonly file?: string | undefined;
+  /** The variables of that file. */
   readonly settings: Readonly<Record<string, string>>;
   /** Null without a limit. */
   readonly startTimeoutS: number | null;
@@ -22,6 +26,8 @@ export interface SbdDetails {
   /** `header` is null when it cannot be read. */
   readonly disks: readonly {
     readonly device: string;
+    /** The nodes whose slot holds a message, such as `reset`. Read only with SBD_STARTMODE=clean. */
+    readonly messages?: readonly { readonly node: string; readonly message: string }[];
     readonly header: { readonly uuid: string; readonly watchdogS: number; readonly msgwaitS: number } | null;
   }[];
 }
