@@ -1,5 +1,9 @@
 /** The outputs are written after those of iproute2 6.1, nftables 1.0.6 and iptables 1.8.9. repair-network.long.test.ts has the real ones. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { cmapOf } from '../../../agent/core/conf/cmap.ts';
 import { rosterOf } from '../../../agent/core/repair/roster.ts';
@@ -8,7 +12,7 @@ import { findIptablesDrop } from '../../../agent/core/repair/network/iptables.ts
 import { findNftDrops } from '../../../agent/core/repair/network/nftables.ts';
 import type { Packet } from '../../../agent/core/repair/network/packet-filter.ts';
 import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
-import { readNetwork } from '../../../electron/host/drivers/repair/network-questions.ts';
+import { listNetworkQuestions, readNetwork } from '../../../electron/host/drivers/repair/network-questions.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import type { HostState } from './simulated-host.ts';
 
@@ -134,6 +138,89 @@ test('an address that the network configuration still has is assigned again, and
     'n3: ip address add 192.0.2.3/24 dev eth0',
   ]);
   assert.match(plan.conf.text, /192\.0\.2\.3/);
+});
+
+test('the NIC and the prefix of a missing address are read from each kind of network configuration', (t) => {
+  const root = mkdtempSync(join(tmpdir(), 'ringmaster-network-'));
+  t.after(() => rmSync(root, { recursive: true }));
+  const { command } = listNetworkQuestions([]).find(({ name }) => name === 'network-configured') ?? assert.fail();
+  const addresses = [{ interface: 'eth1', address: '198.51.100.3', prefix: 24 }];
+  const diagnose = (file: string, text: string): string => {
+    const path = join(root, file);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
+    const configured = execFileSync('sh', ['-c', command.replaceAll(' /etc/', ` ${root}/`)], { encoding: 'utf8' });
+    rmSync(path);
+    const [cause] = planWith({ configured }, {}, { addresses }).causes;
+    return cause?.commands?.[0]?.command ?? cause?.advice?.replace(root, '') ?? '';
+  };
+  const netplan = (device: string): string =>
+    `network:\n  ethernets:\n    eth9:\n      nameservers:\n        addresses: [192.0.2.3]\n\n    ${device}\n  version: 2\n`;
+  for (const [file, text] of [
+    [
+      'sysconfig/network-scripts/ifcfg-ring',
+      'PREFIX=16\nIPADDR=10.0.0.3\nIPADDR1="192.0.2.3"\nPREFIX1=28\nDEVICE=eth0\n',
+    ],
+    ['sysconfig/network-scripts/ifcfg-eth0', 'NETMASK=255.255.255.240\nIPADDR=192.0.2.3\n'],
+    ['sysconfig/network/ifcfg-eth0', "IPADDR_a='192.0.2.3'\nPREFIXLEN_a='28'\n"],
+    [
+      'network/interfaces',
+      'iface eth0 inet static\n\taddress 192.0.2.3\n\tnetmask 255.255.255.240\niface eth1 inet static\n\tnetmask 8\n',
+    ],
+    ['systemd/network/ring.network', '[Match]\nName=eth0\n[Network]\nAddress=192.0.2.3/28\n'],
+    [
+      'NetworkManager/system-connections/ring',
+      '[connection]\ninterface-name=eth0\n[ipv4]\naddress1=192.0.2.3/28,192.0.2.14\n',
+    ],
+    ['netplan/ring.yaml', netplan('eth0:\n      addresses: [10.0.0.3/8, "192.0.2.3/28"]')],
+    [
+      'netplan/ring.yaml',
+      netplan(
+        'ring:\n      addresses:\n      - 192.0.2.3/28\n      match:\n        driver: ixgbe\n      set-name: eth0',
+      ),
+    ],
+  ] as const)
+    assert.equal(diagnose(file, text), 'ip address add 192.0.2.3/28 dev eth0', text);
+  const unnamed = netplan('ring:\n      match:\n        driver: ixgbe\n      addresses: [192.0.2.3/28]');
+  assert.match(diagnose('netplan/ring.yaml', unnamed), /^Apply \/netplan\/ring.yaml again/);
+  assert.match(diagnose('sysconfig/network/ifcfg-eth0', 'IPADDR=192.0.2.3\n'), /^Apply /);
+});
+
+test('the MAC addresses of Azure, proxy ARP and InfiniBand are not taken for a duplicate address', () => {
+  const seen = (mac: string, addresses = ['192.0.2.3']): Outputs => ({
+    neighbors: addresses.map((address) => `${address} dev eth0 lladdr ${mac} REACHABLE`).join('\n'),
+  });
+  const port = 'fe:80:00:00:00:00:00:00:00:02:c9:03:00:0f:5b:31';
+  const infiniband = { nics: nic(3).replace(/link\/ether \S+/, `link/infiniband 80:00:02:08:${port}`) };
+  for (const [own, others] of [
+    [{}, seen('12:34:56:78:9a:bc')],
+    [{}, seen('02:00:00:00:00:99', ADDRESSES)],
+    [infiniband, seen(`00:00:02:09:${port}`)],
+  ] as const) {
+    assert.match(summarize(planWith({ ...own, iptables: DROP_ALL }, others))[0] ?? '', /The firewall drops/);
+    assert.equal(planWith(own, others).causes[0]?.kind, 'unknown');
+  }
+  assert.match(
+    summarize(planWith(infiniband, seen(`80:00:02:08:${port.replace(/31$/, '99')}`))).join(),
+    /in use twice/,
+  );
+});
+
+test('the firewall of Proxmox VE gets a rule in its own configuration, because it discards all others', () => {
+  const place = { family: 'inet', table: 'proxmox-firewall' };
+  const nftables = JSON.stringify({
+    nftables: [{ chain: { ...place, name: 'input', hook: 'input', policy: 'drop' } }],
+  });
+  const iptables =
+    '*filter\n:INPUT ACCEPT [0:0]\n:PVEFW-HOST-IN - [0:0]\n-A INPUT -j PVEFW-HOST-IN\n-A PVEFW-HOST-IN -j DROP\nCOMMIT';
+  const add = (node: string): string =>
+    `pvesh create /nodes/${node}/firewall/rules --type in --source 192.0.2.0/24 --proto udp --dport 5405 --action ACCEPT --enable 1`;
+  assert.deepEqual(summarize(planWith({ nftables })).slice(1), [
+    'n3: systemctl stop proxmox-firewall',
+    `n3: timeout 120 sh -c 'until ${add('n3')}; do sleep 3; done'`,
+    'n3: systemctl start proxmox-firewall',
+  ]);
+  assert.deepEqual(summarize(planWith({}, { iptables })).slice(1), [`n1: ${add('n1')}`, `n2: ${add('n2')}`]);
 });
 
 test('a split without a failed check stays unknown, and says what was checked', () => {

@@ -29,8 +29,8 @@ export interface LinkFault {
   readonly title: string;
   readonly evidence: string;
   readonly advice: string;
-  /** Null when no command can fix it. */
-  readonly command: string | null;
+  /** Empty when no command can fix it. All nodes run their first command before any runs its second. */
+  readonly commands: readonly string[];
 }
 
 /** `all`: the ends of this link on all nodes. */
@@ -64,26 +64,32 @@ const checkCarrier: Check = (own) => {
         title: `There is no carrier on ${names}`,
         evidence: `"ip link" shows NO-CARRIER for ${names}.`,
         advice: 'Check the cable, the transceiver and the switch port.',
-        command: null,
+        commands: [],
       }
     : {
         title: `The interface ${down.name} is down`,
         evidence: `"ip link" does not show the flag UP for ${down.name}.`,
-        advice: 'Bring the interface up.',
-        command: `ip link set ${quote(down.name)} up`,
+        advice: `Bring the interface up. ${MAKE_PERMANENT}`,
+        commands: [`ip link set ${quote(down.name)} up`],
       };
 };
 
 const checkAddress: Check = (own) => {
-  const { address, device, lacksAddress, network, prefix } = own;
-  if (!lacksAddress) return null;
-  const file = network.configured.find((configured) => configured.address === address)?.file;
-  const exists = nicOf(own) !== undefined;
+  const { address, device, lacksAddress, network } = own;
+  const configured = network.configured.find((candidate) => candidate.address === address);
+  if (!lacksAddress || configured === undefined) return null;
+  const { file, prefix } = configured;
+  const title = `The address ${address} is missing`;
+  const found = { title, evidence: `${file} assigns ${address}, but "ip address" does not list it.`, commands: [] };
+  if (device !== '' && nicOf(own) === undefined)
+    return { ...found, advice: `No interface ${device} exists. Check whether the NIC was renamed.` };
+  if (device === '' || prefix === null)
+    return { ...found, advice: `Apply ${file} again, and check the log of the network service if that fails.` };
   return {
-    title: `The address ${address} is missing`,
-    evidence: `${file} assigns ${address}, but "ip address" does not list it.`,
-    advice: exists ? 'Assign the address again.' : `No interface ${device} exists. Check whether the NIC was renamed.`,
-    command: exists ? `ip address add ${address}/${prefix} dev ${quote(device)}` : null,
+    ...found,
+    advice:
+      'Assign the address again. The command lasts until the next reboot, so check the log of the network service if the address was lost at boot.',
+    commands: [`ip address add ${address}/${prefix} dev ${quote(device)}`],
   };
 };
 
@@ -118,14 +124,16 @@ const checkRoute: Check = (own, peer) => {
       title: `A policy rule ${device === null ? 'discards the cluster traffic' : `sends the cluster traffic through ${device}`}`,
       evidence: `"ip rule" has "${rule.replace(/\s+/g, ' ')}". ${evidence}`,
       advice: `Exempt the cluster network from that rule. ${MAKE_PERMANENT}`,
-      command: `${ipOf(own)} rule add priority ${Math.max(1, Number.parseInt(rule, 10) - 1)} to ${destination} lookup main`,
+      commands: [
+        `${ipOf(own)} rule add priority ${Math.max(1, Number.parseInt(rule, 10) - 1)} to ${destination} lookup main`,
+      ],
     };
   if (!isOnLink(own, peer))
     return {
       title: `There is no route to ${peer.address}`,
       evidence,
       advice: 'Add a route through the gateway of that network.',
-      command: null,
+      commands: [],
     };
   // Only a route that is at least as specific can beat that of the subnet.
   const [, other, length = '128'] =
@@ -135,15 +143,23 @@ const checkRoute: Check = (own, peer) => {
     title: device === null ? `There is no route to ${destination}` : `The route to ${replaced} is wrong`,
     evidence,
     advice: `Route the cluster network directly through ${own.device}. ${MAKE_PERMANENT}`,
-    command: `${ipOf(own)} route replace ${replaced} dev ${quote(own.device)} src ${own.address}`,
+    commands: [`${ipOf(own)} route replace ${replaced} dev ${quote(own.device)} src ${own.address}`],
   };
 };
 
 const neighborOf = (own: LinkEnd, peer: LinkEnd) =>
   own.network.neighbors.find(({ address, device }) => plainAddress(address) === peer.address && device === own.device);
 
-const isForeignMac = (mac: string | null | undefined, { network }: LinkEnd): boolean =>
-  typeof mac === 'string' && !network.nics.some((nic) => nic.mac === mac);
+/** The network of Azure answers every ARP request with this address. */
+const AZURE_MAC = '12:34:56:78:9a:bc';
+
+/** An InfiniBand address begins with 4 bytes of flags and a queue number, which change. Its last 16 bytes name the port. */
+const toPortId = (mac: string): string => mac.split(':').slice(-16).join(':');
+
+function isForeignMac(mac: string | null | undefined, end: LinkEnd): boolean {
+  if (typeof mac !== 'string' || mac === AZURE_MAC || !nicOf(end)?.mac) return false;
+  return !end.network.nics.some((nic) => toPortId(nic.mac ?? '') === toPortId(mac));
+}
 
 const checkNeighbor: Check = (own, peer) => {
   const entry = neighborOf(own, peer);
@@ -152,7 +168,7 @@ const checkNeighbor: Check = (own, peer) => {
     title: `The static neighbor entry for ${peer.address} is wrong`,
     evidence: `"ip neighbor" has ${entry.mac}, but ${peer.name} has ${nicOf(peer)?.mac}.`,
     advice: `Delete the entry. ${MAKE_PERMANENT}`,
-    command: `ip neighbor delete ${peer.address} dev ${quote(own.device)}`,
+    commands: [`ip neighbor delete ${peer.address} dev ${quote(own.device)}`],
   };
 };
 
@@ -163,14 +179,16 @@ const checkDuplicate: Check = (own, peer, all) => {
   );
   // The bundled engine has no cmap, and probes all its peers.
   const seen = peer.isSending || engineOf(peer.node)?.engine === 'totem' ? neighborOf(peer, own)?.mac : null;
-  const claim = network.duplicates.find((duplicate) => duplicate.address === address);
-  if (holder === undefined && claim === undefined && !isForeignMac(seen, own)) return null;
+  // A router with proxy ARP answers for all nodes.
+  const isProxied = all.some((end) => end !== own && neighborOf(peer, end)?.mac === seen);
+  const claim = network.duplicates.find((duplicate) => duplicate.address === address && duplicate.mac !== AZURE_MAC);
+  if (holder === undefined && claim === undefined && (isProxied || !isForeignMac(seen, own))) return null;
   const other = holder?.name ?? `another device${(claim?.mac ?? seen) ? ` (${claim?.mac ?? seen})` : ''}`;
   return {
     title: `The address ${address} is in use twice`,
     evidence: `${own.name} has ${address}, and so does ${other}.`,
     advice: `Remove the address from ${other}.`,
-    command: null,
+    commands: [],
   };
 };
 
@@ -185,7 +203,7 @@ const checkReplies: Check = (own, peer, all) => {
     title: `No ARP or neighbor reply comes from ${own.device}`,
     evidence: `${own.device} has a carrier and the address ${own.address}, but "ip neighbor" on other nodes shows no MAC address for it.`,
     advice: 'Check the switch port and its VLAN, and that the cable goes to the right switch.',
-    command: null,
+    commands: [],
   };
 };
 
@@ -207,12 +225,23 @@ function findFirewallFault(own: LinkEnd, peer: LinkEnd, hook: Packet['hook']): L
     title: `The firewall drops ${isInput ? 'incoming' : 'outgoing'} packets to UDP port ${port}`,
     evidence: `${tool}: ${reason} drops them.`,
     advice: `Allow the cluster traffic. ${advice}`.trim(),
-    command,
+    commands: [command],
   });
+  // Proxmox VE rewrites its chains every few seconds from /etc/pve, which a node cannot change without quorum.
+  const describeProxmox = (service: string, reason: string): LinkFault => {
+    const peers = isInput ? `--type in --source ${subnet}` : `--type out --dest ${subnet}`;
+    const add = `pvesh create /nodes/${quote(own.name)}/firewall/rules ${peers} --proto udp --dport ${port} --action ACCEPT --enable 1`;
+    if (engineOf(own.node)?.quorum.quorate === true) return describe(service, reason, add, '');
+    const advice = 'The firewall of the node and its guests is off until the node has quorum and can store the rule.';
+    const retry = `timeout 120 sh -c ${quote(`until ${add}; do sleep 3; done`)}`;
+    return {
+      ...describe(service, reason, add, advice),
+      commands: [`systemctl stop ${service}`, retry, `systemctl start ${service}`],
+    };
+  };
   const iptables = isIpv6 ? 'ip6tables' : 'iptables';
   const reason = findIptablesDrop(network.firewall[iptables] ?? '', packet);
-  if (reason?.includes('PVEFW') === true)
-    return { ...describe(iptables, reason, ''), advice: 'Delete that rule under Firewall.', command: null };
+  if (reason?.includes('PVEFW') === true) return describeProxmox('pve-firewall', reason);
   if (reason !== null)
     return describe(
       iptables,
@@ -221,6 +250,7 @@ function findFirewallFault(own: LinkEnd, peer: LinkEnd, hook: Packet['hook']): L
     );
   const [drop] = findNftDrops(network.firewall.nftables ?? '', packet);
   if (drop === undefined) return null;
+  if (drop.table === 'inet proxmox-firewall') return describeProxmox('proxmox-firewall', drop.reason);
   if (drop.table === 'inet firewalld' && isInput) {
     const zone = `--zone="$(firewall-cmd --get-zone-of-interface=${quote(device)} || firewall-cmd --get-default-zone)"`;
     return describe(
@@ -249,14 +279,14 @@ const checkPort: Check = ({ address, isSending, network: { sockets }, port }) =>
       title: `${socket.process} is using UDP port ${port}`,
       evidence: `"ss -uap" shows ${socket.process} on ${socket.address}:${port}.`,
       advice: 'Stop that program, or move it to another port.',
-      command: null,
+      commands: [],
     };
   if (socket !== undefined || !isSending) return null;
   return {
     title: `Corosync is not listening on ${address}, UDP port ${port}`,
     evidence: '"ss -uap" shows no such socket.',
     advice: 'Restart Corosync. With Pacemaker, that moves the resources off this node.',
-    command: 'systemctl restart corosync',
+    commands: ['systemctl restart corosync'],
   };
 };
 
@@ -270,7 +300,7 @@ const checkMtu: Check = (own, peer, all) => {
     title: `The MTU of ${own.device} differs`,
     evidence: `It is ${mtu} on ${own.name}, and ${other} on ${peer.name}.`,
     advice: `Use the same MTU on all nodes. ${MAKE_PERMANENT}`,
-    command: `ip link set ${quote(own.device)} mtu ${other}`,
+    commands: [`ip link set ${quote(own.device)} mtu ${other}`],
   };
 };
 
@@ -279,9 +309,10 @@ export const CHECKS: readonly Check[] = [
   checkAddress,
   checkRoute,
   checkNeighbor,
+  (own, peer) => findFirewallFault(own, peer, 'output') ?? findFirewallFault(own, peer, 'input'),
+  // A rule that drops the packets is certain, and a foreign MAC address is only a sign.
   checkDuplicate,
   checkReplies,
-  (own, peer) => findFirewallFault(own, peer, 'output') ?? findFirewallFault(own, peer, 'input'),
   checkPort,
   checkMtu,
 ];

@@ -111,9 +111,10 @@ export function diagnoseNetwork(text: string, members: readonly Member[]): Netwo
         title: `Link ${first.link}: ${first.fault.title} on ${listed(nodes)}`,
         details: perNode.map(({ end, fault }) => `${end.name}: ${fault.evidence}`),
         advice: first.fault.advice,
-        commands: perNode.flatMap(({ end, fault: { command } }) =>
-          command === null ? [] : { where: end.name, command },
-        ),
+        commands: perNode
+          .flatMap(({ end, fault }) => fault.commands.map((command, turn) => ({ where: end.name, command, turn })))
+          .sort((a, b) => a.turn - b.turn)
+          .map(({ command, where }) => ({ where, command })),
       };
     },
   );

@@ -2,21 +2,43 @@
 import { plainAddress } from '../../../../agent/core/conf/address.ts';
 import { textOf, type Answers, type Question } from '../../../../agent/core/health/readers/sections.ts';
 import type { ConfiguredAddress, NetworkEvidence, Route } from '../../../../agent/core/repair/network/evidence.ts';
-import { quoteAll } from '../../../../agent/core/shell-word.ts';
+import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import { visibleText } from '../../../../agent/core/visible-text.ts';
 
 /** A host with many guests can have a very large ruleset. A cut one does not parse, and then proves nothing. */
 const LIMIT = 'head -c 4000000';
 
-/** Prints "FILE NIC ADDRESS[/PREFIX]" for ifupdown, systemd-networkd, NetworkManager, ifcfg and netplan. */
-const CONFIGURED = String.raw`for file in /etc/network/interfaces /etc/network/interfaces.d/* /etc/systemd/network/*.network \
+/**
+ * Prints "FILE NIC ADDRESS[/PREFIX]" for ifupdown, systemd-networkd, NetworkManager, ifcfg and netplan. The prefix may be a netmask on
+ * a line of its own, for a stanza of ifupdown or for the IPADDR with the same suffix. A key of netplan with "match" is not a NIC's name.
+ */
+// shellcheck skip: This is an awk program.
+const READ_ADDRESSES = String.raw`function add(text, key) { address[++count] = text; owner[count] = nic; group[count] = key }
+BEGIN { isIfcfg = file ~ /ifcfg-/; nic = isIfcfg ? substr(file, index(file, "ifcfg-") + 6) : "-" }
+{ sub(/#.*/, ""); gsub(/["\047]/, ""); depth = match($0, /[^ ]/); text = $0; sub(/^[ \t]+/, "", text)
+  words = split(text, word, /[][ \t=,]+/); name = word[1]; suffix = name; sub(/^[A-Z]+/, "", suffix) }
+words == 0 { next }
+file ~ /yaml$/ {
+  if (name ~ /^(ethernets|bonds|bridges|vlans):$/) nicDepth = -1
+  else if (nicDepth < 0 || depth == nicDepth) { nicDepth = depth; nic = name; sub(/:$/, "", nic) }
+  else if (name == "set-name:") renamed[nic] = word[2]
+  else if (name == "match:" && !(nic in renamed)) renamed[nic] = "-"
+  else if (name ~ /^(addresses:|-)$/) for (at = 2; at <= words; at++) if (word[at] ~ /\//) add(word[at], "")
+  next
+}
+name ~ /^(iface|Name|interface-name|DEVICE)$/ { nic = word[2]; stanza++ }
+name ~ /^([Aa]ddress(es)?[0-9]*|IPV6ADDR)$/ { add(word[2], "stanza " stanza) }
+name == "netmask" { mask["stanza " stanza] = word[2] }
+name ~ /^IPADDR/ { add(word[2], suffix) }
+name ~ /^PREFIX/ || (name ~ /^NETMASK/ && !(suffix in mask)) { mask[suffix] = word[2] }
+END { for (at = 1; at <= count; at++) {
+  own = isIfcfg ? nic : owner[at]
+  print file, (own in renamed ? renamed[own] : own), address[at] (address[at] !~ /\// && group[at] in mask ? "/" mask[group[at]] : "")
+} }`;
+
+const CONFIGURED = `for file in /etc/network/interfaces /etc/network/interfaces.d/* /etc/systemd/network/*.network \\
   /etc/NetworkManager/system-connections/* /etc/sysconfig/network-scripts/ifcfg-* /etc/sysconfig/network/ifcfg-* /etc/netplan/*.yaml; do
-  [ -f "$file" ] || continue
-  awk -v file="$file" '
-    BEGIN { nic = file ~ /ifcfg-/ ? substr(file, index(file, "ifcfg-") + 6) : "-" }
-    { sub(/#.*/, ""); gsub(/["\047]/, ""); split($0, word, /[][ \t=,]+/); first = word[1] == "" ? 2 : 1 }
-    word[first] ~ /^(iface|Name|interface-name|DEVICE)$/ { nic = word[first + 1] }
-    word[first] ~ /^([Aa]ddress(es:)?[0-9]*|IPADDR[0-9_]*|IPV6ADDR|-)$/ { print file, nic, word[first + 1] }' "$file"
+  [ ! -f "$file" ] || awk -v file="$file" ${quote(READ_ADDRESSES)} "$file"
 done`;
 
 /** `links`: the IP addresses of all nodes on each link. Policy rules may depend on the source, so each lookup names it. */
@@ -64,12 +86,19 @@ function readRoute(line: string): [string, Route] {
   return [plainAddress(address), { device: field(route, 'dev'), hasGateway: route.includes(' via '), table, text }];
 }
 
+/** Reads a length or a netmask. */
+function readPrefix(text: string): number | null {
+  if (/^\d+(\.\d+){3}$/.test(text))
+    return text.split('.').reduce((bits, byte) => bits + Number(byte).toString(2).replaceAll('0', '').length, 0);
+  return /^\d/.test(text) ? Number.parseInt(text, 10) : null;
+}
+
 function readConfigured(line: string): ConfiguredAddress {
   const [file = '', device = '-', cidr = ''] = line.split(' ');
-  const [address = '', prefix] = cidr.split('/');
+  const [address = '', prefix = ''] = cidr.split('/');
   return {
     address: plainAddress(address),
-    prefix: prefix === undefined ? null : Number.parseInt(prefix, 10),
+    prefix: readPrefix(prefix),
     device: /^[\w.-]{2,}$/.test(device) ? device : null,
     file: visibleText(file),
   };
@@ -85,7 +114,7 @@ export function readNetwork(answers: Answers, addresses: readonly string[]): Net
     const state = { isUp: has('UP'), hasCarrier: has('LOWER_UP'), master: field(line, 'master') };
     return name === undefined
       ? []
-      : { name, mac: field(line, 'link/ether'), mtu: Number(field(line, 'mtu')), ...state };
+      : { name, mac: field(line, 'link/(?:ether|infiniband)'), mtu: Number(field(line, 'mtu')), ...state };
   });
   if (nics.length === 0) return null;
   const complete = (name: string): string | null => (read(name)?.includes('\nCOMMIT') === true ? read(name) : null);
