@@ -66,13 +66,15 @@ const withRemedy = ({ find, ...entry }: Entry, advise: (hosts: Hosts) => Remedy 
     [find?.(hosts, facts) ?? []].flat().map((found) => ({ ...found, remedy: advise(hosts) ?? found.remedy ?? null })),
 });
 
-function mixedPackage(subject: string, name: string): Entry {
-  const read = ({ observation }: HostFacts): string | null => usedPackageOf(observation, name);
+/** `names`: the names that distributions have for the package. */
+function mixedPackage(subject: string, ...names: readonly string[]): Entry {
+  const listUsed = ({ observation }: HostFacts): string[] => names.filter((name) => usedPackageOf(observation, name));
+  const read = (host: HostFacts): string | null => usedPackageOf(host.observation, listUsed(host)[0] ?? '');
   const text = 'Update the outdated nodes.';
   return withRemedy(mixed(subject, read, text), (hosts) => {
     const isOutdated = (own: string | null): boolean =>
       own !== null && hosts.some((other) => isOlder(own, read(other) ?? own));
-    return updatePackages(hosts, (host) => (isOutdated(read(host)) ? [name] : []), text);
+    return updatePackages(hosts, (host) => (isOutdated(read(host)) ? listUsed(host) : []), text);
   });
 }
 
@@ -94,12 +96,12 @@ function useSameZone(hosts: Hosts): Remedy | null {
   };
 }
 
-/** Proxmox VE 8 has Corosync 3.1.9 at most. */
+/** The newest package of Proxmox VE 8 is 3.1.10-pve2~bpo12+1 (debian/changelog of corosync-pve, branch stable-8). */
 function adviseOnDefect(hosts: Hosts): Remedy {
   const affected = hosts.filter(describeDefect);
   if (affected.some(({ observation }) => Number.parseInt(proxmoxVersionOf(observation) ?? '', 10) < 9))
     return {
-      text: 'Proxmox VE 8 has no package with the fix, which comes with the upgrade to Proxmox VE 9. Until then, change corosync.conf only while all nodes are online.',
+      text: 'Proxmox VE 8 has no package with the fix, which comes with the upgrade to Proxmox VE 9. Until then, install the pending updates, and change corosync.conf only while all nodes are online.',
     };
   return updatePackages(affected, () => ['corosync'], 'Update to corosync 3.1.10-pve3 or later.');
 }
@@ -198,7 +200,7 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
     useSameZone,
   ),
   'mixed-sbd': mixedPackage('sbd versions', 'sbd'),
-  'mixed-knet': mixedPackage('libknet versions', 'libknet1'),
+  'mixed-knet': mixedPackage('libknet versions', 'libknet1', 'libknet1t64'),
   'mixed-distribution': mixed(
     'operating systems',
     ({ observation }) => valueOf(observation.system)?.os,

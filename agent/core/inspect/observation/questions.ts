@@ -32,7 +32,7 @@ export interface ObservationQuestion extends Question, Partial<Pick<ScheduledQue
   readonly needs?: 'corosync' | 'pacemaker' | 'proxmox' | 'pmxcfs' | 'agent';
 }
 
-const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 sbd pve-cluster pve-ha-manager pve-manager';
+const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 libknet1t64 sbd pve-cluster pve-ha-manager pve-manager';
 export const UNITS =
   'corosync corosync-qdevice corosync-qnetd pacemaker sbd dlm pve-cluster pve-ha-crm pve-ha-lrm watchdog-mux ringmaster-pmxcfs'.split(
     ' ',
