@@ -51,9 +51,7 @@ describe('a cluster with Ceph', { skip: whyNoLab || (unpacked === null && "Debia
       unchecked.every(({ check }) => check !== 'Ceph flags'),
       JSON.stringify(unchecked),
     );
-    return findings.flatMap(({ id, remedy }) =>
-      id === 'ceph-noout' ? (remedy?.steps?.[0]?.command ?? '') : [],
-    );
+    return findings.flatMap(({ id, remedy }) => (id === 'ceph-noout' ? (remedy?.steps?.[0]?.command ?? '') : []));
   };
 
   test('a mere client is not asked about a Ceph that does not answer, and a backup says no until it has ended', async () => {

@@ -232,6 +232,9 @@ export const NETWORK_FAULTS = onDemand(NETWORK, {
         (link) => findDifferingMtus(hosts, facts, link) ?? findLostLargePackets(hosts, facts, link),
       ),
   },
+  // The network test reports these two: network/rules.ts.
+  latency: { explanation: 'Packets between the nodes are delayed, or pass a router.' },
+  'network-untested': { impact: 'unknown', explanation: 'The network test could not measure a host or a path.' },
   storage: {
     explanation: 'Cluster traffic shares a NIC with NFS, iSCSI, Ceph, SMB or NVMe/TCP.',
     find: (hosts, facts) => findSharing(hosts, facts, 'storage', storageUses),

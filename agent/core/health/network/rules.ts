@@ -1,5 +1,6 @@
 /** The rules by which a network is fit for a cluster, each with its sentence and its remedy. */
 import { ACK_PORT, networkOf } from '../../conf/index.ts';
+import { listed } from '../../conf/named-node.ts';
 import { finding, worstFirst, type Evidence, type Finding, type Severity } from '../finding.ts';
 import type { Cell, ProbeResult, TestedAddress, TestedHosts } from './facts.ts';
 import { placesOf, type PathGroup } from './places.ts';
@@ -16,6 +17,30 @@ const MAX_LOSS_FOR_SIZES = 0.3;
 /** Every IPv6 network carries packets of this size, and so does every usable one with IPv4. Bytes. */
 const MIN_MTU = 1280;
 
+/** The entry of the catalogue for each rule. A finding keeps the id of its rule, because programs rely on it. */
+export const FAULT_OF_RULE = {
+  'no-packets': 'link-down',
+  'engine-port': 'link-down',
+  'engine-link': 'link-down',
+  loss: 'retransmits',
+  querier: 'retransmits',
+  multicast: 'retransmits',
+  'too-slow': 'latency',
+  slow: 'latency',
+  peaks: 'latency',
+  subnet: 'latency',
+  'ack-port': 'latency',
+  size: 'mtu',
+  clock: 'clock',
+  storage: 'storage',
+  unresolved: 'ring-name-unresolvable',
+  absent: 'network-untested',
+  'test-port': 'network-untested',
+  unmeasured: 'network-untested',
+  'not-measured': 'network-untested',
+} as const;
+type RuleId = keyof typeof FAULT_OF_RULE;
+
 /** An error means that a cluster does not work on this network, or not for long. */
 export interface NetworkFinding extends Finding {
   /** Null when it does not concern one link. */
@@ -29,7 +54,7 @@ export interface NetworkFinding extends Finding {
 const MAX_EVIDENCE = 6;
 
 interface Found extends Said {
-  readonly id: string;
+  readonly id: RuleId;
   readonly severity: Severity;
   readonly link: number | null;
   readonly cells: readonly Cell[];
@@ -45,6 +70,7 @@ function networkFinding(
   const evidence = cells.slice(0, MAX_EVIDENCE).flatMap((cell) => measurement(cell, name));
   return {
     ...finding(id, severity, message, { nodes, evidence, remedy }),
+    fault: FAULT_OF_RULE[id],
     link,
     cells: cells.map((cell) => ({ from: cell.from, to: cell.to, link: cell.link })),
     hosts,
@@ -95,7 +121,7 @@ interface Said {
 }
 
 interface CellRule {
-  readonly id: string;
+  readonly id: RuleId;
   readonly severity: Severity;
   /** Packets that were lost in a host's own queues cannot be the cause. */
   readonly provenWhenDisturbed?: boolean;
@@ -362,10 +388,7 @@ function linkOf(plan: TestedHosts, number: number): Link {
   };
 }
 
-const list = (words: Iterable<string | number>): string => {
-  const all = [...new Set(words)];
-  return all.length < 3 ? all.join(' and ') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`;
-};
+const list = (words: Iterable<string | number>): string => listed([...new Set(words)].map(String));
 const receivers = ({ cells }: PathGroup, on: Link): string => {
   const names = new Set(cells.map(({ to }) => on.name(to)));
   return names.size > 3 ? 'the other hosts' : list(names);

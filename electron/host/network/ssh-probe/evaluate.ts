@@ -3,7 +3,7 @@ import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { plainAddress } from '../../../../agent/core/conf/index.ts';
 import { finding, worstFirst } from '../../../../agent/core/health/finding.ts';
 import type { Cell, Gap, ProbeResult } from '../../../../agent/core/health/network/facts.ts';
-import { networkFindings, type NetworkFinding } from '../../../../agent/core/health/network/rules.ts';
+import { FAULT_OF_RULE, networkFindings, type NetworkFinding } from '../../../../agent/core/health/network/rules.ts';
 import { middle } from '../../../../agent/core/probe/result.ts';
 import { resolveAddress, type HostFacts } from './host-facts.ts';
 import { computeTiming, type Timing } from './latency.ts';
@@ -199,6 +199,7 @@ export function checkNames(
     const details = { nodes: [name], evidence: [], remedy: `Add the cluster addresses to /etc/hosts on ${name}.` };
     return {
       ...finding('unresolved', isUnknown ? 'error' : 'warning', message, details),
+      fault: FAULT_OF_RULE.unresolved,
       link: null,
       cells: [],
       hosts: [id],
