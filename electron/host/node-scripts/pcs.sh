@@ -32,6 +32,7 @@ print_pcs_facts() {
   ! systemctl is-active --quiet pcsd 2>/dev/null || echo 'pcsd-active yes'
   ! systemctl is-enabled --quiet pcsd 2>/dev/null || echo 'pcsd-enabled yes'
   echo "port $(pcsd_port)"
+  ip -o address show scope global 2>/dev/null | sed -n 's/.* inet6\{0,1\} \([^ /]*\).*/address \1/p'
   if ! getent passwd hacluster >/dev/null; then echo 'account missing'; else
     case $(getent shadow hacluster | cut -d : -f 2) in
       '' | '!' | '!!' | '*' | '!*') echo 'account no-password' ;;
@@ -47,9 +48,11 @@ print_pcs_facts() {
 }
 
 # print_pcsd_status NAME...: prints "known NAME" for each host that pcs has a token for, and how its pcsd responds.
+# It also prints the first address that each name resolves to.
 print_pcsd_status() {
   for name; do
     shift
+    echo "resolves $name $(limited 10 getent ahosts "$name" | sed -n '1s/ .*//p')"
     ! pcs_knows "$name" || { echo "known $name"; set -- "$@" "$name"; }
   done
   [ $# = 0 ] || limited 90 pcs status pcsd "$@" --request-timeout=20 2>/dev/null | sed 's/^ */status /'

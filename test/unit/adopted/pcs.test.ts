@@ -104,6 +104,16 @@ test('a new host gets a token that every member receives, on standard input only
   assert.ok(sent.every(({ script }) => !script.includes(token)));
 });
 
+test('a host is authenticated by its name if that leads to it from every member', () => {
+  const authenticate = (...answers: string[]): string | undefined => {
+    const [n1, n2] = answers.map((address) => ({ ...seeing(), resolved: readPcsFacts(`resolves n3 ${address}`).resolved }));
+    const joining = [hostOf('n3', { addresses: readPcsFacts('address 10.0.0.3').addresses })];
+    return listSteps(planTrust({ members: [hostOf('n1', n1), hostOf('n2', n2)], joining }).steps)[1];
+  };
+  assert.equal(authenticate('10.0.0.3', '10.0.0.3'), 'n1, n2: pcs host auth n3 --token /dev/stdin');
+  for (const wrong of ['', '10.0.0.9']) assert.match(authenticate('10.0.0.3', wrong) ?? '', / addr=n3.example.com /);
+});
+
 test('a member that pcs does not know is authenticated, and one whose pcsd is stopped is only started', () => {
   const unknown = planTrust({ members: [hostOf('n1', seeing()), hostOf('n2', seeing()), hostOf('n3', seeing())] });
   assert.ok(listSteps(unknown.steps).includes('n1, n2, n3: pcs host auth n3 addr=n3.example.com --token /dev/stdin'));

@@ -16,6 +16,9 @@ export interface PcsFacts {
   readonly account: (typeof ACCOUNTS)[number];
   /** By the name of the other host. Has no entry for `unknown`. */
   readonly peers: ReadonlyMap<string, PcsdStatus>;
+  readonly addresses: readonly string[];
+  /** The address that the name of each other host resolves to here. Empty if it does not resolve. */
+  readonly resolved: ReadonlyMap<string, string>;
   readonly hasQnetdCertificates: boolean;
   readonly hasQDeviceCertificates: boolean;
   /** The clusters that are connected to corosync-qnetd on this host. */
@@ -48,6 +51,8 @@ export function readPcsFacts(output: string): PcsFacts {
     pcsd: { isActive: has('pcsd-active'), isEnabled: has('pcsd-enabled'), port: Number(values('port')[0]) },
     account: ACCOUNTS.find((state) => values('account').includes(state)) ?? 'has-password',
     peers: new Map(values('known').map((name) => [name, readStatus(name)])),
+    addresses: values('address'),
+    resolved: new Map(values('resolves').map((line) => [line.replace(/ .*/, ''), line.split(' ')[1] ?? ''])),
     hasQnetdCertificates: values('certificates').includes('qnetd'),
     hasQDeviceCertificates: values('certificates').includes('qdevice/net'),
     servedClusters: values('serves'),

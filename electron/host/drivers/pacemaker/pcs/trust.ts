@@ -51,7 +51,10 @@ export function planTrust({ joining = [], members, others = [] }: TrustRequest):
   const isNeededByJoining = (target: PcsHost): boolean =>
     usesTokens && !members.includes(target) && joining.some((host) => host !== target);
   const targets = all.filter((target) => isUntrusted(target) || isNeededByJoining(target));
-  const planned = targets.map((target) => ({ target, ...(usesTokens ? byToken(target) : byPassword(target)) }));
+  const planned = targets.map((target) => {
+    const named = isResolved(target, members) ? { ...target, address: target.name } : target;
+    return { target, ...(usesTokens ? byToken(named) : byPassword(named)) };
+  });
   // With a password, pcs copies the token to the other nodes itself.
   const sources = usesTokens ? members : [members[0]];
   const withoutPassword = all.filter(
@@ -77,6 +80,14 @@ export function planTrust({ joining = [], members, others = [] }: TrustRequest):
     }),
   };
 }
+
+/** pcs stores the address that it was given. The name stays valid when a ring address changes, so it is preferred. */
+const isResolved = (target: PcsHost, members: readonly PcsHost[]): boolean =>
+  members.some((member) => member !== target) &&
+  members.every(({ facts, name }) => {
+    const address = facts.resolved.get(target.name) ?? '';
+    return name === target.name ? address !== '' : target.facts.addresses.includes(address);
+  });
 
 const lacksPassword = ({ facts }: PcsHost): boolean => facts.account === 'missing' || facts.account === 'no-password';
 
@@ -109,7 +120,7 @@ function startPcsd({ facts, host }: PcsHost, enables: boolean, isUndone: boolean
 function authCommand({ address, facts, name }: PcsHost): string {
   const { port } = facts.pcsd;
   const destination = port === DEFAULT_PORT ? address : `${address.includes(':') ? `[${address}]` : address}:${port}`;
-  return `pcs host auth ${quoteAll([name, `addr=${destination}`])}`;
+  return `pcs host auth ${quoteAll(destination === name ? [name] : [name, `addr=${destination}`])}`;
 }
 
 const authorizeWith =
