@@ -54,19 +54,34 @@ function restoreName(text: string, { hosts }: ClusterEvidence): { text: string; 
   return named.ok ? { text: named.value, fix: `Name node ${nameless.nodeId} after its host, ${name}` } : null;
 }
 
+/** Corosync ignores a misspelled name, and the error is then about what is missing. Returns the warning whose fix ends an error. */
+function findTypo(text: string, errors: readonly Diagnostic[], evidence: ClusterEvidence): Diagnostic | undefined {
+  if (errors.length === 0) return undefined;
+  return diagnose(text, { dialect: evidence.dialect }).find(
+    ({ fix, rule }) =>
+      (rule === 'unknown-section' || rule === 'unknown-key') &&
+      fix !== null &&
+      findErrors(applyEdits(text, fix.edits), evidence)
+        .map(({ message }) => message)
+        .join() !== errors.map(({ message }) => message).join(),
+  );
+}
+
 /** Applies the editor's quick fixes, one at a time. `fixes`: what they have changed besides the syntax. */
 export function fixErrors(text: string, evidence: ClusterEvidence): { text: string; fixes: string[] } {
   let fixed = fixSyntax(text, evidence.dialect);
   const fixes: string[] = [];
   while (fixes.length < MAX_FIXES && fixed.trim() !== '') {
     const errors = findErrors(fixed, evidence);
-    const named = errors.length > 0 && syntaxErrorOf(errors) === null ? restoreName(fixed, evidence) : null;
+    const typo = syntaxErrorOf(errors) === null ? findTypo(fixed, errors, evidence) : undefined;
+    const named = errors.length > 0 && syntaxErrorOf(errors) === null && !typo ? restoreName(fixed, evidence) : null;
     if (named !== null) {
       fixed = named.text;
       fixes.push(named.fix);
       continue;
     }
-    const { fix = null, line } = syntaxErrorOf(errors) ?? errors.find((error) => error.fix !== null) ?? {};
+    const { fix = null, line } =
+      syntaxErrorOf(errors) ?? typo ?? errors.find((error) => error.fix !== null) ?? {};
     if (fix === null) break;
     fixed = applyEdits(fixed, fix.edits);
     fixes.push(`${fix.title} (line ${line})`);

@@ -4,7 +4,7 @@
  */
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
-import { STRAY_STATES, roleOf, type StrayRole } from '../health/cluster/identify.ts';
+import { describeStray, roleOf, type StrayRole } from '../health/cluster/identify.ts';
 import { absent } from '../health/observation/observation.ts';
 import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost, ServiceName } from './evidence.ts';
@@ -105,7 +105,7 @@ function describeCause(
   const cause = {
     kind: 'not-a-member',
     nodes: [name],
-    title: `${name} is listed as a node, but ${STRAY_STATES[role]}`,
+    title: `${name} is listed as a node, but ${describeStray(role, stray.node)}`,
     details:
       copied.length === 0
         ? []

@@ -137,6 +137,7 @@ test('a host that forms a cluster with other hosts is never changed', () => {
   };
   const evidence = cluster.evidence(({ hostname }) => (hostname === 'n3' ? { diskConf, pacemaker } : {}));
   assert.deepEqual(cluster.plan({}, evidence).steps, []);
+  assert.equal(cluster.plan({}, evidence).causes[0]?.title, 'n3 is listed as a node, but belongs to another cluster, "other"');
   const { steps } = cluster.plan({ strayNodes: 'remove' }, evidence);
   assert.ok(steps.length > 0 && steps.every(({ where }) => where !== 'n3'));
 });
@@ -187,6 +188,10 @@ test('an error gets its quick fix as the proposal, also while nothing is quorate
     [(text: string) => text.replace(/quorum \{[^}]*\}/, ''), /corosync_votequorum/],
     [(text: string) => text.replace('nodelist {', 'nodelist'), /syntax corrected/],
     [(text: string) => text.replace('  version: 2\n', ''), /quick fixes/],
+    [(text: string) => text.replace('nodelist {', 'nodelsit {'), /Change to "nodelist"/],
+    [(text: string) => text.replace('totem {', 'totme {'), /Change to "totem"/],
+    [(text: string) => text.replace('quorum {', 'qourum {'), /Change to "quorum"/],
+    [(text: string) => text.replaceAll('ring0_addr', 'ring0_adr'), /Change to "ring0_addr"/],
   ] as const) {
     const cluster = new SimulatedCluster('pacemaker', 3);
     cluster.write(cluster.node(0), damage(cluster.conf));

@@ -256,3 +256,8 @@ export const STRAY_STATES: Readonly<Record<StrayRole, string>> = {
   standalone: 'runs as a standalone host',
   'other-cluster': 'belongs to another cluster',
 };
+
+export function describeStray(role: StrayRole, { observation }: ObservedHost): string {
+  const name = role === 'other-cluster' ? statusOf(observation)?.clusterName : undefined;
+  return `${STRAY_STATES[role]}${name === undefined ? '' : `, "${name}"`}`;
+}

@@ -1,6 +1,6 @@
 /** Faults of partitions and votes, and listed nodes that are no longer members. */
 import { listed } from '../../conf/named-node.ts';
-import { STRAY_STATES } from '../cluster/identify.ts';
+import { describeStray } from '../cluster/identify.ts';
 import { loweredVotes } from '../../quorum/absent-votes.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { isProxmoxCluster, namesOf } from '../cluster/hosts.ts';
@@ -140,7 +140,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
             : '';
         const text = own === undefined ? 'No corosync.conf of a cluster was found.' : `Its cluster is ${own}.`;
         return {
-          message: `${name} is listed as a node and is reachable, but ${STRAY_STATES[role]}.`,
+          message: `${name} is listed as a node and is reachable, but ${describeStray(role, stray)}.`,
           nodes: [name],
           evidence: [{ node: hostnameOf(observation), text }],
           remedy: `${stopHa}The repair can bring ${name} back with its node ID, or remove it. ${USE_REPAIR} By hand: remove ${name} from this cluster, and join it again.`,
