@@ -138,9 +138,10 @@ export const fenceDevices = ({ primitives }: Configuration): Omit<FenceDevice, '
     id,
     agent: agent.slice('stonith:'.length),
     // pve1 pve2, or with their plugs: pve1:1;pve2:2,3. Pacemaker also takes pve1=1 (build_port_aliases in fenced_commands.c).
-    targets: (options.get('pcmk_host_list') ?? options.get('pcmk_host_map')?.replaceAll(/[:=][^;\s]*/g, '') ?? '')
-      .split(/[\s,;]+/)
-      .filter((name) => name !== ''),
+    targets:
+      `${options.get('pcmk_host_list') ?? ''} ${options.get('pcmk_host_map')?.replaceAll(/[:=][^;\s]*/g, '') ?? ''}`
+        .split(/[\s,;]+/)
+        .filter((name, index, all) => name !== '' && all.indexOf(name) === index),
   }));
 
 /** The number of a guest that Pacemaker manages; null for any other resource. */

@@ -1,6 +1,7 @@
 /** Reads the constraints of a CIB that can keep a resource from running. Pure. */
 import type { Element } from '@xmldom/xmldom';
 import type { Constraints, Dependency } from '../health/observation/pacemaker-facts.ts';
+import type { Exclusions } from '../health/observation/pacemaker-settings.ts';
 import { allIn, childOf, childrenOf, valueOf } from './xml.ts';
 
 interface Party {
@@ -80,16 +81,33 @@ const listParties = (constraint: Element): Party[] =>
     ? [partyOf(constraint, 'rsc', 'rsc-role')]
     : childrenOf(constraint, 'resource_set').flatMap((set) => membersOf(set, 'role'));
 
+const listAttributes = (location: Element): string[] =>
+  allIn(location, 'expression')
+    .map((expression) => valueOf(expression, 'attribute'))
+    .filter((name) => !name.startsWith('#'));
+
 const isConditional = (location: Element): boolean =>
-  allIn(location, 'date_expression').length > 0 ||
-  allIn(location, 'expression').some((expression) => !valueOf(expression, 'attribute').startsWith('#'));
+  allIn(location, 'date_expression').length > 0 || listAttributes(location).length > 0;
+
+const isAllowing = (location: Element): boolean =>
+  [location, ...childrenOf(location, 'rule')].every((part) => !valueOf(part, 'score').startsWith('-'));
+
+export const readExclusions = (cib: Element): Exclusions =>
+  Object.fromEntries(
+    childrenOf(childOf(childOf(cib, 'configuration'), 'constraints'), 'rsc_location')
+      .filter((location) => !isAllowing(location))
+      .flatMap((location) =>
+        [location, ...childrenOf(location, 'rule')].map((part) => [
+          valueOf(part, 'id'),
+          { constraint: valueOf(location, 'id'), attributes: listAttributes(location) },
+        ]),
+      ),
+  );
 
 export function readConstraints(cib: Element): Constraints {
   const configuration = childOf(cib, 'configuration');
   const section = childOf(configuration, 'constraints');
   const locations = childrenOf(section, 'rsc_location');
-  const isAllowing = (location: Element): boolean =>
-    [location, ...childrenOf(location, 'rule')].every((part) => !valueOf(part, 'score').startsWith('-'));
   return {
     dependencies: childrenOf(section, 'rsc_order', 'rsc_colocation').flatMap(readDependencies),
     tickets: childrenOf(section, 'rsc_ticket').flatMap((constraint) =>

@@ -8,7 +8,8 @@ import { isFencingEnabled } from '../conf/watchdogs/fencing-properties.ts';
 import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
 import { configurationIn, fenceDevices, isDevice, pairsIn } from './configuration.ts';
 import type { Constraints } from '../health/observation/pacemaker-facts.ts';
-import { readConstraints } from './constraints.ts';
+import { readConstraints, readExclusions } from './constraints.ts';
+import { readSwitches } from './switches.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 /** The copy of the configuration that Pacemaker keeps on the disk of every node. */
@@ -26,7 +27,7 @@ export const READ_CIB = `${LOAD_CIB}\nprintf '%s\\n' "$cib"`;
 const FENCING_PROPERTIES = '(stonith-|fencing-)[a-z-]*|no-quorum-policy|priority-fencing-delay|concurrent-fencing';
 const DEVICE_OPTIONS =
   'pcmk_(delay_base|delay_max|reboot_timeout|monitor_retries|action_limit)|action|method|delay|power_timeout';
-const PUBLIC_NAMES = `${FENCING_PROPERTIES}|${DEVICE_OPTIONS}|pcmk_host_[a-z-]*|have-watchdog|cluster-name|maintenance-mode|(ringmaster-)?standby|ip|ipv6addr`;
+const PUBLIC_NAMES = `${FENCING_PROPERTIES}|${DEVICE_OPTIONS}|pcmk_host_[a-z-]*|have-watchdog|cluster-name|maintenance(-mode)?|is-managed|(ringmaster-)?standby|ip|ipv6addr|server`;
 
 const pick = (pairs: ReadonlyMap<string, string>, names: string): Record<string, string> =>
   Object.fromEntries([...pairs].filter(([name]) => new RegExp(`^(${names})$`).test(name)));
@@ -85,13 +86,20 @@ export function summarizeCib(text: string): CibSummary {
     options: {
       maintenanceMode: configuration.properties.get('maintenance-mode') ?? '',
       isFencingEnabled: isFencingEnabled(configuration),
+      exclusions: readExclusions(root),
+      switches: readSwitches(root),
+      remoteAddresses: Object.fromEntries(
+        configuration.primitives
+          .filter(({ agent }) => agent === 'ocf:pacemaker:remote')
+          .map(({ id, options }) => [id, options.get('server') ?? id]),
+      ),
       fencing: {
         properties: pick(configuration.properties, FENCING_PROPERTIES),
         ...(configuration.featureSet !== undefined && { featureSet: configuration.featureSet }),
         devices: configuration.primitives.filter(isDevice).map(({ agent, id, options }) => ({
           id,
           agent: agent.slice('stonith:'.length),
-          options: pick(options, DEVICE_OPTIONS),
+          options: pick(options, `${DEVICE_OPTIONS}|pcmk_host_(list|map)`),
         })),
         hasDlm: configuration.primitives.some(({ agent }) => agent.endsWith(':controld')),
       },

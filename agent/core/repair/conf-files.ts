@@ -80,8 +80,7 @@ export function fixErrors(text: string, evidence: ClusterEvidence): { text: stri
       fixes.push(named.fix);
       continue;
     }
-    const { fix = null, line } =
-      syntaxErrorOf(errors) ?? typo ?? errors.find((error) => error.fix !== null) ?? {};
+    const { fix = null, line } = syntaxErrorOf(errors) ?? typo ?? errors.find((error) => error.fix !== null) ?? {};
     if (fix === null) break;
     fixed = applyEdits(fixed, fix.edits);
     fixes.push(`${fix.title} (line ${line})`);

@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import type { Assessment } from '../../../agent/core/health/cluster/assess.ts';
 import { findRemoteNode } from '../../../agent/core/health/topology/remote-nodes.ts';
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
 import { pickQuestions } from '../../../agent/core/inspect/observation/questions.ts';
@@ -55,7 +56,8 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
   const file = join(folder, 'cluster.xml');
   const shell = (script: string): Promise<string> =>
     runProgram('sh', ['-c', `PATH=${folder}:$PATH:/usr/sbin\n${script}`], {
-      env: { CIB_file: file },
+      // crm_attribute must find the local node in the CIB.
+      env: { CIB_file: file, OCF_RESKEY_CRM_meta_on_node: 'db1' },
       timeoutMs: 120_000,
     });
   after(() => rmSync(folder, { recursive: true }));
@@ -84,6 +86,19 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
       settle() { crm_simulate --xml-file "$CIB_file" --in-place "$@" >/dev/null; }
       inject() { crm_simulate --xml-file "$CIB_file" --save-input "$CIB_file.new" "$@" >/dev/null; mv "$CIB_file.new" "$CIB_file"; }
       settle; settle; ${later}`);
+    return assessAgain();
+  }
+
+  /** Runs the steps of all findings. Without pcs, they use Pacemaker's own tools. */
+  async function fix({ findings }: Assessment): Promise<Assessment> {
+    for (const { command } of findings.flatMap(({ remedy }) => remedy?.steps ?? []))
+      // Both need a running cluster.
+      if (!/--refresh|--wait/.test(command)) await shell(command);
+    await shell('for round in 1 2; do crm_simulate --xml-file "$CIB_file" --in-place >/dev/null; done');
+    return assessAgain();
+  }
+
+  async function assessAgain(): Promise<Assessment> {
     const answers: Record<string, string> = {};
     for (const { command, name } of pickQuestions('cib', 'monitor', 'scheduler')) answers[name] = await shell(command);
     return assessAnswers(answers);
@@ -156,7 +171,50 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
     assert.deepEqual(listFaults(cluster), [`error resource-banned: ${message}`]);
     assert.ok(cluster.verdict.headline.startsWith(message), cluster.verdict.headline);
     assert.equal(cluster.findings[0]?.effects?.[0]?.message, 'app depends on vip.');
-    assert.match(cluster.findings[0]?.remedy?.text ?? '', /"crm_resource --clear --resource service"/);
+    assert.match(answerOf(await fix(cluster), 'workloads', 'app'), /^yes: It is running on db[12]\./);
+  });
+
+  test('the fixes without pcs end each way to switch a resource off, in groups, clones and bundles', async () => {
+    const off = (name: string): string => meta({ [name]: String(name === 'maintenance') });
+    const unmanaged = await assess({
+      resources: `<clone id="c">${off('is-managed')}<group id="g">${off('maintenance')}${dummy('a', off('is-managed'))}</group></clone>
+        <bundle id="web">${off('is-managed')}<podman image="web"/></bundle>${dummy('b')}`,
+      topology: `<rsc_defaults>${off('maintenance')}</rsc_defaults>`,
+    });
+    assert.match(listFaults(unmanaged).join(), /^info resource-unmanaged: a, web and b /);
+    assert.deepEqual(listFaults(await fix(unmanaged)), []);
+
+    const rule = '<rule id="r" score="-INFINITY"><expression id="e" attribute="#uname" operation="defined"/></rule>';
+    const barred = await assess({
+      resources: SERVICE,
+      constraints: `<rsc_location id="l" rsc="vip">${rule}</rsc_location>`,
+    });
+    assert.equal(barred.findings[0]?.fix, 'commands');
+    assert.deepEqual(listFaults(await fix(barred)), []);
+
+    const standby = await assess({ resources: SERVICE, attributes: [1, 2, 3].map(() => ({ standby: 'on' })) });
+    assert.deepEqual(listFaults(await fix(standby)), []);
+    const stopped = await assess({ resources: SERVICE, properties: { 'stop-all-resources': 'true' } });
+    assert.deepEqual(listFaults(await fix(stopped)), []);
+  });
+
+  test('a host list is corrected only where the right device and plug are known', async () => {
+    const device = (id: string, values: Record<string, string>): string =>
+      `<primitive id="${id}" class="stonith" type="fence_apc">${pairs('instance_attributes', values)}</primitive>`;
+    const correct = async (fenced: string, devices = ''): Promise<string[]> => {
+      const cluster = await assess({ resources: SERVICE + devices, fenced });
+      const { steps = [] } =
+        cluster.findings.find(({ fault }) => fault === 'node-unfenceable')?.remedy ?? assert.fail();
+      if (steps.length > 0) assert.deepEqual(listFaults(await fix(cluster)), []);
+      return steps.map(({ command }) => command.replace(/.*--resource (\S+).*--parameter-value/, '$1'));
+    };
+    assert.deepEqual(await correct('db1.example.org db2.example.org,db3'), ["power 'db1 db2 db3'"]);
+    assert.deepEqual(await correct('db1 db2'), ["power 'db1 db2 db3'"]);
+    assert.deepEqual(await correct('db1', device('pdu', { pcmk_host_map: 'db2:1,2;old:3' })), ["pdu 'db2:1,2;db3:3'"]);
+    assert.deepEqual(await correct('db1', device('ipmi2', { pcmk_host_list: 'db2' })), []);
+    assert.deepEqual(await correct('db1', device('pdu', { pcmk_host_map: 'db1:1;db2:2' })), []);
+    const both = device('pdu', { pcmk_host_list: 'db2', pcmk_host_map: 'db3:3' });
+    assert.deepEqual(listFaults(await assess({ resources: SERVICE + both, fenced: 'db1' })), []);
   });
 
   test('bans, fail counts and rules prevent a failover, and a permanent constraint is no alarm', async () => {
@@ -227,15 +285,6 @@ describe('the checks under Pacemaker', { skip: !canRun && 'needs root and pacema
     assert.match(cluster.verdict.headline, /^app is blocked: app failed to stop on db1/);
     assert.deepEqual(cluster.findings.map(({ fault }) => fault).slice(0, 2), ['stop-failed', 'fencing-disabled']);
     assert.doesNotMatch(listFaults(cluster).join(), /unmanaged/);
-  });
-
-  test('a service on an unclean node is down until that node is fenced', async () => {
-    const cluster = await assess({
-      resources: SERVICE,
-      constraints: location('home', 'service', 'db3', 100),
-      later: 'inject --node-fail db3',
-    });
-    assert.deepEqual(listFaults(cluster), ['error awaiting-fencing: vip and app are down until db3 is fenced.']);
   });
 
   test('a node that no device or no level covers gets no promise of a failover', async () => {

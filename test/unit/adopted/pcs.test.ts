@@ -106,7 +106,10 @@ test('a new host gets a token that every member receives, on standard input only
 
 test('a host is authenticated by its name if that leads to it from every member', () => {
   const authenticate = (...answers: string[]): string | undefined => {
-    const [n1, n2] = answers.map((address) => ({ ...seeing(), resolved: readPcsFacts(`resolves n3 ${address}`).resolved }));
+    const [n1, n2] = answers.map((address) => ({
+      ...seeing(),
+      resolved: readPcsFacts(`resolves n3 ${address}`).resolved,
+    }));
     const joining = [hostOf('n3', { addresses: readPcsFacts('address 10.0.0.3').addresses })];
     return listSteps(planTrust({ members: [hostOf('n1', n1), hostOf('n2', n2)], joining }).steps)[1];
   };

@@ -23,10 +23,9 @@ test('a failed fencing is the cause of the outage, and is confirmed only for a n
   assert.deepEqual(listFaults(cluster), [
     'error fencing-failed: vip, app and db are down, because fencing of db3 has failed.',
   ]);
-  assert.match(
-    cluster.findings[0]?.remedy?.text ?? '',
-    /Only after you have verified that it is off, run "pcs stonith confirm db3"/,
-  );
+  const { steps, text = '' } = cluster.findings[0]?.remedy ?? {};
+  assert.equal(steps, undefined);
+  assert.match(text, /^db3 is still running Corosync\..*"pcs stonith confirm db3 --force" only when no sign of life/);
   assert.match(assessAnswers(answers).findings[0]?.remedy?.text ?? '', /"stonith_admin --confirm db3"/);
 });
 

@@ -128,8 +128,12 @@ const checkCib = (facts: Facts): Finding[] =>
       message: `Pacemaker is running on ${name}, but its CIB is not responding.`,
       nodes: [name],
       evidence: [{ node: name, text: `crm_mon: ${pacemaker.reason}` }],
-      remedy:
-        'Check the load and the disk of the node, and "journalctl -b -u pacemaker". Pacemaker restarts a daemon that stays unresponsive.',
+      remedy: {
+        text: 'A suspended daemon only needs to continue. Otherwise check the load and the disk of the node, and "journalctl -b -u pacemaker". Pacemaker restarts a daemon that stays unresponsive.',
+        steps: [
+          { node: name, title: 'Resume the daemons of Pacemaker', command: 'systemctl kill --signal=CONT pacemaker' },
+        ],
+      },
     });
   });
 

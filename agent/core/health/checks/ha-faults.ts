@@ -9,6 +9,7 @@ export const RUNNING_TWICE: Fault = {
   impact: 'data',
   during: 'never',
   explanation: 'A guest or resource runs on two nodes at once, which can corrupt its data.',
+  explains: ['ha-failed'],
   fix: 'commands',
 };
 
@@ -21,7 +22,6 @@ export const HA_FAILED: Fault = {
   impact: 'service',
   during: 'never',
   explanation: 'HA could not start or stop a guest or resource, and has given up.',
-  fix: 'commands',
 };
 
 export const HA_NOT_RUNNING: Fault = {
@@ -33,17 +33,15 @@ export const HA_NOT_RUNNING: Fault = {
   impact: 'service',
   during: ['restart'],
   explanation: 'A guest or resource should be running, but no online node runs it.',
-  fix: 'commands',
 };
 
-const RECOVERY = { check: 'recovery', needs: [], severity: 'warning', impact: 'redundancy', fix: 'commands' } as const;
+const RECOVERY = { check: 'recovery', needs: [], severity: 'warning', impact: 'redundancy' } as const;
 
 export const NO_DC: Fault = {
   ...RECOVERY,
   id: 'no-dc',
   during: ['restart'],
   explanation: 'Pacemaker has no quorum or no designated controller, so it does not start or recover resources.',
-  fix: 'remedy',
 };
 
 export const HA_STOPPED: Fault = {
@@ -75,7 +73,6 @@ export const HA_FAULTS: readonly Fault[] = [
     id: 'no-fencing',
     isLasting: true,
     explanation: 'HA cannot fence a node, so it either does not recover its workloads or starts them twice.',
-    fix: 'remedy',
   },
-  { ...RECOVERY, id: 'ha-lacks', explanation: 'A part of the HA setup is missing on a node.', fix: 'remedy' },
+  { ...RECOVERY, id: 'ha-lacks', explanation: 'A part of the HA setup is missing on a node.' },
 ];

@@ -7,26 +7,19 @@ import { isService, withGuestNodes } from '../pacemaker/workloads.ts';
 import type { PacemakerCluster } from '../cluster/pacemaker.ts';
 import { reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
-import type { Finding } from '../finding.ts';
+import { quote } from '../../shell-word.ts';
+import type { Finding, Remedy } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
-import {
-  describeCleanup,
-  describeFailure,
-  idsOf,
-  listFailures,
-  listSome,
-  quoteFailures,
-  SHOW_STATUS,
-} from './pacemaker-words.ts';
+import { cleanUp, clusterStep, setProperty } from './pacemaker-fixes.ts';
+import { coverNodes, confirmFencing, SHOW_HISTORY } from './pacemaker-fence-fixes.ts';
+import { describeFailure, idsOf, listFailures, listSome, quoteFailures, SHOW_STATUS } from './pacemaker-words.ts';
 
 export type Coverage =
   | { readonly kind: 'unknown' | 'disabled' }
   /** `unsure`: the devices without a host list. Only they themselves know their nodes, and watching does not log in to them. */
   | { readonly kind: 'covered'; readonly devices: readonly string[]; readonly unsure: readonly string[] }
-  /** `reason` is a sentence. */
-  | { readonly kind: 'missing'; readonly reason: string };
-
-const SHOW_HISTORY = "stonith_admin --history '*' --verbose";
+  /** `reason` is a sentence. `unusable` is missing unless the devices or their host lists are at fault. */
+  | { readonly kind: 'missing'; readonly reason: string; readonly unusable?: readonly string[] };
 
 export function findCoverage(
   cluster: Pick<PacemakerCluster, 'cib' | 'observationOf' | 'status'>,
@@ -69,7 +62,7 @@ export function findCoverage(
       unusable.length > 0
         ? `${listed(unusable)} ${isOrAre(unusable)} disabled, or banned from all other nodes.`
         : `No fence device lists ${node}${usesWatchdog && runsSbd === false ? ', and sbd is not running there' : ''}.`;
-    return { kind: 'missing', reason };
+    return { kind: 'missing', reason, unusable };
   }
   if (devices.length === 0 && runsSbd === null) return { kind: 'unknown' };
   if (levels.length > 0 && !levels.some((level) => level.every((id) => usable.includes(id))))
@@ -81,13 +74,31 @@ export function findCoverage(
   };
 }
 
+/** Null unless a change of the fence devices covers all of these nodes. */
+function coverByDevices(cluster: PacemakerCluster, nodes: readonly string[]): Remedy | null {
+  const uncovered = nodes.flatMap((name) => {
+    const coverage = findCoverage(cluster, name);
+    return coverage.kind === 'missing' && coverage.unusable ? { name, unusable: coverage.unusable } : [];
+  });
+  return uncovered.length === nodes.length ? coverNodes(cluster, uncovered) : null;
+}
+
+/** A node that still runs cannot be confirmed, but Pacemaker fences it as soon as a device lists it. */
+function endFencing(cluster: PacemakerCluster, nodes: readonly string[], hasFailed: boolean): Remedy {
+  if (nodes.some((node) => cluster.status.containers?.[node] !== undefined))
+    return { text: 'Wait until Pacemaker has restarted the VM or container.', command: SHOW_STATUS };
+  const first = hasFailed ? 'Repair the fence device, or' : 'Wait for the fencing. If it does not finish,';
+  const remedy = confirmFencing(cluster, nodes, first);
+  return remedy.steps === undefined ? (coverByDevices(cluster, nodes) ?? remedy) : remedy;
+}
+
 /** `waiting`: the resources that are down until `awaited` are fenced. */
 export function reportUnclean(
   cluster: PacemakerCluster,
   waiting: readonly string[],
   awaited: readonly string[],
 ): Finding[] {
-  const { nameOf, status, usesPcs } = cluster;
+  const { nameOf, status } = cluster;
   const unclean = status.nodes.flatMap(({ name, state }) =>
     state === 'unclean' && !status.containers?.[name] ? name : [],
   );
@@ -95,8 +106,6 @@ export function reportUnclean(
   const nodes = failed.length > 0 ? failed : unclean.length > 0 ? unclean : [...new Set(awaited)];
   if (failed.length === 0 && waiting.length === 0) return [];
   const names = listed(nodes);
-  const confirm = nodes.map((node) => `"${usesPcs ? 'pcs stonith confirm' : 'stonith_admin --confirm'} ${node}"`);
-  const byHand = `power off ${names} by hand. Only after you have verified that ${nodes.length === 1 ? 'it is' : 'they are'} off, run ${listed(confirm)}. Confirming a node that still runs can corrupt shared data.`;
   const stops = (status.failedActions ?? []).filter(
     ({ node, operation }) => operation === 'stop' && nodes.includes(node),
   );
@@ -118,10 +127,7 @@ export function reportUnclean(
       nodes: nodes.map(nameOf),
       ...(waiting.length > 0 ? { subjects: [...waiting, ...nodes.map(nameOf)] } : { impact: 'redundancy' }),
       evidence: [...errors, ...quoteFailures(cluster, stops)],
-      remedy: {
-        text: `${failed.length > 0 ? 'Repair the fence device, or' : 'Wait for the fencing. If it does not finish,'} ${byHand}`,
-        command: SHOW_HISTORY,
-      },
+      remedy: endFencing(cluster, nodes, failed.length > 0),
     }),
   ];
 }
@@ -151,7 +157,11 @@ function findUnfenceable(cluster: PacemakerCluster, setUp: string): Finding[] {
   const text = lacksSbd
     ? 'Start sbd on the affected nodes. The sbd service starts together with Corosync.'
     : 'Give each node an enabled fence device that has the name of the node in pcmk_host_list or pcmk_host_map.';
-  const remedy = { text: hasNone ? setUp : text, command: `stonith_admin --list ${nodes[0]}` };
+  const names = bare.map(({ name }) => name);
+  const remedy = coverByDevices(cluster, names) ?? {
+    text: hasNone ? setUp : text,
+    command: `stonith_admin --list ${quote(names[0] ?? '')}`,
+  };
   return [reportFault(pacemakerFault('node-unfenceable'), { message, nodes, subjects, evidence, remedy })];
 }
 
@@ -164,23 +174,32 @@ function findBrokenDevices(cluster: PacemakerCluster): Finding[] {
   const ids = idsOf(broken);
   const failures = listFailures(cluster, ids);
   const summary = `The fence ${ids.length === 1 ? 'device' : 'devices'} ${listSome(ids)} ${isOrAre(ids)} not working`;
-  const text = `Check the address and the password of the device, then run ${describeCleanup({ ...cluster, usesPcs: false }, ids)}.`;
+  const text =
+    'Check the address and the password of the device. Pacemaker starts it again when the failures are cleared.';
   return [
     reportFault(pacemakerFault('fence-device-failed'), {
       message: [`${summary}.`, ...failures.slice(0, 1).map(describeFailure)].join(' '),
       summary,
       evidence: quoteFailures(cluster, failures),
-      remedy: { text, command: SHOW_STATUS },
+      remedy: { text, command: SHOW_STATUS, steps: cleanUp(cluster, ids, 'stonith') },
     }),
   ];
 }
 
-function findPastFailures({ nameOf, status }: PacemakerCluster): Finding[] {
+function findPastFailures(cluster: PacemakerCluster): Finding[] {
+  const { nameOf, status } = cluster;
   const names = status.nodes.flatMap(({ name, state }) =>
     state !== 'unclean' && status.unfenced?.includes(name) ? name : [],
   );
   if (names.length === 0) return [];
-  const text = `Repair the fence device and test it. "stonith_admin --cleanup --history '*'" then clears the history.`;
+  const steps = names.map((node) =>
+    clusterStep(
+      cluster,
+      `Clear the fencing history of ${node}`,
+      `pcs stonith history cleanup ${quote(node)}`,
+      `stonith_admin --cleanup --history ${quote(node)}`,
+    ),
+  );
   return [
     reportFault(pacemakerFault('last-fencing-failed'), {
       message: `The last attempt to fence ${listed(names)} failed.`,
@@ -189,9 +208,28 @@ function findPastFailures({ nameOf, status }: PacemakerCluster): Finding[] {
         node: nameOf(node),
         text: status.fencingErrors?.[node] ?? 'The fencing history ends with a failure.',
       })),
-      remedy: { text, command: SHOW_HISTORY },
+      remedy: {
+        text: 'Repair the fence device and test it. Clearing the history only removes this warning.',
+        command: SHOW_HISTORY,
+        steps,
+        confirmation: `The fence device of ${listed(names)} works again.`,
+      },
     }),
   ];
+}
+
+/** Without a device for each node, Pacemaker would stop recovering resources, and with an offline node it would fence at once. */
+function enableFencing(cluster: PacemakerCluster, property: string): Remedy | null {
+  const { cib, status } = cluster;
+  const enabled = { ...cluster, cib: cib && { ...cib, options: { ...cib.options, isFencingEnabled: true } } };
+  if (!status.nodes.every(({ name }) => findCoverage(enabled, name).kind === 'covered')) return null;
+  return {
+    text: 'Every node has a fence device. Test the devices, and then enable fencing.',
+    command: SHOW_STATUS,
+    steps: [setProperty(cluster, 'Enable fencing', property, true)],
+    confirmation:
+      'The fence devices work. Pacemaker may switch off each node that is unreachable or cannot stop a resource.',
+  };
 }
 
 export function checkFencing(cluster: PacemakerCluster): Finding[] {
@@ -207,7 +245,7 @@ export function checkFencing(cluster: PacemakerCluster): Finding[] {
           message:
             'Fencing is disabled in Pacemaker: if a node is isolated, its resources may run twice and corrupt their data.',
           evidence: [{ node: nameOf(status.dc ?? ''), text: `${property} is false. Resources: ${resources}.` }],
-          remedy: { text: setUp, command: SHOW_STATUS },
+          remedy: enableFencing(cluster, property) ?? { text: setUp, command: SHOW_STATUS },
         }),
       ];
   // Without resources, nothing depends on fencing yet.

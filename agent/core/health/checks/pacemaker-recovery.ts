@@ -16,16 +16,15 @@ import type { Finding } from '../finding.ts';
 import type { Transition } from '../observation/pacemaker-facts.ts';
 import { answerFor, type CheckResult } from './check.ts';
 import { findCoverage } from './pacemaker-fencing.ts';
+import { removeObstacles } from './pacemaker-fixes.ts';
 import { isServing, mergeResults } from './pacemaker-running.ts';
 import {
-  adviseOnObstacles,
   describeObstacles,
   distinct,
   findMainObstacle,
   listSome,
   quoteObstacles,
   SHOW_SCORES,
-  SHOW_STATUS,
 } from './pacemaker-words.ts';
 
 /** A resource that the loss of a node would take down. */
@@ -81,7 +80,7 @@ function report(cluster: PacemakerCluster, first: Casualty, all: readonly Casual
         ? obstacles.flatMap((obstacle) => (obstacle.kind === main ? cluster.nameOf(obstacle.node) : []))
         : [],
     evidence,
-    remedy: main === 'constraint' ? null : { text: adviseOnObstacles(cluster, obstacles), command: SHOW_STATUS },
+    remedy: obstacles.length === 0 ? null : removeObstacles(cluster, obstacles),
   });
 }
 

@@ -10,9 +10,8 @@ import type { Finding } from '../finding.ts';
 import { answerFor, type CheckResult } from './check.ts';
 import { HA_FAILED, HA_NOT_RUNNING } from './ha-faults.ts';
 import { reportUnclean } from './pacemaker-fencing.ts';
+import { cleanUp, retryResource, restartClone, removeObstacles, reconnect } from './pacemaker-fixes.ts';
 import {
-  adviseOnObstacles,
-  describeCleanup,
   describeFailure,
   describeObstacles,
   distinct,
@@ -56,7 +55,7 @@ function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation 
   const failures = listFailures(cluster, root.ids);
   const stop = failures.find(({ operation }) => operation === 'stop');
   const [failure = failures[0]] = stop === undefined ? [] : [stop];
-  const cleanup = describeCleanup(cluster, [root.cibId]);
+  const fix = { command: SHOW_STATUS, steps: cleanUp(cluster, [root.cibId]) };
   const words = failure === undefined ? '' : ` ${describeFailure(failure)}`;
   const evidence = quoteFailures(cluster, failures);
   if (stop === undefined)
@@ -65,8 +64,9 @@ function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation 
       rest: `: ${root.id} has failed, and Pacemaker is blocked from recovering it.${words}`,
       evidence,
       remedy: {
-        text: `Fix the cause, and make sure that ${root.id} runs on one node at most. Then run ${cleanup}.`,
-        command: SHOW_STATUS,
+        ...fix,
+        text: `Fix the cause, and make sure that ${root.id} runs on one node at most. Only then clear the failure.`,
+        confirmation: `The cause is fixed, and ${root.id} runs on one node at most.`,
       },
     };
   return {
@@ -74,8 +74,9 @@ function explainBlocked(cluster: PacemakerCluster, root: Workload): Explanation 
     rest: `: ${root.id} failed to stop on ${stop.node}, so Pacemaker starts it nowhere else.${words}`,
     evidence,
     remedy: {
-      text: `Fix the cause, and stop what is left of ${root.id} on ${stop.node} by hand. Only then run ${cleanup}.`,
-      command: SHOW_STATUS,
+      ...fix,
+      text: `Fix the cause, and stop what is left of ${root.id} on ${stop.node} by hand. Only then clear the failure.`,
+      confirmation: `The cause is fixed, and nothing of ${root.id} is left on ${stop.node}. Pacemaker may start it on another node.`,
     },
   };
 }
@@ -97,9 +98,8 @@ function explainOther(cluster: PacemakerCluster, { lacksPromotion, root }: Diagn
     ...said.map((text) => ({ node: nameOf(status.dc ?? ''), text: `crm_simulate on ${root.id}: ${text}.` })),
   ];
   if (failure !== undefined || root.state === 'failed') {
-    const text = `Fix the cause, then run ${describeCleanup(cluster, [root.cibId])}.`;
     const rest = `: ${root.id} has failed.${failure === undefined ? '' : ` ${describeFailure(failure)}`}`;
-    return { fault: HA_FAILED, rest, evidence, remedy: { text, command: SHOW_STATUS } };
+    return { fault: HA_FAILED, rest, evidence, remedy: retryResource(cluster, root.cibId) };
   }
   const cause = lacksPromotion
     ? 'no instance has a promotion score that allows it'
@@ -112,7 +112,9 @@ function explainOther(cluster: PacemakerCluster, { lacksPromotion, root }: Diagn
     severity: isSure ? 'error' : 'warning',
     rest: `${pending !== null || isSure ? `: ${pending ?? cause}` : ' on any online node'}.${known && ` Also, ${known}.`}`,
     evidence,
-    remedy: { text: 'Check the scores and the constraints.', command: SHOW_SCORES },
+    remedy: lacksPromotion
+      ? restartClone(cluster, root)
+      : { text: 'Check the scores, the constraints, and the health and capacity of the nodes.', command: SHOW_SCORES },
   };
 }
 
@@ -128,7 +130,7 @@ function explain(cluster: PacemakerCluster, diagnosis: Diagnosis): Explanation {
     fault: pacemakerFault(main === 'fail-count' ? main : main === 'ban' ? 'resource-banned' : 'no-eligible-node'),
     rest: `: ${describeObstacles(obstacles)}.${failure === undefined ? '' : ` ${describeFailure(failure)}`}`,
     evidence: quoteObstacles(cluster, obstacles),
-    remedy: { text: adviseOnObstacles(cluster, obstacles), command: SHOW_STATUS },
+    remedy: removeObstacles(cluster, obstacles),
   };
 }
 
@@ -174,7 +176,7 @@ function findFailedInstances(cluster: PacemakerCluster, clone: Workload): Findin
       summary,
       subjects: [clone.id],
       evidence: quoteFailures(cluster, failures),
-      remedy: { text: `Fix the cause, then run ${describeCleanup(cluster, [clone.cibId])}.`, command: SHOW_STATUS },
+      remedy: retryResource(cluster, clone.cibId),
     }),
   ];
 }
@@ -202,10 +204,7 @@ function findLostRemoteNodes(cluster: PacemakerCluster, scene: Scene): Finding[]
       nodes: [name],
       subjects: [name],
       evidence: quoteFailures(cluster, failures),
-      remedy: {
-        text: `Start pacemaker_remote on ${name}, and check that the cluster nodes reach its port (3121 by default). Then run ${describeCleanup(cluster, [name])}.`,
-        command: SHOW_STATUS,
-      },
+      remedy: reconnect(cluster, connection, container),
     });
   });
 }

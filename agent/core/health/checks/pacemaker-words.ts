@@ -73,28 +73,3 @@ export function quoteObstacles(cluster: PacemakerCluster, obstacles: readonly Ob
       })),
   ];
 }
-
-const quoteAll = (commands: readonly string[]): string => listed(distinct(commands).map((command) => `"${command}"`));
-
-export const describeCleanup = ({ usesPcs }: PacemakerCluster, ids: readonly string[]): string =>
-  quoteAll(ids.map((id) => (usesPcs ? `pcs resource cleanup ${id}` : `crm_resource --cleanup --resource ${id}`)));
-
-/** A cleanup does not remove a ban, and "clear" does not reset a fail count. */
-export function adviseOnObstacles(cluster: PacemakerCluster, obstacles: readonly Obstacle[]): string {
-  const of = (wanted: Obstacle['kind']): Obstacle[] => obstacles.filter(({ kind }) => kind === wanted);
-  const clear = of('ban').map(({ resource }) =>
-    cluster.usesPcs ? `pcs resource clear ${resource}` : `crm_resource --clear --resource ${resource}`,
-  );
-  const failed = of('fail-count').map(({ resource }) => resource);
-  const steps = {
-    'fail-count': `Fix the cause of the failures, then reset the fail counts with ${describeCleanup(cluster, failed)}.`,
-    ban: `If the bans are no longer needed, remove them with ${quoteAll(clear)}. Pacemaker may then move the resources.`,
-    condition: 'Check the node attribute or the time that the rule tests.',
-    unavailable: `Make ${listSome(distinct(of('unavailable').map(({ node }) => node)))} available again.`,
-    constraint: 'Change the constraints so that they allow another node.',
-  };
-  const kinds = OBSTACLES.filter((kind) => of(kind).length > 0);
-  return (kinds.length > 1 ? kinds.filter((kind) => kind !== 'constraint') : kinds)
-    .map((kind) => steps[kind])
-    .join(' ');
-}

@@ -7,10 +7,11 @@ import { isAgentCluster } from '../cluster/hosts.ts';
 import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';
 import { onNodes, reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
-import type { Finding } from '../finding.ts';
+import type { Finding, FixStep, Remedy } from '../finding.ts';
 import type { Probe } from './check.ts';
 import { HA_PAUSED, HA_STOPPED, NO_DC } from './ha-faults.ts';
 import { checkFencing } from './pacemaker-fencing.ts';
+import { mayActOn, setProperty, resumeNode, manageResources } from './pacemaker-fixes.ts';
 import { checkRecovery } from './pacemaker-recovery.ts';
 import { checkRunning } from './pacemaker-running.ts';
 import { idsOf, listSome, SHOW_STATUS } from './pacemaker-words.ts';
@@ -32,8 +33,13 @@ function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[]
           text: 'The node is a cluster member, but HA does not list it as online.',
         })),
         remedy: {
-          text: `Find out why the service stopped, and start it.${setUp}`,
+          text: `Find out from "journalctl -b -u pacemaker" why the service stopped, and start it.${setUp}`,
           command: 'systemctl status pacemaker',
+          steps: stopped.map(({ name }) => ({
+            node: name,
+            title: 'Start Pacemaker',
+            command: 'systemctl start pacemaker',
+          })),
         },
       })).map((found) => reportFault(HA_STOPPED, found));
     },
@@ -41,7 +47,7 @@ function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[]
 }
 
 /** On other clusters Pacemaker may know a node by another name than corosync.conf. */
-function findRenamedNodes({ nameOf, observationOf, status }: PacemakerCluster): Finding[] {
+function findRenamedNodes({ nameOf, observationOf, runner, status }: PacemakerCluster): Finding[] {
   const renamed = status.nodes
     .filter(
       ({ name }) => observationOf(name)?.agent.state === 'known' && nameOf(name).toLowerCase() !== name.toLowerCase(),
@@ -50,15 +56,29 @@ function findRenamedNodes({ nameOf, observationOf, status }: PacemakerCluster): 
   return onNodes(renamed, (names) => ({
     message: `Pacemaker does not list ${names} under the expected node name.`,
     evidence: renamed.map(({ name, text }) => ({ node: name, text })),
-    remedy: 'If a node was renamed, run "pvecm ha pause" and "pvecm ha resume" to update its name in Pacemaker.',
+    remedy: {
+      text: 'Pacemaker gets the new name of a renamed node when HA is paused and resumed.',
+      steps: [
+        { node: runner, title: 'Pause HA', command: 'pvecm ha pause' },
+        { node: runner, title: 'Resume HA', command: 'pvecm ha resume' },
+      ],
+    },
   })).map((found) => reportFault(pacemakerFault('ha-node-renamed'), found));
 }
 
-function findSwitchedOff({ nameOf, status, workloads }: PacemakerCluster): Finding[] {
-  const remedy = 'When maintenance is finished, turn off maintenance mode.';
+function findSwitchedOff(cluster: PacemakerCluster, facts: Facts): Finding[] {
+  const { nameOf, runner, status, workloads } = cluster;
+  const resume = (steps: readonly FixStep[]): Remedy => ({
+    text: 'When maintenance is finished, turn off maintenance mode.',
+    ...(steps.length > 0 && { steps, confirmation: mayActOn('resources') }),
+  });
   if (status.isPaused) {
     const message = 'HA is in maintenance mode: it does not recover failed resources.';
-    return [reportFault(HA_PAUSED, { message, summary: 'Maintenance mode', remedy })];
+    const title = 'Turn off maintenance mode';
+    const step = isAgentCluster(facts)
+      ? { node: runner, title, command: 'pvecm ha resume' }
+      : setProperty(cluster, title, 'maintenance-mode', false);
+    return [reportFault(HA_PAUSED, { message, summary: 'Maintenance mode', remedy: resume([step]) })];
   }
   const found: Finding[] = [];
   const paused = status.nodes.flatMap(({ name, state }) => (state === 'maintenance' ? name : []));
@@ -66,13 +86,18 @@ function findSwitchedOff({ nameOf, status, workloads }: PacemakerCluster): Findi
     const summary = `${listed(paused.map(nameOf))} ${isOrAre(paused)} in maintenance mode`;
     const subjects = idsOf(workloads.filter(({ nodes }) => nodes.some((node) => paused.includes(node))));
     const message = `${summary}: HA does not recover resources there.`;
+    const remedy = resume(paused.flatMap((node) => resumeNode(cluster, node, 'maintenance')));
     found.push(reportFault(HA_PAUSED, { message, summary, remedy, subjects: [...paused, ...subjects] }));
   }
   if (status.stopsAll === true) {
     const summary = 'All resources are stopped';
-    const text = 'To start them again, run "crm_attribute --name stop-all-resources --delete".';
+    const remedy = {
+      text: 'To start them again, turn the property off.',
+      steps: [setProperty(cluster, 'Turn off stop-all-resources', 'stop-all-resources', false)],
+      confirmation: 'Pacemaker may start all resources again.',
+    };
     const message = `${summary}, because stop-all-resources is set.`;
-    found.push(reportFault(pacemakerFault('all-resources-stopped'), { message, summary, remedy: text }));
+    found.push(reportFault(pacemakerFault('all-resources-stopped'), { message, summary, remedy }));
   }
   // crm_mon also calls a blocked resource unmanaged.
   const unmanaged = workloads.filter(
@@ -86,13 +111,12 @@ function findSwitchedOff({ nameOf, status, workloads }: PacemakerCluster): Findi
   for (const [isInMaintenance, same] of Map.groupBy(unmanaged, (workload) => workload.isInMaintenance === true)) {
     const subjects = idsOf(same);
     const summary = `${listSome(subjects)} ${isOrAre(subjects)} ${isInMaintenance ? 'in maintenance mode' : 'unmanaged'}`;
-    const attribute = isInMaintenance ? 'maintenance' : 'is-managed or maintenance';
     found.push(
       reportFault(pacemakerFault('resource-unmanaged'), {
         message: `${summary}: Pacemaker does not recover ${subjects.length === 1 ? 'it' : 'them'}.`,
         summary,
         subjects,
-        remedy: `To end this, remove the meta attribute ${attribute} from the resource, or from its group or clone.`,
+        remedy: manageResources(cluster, same),
       }),
     );
   }
@@ -113,7 +137,7 @@ export const probePacemaker: Probe = (facts) => {
   return [
     ...findStoppedNodes(cluster, facts),
     ...findRenamedNodes(cluster),
-    ...findSwitchedOff(cluster),
+    ...findSwitchedOff(cluster, facts),
     ...checkRunning(cluster),
     ...checkFencing(cluster),
     ...(isPaused ? [] : checkRecovery(cluster)),

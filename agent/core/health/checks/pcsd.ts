@@ -2,35 +2,96 @@
 import { listed } from '../../conf/named-node.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { namesOf } from '../cluster/hosts.ts';
+import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { onNodes, reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
-import { engineAgeOf } from '../observation/host-state.ts';
-import { valueOf } from '../observation/observation.ts';
-import type { PcsdStates } from '../observation/pacemaker-facts.ts';
+import { quoteAll } from '../../shell-word.ts';
+import type { FixStep, Remedy } from '../finding.ts';
+import { engineAgeOf, packageOf } from '../observation/host-state.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
+import type { PcsdState } from '../observation/pacemaker-settings.ts';
 import { answerFor, type Probe } from './check.ts';
 
 /** pcsd may start this long after Corosync, in seconds. */
 const START_S = 30;
+const AUTHKEY = '/etc/corosync/authkey';
+const MIN_KEY_BYTES = 128;
 
-function listAnswers({ hosts, nodes }: Facts) {
-  return hosts.flatMap(({ isLive, name: asker, observation: { atMs, pcsd, software } }) => {
+function listAnswers({ nodes }: Facts) {
+  return listLiveNodes({ nodes }).flatMap(({ name: asker, observation: { atMs, pcsd, software } }) => {
     // crmsh manages such a cluster, and pcs is only installed.
     const usesCrm = valueOf(software)?.toolSigns.some((sign) => sign.startsWith('crm-')) === true;
-    if (!isLive || pcsd?.state !== 'known' || usesCrm) return [];
+    if (pcsd?.state !== 'known' || usesCrm) return [];
     const ageS = (atMs - pcsd.atMs) / 1000;
     return nodes.flatMap(({ host, name, state }) => {
-      const said = pcsd.value[name];
+      const { respondsAt, state: said } = pcsd.value[name] ?? {};
       const upS = host?.isLive === true ? engineAgeOf(host.observation) : null;
       // Ignore "offline" if the node has started since pcs was asked: it may really have been down then.
       const isOutdated = said === 'offline' && upS !== null && upS < ageS + START_S;
-      return said === undefined || state !== 'member' || isOutdated ? [] : { asker, name, said };
+      return said === undefined || state !== 'member' || isOutdated ? [] : { asker, name, said, respondsAt };
     });
   });
 }
 
+type Answer = ReturnType<typeof listAnswers>[number];
+
+/**
+ * Each node computes the same token from the cluster key, which only root can read. So no secret is typed, shown or sent. The test
+ * keeps a missing key from giving a token that anybody could compute.
+ */
+const TOKEN = `test -s ${AUTHKEY} && { echo pcsd token; cat ${AUTHKEY}; } | sha256sum`;
+
+/** pcs accepts a token from root since 0.10.8. */
+function canUseToken(facts: Facts, names: readonly string[]): boolean {
+  const hosts = listLiveNodes(facts).flatMap(({ name, observation }) => (names.includes(name) ? observation : []));
+  const isAble = (host: Observation): boolean =>
+    (valueOf(host.keyBytes) ?? 0) >= MIN_KEY_BYTES &&
+    !/^\s*key(file)?\s*:/m.test(valueOf(host.diskConf) ?? '') &&
+    (packageOf(host, 'pcs') ?? '').localeCompare('0.10.8', 'en', { numeric: true }) >= 0;
+  const keys = new Set(hosts.map(({ keyDigest }) => valueOf(keyDigest)));
+  return hosts.length === new Set(names).size && hosts.every(isAble) && keys.size === 1;
+}
+
+function authenticate(facts: Facts, answers: readonly Answer[], reason: string): Remedy {
+  const targets = [...new Set(answers.map(({ name }) => name))];
+  const usesToken = canUseToken(facts, [...targets, ...answers.map(({ asker }) => asker)]);
+  const logins = [...Map.groupBy(answers, ({ asker }) => asker)].map(([node, some]): FixStep => {
+    const words = some.flatMap(({ name, respondsAt }) =>
+      respondsAt === undefined || respondsAt === `${name}:2224` ? name : [name, `addr=${respondsAt}`],
+    );
+    const auth = `pcs host auth ${quoteAll(words)}`;
+    const title = `Authenticate pcs to ${listed(some.map(({ name }) => name))}`;
+    return { node, title, command: usesToken ? `${TOKEN} | ${auth} --token /dev/stdin` : `${auth} -u hacluster` };
+  });
+  if (!usesToken) return { text: `${reason} pcs asks for the password of hacluster.`, steps: logins, isManual: true };
+  const command = `${TOKEN} | pcs pcsd accept_token /dev/stdin`;
+  return {
+    text: `${reason} The new token is derived from the cluster key, so no password is needed.`,
+    steps: [...targets.map((node) => ({ node, title: 'Register a token with pcsd', command })), ...logins],
+  };
+}
+
+/** A pcsd that responds to some node is running. */
+function reach(facts: Facts, offline: readonly Answer[], all: readonly Answer[]): Remedy {
+  const stopped = [...new Set(offline.map(({ name }) => name))].filter((target) =>
+    all.every(({ name, respondsAt, said }) => name !== target || (said === 'offline' && respondsAt === undefined)),
+  );
+  const open = 'The firewall must allow TCP port 2224 between the nodes.';
+  const command = 'systemctl enable --now pcsd';
+  if (stopped.length > 0)
+    return {
+      text: `pcsd must run on each node. ${open}`,
+      steps: stopped.map((node) => ({ node, title: 'Start pcsd, and enable it at boot', command })),
+    };
+  const moved = offline.filter(({ respondsAt }) => respondsAt !== undefined);
+  return moved.length > 0
+    ? authenticate(facts, moved, 'pcs has stored an address at which pcsd no longer responds.')
+    : { text: `pcsd is running, but not all nodes can reach it. ${open}` };
+}
+
 export const probePcsd: Probe = (facts) => {
   const answers = listAnswers(facts);
-  const saying = (state: PcsdStates[string]) => answers.filter(({ said }) => said === state);
+  const saying = (state: PcsdState['state']) => answers.filter(({ said }) => said === state);
   const nodesOf = (some: typeof answers) => facts.nodes.filter((node) => some.some(({ name }) => name === node.name));
   const quote = (some: typeof answers, words: string) =>
     some.map(({ asker, name }) => ({ node: asker, text: `pcsd on ${name} ${words}.` }));
@@ -43,13 +104,13 @@ export const probePcsd: Probe = (facts) => {
       message: `pcs cannot reach pcsd on ${names}, so it cannot change the cluster.`,
       summary: `pcsd is unreachable on ${names}`,
       evidence: quote(offline, 'does not respond'),
-      remedy: `Run "systemctl enable --now pcsd" on ${names}, and open TCP port 2224. If the address of a node has changed, run "pcs host auth NAME addr=ADDRESS".`,
+      remedy: reach(facts, offline, answers),
     })).map((found) => reportFault(pacemakerFault('pcsd-unreachable'), found)),
     ...onNodes(nodesOf(refused), (names) => ({
       message: `pcs on ${askers} is not authenticated to ${names}, so it cannot change the cluster.`,
       summary: `pcs is not authenticated to ${names}`,
       evidence: quote(refused, 'answers 401 Unauthorized'),
-      remedy: `Run "pcs host auth ${namesOf(nodesOf(refused)).join(' ')}" on ${askers}, with the password of hacluster.`,
+      remedy: authenticate(facts, refused, 'Authenticate pcs again.'),
     })).map((found) => reportFault(pacemakerFault('pcsd-unauthenticated'), found)),
   ];
 };

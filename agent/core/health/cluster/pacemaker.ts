@@ -1,6 +1,6 @@
 /** Gathers what the hosts with quorum know about Pacemaker: its status, its CIB and the forecast of its scheduler. Pure. */
 import { listWorkloads, type Workload } from '../pacemaker/workloads.ts';
-import { valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
+import { hostnameOf, valueOf, type Observation, type PacemakerStatus } from '../observation/observation.ts';
 import type { SchedulerForecast } from '../observation/pacemaker-facts.ts';
 import type { Facts } from './facts.ts';
 import { findPacemakerStatus } from './workloads.ts';
@@ -14,12 +14,20 @@ export interface PacemakerCluster {
   /** The status has just changed, and the scheduler is about to be asked again. */
   readonly awaitsForecast: boolean;
   readonly usesPcs: boolean;
+  /** The node that runs the commands of a fix. */
+  readonly runner: string;
   /** The last assessment had one of these faults about this resource. It stays until the scheduler has answered again. */
   wasReported(resource: string, ...ids: readonly string[]): boolean;
   /** Converts Pacemaker's name of a node to ours. They differ where corosync.conf has no names. */
   nameOf(node: string): string;
   /** Null for a node that does not respond. */
   observationOf(node: string): Observation | null;
+  /** The other names and the addresses by which an administrator may call the node. */
+  listAliases(node: string): string[];
+  /** The app or our agent has put the node into standby. */
+  hasOwnStandby(node: string): boolean;
+  /** A sentence that says how the node is known to run. Null does not prove that it is off. */
+  findSignOfLife(node: string): string | null;
 }
 
 const FORECAST_WAIT_MS = 40_000;
@@ -33,7 +41,8 @@ const changedAtMs = ({ cib, pacemaker }: Observation): number =>
   Math.max(...[cib, pacemaker].map((fact) => (fact.state === 'known' ? fact.sinceMs : 0)));
 
 /** Null without quorum, and where no Pacemaker responds. */
-export function findPacemaker({ nodes, partitions: [main], shownBefore }: Facts): PacemakerCluster | null {
+export function findPacemaker({ nodes, partitions, shownBefore }: Facts): PacemakerCluster | null {
+  const [main] = partitions;
   const newest = main?.quorate === true ? findPacemakerStatus(main) : null;
   if (main === undefined || newest === null) return null;
   const status = newest.value;
@@ -62,8 +71,16 @@ export function findPacemaker({ nodes, partitions: [main], shownBefore }: Facts)
     observation.scheduler !== undefined &&
     observation.scheduler.atMs < changedAtMs(observation) &&
     observation.atMs - changedAtMs(observation) < FORECAST_WAIT_MS;
+  // A node that waits for its fencing may still have a working Pacemaker.
+  const able = nodes.filter(
+    ({ host, nodeId }) =>
+      host !== undefined &&
+      observations.includes(host.observation) &&
+      status.nodes.some((node) => node.nodeId === nodeId && node.state !== 'unclean'),
+  );
   return {
     status,
+    runner: able[0]?.name ?? status.dc ?? '',
     workloads: listWorkloads(status),
     cib: observations.flatMap(readLiveCib)[0],
     forecast,
@@ -75,6 +92,19 @@ export function findPacemaker({ nodes, partitions: [main], shownBefore }: Facts)
     observationOf(node) {
       const { host } = findNode(node) ?? {};
       return host?.isLive === true ? host.observation : null;
+    },
+    listAliases(node) {
+      const { addresses = [], host, name = node } = findNode(node) ?? {};
+      return [node, name, ...addresses.map(({ address }) => address), ...(host ? [hostnameOf(host.observation)] : [])];
+    },
+    hasOwnStandby(node) {
+      const { standby } = findNode(node) ?? {};
+      return standby !== undefined && standby.isForeign !== true;
+    },
+    findSignOfLife(node) {
+      const { host, nodeId = 0, stray } = findNode(node) ?? {};
+      if (partitions.some(({ nodeIds }) => nodeIds.includes(nodeId))) return `${node} is still running Corosync.`;
+      return (host ?? stray)?.isLive === true ? `${node} is still running: it responds over SSH.` : null;
     },
   };
 }

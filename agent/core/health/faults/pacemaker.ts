@@ -10,7 +10,6 @@ const DOWN = {
   impact: 'service',
   during: ['restart'],
   explains: ['dependency-down'],
-  fix: 'commands',
 } as const;
 
 const FAILED = { ...DOWN, releasedId: 'ha-failed', during: 'never' } as const;
@@ -23,7 +22,6 @@ const NO_RECOVERY = {
   severity: 'warning',
   impact: 'redundancy',
   isLasting: true,
-  fix: 'remedy',
 } as const;
 
 const NO_FENCING = { ...NO_RECOVERY, releasedId: 'no-fencing', severity: 'error' } as const;
@@ -37,13 +35,11 @@ const ENTRIES = {
     explains: ['dependency-down', 'node-unfenceable', 'remote-node-lost'],
     explanation:
       'Pacemaker could not fence a failed node. It recovers nothing from that node until it knows that the node is off.',
-    fix: 'remedy',
   },
   'awaiting-fencing': {
     ...DOWN,
     explains: ['dependency-down', 'node-unfenceable', 'remote-node-lost'],
     explanation: 'A node has failed, and Pacemaker recovers its resources only after it has been fenced.',
-    fix: 'remedy',
   },
   'stop-failed': {
     ...FAILED,
@@ -57,13 +53,11 @@ const ENTRIES = {
   'resource-banned': {
     ...DOWN,
     explanation: 'The bans that "move" or "ban" has left behind keep a resource from every available node.',
-    fix: 'remedy',
   },
   'no-eligible-node': {
     ...DOWN,
     during: ['restart', 'host'],
     explanation: 'Each node is offline, in standby, or ruled out for a resource by a constraint.',
-    fix: 'remedy',
   },
   'not-promoted': {
     ...DOWN,
@@ -74,7 +68,6 @@ const ENTRIES = {
     severity: 'warning',
     explains: [],
     explanation: 'A resource is stopped because one that it depends on is not running.',
-    fix: 'remedy',
   },
   'all-resources-stopped': {
     ...DOWN,

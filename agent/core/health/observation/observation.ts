@@ -13,7 +13,8 @@ import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
 import type { Cabling } from '../topology/cabling.ts';
 import type { EngineStatus } from './engine-status.ts';
-import type { Constraints, PcsdStates, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
+import type { Constraints, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
+import type { CibSettings, PcsdStates } from './pacemaker-settings.ts';
 import type { OnDemandValues } from './on-demand.ts';
 import type { OutcomeValues } from './outcomes.ts';
 import type { CibFencing, HostSettings, SbdDetails } from './settings.ts';
@@ -105,7 +106,7 @@ export interface PacemakerStatus extends StatusDetails {
   readonly unfenced?: readonly string[];
 }
 
-export interface CibOptions {
+export interface CibOptions extends CibSettings {
   /** The value of maintenance-mode as it is written; empty when it is not set. */
   readonly maintenanceMode: string;
   readonly isFencingEnabled: boolean;

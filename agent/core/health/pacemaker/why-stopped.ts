@@ -17,6 +17,8 @@ export interface Obstacle {
   readonly resource: string;
   /** The id of the constraint, or the state of an unavailable node. */
   readonly detail: string;
+  /** The further obstacles on the same node. */
+  readonly others?: readonly Obstacle[];
 }
 
 export type Reason =
@@ -95,7 +97,8 @@ function findObstacle(scene: Scene, workload: Workload, node: string, isPromotio
     ...avoided,
     ...(state === 'online' ? [] : [{ kind: 'unavailable', node, resource: workload.cibId, detail: state } as const]),
   ];
-  return all.find(({ kind }) => kind === 'constraint') ?? all[0];
+  const first = all.find(({ kind }) => kind === 'constraint') ?? all[0];
+  return first && { ...first, others: all.filter((obstacle) => obstacle !== first) };
 }
 
 function explainPlacement(scene: Scene, workload: Workload, isPromotion: boolean) {

@@ -1,7 +1,7 @@
 /** The two costly questions about Pacemaker, and when each is worth its cost. Pure. */
 import { runsPacemaker } from '../../health/observation/host-state.ts';
 import { valueOf, type Observation } from '../../health/observation/observation.ts';
-import type { PcsdStates } from '../../health/observation/pacemaker-facts.ts';
+import type { PcsdStates } from '../../health/observation/pacemaker-settings.ts';
 import { NO_FILE, textOf, type Answer, type Question } from '../../health/readers/sections.ts';
 import { quote } from '../../shell-word.ts';
 import { ASK_SCHEDULER, readCibVersion, readCostS, SCHEDULER_S } from '../../pacemaker/scheduler.ts';
@@ -46,24 +46,35 @@ function isSchedulerDue({ answers, last, nowMs }: Schedule): boolean {
 
 /**
  * Sends the request of "pcs pcsd status" with the same tokens, and prints the same words. pcs itself needs a second of processor time
- * for that. Like pcs, it accepts the self-signed certificates of pcsd.
+ * for that. Like pcs, it accepts the self-signed certificates of pcsd. If the stored address is silent, it tries the name and the ring
+ * addresses of the node, without the token.
  */
 // shellcheck skip: This is a Python program.
 const CHECK_AUTH = String.raw`import http.client, json, os, re, ssl, threading
 path = "/var/lib/pcsd/known-hosts"
 known = json.load(open(path))["known_hosts"] if os.path.exists(path) else {}
-nodes = re.findall(r"\bnode\s*\{[^}]*?^\s*name:\s*(\S+)", open("/etc/corosync/corosync.conf").read(), re.M)
+entries = re.findall(r"\bnode\s*\{([^}]*)", open("/etc/corosync/corosync.conf").read())
+def values(key, entry): return re.findall(r"^\s*%s:\s*(\S+)" % key, entry, re.M)
+nodes = {name: values(r"ring\d_addr", entry) for entry in entries for name in values("name", entry)}
 context = ssl._create_unverified_context()
 states = {}
+def ask(addr, port, token, timeout):
+    try:
+        link = http.client.HTTPSConnection(addr, port, timeout=timeout, context=context)
+        link.request("GET", "/remote/check_auth", headers={"Cookie": "token=" + token})
+        return {200: "Online", 401: "Unable to authenticate"}.get(link.getresponse().status)
+    except (OSError, http.client.HTTPException):
+        return None
 def check(node):
     host = known.get(node, {})
     dest = (host.get("dest_list") or [{"addr": node, "port": 2224}])[0]
-    try:
-        link = http.client.HTTPSConnection(dest["addr"], dest["port"], timeout=8, context=context)
-        link.request("GET", "/remote/check_auth", headers={"Cookie": "token=" + host.get("token", "")})
-        states[node] = {200: "Online", 401: "Unable to authenticate"}.get(link.getresponse().status, "Offline")
-    except (OSError, http.client.HTTPException):
-        states[node] = "Offline"
+    addr, port = dest["addr"], dest["port"]
+    state = ask(addr, port, host.get("token", ""), 8)
+    if not state:
+        others = [other for other in [node] + nodes[node] if other != addr][:3]
+        addr = next((other for other in others if ask(other, port, "", 3)), None)
+    place = " (responds at %s:%s)" % ("[%s]" % addr if ":" in addr else addr, port) if addr else ""
+    states[node] = (state or "Offline") + place
 threads = [threading.Thread(target=check, args=(node,)) for node in nodes]
 for thread in threads: thread.start()
 for thread in threads: thread.join()
@@ -79,8 +90,9 @@ const PCSD_STATES = { Online: 'online', Offline: 'offline', 'Unable to authentic
 export function readPcsdStates(text: string): PcsdStates {
   const states = text.split('\n').flatMap((line) => {
     const [, node = '', words = ''] = /^\s+(\S+): (.*)$/.exec(line) ?? [];
+    const respondsAt = /\(responds at (\S+)\)$/.exec(words)?.[1];
     return Object.entries(PCSD_STATES).flatMap(([said, state]) =>
-      words.startsWith(said) ? [[node, state] as const] : [],
+      words.startsWith(said) ? [[node, { state, ...(respondsAt && { respondsAt }) }] as const] : [],
     );
   });
   if (states.length === 0) throw new Error(text.trim().split('\n').at(-1) || 'corosync.conf names no node');
@@ -90,7 +102,7 @@ export function readPcsdStates(text: string): PcsdStates {
 /** A fault is checked more often, so that its finding soon follows the fix. */
 function isPcsdDue({ answers, last, nowMs }: Schedule): boolean {
   if (last === null || !runsPacemaker(last)) return false;
-  const hasFault = Object.values(valueOf(last.pcsd) ?? {}).some((state) => state !== 'online');
+  const hasFault = Object.values(valueOf(last.pcsd) ?? {}).some(({ state }) => state !== 'online');
   return nowMs - (answers.get('pcsd')?.atMs ?? -Infinity) >= (hasFault ? 60_000 : 240_000);
 }
 

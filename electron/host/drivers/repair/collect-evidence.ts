@@ -18,8 +18,10 @@ import {
   type Answers,
   type Question,
 } from '../../../../agent/core/health/readers/sections.ts';
+import { findRemoteNode } from '../../../../agent/core/health/topology/remote-nodes.ts';
 import { rosterOf } from '../../../../agent/core/repair/roster.ts';
 import { diskConfOf, sharedConfOf, engineOf, listWorkingLinks } from '../../../../agent/core/repair/host.ts';
+import { listUnfencedAddresses } from '../../../../agent/core/repair/signs-of-life.ts';
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { until, withinOr } from '../../../../agent/os/wait.ts';
 import { findKeyFile } from '../../../../agent/core/repair/authkey.ts';
@@ -161,7 +163,7 @@ function listLookups(evidence: ClusterEvidence, texts: readonly string[], stoppe
   return {
     keyFile: findKeyFile(texts[0] ?? ''),
     names: [...new Set(words)].filter((word) => familyOf(word) === null && isHostName(word)),
-    silentAddresses: [...new Set(silent)].filter(isAddress),
+    silentAddresses: [...new Set([...silent, ...listUnfencedAddresses(evidence.assessment)])].filter(isAddress),
     qnetd: confs.map(({ quorum }) => quorum.device).find((device) => device !== null && isAddress(device.host)) ?? null,
   };
 }
@@ -282,7 +284,12 @@ export function listLogins(fleet: Fleet, clusterId: string, { qnetd }: ClusterEv
     const node = view.members.find((member) => shortName(member.name) === shortName(name));
     return (node?.hostId ?? host.id) === host.id ? [[name, host] as const] : [];
   };
+  const remoteNodes = fleet.hosts().flatMap(({ clusterId: own, host, id, report }) => {
+    const node = own === null ? findRemoteNode(view.topology, [report?.hostname ?? '', host.address]) : undefined;
+    return node === undefined ? [] : [[node.name, fleet.host(id)] as const];
+  });
   const named = [
+    ...remoteNodes,
     ...(qnetd === null ? [] : [[qnetd.name, fleet.host(qnetd.id)] as const]),
     ...findHosts(fleet, view).flatMap(hostsByName),
     ...view.members.flatMap(({ hostId, name }) => (hostId === null ? [] : [[name, fleet.host(hostId)] as const])),

@@ -1,6 +1,7 @@
 /** Plans a repair from fresh evidence, runs the approved plan as an operation, and checks the result. */
 import { hash } from 'node:crypto';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { refuseWhileAlive } from '../../../../agent/core/repair/signs-of-life.ts';
 import { within } from '../../../../agent/os/wait.ts';
 import { Procedure, type Say } from '../../../../agent/core/procedure.ts';
 import { withAssessedCauses } from '../../../../agent/core/repair/assessed-causes.ts';
@@ -32,7 +33,9 @@ const STAMP_LENGTH = 'YYYYMMDD-hhmmss'.length;
 /** `stamp` names the backup directory, and is part of the id, so that planning again gives the same commands. */
 async function review({ checkups, fleet }: DriverContext, clusterId: string, request: RepairRequest, stamp: string) {
   const evidence = await collectEvidence(fleet, clusterId, request.text);
-  const { allFindings, findings } = evidence.assessment;
+  const logins = listLogins(fleet, clusterId, evidence);
+  const allFindings = refuseWhileAlive(evidence.assessment.allFindings, evidence, logins);
+  const findings = refuseWhileAlive(evidence.assessment.findings, evidence, logins);
   const cluster = fleet.cluster(clusterId);
   const { adopted, members } = cluster;
   const planned = planRepair(evidence, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
@@ -42,7 +45,6 @@ async function review({ checkups, fleet }: DriverContext, clusterId: string, req
     evidence,
   );
   const news = checkups.stateOf(cluster).last?.news ?? [];
-  const logins = listLogins(fleet, clusterId, evidence);
   const plan = withFixes(explained, { findings: allFindings, news, logins }, request, evidence);
   const digest = hash('sha256', JSON.stringify([plan.steps, plan.confirmations]));
   return { evidence, plan: { ...plan, id: `${stamp}-${digest.slice(0, 16)}` } };

@@ -1,0 +1,235 @@
+/** The fixes for Pacemaker's resources and nodes. They use pcs where the cluster has it, and otherwise Pacemaker's own tools. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import { quote } from '../../shell-word.ts';
+import type { PacemakerCluster } from '../cluster/pacemaker.ts';
+import type { FixStep, Remedy } from '../finding.ts';
+import type { Switch } from '../observation/pacemaker-settings.ts';
+import type { Obstacle } from '../pacemaker/why-stopped.ts';
+import type { Workload } from '../pacemaker/workloads.ts';
+import { distinct, listSome, SHOW_SCORES, SHOW_STATUS } from './pacemaker-words.ts';
+
+/** A step that any node of the cluster can run. */
+export const clusterStep = (cluster: PacemakerCluster, title: string, pcs: string, plain: string): FixStep => ({
+  node: cluster.runner,
+  title,
+  command: cluster.usesPcs ? pcs : plain,
+});
+
+export const cleanUp = (cluster: PacemakerCluster, ids: readonly string[], kind = 'resource'): FixStep[] =>
+  distinct(ids).map((id) =>
+    clusterStep(
+      cluster,
+      `Clear the failures of ${id}`,
+      `pcs ${kind} cleanup ${quote(id)}`,
+      `crm_resource --cleanup --resource ${quote(id)}`,
+    ),
+  );
+
+const refresh = (cluster: PacemakerCluster, id: string): FixStep =>
+  clusterStep(
+    cluster,
+    `Detect the current state of ${id}`,
+    `pcs resource refresh ${quote(id)}`,
+    `crm_resource --refresh --resource ${quote(id)}`,
+  );
+
+export const retryResource = (cluster: PacemakerCluster, id: string): Remedy => ({
+  text: 'Fix the cause of the failure. Pacemaker tries again when the failures are cleared.',
+  command: SHOW_STATUS,
+  steps: cleanUp(cluster, [id]),
+});
+
+export const setProperty = (cluster: PacemakerCluster, title: string, name: string, value: boolean): FixStep =>
+  clusterStep(cluster, title, `pcs property set ${name}=${value}`, `crm_attribute --name ${name} --update ${value}`);
+
+/** Pacemaker takes the nearest value, so only the element that has the attribute can end it. */
+function removeSwitch(cluster: PacemakerCluster, { name, owner, scope }: Switch): FixStep {
+  const id = quote(owner);
+  if (scope === 'defaults') {
+    const command = `crm_attribute --type rsc_defaults --name ${name} --delete`;
+    return clusterStep(cluster, `Remove ${name} from the resource defaults`, command, command);
+  }
+  if (scope === 'resource' || scope === 'bundle') {
+    // Without --force, crm_resource looks for the attribute in the clone or its member instead.
+    const plain = `crm_resource --resource ${id} --meta --delete-parameter ${name} --force`;
+    const pcs = scope === 'bundle' ? plain : `pcs resource meta ${id} ${name}=`;
+    return clusterStep(cluster, `Remove the meta attribute ${name} from ${owner}`, pcs, plain);
+  }
+  const isTransient = scope === 'transient';
+  const plain = `crm_attribute --node ${id} --name ${name}${isTransient ? ' --lifetime reboot' : ''} --delete`;
+  return clusterStep(cluster, `Take ${owner} out of ${name}`, isTransient ? plain : `pcs node un${name} ${id}`, plain);
+}
+
+/** Returns no steps for a standby that the app has set, because only the app ends all of it. */
+export function resumeNode(cluster: PacemakerCluster, node: string, only?: Switch['name']): FixStep[] {
+  const own = (cluster.cib?.options.switches ?? []).filter(
+    ({ name, owner, scope }) =>
+      owner === node && name === (only ?? name) && (scope === 'node' || scope === 'transient'),
+  );
+  const isOurs = own.some(({ name }) => name === 'standby') && cluster.hasOwnStandby(node);
+  return isOurs ? [] : own.map((found) => removeSwitch(cluster, found));
+}
+
+export const mayActOn = (what: string): string =>
+  `The maintenance is finished. Pacemaker may start, stop and move ${what} again.`;
+
+export function manageResources(cluster: PacemakerCluster, workloads: readonly Workload[]): Remedy {
+  const switches = (cluster.cib?.options.switches ?? []).filter(
+    ({ owner, scope }) =>
+      scope === 'defaults' ||
+      ((scope === 'resource' || scope === 'bundle') && workloads.some(({ ids }) => ids.includes(owner))),
+  );
+  if (switches.length === 0)
+    return { text: 'To end this, remove the meta attribute is-managed or maintenance, or the rule that sets it.' };
+  // Pacemaker has not monitored a resource in maintenance mode, and would treat each change since then as a failure.
+  const stale = switches.flatMap(({ name, owner, scope }) =>
+    name === 'maintenance' && scope !== 'defaults' ? owner : [],
+  );
+  const wait = 'crm_resource --wait --timeout 120s';
+  return {
+    text: 'When the maintenance is finished, let Pacemaker manage the resources again.',
+    confirmation: mayActOn(listSome(workloads.map(({ id }) => id))),
+    steps: [
+      ...stale.map((id) => refresh(cluster, id)),
+      ...(stale.length === 0 ? [] : [clusterStep(cluster, 'Wait for the probes', wait, wait)]),
+      ...switches.map((found) => removeSwitch(cluster, found)),
+    ],
+  };
+}
+
+const clearBans = (cluster: PacemakerCluster, id: string): FixStep =>
+  clusterStep(
+    cluster,
+    `Remove the bans of ${id}`,
+    `pcs resource clear ${quote(id)}`,
+    `crm_resource --clear --resource ${quote(id)}`,
+  );
+
+const deleteConstraint = (cluster: PacemakerCluster, id: string): FixStep =>
+  clusterStep(
+    cluster,
+    `Delete the constraint ${id}`,
+    `pcs constraint remove ${quote(id)}`,
+    `cibadmin --delete --xml-text ${quote(`<rsc_location id="${id}"/>`)}`,
+  );
+
+/** Returns all obstacles of the nodes that have only such ones. Removing some of the obstacles of a node would change nothing. */
+const selectNodes = (obstacles: readonly Obstacle[], isRemovable: (obstacle: Obstacle) => boolean): Obstacle[][] =>
+  obstacles.map((first) => [first, ...(first.others ?? [])]).filter((all) => all.every(isRemovable));
+
+function adviseOn(cluster: PacemakerCluster, obstacles: readonly Obstacle[]): string {
+  const of = (wanted: Obstacle['kind']): Obstacle[] => obstacles.filter(({ kind }) => kind === wanted);
+  const attributes = distinct(
+    of('condition').flatMap(({ detail }) => cluster.cib?.options.exclusions?.[detail]?.attributes ?? []),
+  );
+  const advice: readonly (readonly [Obstacle['kind'], string])[] = [
+    ['fail-count', 'Fix the cause of the failures, then reset the fail counts.'],
+    ['ban', 'Remove the bans if they are no longer needed.'],
+    [
+      'condition',
+      attributes.length === 0
+        ? 'Check the date or the node attribute that the rule tests.'
+        : `The rule tests the node attribute ${listed(attributes)}. Compare its values in "crm_mon --one-shot --show-node-attributes", and repair whatever sets it.`,
+    ],
+    ['unavailable', `Make ${listSome(distinct(of('unavailable').map(({ node }) => node)))} available again.`],
+  ];
+  const known = advice.flatMap(([kind, text]) => (of(kind).length > 0 ? text : []));
+  return known.join(' ') || 'Change the constraints so that they allow a node.';
+}
+
+/** A cleanup does not remove a ban, and "clear" does not reset a fail count. The fix prefers the nodes that nobody has set aside. */
+export function removeObstacles(cluster: PacemakerCluster, obstacles: readonly Obstacle[]): Remedy {
+  const locations = cluster.cib?.options.exclusions ?? {};
+  const isLeftover = ({ kind }: Obstacle): boolean => kind === 'fail-count' || kind === 'ban';
+  const isPaused = ({ detail, kind, node }: Obstacle): boolean =>
+    kind === 'unavailable' &&
+    (detail === 'standby' || detail === 'maintenance') &&
+    resumeNode(cluster, node).length > 0;
+  const isLocation = ({ detail, kind }: Obstacle): boolean => kind === 'constraint' && detail in locations;
+  const isPermanent = obstacles.length > 0 && obstacles.every(({ kind }) => kind === 'constraint');
+  const chosen = [
+    selectNodes(obstacles, isLeftover),
+    selectNodes(obstacles, (obstacle) => isLeftover(obstacle) || isPaused(obstacle)),
+    isPermanent ? selectNodes(obstacles, (obstacle) => isLeftover(obstacle) || isLocation(obstacle)).slice(0, 1) : [],
+  ]
+    .find(({ length }) => length > 0)
+    ?.flat();
+  if (chosen === undefined) return { text: adviseOn(cluster, obstacles), command: SHOW_STATUS };
+
+  const pick = (wanted: Obstacle['kind'], field: 'detail' | 'node' | 'resource'): string[] =>
+    distinct(chosen.flatMap((obstacle) => (obstacle.kind === wanted ? obstacle[field] : [])));
+  const banned = pick('ban', 'resource');
+  const paused = pick('unavailable', 'node');
+  const constraints = distinct(pick('constraint', 'detail').flatMap((id) => locations[id]?.constraint ?? []));
+  const statements = [
+    ...(banned.length === 0 ? [] : [`The bans and moves of ${listed(banned)} are no longer needed.`]),
+    ...(paused.length === 0 ? [] : [`The maintenance of ${listed(paused)} is finished.`]),
+  ];
+  return {
+    text: isPermanent
+      ? `To run it on another node, change the constraints. These commands allow ${listed(pick('constraint', 'node'))}.`
+      : adviseOn(cluster, chosen),
+    command: SHOW_STATUS,
+    steps: [
+      ...banned.map((id) => clearBans(cluster, id)),
+      ...constraints.map((id) => deleteConstraint(cluster, id)),
+      ...paused.flatMap((node) => resumeNode(cluster, node)),
+      ...cleanUp(cluster, pick('fail-count', 'resource')),
+    ],
+    // Only the administrator knows which node can run the resource.
+    ...(isPermanent && { isManual: true }),
+    ...(statements.length > 0 && { confirmation: `${statements.join(' ')} Pacemaker may then move resources.` }),
+  };
+}
+
+/** The app cannot tell which copy has the newest data, so it sets no promotion score. */
+export function restartClone(cluster: PacemakerCluster, { cibId, id, parents = [] }: Workload): Remedy {
+  const clone = quote(parents.at(-1) ?? cibId);
+  return {
+    text: `The resource agent sets a promotion score only for an instance whose data is current. Check the replication of ${id}. If it is in sync, a restart makes the agent set the scores again.`,
+    command: SHOW_SCORES,
+    steps: [
+      clusterStep(
+        cluster,
+        `Restart ${id}`,
+        `pcs resource restart ${clone}`,
+        `crm_resource --restart --resource ${clone}`,
+      ),
+    ],
+    isManual: true,
+  };
+}
+
+/** Pacemaker starts the daemon itself in the container of a bundle. */
+export function reconnect(cluster: PacemakerCluster, { bundle, cibId }: Workload, container?: Workload): Remedy {
+  const start = { node: cibId, title: 'Start Pacemaker Remote', command: 'systemctl enable --now pacemaker_remote' };
+  return {
+    text: `Pacemaker Remote must run on ${cibId} with the cluster's /etc/pacemaker/authkey, and the nodes must reach its port (3121 by default).`,
+    command: SHOW_STATUS,
+    steps: [...(bundle === undefined ? [start] : []), ...cleanUp(cluster, [container?.cibId ?? [], cibId].flat())],
+  };
+}
+
+/** Pacemaker ends a double start by itself, unless the resource is blocked or unmanaged. It then needs to be told what is left. */
+export function stopSecondCopies(cluster: PacemakerCluster, ids: readonly string[]): Remedy | null {
+  const stuck = cluster.workloads.filter(
+    ({ id, isManaged, nodes, state }) => ids.includes(id) && nodes.length > 1 && (!isManaged || state === 'blocked'),
+  );
+  if (stuck.length < ids.length) return null;
+  const kept = stuck.map(({ id, nodes }) => `${id} on ${nodes.toSorted()[0]}`);
+  return {
+    text: 'Two copies can corrupt shared data. To keep another copy instead, run the stop on the other node.',
+    confirmation: `Keep ${listed(kept)}, and stop the other copies.`,
+    steps: stuck.flatMap(({ cibId, id, nodes }) => [
+      ...nodes
+        .toSorted()
+        .slice(1)
+        .map((node) => ({
+          node: cluster.nameOf(node),
+          title: `Stop the second copy of ${id}`,
+          command: `crm_resource --resource ${quote(cibId)} --force-stop`,
+        })),
+      refresh(cluster, cibId),
+    ]),
+  };
+}

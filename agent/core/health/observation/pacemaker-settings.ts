@@ -1,0 +1,31 @@
+/** The settings of Pacemaker and pcs that a fix must know, because it changes them. Older recordings have none of them. */
+
+/** An attribute that keeps Pacemaker from managing a resource, or from using a node. */
+export interface Switch {
+  /** `transient`: an attribute of a node that lasts until its Pacemaker restarts. */
+  readonly scope: 'defaults' | 'resource' | 'bundle' | 'node' | 'transient';
+  /** The id of the resource, or the name of the node. */
+  readonly owner: string;
+  readonly name: 'is-managed' | 'maintenance' | 'standby';
+}
+
+/** The location constraints with a negative score, by their ids and by those of their rules, with the node attributes that they test. */
+export type Exclusions = Readonly<
+  Record<string, { readonly constraint: string; readonly attributes: readonly string[] }>
+>;
+
+export interface CibSettings {
+  readonly switches?: readonly Switch[];
+  readonly exclusions?: Exclusions;
+  /** The address or host name of each remote node. */
+  readonly remoteAddresses?: Readonly<Record<string, string>>;
+}
+
+export interface PcsdState {
+  readonly state: 'online' | 'offline' | 'unauthenticated';
+  /** The address and port at which its pcsd has responded. With `offline`, pcs uses another address. */
+  readonly respondsAt?: string;
+}
+
+/** The state of each node, as pcs on this host sees it. */
+export type PcsdStates = Readonly<Record<string, PcsdState>>;

@@ -1,0 +1,38 @@
+/** Finds the attributes of a CIB by which an administrator has switched Pacemaker off for a resource or a node. Pure. */
+import type { Element } from '@xmldom/xmldom';
+import { isTrue } from '../conf/watchdogs/pacemaker-values.ts';
+import type { Switch } from '../health/observation/pacemaker-settings.ts';
+import { pairsIn } from './configuration.ts';
+import { allIn, childOf, childrenOf, valueOf } from './xml.ts';
+
+/** The value of each attribute that switches nothing off. */
+const NORMAL = { 'is-managed': true, maintenance: false, standby: false } as const;
+
+function readOwner(scope: Switch['scope'], owner: string, element: Element): Switch[] {
+  const isNode = scope === 'node' || scope === 'transient';
+  const pairs = pairsIn(element, isNode ? 'instance_attributes' : 'meta_attributes');
+  return (['maintenance', isNode ? 'standby' : 'is-managed'] as const).flatMap((name) =>
+    isTrue(pairs.get(name), NORMAL[name]) === NORMAL[name] ? [] : { scope, owner, name },
+  );
+}
+
+/** A clone or group comes before its members. */
+export function readSwitches(cib: Element): Switch[] {
+  const configuration = childOf(cib, 'configuration');
+  const resources = childOf(configuration, 'resources');
+  const owners = ['bundle', 'clone', 'master', 'group', 'primitive'].flatMap((tag) =>
+    resources === null ? [] : allIn(resources, tag),
+  );
+  return [
+    ...childrenOf(configuration, 'rsc_defaults').flatMap((defaults) => readOwner('defaults', '', defaults)),
+    ...owners.flatMap((resource) =>
+      readOwner(resource.tagName === 'bundle' ? 'bundle' : 'resource', valueOf(resource, 'id'), resource),
+    ),
+    ...childrenOf(childOf(configuration, 'nodes'), 'node').flatMap((node) =>
+      readOwner('node', valueOf(node, 'uname'), node),
+    ),
+    ...childrenOf(childOf(cib, 'status'), 'node_state').flatMap((state) =>
+      childrenOf(state, 'transient_attributes').flatMap((set) => readOwner('transient', valueOf(state, 'uname'), set)),
+    ),
+  ];
+}
