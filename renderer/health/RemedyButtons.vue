@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { isRepairable, type Action, type Finding } from '../../agent/core/health/finding.ts';
+import { type Action, type Finding } from '../../agent/core/health/finding.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { reviewSetAside } from '../routing/set-aside-link.ts';
@@ -8,11 +8,12 @@ import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { installAgent } from '../stores/install-agent.ts';
-import { canRepair, openRepair } from '../stores/repair-offer.ts';
+import { canFix, canRepair, openRepair } from '../stores/repair-offer.ts';
 import Button from '../ui/Button.vue';
 import CopyButton from '../ui/CopyButton.vue';
+import FixCommands from './FixCommands.vue';
 
-/** The button and the command of a remedy, where it has them and the cluster can use them. */
+/** The buttons and the commands of a remedy, where it has them and the cluster can use them. */
 const { cluster, finding } = defineProps<{ cluster: ClusterView; finding: Finding }>();
 const emit = defineEmits<{ chosen: [] }>();
 const fleet = useFleet();
@@ -24,8 +25,8 @@ interface Offer {
   run(): unknown;
 }
 
-const offerRepair = (): Offer | null =>
-  canRepair(cluster) ? { text: 'Repair…', changes: false, run: () => openRepair(cluster.id) } : null;
+const offerRepair = (text = 'Repair…'): Offer | null =>
+  canRepair(cluster) ? { text, changes: false, run: () => openRepair(cluster.id, finding) } : null;
 
 function offerFor(action: Action): Offer | null {
   const { capabilities, id: clusterId } = cluster;
@@ -63,10 +64,20 @@ function offerFor(action: Action): Offer | null {
   }
 }
 
-const offer = computed((): Offer | null => {
+const runsSteps = computed(() => finding.fix === 'steps' && canFix(cluster, finding));
+const offers = computed((): Offer[] => {
   const action = finding.remedy?.action;
-  if (action !== undefined) return offerFor(action);
-  return isRepairable(finding) ? offerRepair() : null;
+  const hasRepair = action === undefined ? canFix(cluster, finding) : runsSteps.value && action.kind !== 'bring-back';
+  return [
+    hasRepair ? offerRepair() : null,
+    finding.fix === 'diagnosis' ? offerRepair('Diagnose…') : null,
+    action === undefined ? null : offerFor(action),
+  ].filter((offer) => offer !== null);
+});
+/** Advice in words may quote its commands. */
+const hasCommands = computed(() => {
+  const { command, steps = [], text = '' } = finding.remedy ?? {};
+  return steps.length > 0 || command !== undefined || (offers.value.length === 0 && /\brun "/i.test(text));
 });
 /** Where the app cannot add a QDevice, the native command takes the place of the button. */
 const command = computed(() => {
@@ -91,20 +102,40 @@ function choose({ run }: Offer): unknown {
     <code class="mono breaks">{{ command }}</code>
     <CopyButton :text="command" label="Copy the command" />
   </p>
-  <Button
-    v-if="offer !== null"
-    class="button"
-    size="s"
-    :disabled="offer.changes && !mayChange"
-    data-testid="remedy"
-    @click="choose(offer)"
-  >
-    {{ offer.text }}
-  </Button>
+  <details v-if="runsSteps" class="fold small-text" data-testid="fix-commands">
+    <summary>Commands</summary>
+    <FixCommands class="commands" :cluster-id="cluster.id" :finding="finding" />
+  </details>
+  <FixCommands v-else-if="hasCommands" class="commands" :cluster-id="cluster.id" :finding="finding" />
+  <div v-if="offers.length > 0" class="buttons row-2">
+    <Button
+      v-for="offer in offers"
+      :key="offer.text"
+      size="s"
+      :disabled="offer.changes && !mayChange"
+      data-testid="remedy"
+      @click="choose(offer)"
+    >
+      {{ offer.text }}
+    </Button>
+  </div>
 </template>
 
 <style scoped>
-.button {
+.buttons,
+.commands {
   margin-top: var(--gap-2);
+}
+
+.buttons {
+  flex-wrap: wrap;
+}
+
+.fold {
+  margin-top: 2px;
+}
+
+summary {
+  cursor: pointer;
 }
 </style>

@@ -3,6 +3,7 @@ import { computed, ref } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import FindingList from '../health/FindingList.vue';
+import RemedyButtons from '../health/RemedyButtons.vue';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -49,7 +50,9 @@ const RING_HEADS = ['Node', 'Messages sent', 'Retransmits', 'Tokens lost', 'Ring
 <template>
   <div class="page stack" data-testid="corosync-links">
     <h2 class="title-l">Corosync statistics</h2>
-    <FindingList v-if="findings.length > 0 && !isExplainedByTrial(cluster)" :findings="findings" label="Problems" />
+    <FindingList v-if="findings.length > 0 && !isExplainedByTrial(cluster)" :findings="findings" label="Problems"
+      ><template #remedy="{ finding }"><RemedyButtons :cluster="cluster" :finding="finding" /></template
+    ></FindingList>
     <Banner v-else-if="isWhole" tone="good">All links are up.</Banner>
     <Banner v-else-if="rows.length === 0">No node reports any links to other nodes.</Banner>
     <table v-if="rows.length > 0" class="full-table">

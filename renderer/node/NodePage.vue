@@ -6,6 +6,7 @@ import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { openConsole } from '../console/consoles.ts';
 import Part from '../guests/page/Part.vue';
 import FindingList from '../health/FindingList.vue';
+import RemedyButtons from '../health/RemedyButtons.vue';
 import { SPAN_CHOICES, type Span } from '../link-history/graphs.ts';
 import LinkGraphs from '../link-history/LinkGraphs.vue';
 import { ringStateOf } from '../ring/node-facts.ts';
@@ -90,7 +91,8 @@ const versions = computed(() => {
         v-if="member.findings?.length && !isExplainedByTrial(cluster)"
         class="top"
         :findings="member.findings"
-      />
+        ><template #remedy="{ finding }"><RemedyButtons :cluster="cluster" :finding="finding" /></template
+      ></FindingList>
       <Banner v-if="software?.rebootReason && gap === null" class="top" tone="accent" data-testid="needs-reboot">
         <strong>{{ member.name }} needs a reboot.</strong> {{ software.rebootReason }}
       </Banner>

@@ -24,14 +24,14 @@ const EditorPane = defineAsyncComponent({
   loadingComponent: Loading,
 });
 
-const { clusterId } = defineProps<{ clusterId: string }>();
+const { clusterId, findingKey = undefined } = defineProps<{ clusterId: string; findingKey?: string | undefined }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const drawer = useDrawer();
 const toasts = useToasts();
 const name = fleet.clusters.find(({ id }) => id === clusterId)?.name ?? 'the cluster';
 
-const { choose, confirmed, isEdited, plan, planning, request, startOver, text } = useRepairPlan(clusterId);
+const { choose, confirmed, isEdited, plan, planning, request, startOver, text } = useRepairPlan(clusterId, findingKey);
 
 const editor = useDrafts().hasConfEdit && fleet.cluster?.id === clusterId ? useConfEditor() : null;
 /** The unapplied edit under Configuration. An edit of an outdated file would undo somebody else's change. */
@@ -115,7 +115,13 @@ async function planWithEdit(): Promise<void> {
                 <Button size="s" data-testid="repair-take-draft" @click="startOver(draft)">Plan with it</Button>
               </template>
             </Banner>
-            <RepairSteps v-model:confirmed="confirmed" :plan="plan" :is-current="isCurrent" @choose="choose" />
+            <RepairSteps
+              v-model:confirmed="confirmed"
+              :cluster-id="clusterId"
+              :plan="plan"
+              :is-current="isCurrent"
+              @choose="choose"
+            />
           </div>
         </template>
         <template #nodes><RepairNodes :nodes="plan.nodes" class="pane" /></template>

@@ -9,6 +9,7 @@ import RepairStepList from './RepairStepList.vue';
 
 /** The causes of a failure, the decisions that the repair needs, and its steps. */
 const { plan } = defineProps<{
+  clusterId: string;
   plan: RepairPlan;
   /** False while a newer plan is being made. */
   isCurrent: boolean;
@@ -33,7 +34,11 @@ const MISSING_CHOICES = [
 ] as const;
 
 const unseen = computed(() => plan.nodes.flatMap(({ hostId, name }) => (hostId === null ? name : [])));
-const isWaiting = computed(() => plan.steps.length === 0 && plan.causes.some(({ commands }) => commands?.length));
+const isWaiting = computed(
+  () =>
+    plan.steps.length === 0 &&
+    plan.causes.some(({ commands, isSelected }) => commands?.length && isSelected === undefined),
+);
 /** The choice of the data follows the forecast that it changes, so that the command for it appears next to it. */
 const beforeChoice = computed(() => plan.causes.findIndex(({ isMergeForecast }) => isMergeForecast) + 1 || Infinity);
 const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.startsWith('powered-off:')));
@@ -47,7 +52,12 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       <template v-if="unseen.length > 0">Not checked: {{ listed(unseen) }}.</template> The health check covers other
       problems.
     </Banner>
-    <RepairCauses :causes="plan.causes.slice(0, beforeChoice)" />
+    <RepairCauses
+      :causes="plan.causes.slice(0, beforeChoice)"
+      :cluster-id="clusterId"
+      :is-current="isCurrent"
+      @choose="emit('choose', $event)"
+    />
 
     <RepairChoice
       v-if="plan.strayNodes !== null"
@@ -81,7 +91,12 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       :selected="plan.keepData.selected"
       @choose="emit('choose', { keepDataOf: $event })"
     />
-    <RepairCauses :causes="plan.causes.slice(beforeChoice)" />
+    <RepairCauses
+      :causes="plan.causes.slice(beforeChoice)"
+      :cluster-id="clusterId"
+      :is-current="isCurrent"
+      @choose="emit('choose', $event)"
+    />
 
     <Banner v-for="blocker in plan.blockers" :key="blocker" tone="bad" data-testid="repair-blocker">{{
       blocker
@@ -108,7 +123,7 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       </label>
     </div>
     <p v-if="isWaiting" class="muted" data-testid="repair-waiting">
-      The app does not run these commands. Run them as root, and then read the nodes again.
+      The app does not run these commands. Run them as root, and then check again.
     </p>
     <section v-if="plan.steps.length > 0" class="stack-1">
       <h3 class="heading">Steps <span class="note muted">· no automatic rollback</span></h3>

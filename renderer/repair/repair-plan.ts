@@ -20,14 +20,16 @@ interface RepairPlanning {
   startOver(file?: string): Promise<void>;
 }
 
-export function useRepairPlan(clusterId: string): RepairPlanning {
+/** `findingKey`: the finding whose button has opened the dialog. */
+export function useRepairPlan(clusterId: string, findingKey?: string): RepairPlanning {
   const plan = shallowRef<ReviewedRepair | null>(null);
   const request = shallowRef<RepairRequest>({});
   const planning = useCall();
   const text = ref('');
   const confirmed = ref<string[]>([]);
   const isEdited = computed(() => text.value !== (plan.value?.conf.text ?? ''));
-  let latest: RepairRequest = {};
+  const first: RepairRequest = findingKey === undefined ? {} : { fixes: { [findingKey]: true } };
+  let latest = first;
 
   function replan(next: RepairRequest): Promise<void> {
     latest = next;
@@ -44,10 +46,11 @@ export function useRepairPlan(clusterId: string): RepairPlanning {
 
   function startOver(file?: string): Promise<void> {
     text.value = plan.value?.conf.text ?? '';
-    return replan(file === undefined ? {} : { text: file });
+    return replan(file === undefined ? first : { text: file });
   }
 
   void startOver();
-  const choose = (choices: RepairRequest): Promise<void> => replan({ ...latest, ...choices });
+  const choose = (choices: RepairRequest): Promise<void> =>
+    replan({ ...latest, ...choices, ...(choices.fixes && { fixes: { ...latest.fixes, ...choices.fixes } }) });
   return { plan, request, planning, text, isEdited, confirmed, choose, startOver };
 }

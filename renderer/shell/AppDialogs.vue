@@ -64,6 +64,7 @@ const dialogs = useDialogs();
     <RepairDialog
       v-else-if="dialogs.current.kind === 'repair'"
       :cluster-id="dialogs.current.clusterId"
+      :finding-key="dialogs.current.findingKey"
       @close="dialogs.close()"
     />
     <BridgeDialog

@@ -69,7 +69,7 @@ type OpenDialog =
   | { readonly kind: 'remove-node'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'separate-node'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'capture' }
-  | { readonly kind: 'repair'; readonly clusterId: string }
+  | { readonly kind: 'repair'; readonly clusterId: string; readonly findingKey?: string }
   | { readonly kind: 'bridge'; readonly clusterId: string }
   | { readonly kind: 'dissolve'; readonly clusterId: string }
   | { readonly kind: 'move-engine'; readonly clusterId: string; readonly to: EngineKind }

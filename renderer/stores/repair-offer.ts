@@ -1,6 +1,6 @@
 /** Decides where the page offers the repair of a cluster. */
-import { isRepairable } from '../../agent/core/health/finding.ts';
-import type { ClusterView } from '../../electron/host/api.ts';
+import { findingKey, isFixedByDefault, isRepairable, type Finding } from '../../agent/core/health/finding.ts';
+import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import { captureOf } from '../routing/address.ts';
 import { useDialogs } from './dialogs.ts';
@@ -25,7 +25,15 @@ export function canRepair(cluster: ClusterView): boolean {
   return isReachable && !isRepairing && !isOnTrial(cluster) && mayPlan;
 }
 
-/** False for the alarms that a repair cannot clear, such as missing fencing. */
+const isConnected = ({ hostId }: ClusterMember): boolean => useFleet().host(hostId)?.connection.kind === 'connected';
+
+/** Repair can only print the steps for a node that the app is not logged in to. */
+export const canFix = (cluster: ClusterView, found: Finding): boolean =>
+  isRepairable(found) &&
+  canRepair(cluster) &&
+  cluster.members.every((node) => isConnected(node) || !found.remedy?.steps?.some((step) => step.node === node.name));
+
+/** False for the alarms that a repair cannot clear, such as missing fencing, a failed link, or one node that is off. */
 export function needsRepair(cluster: ClusterView): boolean {
   const { checkup, findings, members, quorum, writability } = cluster;
   const lacksQDeviceVote = quorum.witness !== undefined && !quorum.witness.members.some(({ votes }) => votes);
@@ -33,9 +41,13 @@ export function needsRepair(cluster: ClusterView): boolean {
     !quorum.quorate ||
     writability === 'read-only' ||
     lacksQDeviceVote ||
-    members.some(({ down }) => down !== null) ||
-    [...findings, ...(checkup.last?.news ?? [])].some(isRepairable);
+    members.some((node) => node.down !== null && isConnected(node)) ||
+    [...findings, ...members.flatMap((node) => node.findings ?? []), ...(checkup.last?.news ?? [])].some(
+      (found) => isFixedByDefault(found) && canFix(cluster, found),
+    );
   return isBroken && canRepair(cluster);
 }
 
-export const openRepair = (clusterId: string): void => useDialogs().open({ kind: 'repair', clusterId });
+/** The plan includes the steps of this finding, also where Repair would leave them out by default. */
+export const openRepair = (clusterId: string, found?: Finding): void =>
+  useDialogs().open({ kind: 'repair', clusterId, ...(found?.fix === 'steps' && { findingKey: findingKey(found) }) });

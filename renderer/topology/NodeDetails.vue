@@ -8,6 +8,7 @@ import NodeGuests from '../guests/NodeGuests.vue';
 import { formatGuestNames, runs } from '../words/guest-facts.ts';
 import { useGuests } from '../stores/guests.ts';
 import FindingList from '../health/FindingList.vue';
+import RemedyButtons from '../health/RemedyButtons.vue';
 import LinkGraphs from '../link-history/LinkGraphs.vue';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
@@ -56,7 +57,9 @@ const state = computed(() => ringStateOf(member));
       <IconButton label="Close details" :icon="X" @click="emit('close')" />
     </header>
 
-    <FindingList v-if="!isExplainedByTrial(cluster)" :findings="member.findings ?? []" data-testid="node-trouble" />
+    <FindingList v-if="!isExplainedByTrial(cluster)" :findings="member.findings ?? []" data-testid="node-trouble"
+      ><template #remedy="{ finding }"><RemedyButtons :cluster="cluster" :finding="finding" /></template
+    ></FindingList>
 
     <div class="actions">
       <Button size="s" :icon="Gauge" data-testid="open-node-page" @click="goTo({ screen: 'node', rest: member.name })">

@@ -136,8 +136,9 @@ async function runPrinted({ nodes }: ProofRig, { remedy }: Finding): Promise<voi
   }
 }
 
+const isRun = ({ fix }: Pick<Finding, 'fix'>): boolean => fix === 'repair' || fix === 'steps';
+
 async function applyFixes<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>[]): Promise<Finding[]> {
-  const isRun = ({ fix }: Finding): boolean => fix === 'repair' || fix === 'steps';
   const all = proofs.flatMap(({ faults }) => findCauses(rig, faults));
   const printed = new Set<string>();
   for (const proof of proofs) {
@@ -191,13 +192,15 @@ export async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Pro
         `the app does not report ${faults.filter((id) => !listReported().includes(id)).join()}:\n${describeShown(rig)}`,
       );
     log(`reported:\n${describeShown(rig)}`);
+    for (const { command } of listShown(rig).flatMap(({ remedy }) => remedy?.steps ?? []))
+      assert.doesNotMatch(command, /\n/, 'pvecm doctor prints each command on one line');
     for (const proof of proofs)
       await assert.rejects(async () => proof.verify(rig), `verify passes before the fix of ${proof.faults.join()}`);
 
     const fixed = await applyFixes(rig, proofs);
     if (!(await waitFor(rig, faults, () => listReported().length === 0)))
       assert.fail(`after the fix, the app still reports ${listReported().join()}:\n${describeShown(rig)}`);
-    for (const found of fixed.filter(({ fix }) => fix === 'commands' || fix === 'remedy')) {
+    for (const found of fixed.filter(({ fix }) => !isRun({ fix }))) {
       let outcome = '';
       const isGone = async (): Promise<boolean> => {
         const result = await rig.app.api.checkAgain(clusterOf(rig).id, toFixTarget(found));

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { listed } from '../../core/conf/named-node.ts';
 import { uncheckedWords, verdictWords, type Checkup } from '../../core/health/checkup/checkup.ts';
-import type { Finding } from '../../core/health/finding.ts';
+import { NOT_LASTING, type Finding } from '../../core/health/finding.ts';
 import { messageOf } from '../../core/result.ts';
 import { inLines } from '../../core/visible-text.ts';
 import { checkCluster } from './check-cluster.ts';
@@ -37,6 +37,9 @@ const findingLines = ({ effects = [], evidence, message, remedy, severity }: Fin
   ...effects.map((effect) => `  Effect: ${effect.message}`),
   ...(remedy === null ? [] : [`  Fix: ${remedy.text}`]),
   ...(remedy?.command === undefined ? [] : [`  Run: ${remedy.command}`]),
+  ...(remedy?.confirmation === undefined ? [] : [`  Confirm this first: ${remedy.confirmation}`]),
+  ...(remedy?.steps ?? []).map(({ command, node }) => `  Run on ${node}: ${command}`),
+  ...(remedy?.isTemporary ? [`  ${NOT_LASTING}`] : []),
 ];
 
 function checkupText(checkup: Checkup): string {

@@ -57,9 +57,9 @@ export type Impact = Harm | 'unknown' | 'off' | 'advice';
 
 /**
  * `repair`: the planner of Repair has steps. `steps`: Repair runs the steps of the remedy. `commands`: the administrator runs them.
- * `remedy`: its text says what to do.
+ * `diagnosis`: Repair looks for the cause, and prints commands. `remedy`: its text says what to do.
  */
-export type Fix = 'repair' | 'steps' | 'commands' | 'remedy';
+export type Fix = 'repair' | 'steps' | 'commands' | 'diagnosis' | 'remedy';
 
 export interface Finding {
   /** The kind of finding. Programs may rely on it. Several findings may have the same one. */
@@ -149,9 +149,20 @@ export const worstFirst = <Found extends Finding>(findings: readonly Found[]): F
 export const applyRules = <Facts, Found extends Finding>(rules: readonly Rule<Facts, Found>[], facts: Facts): Found[] =>
   worstFirst(rules.flatMap((rule) => rule(facts)));
 
+export const NOT_LASTING = 'This fix does not last across a reboot.';
+
+/** The remedy with its commands, for a place that has only text. */
+export const remedyText = ({ confirmation, isTemporary, steps = [], text }: Remedy): string =>
+  [
+    text,
+    ...(confirmation === undefined ? [] : [`Confirm this first: ${confirmation}`]),
+    ...steps.map(({ command, node }) => `On ${node}, run "${command}".`),
+    ...(isTemporary ? [NOT_LASTING] : []),
+  ].join(' ');
+
 /** The message and the remedy, for one line of text. */
 export const findingText = ({ message, remedy }: Finding): string =>
-  remedy === null ? message : `${message} ${remedy.text}`;
+  remedy === null ? message : `${message} ${remedyText(remedy)}`;
 
 export const firstSentence = ({ message }: Finding): string => message.split(/(?<=\.) /)[0] ?? '';
 

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod/mini';
 import type { EngineStatus } from '../../core/engine/engine.ts';
-import { finding, SEVERITIES, type Finding } from '../../core/health/finding.ts';
+import { finding, remedyText, SEVERITIES, type Finding } from '../../core/health/finding.ts';
 import type { Node } from '../../node/node.ts';
 import { lastTask, taskFolder } from '../../os/task-files.ts';
 import { makeFolder, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
@@ -53,7 +53,9 @@ export async function keepCheckup({ clock, engine, tree }: Node, findings: reado
   const status = engine.status();
   if (status === null) return false;
   const write = async (): Promise<boolean> => {
-    const faults = findings.filter(({ severity }) => severity !== 'info');
+    const faults = findings
+      .filter(({ severity }) => severity !== 'info')
+      .map((found) => ({ ...found, remedy: found.remedy && { text: remedyText(found.remedy) } }));
     const kept = stored.parse({ format: CHECKUP_FORMAT, atMs: clock.now(), ring: ringOf(status), findings: faults });
     await makeFolder(tree, FOLDER);
     await tree.write(FILE, toBase64(`${JSON.stringify(kept)}\n`));

@@ -145,6 +145,7 @@ export const LINK_FAULTS: readonly Fault[] = [
   {
     ...LINK,
     id: 'link-down',
+    fix: 'diagnosis',
     explanation: 'Two members do not reach each other on one of their links.',
     find: (_hosts, facts) => findLinksDown(facts),
   },

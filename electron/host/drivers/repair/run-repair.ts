@@ -41,7 +41,7 @@ async function review({ checkups, fleet }: DriverContext, clusterId: string, req
   const planned = planRepair(evidence, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
   const explained = withAssessedCauses(
     adopted === null ? withNodeOutages(planned, members) : planned,
-    adopted === null ? findings.filter(({ id }) => id === 'split-brain') : findings,
+    adopted === null ? findings.filter(({ fix }) => fix === 'repair' || fix === 'diagnosis') : findings,
     evidence,
   );
   const news = checkups.stateOf(cluster).last?.news ?? [];

@@ -1,0 +1,37 @@
+<script setup lang="ts">
+import { computed } from 'vue';
+import { firstSentence, NOT_LASTING, toFixTarget, type Finding } from '../../agent/core/health/finding.ts';
+import { backend } from '../connection/backend.ts';
+import { captureOf } from '../routing/address.ts';
+import CheckAgain from './CheckAgain.vue';
+import CommandList from './CommandList.vue';
+
+/** The commands of a fix for an administrator who runs them by hand, and the check afterwards. */
+const { clusterId, finding } = defineProps<{ clusterId: string; finding: Finding }>();
+const emit = defineEmits<{ gone: [] }>();
+
+const commands = computed(() => (finding.remedy?.steps ?? []).map(({ command, node }) => ({ where: node, command })));
+const check = () => backend.checkAgain(clusterId, toFixTarget(finding));
+</script>
+
+<template>
+  <div class="stack-2">
+    <p v-if="finding.remedy?.confirmation" class="small-text">
+      <b>Confirm this first:</b> {{ finding.remedy.confirmation }}
+    </p>
+    <CommandList v-if="commands.length > 0" :commands="commands" />
+    <p v-if="finding.remedy?.isTemporary" class="small-text">{{ NOT_LASTING }}</p>
+    <CheckAgain
+      v-if="captureOf(clusterId) === null"
+      :check="check"
+      :subject="firstSentence(finding)"
+      @gone="emit('gone')"
+    />
+  </div>
+</template>
+
+<style scoped>
+b {
+  font-weight: 500;
+}
+</style>
