@@ -5,7 +5,7 @@ import type { ClusterEvidence, HostLogin } from './evidence.ts';
 import type { RepairCause, RepairPlan, RepairRequest, RepairStep } from './plan-types.ts';
 import { formatScript } from './script.ts';
 
-export interface FixSources {
+interface FixSources {
   /** Those of the assessment that no other finding explains. */
   readonly findings: readonly Finding[];
   /** Those that only the last health check has. */

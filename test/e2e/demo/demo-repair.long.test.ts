@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setNodeKey } from '../../../agent/core/conf/index.ts';
+import { isFixedByDefault, toFixTarget } from '../../../agent/core/health/finding.ts';
 import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
 import { DemoApp } from '../serve-demo.ts';
 
@@ -27,10 +28,21 @@ test('the demo regains quorum without two lost nodes, and is healthy when they a
   assert.match(conf.text, /quorum_votes: 3$/m);
 });
 
-test('the repair forecasts the merge after a split brain in the demo', async (context) => {
+test('the demo checks a failed link again, and the repair forecasts the merge after a split brain', async (context) => {
   const demo = await DemoApp.start();
   context.after(() => demo.close());
   const { api } = demo;
+  await api.labCutLink('demo2', 1);
+  const findLink = () => demo.cluster().findings.find(({ id }) => id === 'link-down');
+  await demo.waitFor('the failed link', () => findLink() !== undefined);
+  const link = findLink() ?? assert.fail();
+  const checkAgain = async (): Promise<string> => (await api.checkAgain(demo.cluster().id, toFixTarget(link))).state;
+  assert.deepEqual(demo.cluster().findings.filter(isFixedByDefault), [], 'Repair has no steps for a failed link');
+  assert.notDeepEqual((await api.planRepair(demo.cluster().id, {})).causes, []);
+  assert.equal(await checkAgain(), 'remains');
+  await api.labHeal();
+  await demo.waitFor('the fixed link', async () => (await checkAgain()) === 'fixed');
+
   const write = (node: string, path: string): Promise<void> =>
     demo.waitFor(`a write on ${node}`, async () => {
       await api.writeFile(demo.hostId(node), path, btoa('text'), null).catch(() => null);

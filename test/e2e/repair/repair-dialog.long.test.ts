@@ -2,8 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Locator } from 'playwright-core';
-import { finding } from '../../../agent/core/health/finding.ts';
-import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
+import { reportFault } from '../../../agent/core/health/faults/fault.ts';
+import { toFixTarget, type Finding, type FixTarget } from '../../../agent/core/health/finding.ts';
+import type { FixOutcome } from '../../../agent/core/health/fix-outcome.ts';
+import { withFixes } from '../../../agent/core/repair/fixes.ts';
 import type {
   ClusterView,
   OperationView,
@@ -170,20 +172,83 @@ test('fewer votes need a confirmation for each node, and are refused while one o
   );
 });
 
-test('a cause without steps shows its commands, and a node that was not read is never called in order', async () => {
+const FAILED = { check: 'workloads', needs: [], severity: 'error', impact: 'service', explanation: '' } as const;
+const failedGuest = reportFault(
+  { ...FAILED, id: 'guest-failed' },
+  {
+    message: 'vm:101 is in the error state.',
+    nodes: ['pve2'],
+    evidence: [{ node: 'pve2', text: 'service vm:101 (pve2, error)' }],
+    remedy: {
+      text: 'Correct the cause first. HA accepts only "disabled" for a guest in this state.',
+      steps: [
+        { node: 'pve1', title: 'Disable vm:101', command: 'ha-manager set vm:101 --state disabled' },
+        { node: 'pve1', title: 'Start vm:101', command: 'ha-manager set vm:101 --state started' },
+      ],
+    },
+  },
+);
+const wrongMtu = reportFault(
+  { ...FAILED, id: 'mtu', check: 'quorum', severity: 'warning' },
+  {
+    message: 'The MTU of eth1 on pve3 differs from that of the other nodes.',
+    nodes: ['pve3'],
+    evidence: [{ node: 'pve3', text: 'eth1: mtu 1400' }],
+    remedy: {
+      text: 'Set the MTU in the network configuration too.',
+      steps: [{ node: 'pve3', title: 'Set the MTU', command: 'ip link set eth1 mtu 1500' }],
+      isManual: true,
+      isTemporary: true,
+    },
+  },
+);
+const withFindings = (...findings: Finding[]): Snapshot =>
+  withCluster(snapshotOfType('proxmox', {}), () => ({ findings }));
+
+test('"Check again" under printed commands says that the check still fails, or that the fault is fixed', async () => {
+  let outcome: FixOutcome = { state: 'remains', finding: wrongMtu };
+  const targets: FixTarget[] = [];
+  served.api.checkAgain = async (_, target) => {
+    targets.push(target);
+    if (outcome.state === 'fixed') served.show(withFindings(failedGuest));
+    return outcome;
+  };
+  await load(withFindings(failedGuest, wrongMtu));
+  const shown = at('finding-mtu');
+  assert.match(await shown.innerText(), /pve3 # ip link set eth1 mtu 1500[^]*does not last across a reboot/);
+  assert.equal(await shown.getByRole('button', { name: 'Repair…' }).count(), 0);
+  await shown.getByRole('button', { name: 'Check again' }).click();
+  assert.match(await at('check-result').innerText(), /^The check still fails\.\s+pve3: eth1: mtu 1400$/);
+  await inAllLooks(view, 'fix-still-fails');
+  assert.deepEqual(await accessibilityProblems(view.page), []);
+  outcome = { state: 'fixed' };
+  await shown.getByRole('button', { name: 'Check again' }).click();
+  await view.page.getByText(`No longer found: ${wrongMtu.message}`).waitFor();
+  await shown.waitFor({ state: 'detached' });
+  assert.deepEqual(targets, [toFixTarget(wrongMtu), toFixTarget(wrongMtu)]);
+  await at('fix-commands').getByText('Commands').click();
+  await inAllLooks(view, 'fix-fixed');
+});
+
+test('Repair has the steps of a finding, prints manual ones, and never calls a node in order that it has not read', async () => {
   const { planRepair } = served.api;
   const healthy = new SimulatedCluster('proxmox', 3);
   const partial = healthy.evidence(undefined, (hosts) => hosts.slice(0, 2));
-  let findings = [finding('no-tree', 'error', '/etc/pve is not working on n3.', { nodes: ['n3'] })];
-  served.api.planRepair = async () => ({
-    ...withAssessedCauses(healthy.plan({}, partial), findings, partial),
-    id: '1',
+  const logins = new Map(partial.hosts.map((host, index) => [`pve${index + 1}`, host]));
+  let findings = [failedGuest, wrongMtu];
+  served.api.planRepair = async (_, request) => ({
+    ...withFixes(healthy.plan({}, partial), { findings, news: [], logins }, request, partial),
+    id: '20260101-120000-0123456789abcdef',
   });
-  await load(noQuorum);
-  await onAlarm().click();
-  await at('cause-finding').getByText('systemctl restart pve-cluster').waitFor();
+  await load(withFindings(failedGuest));
+  await at('finding-guest-failed').getByRole('button', { name: 'Repair…' }).click();
+  await at('repair-steps').getByText('Disable vm:101').waitFor();
+  await at('cause-finding').getByText('ip link set eth1 mtu 1500').waitFor();
   await inAllLooks(view, 'repair-commands');
   assert.deepEqual(await accessibilityProblems(view.page), []);
+  await at('repair-fix').click();
+  await at('repair-steps').waitFor({ state: 'detached' });
+  assert.ok(await at('repair-confirm').isDisabled());
   findings = [];
   await at('repair-refresh').click();
   await at('repair-dialog')

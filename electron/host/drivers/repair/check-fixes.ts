@@ -25,7 +25,7 @@ export async function checkAgain(
   return evaluateFix(target, { assessment, checkup: needsCheckup(target) ? await checkups.run(clusterId) : null });
 }
 
-export interface AwaitedFixes {
+interface AwaitedFixes {
   readonly fixed: readonly Finding[];
   /** The keys of the findings that existed before, and that no selected fix is about. */
   readonly otherKeys: readonly string[];
@@ -34,7 +34,7 @@ export interface AwaitedFixes {
   readonly timeoutMs: number;
 }
 
-export function describeOutcome(outcome: FixOutcome): string[] {
+function describeOutcome(outcome: FixOutcome): string[] {
   if (outcome.state === 'fixed') return [];
   if (outcome.state === 'unknown') return [outcome.reason];
   const { evidence, message } = outcome.finding;
@@ -43,7 +43,7 @@ export function describeOutcome(outcome: FixOutcome): string[] {
 
 /** Resolves to the reasons why the fixes have not worked, or else to the earlier faults that still fail their checks. */
 export async function waitForFixes(
-  { checkups, fleet }: DriverContext,
+  { checkups, fleet }: Pick<DriverContext, 'checkups' | 'fleet'>,
   clusterId: string,
   awaited: AwaitedFixes,
   signal: AbortSignal,

@@ -15,18 +15,20 @@ const SETTLE_MS = 90_000;
 const PROXMOX_HA_MS = 210_000;
 const OUTPUT_LINES = 4;
 
-export interface FixRun {
+interface FixRun {
   readonly clusterId: string;
   readonly plan: RepairPlan;
   readonly before: ClusterEvidence;
   readonly signal: AbortSignal;
+  /** Replaces the time that the check may take. */
+  readonly timeoutMs?: number;
   runStep(step: RepairStep, log: Say): Promise<void>;
 }
 
 export const listSelected = ({ causes }: RepairPlan): Finding[] =>
   causes.flatMap(({ finding, isSelected }) => (isSelected === true && finding) || []);
 
-export function listFixSteps(context: DriverContext, run: FixRun): HostStep[] {
+export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>, run: FixRun): HostStep[] {
   const { before, clusterId, plan, signal } = run;
   const fixed = listSelected(plan);
   if (fixed.length === 0) return [];
@@ -82,7 +84,7 @@ export function listFixSteps(context: DriverContext, run: FixRun): HostStep[] {
     fixed,
     otherKeys,
     needsCheckup: !fixed.every(isLive),
-    timeoutMs: waitsForHa ? PROXMOX_HA_MS : SETTLE_MS,
+    timeoutMs: run.timeoutMs ?? (waitsForHa ? PROXMOX_HA_MS : SETTLE_MS),
   };
   let others: readonly string[] = [];
   const check: HostStep = {

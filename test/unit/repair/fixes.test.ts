@@ -1,0 +1,125 @@
+/** The steps of findings in a plan, and the check that tells whether they have worked. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { entryOf } from '../../../agent/core/health/faults/catalogue.ts';
+import { annotate, reportFault, type Fault, type Occurrence } from '../../../agent/core/health/faults/fault.ts';
+import {
+  finding,
+  findingKey,
+  findingText,
+  toFixTarget,
+  type Finding,
+  type Remedy,
+} from '../../../agent/core/health/finding.ts';
+import { evaluateFix } from '../../../agent/core/health/fix-outcome.ts';
+import { withFixes } from '../../../agent/core/repair/fixes.ts';
+import type { RepairPlan, RepairRequest } from '../../../agent/core/repair/plan-types.ts';
+import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
+
+function createFinding(id: string, check: Fault['check'], more: Partial<Remedy> = {}, own: Partial<Occurrence> = {}) {
+  const remedy = { text: 'Do this.', steps: [{ node: 'n2', title: `Fix ${id}`, command: `fix-${id}` }], ...more };
+  const entry = { id, check, needs: [], severity: 'error', impact: 'service', explanation: '' } as const;
+  return reportFault(entry, { message: `${id} is broken.`, nodes: ['n2'], remedy, ...own });
+}
+
+function plan(
+  cluster: SimulatedCluster,
+  findings: readonly Finding[],
+  request: RepairRequest = {},
+  news: Finding[] = [],
+) {
+  const evidence = cluster.evidence();
+  const logins = new Map(evidence.hosts.map((host, index) => [`n${index + 1}`, host]));
+  return withFixes(cluster.plan(request, evidence), { findings, news, logins }, request, evidence);
+}
+
+const listFixes = ({ steps }: RepairPlan): string[] =>
+  steps.flatMap(({ action, command, where }) => (action.kind === 'fix' ? `${where} ${command}` : []));
+const choose = (found: Finding, isSelected = true): RepairRequest => ({ fixes: { [findingKey(found)]: isSelected } });
+
+test('Repair runs the steps of the findings, causes first, on every type of cluster', () => {
+  const confirmation = 'n3 is powered off.';
+  const findings = [
+    createFinding('guest', 'workloads', { isTemporary: true }),
+    createFinding('fence', 'recovery', { confirmation }),
+    createFinding('files', 'configuration'),
+  ];
+  for (const kind of ['agent', 'pacemaker', 'proxmox'] as const) {
+    const made = plan(new SimulatedCluster(kind, 3), findings);
+    assert.deepEqual(listFixes(made), ['n2 fix-files', 'n2 fix-fence', 'n2 fix-guest']);
+    assert.deepEqual(
+      made.confirmations.map(({ text }) => text),
+      [confirmation],
+    );
+    assert.match(made.warnings.join(), /Fix guest.*does not last across a reboot/);
+    assert.match(made.script, /n2\) .*ssh[^]*confirm 'n3 is powered off.'[^]*fix-files[^]*fix-fence[^]*fix-guest/);
+  }
+});
+
+test('what is switched off on purpose, and advice, is fixed only on request', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  const ban = createFinding('ban', 'workloads');
+  for (const impact of ['off', 'advice'] as const) {
+    const found = createFinding('paused', 'recovery', { confirmation: 'It is over.' }, { severity: 'warning', impact });
+    const unasked = plan(cluster, [found, ban]);
+    assert.deepEqual([listFixes(unasked), unasked.confirmations], [['n2 fix-ban'], []]);
+    assert.deepEqual(
+      unasked.causes.map(({ isSelected }) => isSelected),
+      [false, true],
+    );
+    assert.deepEqual(listFixes(plan(cluster, [found], choose(found))), ['n2 fix-paused']);
+    assert.deepEqual(plan(cluster, [], {}, [found]).causes, []);
+    assert.deepEqual(listFixes(plan(cluster, [], choose(found), [found])), ['n2 fix-paused']);
+  }
+  assert.deepEqual(plan(cluster, [ban], choose(ban, false)).steps, []);
+});
+
+test('manual steps, and those for a host without a login, are printed and never run', () => {
+  const remote = { steps: [{ node: 'remote1', title: 'Start it', command: 'start' }] };
+  for (const found of [createFinding('a', 'workloads', { isManual: true }), createFinding('a', 'workloads', remote)]) {
+    const { causes, steps } = plan(new SimulatedCluster('pacemaker', 3), [found], choose(found));
+    const printed = found.remedy?.steps?.map(({ command, node }) => ({ where: node, command }));
+    assert.deepEqual(
+      [steps, causes.map(({ commands, isSelected }) => [commands, isSelected])],
+      [[], [[printed, undefined]]],
+    );
+  }
+});
+
+test("a fix waits for the planner's steps, follows them on request, and replaces them where it would outdate them", () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  FAULTS['other key'](cluster, cluster.node(2));
+  const own = cluster.plan();
+  const effect = createFinding('guest', 'workloads');
+  assert.deepEqual(plan(cluster, [effect]), own);
+  const both = plan(cluster, [effect], choose(effect));
+  assert.deepEqual([both.steps.slice(0, -1), listFixes(both)], [own.steps, ['n2 fix-guest']]);
+  for (const found of [createFinding('a', 'quorum'), createFinding('a', 'recovery', { confirmation: 'n3 is off.' })]) {
+    const { causes, steps } = plan(cluster, [found], choose(found));
+    assert.deepEqual(
+      steps.map(({ command }) => command),
+      ['fix-a'],
+    );
+    assert.match(causes.find(({ kind }) => kind === 'authkey')?.advice ?? '', /Run Repair again/);
+  }
+});
+
+test('a place that has only text still gives the commands', () => {
+  assert.equal(
+    findingText(createFinding('a', 'quorum', { isTemporary: true })),
+    'a is broken. Do this. On n2, run "fix-a". This fix does not last across a reboot.',
+  );
+});
+
+test('a fix has worked only when its finding is gone, its node responds, and its check passes', () => {
+  const cluster = new SimulatedCluster('plain', 3);
+  const evaluate = (found: Finding) =>
+    evaluateFix(toFixTarget(found), { assessment: cluster.evidence().assessment, checkup: null });
+  const keys = annotate(finding('keys-differ', 'error', '', { nodes: ['n3'] }), entryOf({ id: 'keys-differ' }));
+  const other = { ...keys, fault: 'other' };
+  assert.deepEqual([evaluate(keys), evaluate(other)], [{ state: 'fixed' }, { state: 'fixed' }]);
+  FAULTS['other key'](cluster, cluster.node(2));
+  assert.deepEqual([evaluate(keys).state, evaluate(other).state], ['remains', 'fails']);
+  cluster.powerOff(cluster.node(2));
+  assert.deepEqual(evaluate(keys), { state: 'unknown', reason: 'The state of n3 is unknown.' });
+});
