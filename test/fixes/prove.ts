@@ -136,7 +136,7 @@ async function runPrinted({ nodes }: ProofRig, { remedy }: Finding): Promise<voi
   }
 }
 
-const isRun = ({ fix }: Pick<Finding, 'fix'>): boolean => fix === 'repair' || fix === 'steps';
+const isRun = ({ fix }: Finding): boolean => fix === 'repair' || fix === 'steps';
 
 async function applyFixes<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>[]): Promise<Finding[]> {
   const all = proofs.flatMap(({ faults }) => findCauses(rig, faults));
@@ -200,7 +200,7 @@ export async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Pro
     const fixed = await applyFixes(rig, proofs);
     if (!(await waitFor(rig, faults, () => listReported().length === 0)))
       assert.fail(`after the fix, the app still reports ${listReported().join()}:\n${describeShown(rig)}`);
-    for (const found of fixed.filter(({ fix }) => !isRun({ fix }))) {
+    for (const found of fixed.filter((cause) => !isRun(cause))) {
       let outcome = '';
       const isGone = async (): Promise<boolean> => {
         const result = await rig.app.api.checkAgain(clusterOf(rig).id, toFixTarget(found));
