@@ -3,7 +3,7 @@ import { XMLSerializer, type Element } from '@xmldom/xmldom';
 import { HOLD, holdXml, type Hold } from './holds.ts';
 import { seenResources } from '../core/pacemaker/monitor.ts';
 import { runToolWell } from './run-command.ts';
-import { readAnswer, SIMULATE, NO_ANSWER } from '../core/pacemaker/stop-forecast.ts';
+import { NO_ANSWER } from '../core/pacemaker/simulation.ts';
 import { allIn, childOf, escaped, readXml, valueOf } from '../core/pacemaker/xml.ts';
 
 export interface Imagined {
@@ -22,14 +22,10 @@ export type Places = ReadonlyMap<string, readonly string[]>;
 /** Pacemaker's configuration and status. */
 export const presentCib = (): Promise<string> => runToolWell('cibadmin', ['--query']);
 
-export const placesAfter = async (cib: string, imagined: Imagined): Promise<Places> =>
-  placesIn(
-    readAnswer(await runToolWell('crm_simulate', SIMULATE, imaginedCib(cib, imagined))),
-    'revised_cluster_status',
-  );
-
-function placesIn(answer: Element, section: 'cluster_status' | 'revised_cluster_status'): Places {
-  const status = childOf(answer, section);
+export async function placesAfter(cib: string, imagined: Imagined): Promise<Places> {
+  const options = ['--xml-pipe', '--simulate', '--output-as=xml'];
+  const printed = await runToolWell('crm_simulate', options, imaginedCib(cib, imagined));
+  const status = childOf(readXml(printed, 'the output of crm_simulate'), 'revised_cluster_status');
   if (status === null) throw new Error(`Pacemaker ${NO_ANSWER}`);
   return new Map([...seenResources(childOf(status, 'resources'))].map(([id, { nodes }]) => [id, nodes]));
 }

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { CEPH_SCRIPT_MS } from '../../core/ceph/script.ts';
 import { nodeNamed } from '../../core/conf/named-node.ts';
 import { answerText, mayStop } from '../../core/may-stop/may-stop.ts';
-import { forecastScript, readForecast } from '../../core/pacemaker/stop-forecast.ts';
+import { failureScript, readFailureForecast, shutdownOf } from '../../core/pacemaker/simulate-failure.ts';
 import { messageOf } from '../../core/result.ts';
 import { visibleText } from '../../core/visible-text.ts';
 import {
@@ -144,5 +144,9 @@ async function guestsOn(tree: TreeAccess, node: string): Promise<ListedGuest[]> 
   });
 }
 
-const askPacemaker = ({ name, nodeId }: MemberStatus): Promise<StopFacts['pacemaker']> =>
-  runProgram('sh', ['-c', forecastScript({ name: name ?? '', nodeId })]).then(readForecast, messageOf);
+function askPacemaker({ name, nodeId }: MemberStatus): Promise<StopFacts['pacemaker']> {
+  const loss = shutdownOf({ name: name ?? '', nodeId });
+  return runProgram('sh', ['-c', failureScript(loss)])
+    .then((printed) => readFailureForecast(printed, loss, [])?.effects ?? null)
+    .catch(messageOf);
+}

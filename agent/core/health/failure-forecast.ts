@@ -4,6 +4,8 @@ export interface NodeLoss {
   readonly lost: readonly { readonly name: string; readonly nodeId: number }[];
   /** The remaining nodes keep quorum. */
   readonly isQuorate: boolean;
+  /** The nodes shut down cleanly, so they need no fencing. */
+  readonly isShutdown?: true;
 }
 
 export interface Effect {

@@ -109,13 +109,9 @@ const guestOf = (resource: string): number | null => {
 function withHaGuests({ guests, pacemaker }: HaGuest): HaGuest {
   if (guests === null || pacemaker === null || typeof pacemaker === 'string') return { guests, pacemaker };
   const isGuest = (resource: string): boolean => guests.some(({ vmid }) => vmid === guestOf(resource));
-  const moved = new Set(pacemaker.moves.map(({ resource }) => guestOf(resource)));
+  const moved = new Set(pacemaker.flatMap(({ fate, name }) => (fate === 'moves' ? guestOf(name) : [])));
   return {
     guests: guests.map((one): StopGuest => (moved.has(one.vmid) ? { ...one, keptBy: 'Pacemaker' } : one)),
-    pacemaker: {
-      ...pacemaker,
-      moves: pacemaker.moves.filter(({ resource }) => !isGuest(resource)),
-      stops: pacemaker.stops.filter((resource) => !isGuest(resource)),
-    },
+    pacemaker: pacemaker.filter(({ name }) => !isGuest(name)),
   };
 }

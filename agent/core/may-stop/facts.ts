@@ -1,5 +1,6 @@
 /** The facts from which "may this node stop now?" is answered: those of the cluster, and those of the node's guests and services. */
 import type { ClusterFacts } from '../health/cluster/facts.ts';
+import type { Effect } from '../health/failure-forecast.ts';
 import type { Finding } from '../health/finding.ts';
 import type { NodeWork } from './gates/list.ts';
 
@@ -39,15 +40,6 @@ export interface NodeRoom {
   readonly free: number | null;
 }
 
-/** The result of Pacemaker's own simulation: where the resources of the node would go. */
-export interface Forecast {
-  readonly moves: readonly { readonly resource: string; readonly to: string }[];
-  /** Resources that would run nowhere, also those that make room on another node. */
-  readonly stops: readonly string[];
-  /** Resources whose copies run on, and of which none would be promoted. */
-  readonly demotes?: readonly string[];
-}
-
 export interface GuestLimits extends Pick<StopGuest, 'replicas' | 'unchecked'> {
   /** Why it can migrate to no node, as a sentence; null when it can. */
   readonly unmovable: string | null;
@@ -60,7 +52,7 @@ export interface GuestLimits extends Pick<StopGuest, 'replicas' | 'unchecked'> {
 /** Facts that are in no report, because they cost time. They are read when somebody asks. */
 export interface StopDetails {
   /** Null where no Pacemaker runs. A sentence when it cannot tell. */
-  readonly pacemaker: Forecast | string | null;
+  readonly pacemaker: readonly Effect[] | string | null;
   /** Free memory of each node in bytes, by its name, from the file `.rrd` of /etc/pve. */
   readonly free: Readonly<Record<string, number>>;
   /** Our pmxcfs has written `free`, so a node that is missing there has no working /etc/pve. */
@@ -86,5 +78,5 @@ export interface StopFacts extends ClusterFacts {
   readonly rooms: readonly NodeRoom[];
   readonly work?: NodeWork;
   /** Null where no Pacemaker runs. A sentence when it cannot tell. */
-  readonly pacemaker: Forecast | string | null;
+  readonly pacemaker: readonly Effect[] | string | null;
 }

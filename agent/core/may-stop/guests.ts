@@ -1,5 +1,6 @@
 /** Finds out what happens to the guests and services of a node that stops. Pure. */
 import { listed } from '../conf/named-node.ts';
+import type { Effect } from '../health/failure-forecast.ts';
 import type { Finding } from '../health/finding.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
 import { costs, fact } from './reasons.ts';
@@ -121,8 +122,13 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
 
 function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Finding[] {
   if (typeof pacemaker === 'string') return [fact('unknown', pacemaker)];
-  const { demotes = [], moves, stops } = pacemaker;
-  const targets = Map.groupBy(moves, ({ to }) => to);
+  const named = (wanted: Effect['fate']): string[] =>
+    pacemaker.flatMap(({ fate, name }) => (fate === wanted ? name : []));
+  const stops = named('stops');
+  const targets = Map.groupBy(
+    pacemaker.filter(({ to }) => to.length > 0),
+    ({ fate, to }) => `${fate} ${to.join()}`,
+  );
   const stop = stops.length === 1 ? 'stops' : 'stop';
   return [
     ...(stops.length === 0
@@ -134,11 +140,13 @@ function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Findin
             `${listed(stops)} ${stop}, because Pacemaker cannot find another suitable node.`,
           ),
         ]),
-    ...demotes.map((id) =>
+    ...named('demoted').map((id) =>
       costs('services', `${id} has no promoted instance`, `Pacemaker will not promote another instance of ${id}.`),
     ),
-    ...[...targets].map(([to, some]) =>
-      fact('services', `Pacemaker moves ${listed(some.map(({ resource }) => resource))} to ${to}.`),
-    ),
+    ...[...targets.values()].map((same) => {
+      const { fate = 'moves', to = [] } = same[0] ?? {};
+      const [verb, where] = fate === 'moves' ? ['moves', 'to'] : [fate === 'promoted' ? 'promotes' : 'restarts', 'on'];
+      return fact('services', `Pacemaker ${verb} ${listed(same.map(({ name }) => name))} ${where} ${listed(to)}.`);
+    }),
   ];
 }

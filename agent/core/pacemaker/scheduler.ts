@@ -19,8 +19,8 @@ const PRIVATE_MOUNTS = 'unshare --mount --propagation private';
  * Runs `script` with a copy of the CIB in $CIB_file. crm_simulate always writes its input to a file, even from a pipe, and leaves it
  * behind when it is killed. That file has the passwords of the fence devices. So it goes to a tmpfs that only these processes see.
  */
-export const withCibCopy = (script: string): string =>
-  `timeout -k 1 6 cibadmin --query | ${PRIVATE_MOUNTS} sh -c ${quote(`mount -n -t tmpfs -o mode=700 tmpfs ${FOLDER} || exit
+export const withCibCopy = (script: string, copyS = 6): string =>
+  `timeout -k 1 ${copyS} cibadmin --query | ${PRIVATE_MOUNTS} sh -c ${quote(`mount -n -t tmpfs -o mode=700 tmpfs ${FOLDER} || exit
 export CIB_shadow_dir=${FOLDER} CIB_file=${FOLDER}/copy
 cat > "$CIB_file" && [ -s "$CIB_file" ] || exit
 ${script}`)}`;

@@ -1,9 +1,8 @@
-/** Asks crm_simulate(8) what Pacemaker would do if nodes failed. It works on a copy of the CIB, and changes nothing. Pure. */
+/** Asks Pacemaker what it would do if nodes failed, or if one shut down. What if and may-stop read the answer. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { describeObstacles } from '../health/checks/pacemaker-words.ts';
 import type { Effect, FailureForecast, NodeLoss } from '../health/failure-forecast.ts';
-import { CRM_MON, readTransition, withCibCopy } from './scheduler.ts';
-import { readPacemakerStatus } from './status.ts';
+import { readSimulation, simulationScript } from './simulation.ts';
 import { diagnose, type Scene } from '../health/pacemaker/why-stopped.ts';
 import {
   applyTransition,
@@ -14,23 +13,14 @@ import {
   type Workload,
 } from '../health/pacemaker/workloads.ts';
 
-/**
- * The script for root's shell on a node. It prints nothing where no Pacemaker runs, and otherwise the status, a form feed and the
- * transition. Pacemaker may have other names for the nodes than corosync.conf, so they are found by their ids.
- */
-// shellcheck allow SC2154 CIB_file: withCibCopy sets it.
-export const failureScript = ({ isQuorate, lost }: NodeLoss): string =>
-  `PATH=$PATH:/usr/sbin:/sbin
-command -v crm_simulate >/dev/null || exit 0
-timeout -k 1 5 cibadmin --query --scope crm_config >/dev/null 2>&1 || exit 0
-${withCibCopy(`status=$(${CRM_MON}) || exit
-printf '%s\\n\\f' "$status"
-for name in $(printf '%s\\n' "$status" | sed -nE 's/.*<node name="([^"]*)" id="(${lost.map(({ nodeId }) => nodeId).join('|') || 0})" online=.*/\\1/p'); do
-  set -- "$@" --node-fail "$name"
-done
-# crm_simulate 2.1 ignores its option --quorum unless a node changes too.
-sed -i 's/ have-quorum="[^"]*"/ have-quorum="${Number(isQuorate)}"/' "$CIB_file"
-timeout -k 1 20 crm_simulate --xml-file "$CIB_file" --run "$@" && echo '= done'`)} 2>/dev/null || echo failed`;
+export const failureScript = ({ isQuorate, isShutdown, lost }: NodeLoss): string =>
+  simulationScript([
+    'report',
+    `inject ${isShutdown ? '--node-down' : '--node-fail'} '${lost.map(({ nodeId }) => nodeId).join('|') || 0}'`,
+    // crm_simulate 2.1 ignores its option --quorum unless a node changes too.
+    `sed -i 's/ have-quorum="[^"]*"/ have-quorum="${Number(isQuorate)}"/' "$CIB_file"`,
+    String.raw`simulate --run && printf '\f'`,
+  ]);
 
 function compare({ id: name, ...before }: Workload, after: Outcome): Effect[] {
   const gained = after.nodes.filter((node) => !before.nodes.includes(node));
@@ -59,10 +49,9 @@ export function readFailureForecast(
   unfenceable: readonly number[],
 ): FailureForecast | null {
   if (printed.trim() === '') return null;
-  const [first = '', second = ''] = printed.split('\f');
-  if (!/^= done$/m.test(second)) throw new Error('"crm_simulate" returned no result');
-  const status = readPacemakerStatus(first);
-  const transition = readTransition(second);
+  const { statusAt, transitionAt } = readSimulation(printed);
+  const status = statusAt(0);
+  const transition = transitionAt(1);
   const failed = status.nodes.filter(({ nodeId }) => loss.lost.some((node) => node.nodeId === nodeId));
   const names = failed.map(({ name }) => name);
   const stuck = failed.flatMap(({ name, nodeId }) =>
@@ -74,8 +63,13 @@ export function readFailureForecast(
     applyTransition(workload, isStuck(workload) ? { actions: [], fenced: [] } : transition, lost);
   const workloads = listWorkloads(status);
   const scene = { status, workloads, constraints: undefined, lost: names, placeOf };
+  // Before a shutdown, the administrator can still save a fence device that no other node may use.
+  const matters = (workload: Workload): boolean =>
+    loss.isShutdown
+      ? workload.isWanted && (isService(workload) || placeOf(workload).nodes.length === 0)
+      : isService(workload);
   const effects = workloads
-    .filter((workload) => isService(workload) && workload.nodes.length > 0)
+    .filter((workload) => matters(workload) && workload.nodes.length > 0)
     .flatMap((workload) =>
       compare(workload, placeOf(workload)).map((effect): Effect => {
         if (effect.to.length > 0 || !loss.isQuorate) return effect;
@@ -87,3 +81,10 @@ export function readFailureForecast(
   const assumption = assumed.length === 0 ? '' : ` It assumes that the fencing of ${assumed.join(', ')} succeeds.`;
   return { effects, basis: `Predicted by crm_simulate.${assumption}` };
 }
+
+/** may-stop counts the votes itself, so the simulation takes quorum for granted. */
+export const shutdownOf = (node: NodeLoss['lost'][number]): NodeLoss => ({
+  lost: [node],
+  isQuorate: true,
+  isShutdown: true,
+});

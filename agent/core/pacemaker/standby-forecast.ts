@@ -1,68 +1,126 @@
-/** Asks Pacemaker what it would do when the standby of a node begins, and when it ends. It works on a copy, and changes nothing. */
-import { err, ok, type Result } from '../result.ts';
+/** Asks Pacemaker what it would do on all nodes when the standby of one begins, and when it ends. Pure. */
+import type { PacemakerResource, PacemakerStatus } from '../health/observation/observation.ts';
+import type { PlannedAction, Transition } from '../health/observation/pacemaker-facts.ts';
+import { LEAVES, STARTS } from '../health/pacemaker/workloads.ts';
+import { err, messageOf, ok, type Result } from '../result.ts';
 import type { HaEffect, StandbyForecast } from '../rolling/ha-forecast.ts';
-import { effectsIn, resourcesIn } from './transition.ts';
-import { allIn, readXml, valueOf } from './xml.ts';
+import { readSimulation, simulationScript } from './simulation.ts';
 
-/** A set of its own, with the highest score, overrules the node's other attributes. Deleting it leaves an administrator's standby. */
-const SET = 'ringmaster-forecast';
+const turnOf = (id: number): string => `standby ${id} && report && advance && end_standby ${id} && report && advance`;
 
-/**
- * The script for root's shell on any node. Pacemaker knows a node by its id in Corosync. `earlier`: the nodes whose turns come first,
- * because resources that stick to their new node meet the later turn there. It prints nothing where no Pacemaker runs.
- */
+/** `earlier`: the nodes whose turns come first, because resources that stick to their new node meet the later turn there. */
 export const standbyForecastScript = (nodeId: number, earlier: readonly number[]): string =>
-  `PATH=$PATH:/usr/sbin:/sbin
-command -v crm_simulate >/dev/null || exit 0
-# The copy has the passwords of fence devices, so it gets a folder that only its owner can read.
-(
-  folder=$(mktemp -d -p /run 2>/dev/null || mktemp -d) || exit
-  trap 'rm -rf "$folder"' EXIT
-  timeout -k 1 15 cibadmin --query > "$folder/cib" || exit
-  export CIB_file="$folder/cib"
-  simulate() {
-    timeout -k 1 30 crm_simulate --xml-file "$CIB_file" --simulate --save-output "$folder/next" --output-as=xml &&
-      mv "$folder/next" "$CIB_file" && printf '\\f'
-  }
-  turn() {
-    cibadmin --modify --allow-create --scope nodes --xml-text "<node id='$1'><instance_attributes id='${SET}' score='INFINITY'>
-      <nvpair id='${SET}-standby' name='standby' value='on'/></instance_attributes></node>" >/dev/null && simulate &&
-      cibadmin --delete --xml-text "<instance_attributes id='${SET}'/>" >/dev/null && simulate
-  }
-  for id in ${earlier.join(' ')}; do turn $id >/dev/null || exit; done
-  turn ${nodeId}
-) 2>/dev/null || echo failed`;
+  simulationScript([...earlier.map((id) => `{ ${turnOf(id)}; } >/dev/null`), turnOf(nodeId), 'report']);
 
-/** `names`: our name of each node by its id, because Pacemaker takes the host's where corosync.conf has none. Pure. */
+type Effect = Omit<HaEffect, 'resource' | 'when'>;
+
+/** Pairs the nodes that lose something with those that get it. */
+function paired(from: readonly string[], to: readonly string[]) {
+  const arrivals = to.filter((node) => !from.includes(node));
+  const departures = from.filter((node) => !to.includes(node));
+  return {
+    again: from.filter((node) => to.includes(node)),
+    moved: departures.flatMap((node, index) => arrivals.slice(index, index + 1).map((one) => ({ node, to: one }))),
+    lost: departures.slice(arrivals.length),
+    gained: arrivals.slice(departures.length),
+  };
+}
+
+function copyEffects(actions: readonly PlannedAction[], before: PacemakerResource, after: PacemakerResource): Effect[] {
+  const { cold = [], live = [] } = Object.groupBy(actions, ({ verb }) => (verb === 'Migrate' ? 'live' : 'cold'));
+  const { again, gained, lost, moved } = paired(
+    cold.flatMap(({ from, verb }) => (LEAVES.test(verb) ? from : [])),
+    // The summary has one line for an instance that is started and then promoted.
+    cold.flatMap(({ to, verb }) => (STARTS.test(verb) || (verb === 'Promote' && !before.nodes.includes(to)) ? to : [])),
+  );
+  // The promoted copy gives the service, and `roleEffects` tells of that one.
+  const hasRoles = before.promotedOn.length + after.promotedOn.length > 0;
+  return [
+    ...live.map(({ from: node, to }): Effect => ({ node, to, kind: 'migrates' })),
+    ...moved.map((move): Effect => ({ ...move, kind: 'moves' })),
+    ...again.map((node): Effect => ({ node, kind: hasRoles ? 'replica-restarts' : 'restarts' })),
+    ...lost.map((node): Effect => ({ node, kind: after.nodes.length === 0 ? 'stops' : 'copy-stops' })),
+    ...gained.map((node): Effect => ({ node, kind: 'starts' })),
+  ];
+}
+
+function roleEffects(
+  actions: readonly PlannedAction[],
+  before: PacemakerResource,
+  after: PacemakerResource,
+  inTurn: string,
+): Effect[] {
+  const { again, gained, lost, moved } = paired(
+    actions.flatMap(({ from, verb }) => (verb !== 'Start' && before.promotedOn.includes(from) ? from : [])),
+    actions.flatMap(({ isPromoted, to }) => (isPromoted ? to : [])),
+  );
+  const hasPromoted = after.promotedOn.length > 0;
+  return [
+    ...[...moved, ...again.map((node) => ({ node, to: node }))].map((move): Effect => ({ ...move, kind: 'switches' })),
+    // Of several promoted copies, as with DRBD's two primaries, that on the node in turn may go.
+    ...lost.flatMap((node): Effect[] => (hasPromoted && node === inTurn ? [] : [{ node, kind: 'demotes' }])),
+    ...gained.map((node): Effect => ({ node, kind: 'promotes' })),
+  ];
+}
+
+const findIn = ({ resources }: PacemakerStatus, wanted: string): PacemakerResource | undefined =>
+  resources.find(({ id }) => id === wanted);
+
+/** `inTurn`: the node whose standby begins or ends. Fence devices are left out: they work without running anywhere. */
+function listEffects(
+  [before, { actions, fenced }, after]: readonly [PacemakerStatus, Transition, PacemakerStatus],
+  when: HaEffect['when'],
+  inTurn: string,
+): HaEffect[] {
+  const ofResources = before.resources
+    .filter(({ isFenceDevice, isWanted }) => isWanted && !isFenceDevice)
+    .flatMap((now) => {
+      const { id: resource, isMachine } = now;
+      const own = actions.filter((action) => action.resource === resource && !action.isBlocked);
+      const then = findIn(after, resource) ?? { ...now, nodes: [], promotedOn: [] };
+      const stays = when === 'begin' && [then.nodes, then.lostOn, then.unmanagedOn].flat().includes(inTurn);
+      const roles = roleEffects(own, now, then, inTurn);
+      const effects: Effect[] = [
+        ...roles.filter(({ kind }) => kind !== 'promotes'),
+        ...copyEffects(own, now, then),
+        ...roles.filter(({ kind }) => kind === 'promotes'),
+        ...(stays ? [{ node: inTurn, kind: 'stays' } as const] : []),
+      ];
+      return effects.map((effect) => ({ ...effect, resource, when, ...(isMachine && { isMachine }) }));
+    });
+  return [...ofResources, ...fenced.map((node): HaEffect => ({ resource: node, when, node, kind: 'fences' }))];
+}
+
+/** `names`: our name of each node by its id, because Pacemaker takes the host's where corosync.conf has none. */
 export function readStandbyForecast(
   printed: string,
   nodeId: number,
   names: ReadonlyMap<number, string>,
 ): Result<StandbyForecast, string> {
-  if (printed.trim() === '') return err('Pacemaker is not installed.');
+  if (printed.trim() === '') return err('Pacemaker is not running.');
   try {
-    const [first = '', second = ''] = printed.split('\f');
-    const begin = readXml(first, 'the output of crm_simulate');
-    const end = readXml(second, 'the output of crm_simulate');
-    const nodes = allIn(begin, 'node').filter((node) => node.hasAttribute('standby'));
-    const own = nodes.find((node) => valueOf(node, 'id') === String(nodeId));
-    if (own === undefined || valueOf(own, 'standby') !== 'true')
-      throw new Error('the simulation did not put the node into standby');
-    const inTurn = valueOf(own, 'name');
-    const ids = new Map(nodes.map((node) => [valueOf(node, 'name'), Number(valueOf(node, 'id'))]));
-    const ours = (name: string): string => names.get(ids.get(name) ?? 0) ?? name;
-    const last = resourcesIn(end, 'revised_cluster_status');
+    const { statusAt, transitionAt } = readSimulation(printed);
+    const first = statusAt(0);
+    const between = statusAt(2);
+    const last = statusAt(4);
+    const own = first.nodes.find((node) => node.nodeId === nodeId);
+    if (own === undefined || own.state === 'online') return err('The simulation did not put the node into standby.');
+    const ours = (name: string): string =>
+      names.get(first.nodes.find((node) => node.name === name)?.nodeId ?? 0) ?? name;
     const isLasting = ({ kind, resource }: HaEffect): boolean =>
-      (kind === 'stops' && last.get(resource)?.nodes.length === 0) ||
-      (kind === 'demotes' && last.get(resource)?.promotedOn.length === 0);
-    const effects = [...effectsIn(begin, 'begin', inTurn), ...effectsIn(end, 'end', inTurn)].map((effect) => ({
+      (kind === 'stops' && findIn(last, resource)?.nodes.length === 0) ||
+      (kind === 'demotes' && findIn(last, resource)?.promotedOn.length === 0);
+    const effects = [
+      ...listEffects([first, transitionAt(1), between], 'begin', own.name),
+      ...listEffects([between, transitionAt(3), last], 'end', own.name),
+    ].map((effect) => ({
       ...effect,
       node: ours(effect.node),
       ...(effect.to !== undefined && { to: ours(effect.to) }),
       ...(isLasting(effect) && { isLasting: true }),
     }));
     return ok({ choices: [], effects });
-  } catch {
-    return err('Pacemaker could not predict its actions: "crm_simulate" returned no result.');
+  } catch (error) {
+    return err(messageOf(error));
   }
 }

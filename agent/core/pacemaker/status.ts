@@ -75,6 +75,9 @@ function listParents({ parentNode }: Element): Element[] {
   return [...(parent.tagName === 'replica' ? [] : [parent]), ...listParents(parent)];
 }
 
+/** The agents of Debian's resource-agents that run a whole machine, and ours. */
+const MACHINES = /:(VirtualDomain|Xen|vmware|ManageVE|ringmaster:guest)$/;
+
 function readResourceDetails(element: Element): ResourceDetails {
   const parents = listParents(element);
   const bundle = parents.filter(({ tagName }) => tagName === 'bundle').map(idOf)[0];
@@ -93,6 +96,7 @@ function readResourceDetails(element: Element): ResourceDetails {
     ...(bundle !== undefined && { bundle }),
     ...(purpose !== undefined && { purpose }),
     ...(follows !== undefined && { follows: idOf(follows) }),
+    ...(MACHINES.test(valueOf(element, 'resource_agent')) && { isMachine: true }),
     ...(valueOf(element, 'maintenance') === 'true' && { isInMaintenance: true }),
   };
 }
@@ -111,6 +115,7 @@ function readResource(
   const [first] = elements;
   const clone = (first && listParents(first).find(({ tagName }) => tagName !== 'group')) ?? null;
   const lostOn = instances.flatMap((instance) => instance.nodes.filter((node) => unmonitored.includes(node)));
+  const unmanagedOn = instances.flatMap(({ isManaged, nodes }) => (isManaged ? [] : nodes));
   const role = elements.map((element) => valueOf(element, 'target_role')).join();
   // A bundle does not say that it is promotable, but the roles of its replicas do.
   const isPromotable =
@@ -126,6 +131,7 @@ function readResource(
     id,
     ...(first && readResourceDetails(first)),
     ...(lostOn.length > 0 && { lostOn }),
+    ...(unmanagedOn.length > 0 && { unmanagedOn }),
     isFenceDevice: first !== undefined && valueOf(first, 'resource_agent').startsWith('stonith:'),
     isClone: clone !== null,
     needsPromotion: isPromotable && !/unpromoted|slave/i.test(role),

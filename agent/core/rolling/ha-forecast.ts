@@ -6,7 +6,7 @@ export interface HaEffect {
   readonly when: 'begin' | 'end';
   /**
    * `migrates` is live, and `moves` is a stop and a start. `stops`: no copy is left. `switches`: another copy is promoted. `demotes`:
-   * none is. `stays`: HA leaves it on the node in standby. `acts`: any other action, which `operation` names.
+   * none is. `stays`: HA leaves it on the node in standby.
    */
   readonly kind:
     | 'migrates'
@@ -20,10 +20,9 @@ export interface HaEffect {
     | 'demotes'
     | 'promotes'
     | 'stays'
-    | 'acts';
+    | 'fences';
   readonly node: string;
   readonly to?: string;
-  readonly operation?: string;
   /** It is a virtual machine, so a stop and a start are a reboot. */
   readonly isMachine?: boolean;
   /** The end of the standby does not undo it. */
@@ -53,7 +52,7 @@ export function choiceFor({ choices, effects }: StandbyForecast, id: string): Ha
 
 /** `inTurn`: the node in standby. */
 export function effectWords(effect: HaEffect, inTurn: string): string {
-  const { isLasting, isMachine, kind, node, obstacle, operation, resource, to, when } = effect;
+  const { isLasting, isMachine, kind, node, obstacle, resource, to, when } = effect;
   const clauses: Readonly<Record<HaEffect['kind'], string>> = {
     migrates: `migrates ${resource} live from ${node} to ${to}`,
     moves:
@@ -69,7 +68,7 @@ export function effectWords(effect: HaEffect, inTurn: string): string {
     demotes: `demotes ${resource} on ${node}, and promotes no other instance`,
     promotes: `promotes ${resource} on ${node}`,
     stays: `does not manage ${resource} or cannot stop it, and leaves it on ${node}`,
-    acts: `carries out "${operation}" for ${resource} on ${node}`,
+    fences: `fences ${node}`,
   };
   const lasts = isLasting === true && when === 'begin' ? ' Taking the node out of standby does not undo this.' : '';
   return `${when === 'end' ? 'When the node leaves standby, ' : ''}HA ${clauses[kind]}.${lasts}${obstacle === undefined ? '' : ` That would fail: ${obstacle}`}`;

@@ -1,7 +1,7 @@
 /** Asks Pacemaker what it would do without a node. Changes nothing. */
 import { NO_FORECAST, type FailureForecast, type NodeLoss } from '../../../agent/core/health/failure-forecast.ts';
-import { failureScript, readFailureForecast } from '../../../agent/core/pacemaker/simulate-failure.ts';
-import { forecastScript, readForecast } from '../../../agent/core/pacemaker/stop-forecast.ts';
+import { failureScript, readFailureForecast, shutdownOf } from '../../../agent/core/pacemaker/simulate-failure.ts';
+import { messageOf } from '../../../agent/core/result.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterMember, ClusterView, StopDetails } from '../api.ts';
 import { askMembers, type Member } from './ask-members.ts';
@@ -12,12 +12,16 @@ export async function askForecast(
   node: Pick<ClusterMember, 'name' | 'nodeId'>,
   isExpected: boolean,
 ): Promise<StopDetails> {
+  const loss = shutdownOf(node);
   let doubt: string | null = null;
-  const forecast = await askMembers(members, forecastScript(node), (printed) => {
-    const pacemaker = readForecast(printed);
-    if (typeof pacemaker === 'string') doubt = pacemaker;
-    const isFinal = typeof pacemaker !== 'string' && (pacemaker !== null || !isExpected);
-    return isFinal ? { pacemaker } : null;
+  const forecast = await askMembers(members, failureScript(loss), (printed) => {
+    try {
+      const pacemaker = readFailureForecast(printed, loss, [])?.effects ?? null;
+      return pacemaker === null && isExpected ? null : { pacemaker };
+    } catch (error) {
+      doubt = messageOf(error);
+      return null;
+    }
   });
   return sanitized({ pacemaker: forecast?.pacemaker ?? doubt, free: {}, ownStorages: {} });
 }

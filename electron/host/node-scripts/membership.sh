@@ -74,26 +74,3 @@ forget_node() {
   echo "${output:-it is still in the configuration}"
   return 1
 }
-
-# simulate_without ID...: prints three reports of crm_mon, with form feeds between them: the present status, the status once the
-# scheduler is done, and the status with these nodes in standby. crm_simulate prints XML only since Pacemaker 2.1.
-# The copies have the passwords of fence devices, so only root can read them.
-simulate_without() (
-  folder=$(mktemp -d -p /run) || exit
-  trap 'rm -rf "$folder"' EXIT
-  print_status() {
-    { report=$(CIB_file=$1 limited 20 crm_mon --output-as=xml) || report=$(CIB_file=$1 limited 20 crm_mon --as-xml); } &&
-      printf '%s\f' "$report"
-  }
-  simulate() {
-    limited 30 crm_simulate --xml-file "$CIB_file" --simulate --save-output "$folder/next" >/dev/null && print_status "$folder/next"
-  }
-  limited 20 cibadmin --query > "$folder/cib" || exit
-  export CIB_file="$folder/cib"
-  print_status "$CIB_file" && simulate || exit
-  for id; do
-    put_in_cib nodes "<node id='$id'><instance_attributes id='ringmaster-forecast-$id' score='INFINITY'>
-      <nvpair id='ringmaster-forecast-$id-standby' name='standby' value='on'/></instance_attributes></node>" >/dev/null
-  done
-  simulate
-)

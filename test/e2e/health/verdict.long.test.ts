@@ -365,7 +365,11 @@ test('a node that cannot be fenced, and one that is about to be reset, on every 
   Object.assign(served.api, {
     haState: async () => inventedHa([inventedResource('vm:101', 'pve1')]),
     guests: async () => ({ guests: [inventedGuest(101), inventedGuest(102)], missing: [] }),
-    askBeforeStop: async () => ({ pacemaker: { moves: [], stops: ['fence-pve3'] }, free: {}, ownStorages: {} }),
+    askBeforeStop: async () => ({
+      pacemaker: [{ name: 'fence-pve3', fate: 'stops', to: [] }],
+      free: {},
+      ownStorages: {},
+    }),
   });
   let view: OpenPage | undefined;
   try {

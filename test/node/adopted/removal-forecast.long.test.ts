@@ -7,13 +7,13 @@ import { after, describe, test } from 'node:test';
 import { runProgram } from '../../../agent/os/run-program.ts';
 import {
   forecastResources,
+  removalScript,
   unknownForecast,
 } from '../../../electron/host/drivers/pacemaker/membership/resource-forecast.ts';
-import { MEMBERSHIP_SHELL, NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 
 const skip = !existsSync('/usr/sbin/crm_simulate')
   ? 'needs pacemaker-cli-utils'
-  : process.getuid?.() !== 0 && 'needs root, for /run';
+  : process.getuid?.() !== 0 && 'needs root, for a private mount';
 
 const IDS = [1, 2, 3];
 const CONFIGURATION = `<configuration><crm_config/>
@@ -31,7 +31,7 @@ describe('the forecast of a removal', { skip }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-forecast-'));
   const file = join(folder, 'cib.xml');
   const shell = (script: string): Promise<string> =>
-    runProgram('sh', ['-c', `${NODE_SHELL}${MEMBERSHIP_SHELL}\n${script}`], { env: { CIB_file: file } });
+    runProgram('sh', ['-c', `PATH=$PATH:/usr/sbin\n${script}`], { env: { CIB_file: file } });
   after(() => rmSync(folder, { recursive: true }));
 
   /** `prelude` changes the running cluster, or the tools. */
@@ -39,7 +39,7 @@ describe('the forecast of a removal', { skip }, () => {
     const [head = ''] = (await shell('cibadmin --empty')).split('>');
     writeFileSync(file, `${head} have-quorum="1" dc-uuid="1">${CONFIGURATION}<status>${STATUS}</status></cib>`);
     await shell(`crm_simulate -x ${file} -S -O ${file}.next && mv ${file}.next ${file}`);
-    return forecastResources(await shell(`${prelude}\nsimulate_without 3`), [{ nodeId: 3, name: 'hp3', state }]);
+    return forecastResources(await shell(`${prelude}\n${removalScript([3])}`), [{ nodeId: 3, name: 'hp3', state }]);
   }
 
   const KILL_NODE = `cibadmin --modify --scope status --xml-text '<node_state id="3" in_ccm="false" crmd="offline" join="down"/>'`;

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { runProgram } from '../../../agent/os/run-program.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../../agent/core/pacemaker/standby-forecast.ts';
-import { forecastScript, readForecast } from '../../../agent/core/pacemaker/stop-forecast.ts';
+import { failureScript, readFailureForecast, shutdownOf } from '../../../agent/core/pacemaker/simulate-failure.ts';
 import { ok } from '../../../agent/core/result.ts';
 import type { Question } from '../../../agent/core/rolling/facts.ts';
 import { makePlan } from '../../../agent/core/rolling/lead.ts';
@@ -39,12 +39,12 @@ interface Cluster {
 
 describe(
   'a plan under Pacemaker',
-  { skip: !existsSync('/usr/sbin/crm_simulate') && 'needs pacemaker-cli-utils' },
+  { skip: !(existsSync('/usr/sbin/crm_simulate') && process.getuid?.() === 0) && 'needs root and pacemaker-cli-utils' },
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'ringmaster-cib-'));
     const file = join(folder, 'cluster.xml');
     const shell = (script: string): Promise<string> =>
-      runProgram('sh', ['-c', `PATH=$PATH:/usr/sbin\n${script}`], { env: { CIB_file: file } });
+      runProgram('sh', ['-c', `PATH=${folder}:$PATH:/usr/sbin\n${script}`], { env: { CIB_file: file } });
     after(() => rmSync(folder, { recursive: true }));
 
     /** Pacemaker calls the nodes host1 and host2, and we call them pve1 and pve2. It starts the resources in a first simulation. */
@@ -89,8 +89,11 @@ describe(
       const questions = made.stuck.map(({ choices, id, node }) => `${id} ${node}: ${choices.join(' ')}`);
       return { questions, isPossible: made.isPossible, steps: made.nodes.flatMap(({ haSteps = [] }) => haSteps) };
     }
-    const withoutPve1 = async () =>
-      readForecast(await shell(forecastScript({ name: 'host1', nodeId: 1 }).replace(' -p /run', '')));
+    const withoutPve1 = async (): Promise<string[]> => {
+      const loss = shutdownOf({ name: 'pve1', nodeId: 1 });
+      const { effects } = readFailureForecast(await shell(failureScript(loss)), loss, []) ?? assert.fail();
+      return effects.map(({ fate, name, to }) => [name, fate, ...to].join(' '));
+    };
 
     const database = (): string =>
       `<clone id="db-clone">${meta({ promotable: 'true' })}${primitive('db', 'pgsql')}</clone>`;
@@ -105,7 +108,7 @@ describe(
       assert.deepEqual([lost.isPossible, lost.questions], [false, ['db pve1: shut-down skip-node']]);
       assert.equal(lost.steps[0], 'HA demotes db on pve1, and promotes no other instance.');
       assert.ok((await plan({ shutDown: ['db'] })).isPossible);
-      assert.deepEqual(await withoutPve1(), { moves: [], stops: [], demotes: ['db'] });
+      assert.deepEqual(await withoutPve1(), ['db demoted']);
     });
 
     test('a machine that makes room on the other node is a question', async () => {
@@ -125,7 +128,7 @@ describe(
         'When the node leaves standby, HA migrates vm1 live from pve2 to pve1.',
         'When the node leaves standby, HA starts vm2 on pve2.',
       ]);
-      assert.deepEqual(await withoutPve1(), { moves: [{ resource: 'vm1', to: 'host2' }], stops: ['vm2'] });
+      assert.deepEqual(await withoutPve1(), ['vm1 moves host2', 'vm2 stops']);
     });
 
     test('a machine without allow-migrate is rebooted, also in the next turn, and an address just moves', async () => {
@@ -168,6 +171,21 @@ describe(
       await shell('crm_resource --resource vm1 --meta --set-parameter is-managed --parameter-value false');
       const { isPossible, questions } = await plan({ shutDown: ['all'] });
       assert.deepEqual([isPossible, questions], [false, ['vm1 pve1: skip-node']]);
+    });
+
+    test('Pacemaker 2.0, whose tools have no --output-as, answers too', async () => {
+      await form({ resources: machine('vm1', LIVE()), constraints: likes('vm1', 'host1') });
+      const tools = ['crm_mon', 'crm_simulate'].map((tool) => join(folder, tool));
+      for (const tool of tools) {
+        const script = `#!/bin/sh\ncase "$*" in *--output-as*) exit 64 ;; esac\nexec /usr/sbin/${basename(tool)} "$@"\n`;
+        writeFileSync(tool, script, { mode: 0o755 });
+      }
+      try {
+        assert.equal((await plan()).steps[0], 'HA migrates vm1 live from pve1 to pve2.');
+        assert.deepEqual(await withoutPve1(), ['vm1 moves host2']);
+      } finally {
+        for (const tool of tools) rmSync(tool);
+      }
     });
 
     test("the simulated end of a standby leaves an administrator's own", async () => {

@@ -1,13 +1,12 @@
 /** Tests the answer to "may this node stop now?" for various clusters. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { printedAnswer } from '../../../agent/cli/health/printed-findings.ts';
 import type { NodeFacts } from '../../../agent/core/health/cluster/facts.ts';
 import type { StopFacts, StopGuest } from '../../../agent/core/may-stop/facts.ts';
 import { answerText, mayStop } from '../../../agent/core/may-stop/may-stop.ts';
 import { spread } from '../../../agent/core/may-stop/spread.ts';
-import { readForecast } from '../../../agent/core/pacemaker/stop-forecast.ts';
+import { readFailureForecast, shutdownOf } from '../../../agent/core/pacemaker/simulate-failure.ts';
 
 const GIB = 1024 ** 3;
 
@@ -228,18 +227,26 @@ describe('may a node stop', () => {
       'yes, but Pacemaker has no place for a service',
       {
         nodes: 5,
-        more: { guests: null, pacemaker: { moves: [{ resource: 'ip', to: 'pve2' }], stops: ['disk'] } },
+        more: {
+          guests: null,
+          pacemaker: [
+            { name: 'ip', fate: 'moves', to: ['pve2'] },
+            { name: 'disk', fate: 'stops', to: [] },
+            { name: 'db', fate: 'promoted', to: ['pve3'] },
+          ],
+        },
       },
       `Yes, but disk stops.
   disk stops, because Pacemaker cannot find another suitable node.
   Pacemaker moves ip to pve2.
+  Pacemaker promotes db on pve3.
   The guests on pve1 could not be listed.
   Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
     [
       'yes, but guests and a service stop: the headline has both, and the guests first',
-      { nodes: 5, more: { guests: [guest(101)], pacemaker: { moves: [], stops: ['fence-pve3'] } } },
+      { nodes: 5, more: { guests: [guest(101)], pacemaker: [{ name: 'fence-pve3', fate: 'stops', to: [] }] } },
       `Yes, but 1 guest stops and fence-pve3 stops.
   g101 (101) stops with pve1.
   fence-pve3 stops, because Pacemaker cannot find another suitable node.
@@ -306,13 +313,8 @@ describe('places for the guests of a node', () => {
   });
 });
 
-test('the simulation of Pacemaker tells what moves and what stops', () => {
-  // The fixtures are the output of the script's two calls on Debian 12 and 13. "ping" is a clone, and runs on every node.
-  for (const version of ['2.1.5', '3.0.0']) {
-    const printed = readFileSync(new URL(`../../fixtures/crm-simulate-${version}.txt`, import.meta.url), 'utf8');
-    assert.deepEqual(readForecast(printed), { moves: [{ resource: 'vm-101', to: 'pve2' }], stops: ['pinned'] });
-    assert.match(String(readForecast(printed.replace(/\f.*/s, '\ffailed\n'))), /could not predict/);
-  }
-  assert.equal(readForecast(''), null);
-  assert.match(String(readForecast('crm_simulate: CIB query failed\n')), /could not predict/);
+test('a simulation that did not finish is no answer', () => {
+  const read = (printed: string) => readFailureForecast(printed, shutdownOf({ name: 'pve1', nodeId: 1 }), []);
+  assert.equal(read(''), null);
+  for (const printed of ['silent\n', '<crm_mon/>\ffailed\n']) assert.throws(() => read(printed), /could not predict/);
 });

@@ -87,7 +87,10 @@ ${QUORUM}${FRAGILE}`,
 });
 
 test('guests that Pacemaker manages are told once', () => {
-  const pacemaker = { moves: [{ resource: 'vm-101', to: 'pve2' }], stops: ['vm-102'] };
+  const pacemaker = [
+    { name: 'vm-101', fate: 'moves', to: ['pve2'] },
+    { name: 'vm-102', fate: 'stops', to: [] },
+  ] as const;
   assert.equal(
     answer({ guests: [inventedGuest(101), inventedGuest(102, { memory: 1 })], details: { pacemaker } }),
     `Yes, but 1 guest stops.
@@ -99,7 +102,7 @@ ${QUORUM}${FRAGILE}`,
 });
 
 test('Pacemaker, and Corosync alone', () => {
-  const pacemaker = { moves: [{ resource: 'ip', to: 'pve2' }], stops: [] };
+  const pacemaker = [{ name: 'ip', fate: 'moves', to: ['pve2'] }] as const;
   assert.equal(
     answer({ adopted: 'pacemaker', details: { pacemaker } }),
     `Yes.\n  Pacemaker moves ip to pve2.\n${QUORUM}${FRAGILE}`,

@@ -66,8 +66,8 @@ export interface Outcome {
   readonly reasons: readonly string[];
 }
 
-const LEAVES = /^(Stop|Move|Migrate|Recover|Restart)$/;
-const STARTS = /^(Start|Move|Migrate|Recover|Restart)$/;
+export const LEAVES = /^(Stop|Move|Migrate|Recover|Restart)$/;
+export const STARTS = /^(Start|Move|Migrate|Recover|Restart)$/;
 
 /** The agent of a promotable clone sets its promotion score only after its start, so new instances count as promotable. */
 export const willServe = ({ needsPromotion }: Workload, { nodes, promotedOn, startedOn }: Outcome): boolean =>

@@ -22,7 +22,7 @@ import { CIB_DIRECTORY, CLUSTER_FILES, scriptStep } from './host-steps.ts';
 import type { PacemakerTool } from './member-facts.ts';
 import { predictRemoval } from '../../../../../agent/core/conf/predicted-conf.ts';
 import { checkRemovalQuorum, checkTwoNode } from './quorum-checks.ts';
-import { forecastResources, unknownForecast } from './resource-forecast.ts';
+import { forecastResources, removalScript, unknownForecast } from './resource-forecast.ts';
 import { checkTieBreaker, findClusterSbd } from './sbd-checks.ts';
 import { queryCib } from './standby-steps.ts';
 
@@ -79,7 +79,7 @@ export async function prepareRemovalGuards(
   const pacemaker = survey.nodes.find(({ facts }) => runsPacemaker(facts.observation))?.host ?? null;
   const cib = pacemaker === null ? null : await queryCib(pacemaker);
   const forecast = await pacemaker
-    ?.shell(`${MEMBERSHIP_SHELL}\nsimulate_without ${ids.join(' ')} 2>/dev/null`, SIMULATE_MS)
+    ?.shell(removalScript(ids), SIMULATE_MS)
     .then((output) => forecastResources(output, leaving))
     .catch((error: unknown) => unknownForecast(messageOf(error).slice(0, 200), leaving));
   const clusterSbd = findClusterSbd(survey.nodes.map(({ facts }) => valueOf(facts.observation.sbd)));

@@ -1,7 +1,7 @@
 /** Predicts which resources a removal would move or stop. Pure. */
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
-import { resourcesIn } from '../../../../../agent/core/pacemaker/transition.ts';
-import { allIn, readXml, valueOf } from '../../../../../agent/core/pacemaker/xml.ts';
+import type { PacemakerStatus } from '../../../../../agent/core/health/observation/observation.ts';
+import { readSimulation, simulationScript } from '../../../../../agent/core/pacemaker/simulation.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 
 interface Leaving {
@@ -39,16 +39,26 @@ export const unknownForecast = (reason: string, leaving: readonly Leaving[]): Re
   accepted: [],
 });
 
-type Resources = ReturnType<typeof resourcesIn>;
+/** Reports the present status, the status once the scheduler is done, and the status with these nodes in standby. */
+export const removalScript = (nodeIds: readonly number[]): string =>
+  simulationScript([
+    'report && advance >/dev/null && report',
+    // Pacemaker does not know a node that has never joined.
+    ...nodeIds.map((id) => `{ standby ${id} || :; }`),
+    'advance >/dev/null && report',
+  ]);
+
+const placesOf = ({ resources }: PacemakerStatus, wanted: string, role: 'nodes' | 'promotedOn'): readonly string[] =>
+  resources.find(({ id }) => id === wanted)?.[role] ?? [];
 
 /** Fence devices are left out, because they work wherever they run. */
-function describeMoves(now: Resources, then: Resources): string[] {
-  const moves = [...now].flatMap(([id, before]) =>
+function describeMoves(now: PacemakerStatus, then: PacemakerStatus): string[] {
+  const moves = now.resources.flatMap(({ id, ...before }) =>
     (['nodes', 'promotedOn'] as const).flatMap((role) => {
-      const after = then.get(id)?.[role] ?? [];
+      const after = placesOf(then, id, role);
       const from = before[role].filter((node) => !after.includes(node));
       const to = after.filter((node) => !before[role].includes(node));
-      if (from.length === 0 || to.length === 0 || before.agent.startsWith('stonith:')) return [];
+      if (from.length === 0 || to.length === 0 || before.isFenceDevice) return [];
       return {
         subject: role === 'nodes' ? id : `the promoted role of ${id}`,
         route: `from ${listed(from)} to ${listed(to)}`,
@@ -61,34 +71,24 @@ function describeMoves(now: Resources, then: Resources): string[] {
   );
 }
 
-/** `output`: that of simulate_without in membership.sh. Throws when it cannot be read. */
+/** `output`: that of `removalScript`. Throws when it cannot be read. */
 export function forecastResources(output: string, leaving: readonly Leaving[]): ResourceForecast {
-  const reports = output.split('\f');
-  const readReport = (index: number) => readXml(reports[index] ?? '', 'the output of crm_mon');
-  const present = readReport(0);
-  const now = resourcesIn(readReport(1), 'resources');
-  const then = resourcesIn(readReport(2), 'resources');
+  const { statusAt } = readSimulation(output);
+  const present = statusAt(0);
+  const now = statusAt(1);
+  const then = statusAt(2);
   const findLost = (role: 'nodes' | 'promotedOn'): string[] =>
-    [...now].flatMap(([id, resource]) =>
-      resource[role].length > 0 && (then.get(id)?.[role].length ?? 0) === 0 ? id : [],
+    now.resources.flatMap(({ id, [role]: nodes }) =>
+      nodes.length > 0 && placesOf(then, id, role).length === 0 ? id : [],
     );
   const stopped = findLost('nodes');
   const demoted = findLost('promotedOn').filter((id) => !stopped.includes(id));
   const lost = [...stopped, ...demoted.map((id) => `the promoted role of ${id}`)];
-  const entries = allIn(present, 'node').filter(
-    (node) => node.hasAttribute('unclean') && leaving.some(({ nodeId }) => valueOf(node, 'id') === String(nodeId)),
-  );
-  const nameThose = (flag: string): string[] => [
-    ...new Set(entries.flatMap((node) => (valueOf(node, flag) === 'true' ? valueOf(node, 'name') : []))),
-  ];
-  const unclean = nameThose('unclean');
-  const names = entries.map((node) => valueOf(node, 'name'));
-  const unmanaged = allIn(present, 'resource').flatMap((resource) =>
-    valueOf(resource, 'managed') === 'false' &&
-    !valueOf(resource, 'resource_agent').startsWith('stonith:') &&
-    allIn(resource, 'node').some((node) => names.includes(valueOf(node, 'name')))
-      ? valueOf(resource, 'id')
-      : [],
+  const entries = present.nodes.filter((node) => leaving.some(({ nodeId }) => node.nodeId === nodeId));
+  const unclean = entries.flatMap(({ name, state }) => (state === 'unclean' ? name : []));
+  const names = entries.map(({ name }) => name);
+  const unmanaged = present.resources.flatMap(({ id, isFenceDevice, unmanagedOn = [] }) =>
+    !isFenceDevice && unmanagedOn.some((node) => names.includes(node)) ? id : [],
   );
   const checks: Check[] = [
     lost.length === 0
@@ -100,7 +100,7 @@ export function forecastResources(output: string, leaving: readonly Leaving[]): 
         },
   ];
   if (unmanaged.length > 0) {
-    const detail = `Pacemaker is not managing ${listed([...new Set(unmanaged)])}, and would not stop resources on ${listed([...new Set(names)])}. Those resources could then run on two nodes at once. End maintenance mode, or manage the resources again.`;
+    const detail = `Pacemaker is not managing ${listed(unmanaged)}, and would not stop resources on ${listed(names)}. Those resources could then run on two nodes at once. End maintenance mode, or manage the resources again.`;
     checks.push({ id: 'unmanaged', title: 'Pacemaker can move the resources', state: 'fail', detail });
   }
   return {
