@@ -1,7 +1,8 @@
-/** Collects the facts of health/change-gate.ts as one node can know them, without SSH and in a limited time. */
+/** Probes the first two checks for health/change-gate.ts from one node, without SSH and in a limited time. */
 import { listedNodes } from '../core/engine/settings.ts';
 import { nameOfMember, type EngineStatus } from '../core/engine/engine.ts';
-import { whyChangeRefused, type ChangeStage, type GateNode } from '../core/health/change-gate.ts';
+import { reportProbed, whyChangeRefused, type ChangeStage } from '../core/health/change-gate.ts';
+import type { Finding } from '../core/health/finding.ts';
 import type { Node } from '../node/node.ts';
 import { engineStatus } from '../node/wait-for.ts';
 import { withinOr } from '../os/wait.ts';
@@ -20,8 +21,8 @@ const QUESTION_MS = [3_000, 7_000];
 export async function checkLocalFileSystem(node: Node): Promise<void> {
   const status = node.tree.status().catch(() => null);
   if ((await withinOr(status, LOCAL_ANSWER_MS, 'late')) !== 'late') return;
-  const nodes = [describeSilentNode(node, node.hostname)];
-  throwIfRefused(whyChangeRefused({ quoratePartitions: [], nodes }, 'start'));
+  const faults = [describeSilentNode(node, node.hostname)];
+  throwIfRefused(whyChangeRefused({ quoratePartitions: [], faults }, 'start'));
 }
 
 /** Rejects when the cluster cannot carry a change. Only a `start` writes to /etc/pve for that. */
@@ -30,8 +31,8 @@ export async function checkGate(node: Node, stage: ChangeStage): Promise<void> {
   // The change has its own refusal for a node without quorum, or restores quorum itself.
   if (status === null || status.state.kind === 'down' || !status.quorum.quorate) return;
   const quoratePartitions = await findQuoratePartitions(node, status);
-  const nodes = stage === 'start' && quoratePartitions.length < 2 ? await findSilentNodes(node) : [];
-  throwIfRefused(whyChangeRefused({ quoratePartitions, nodes }, stage));
+  const faults = stage === 'start' && quoratePartitions.length < 2 ? await findSilentNodes(node) : [];
+  throwIfRefused(whyChangeRefused({ quoratePartitions, faults }, stage));
 }
 
 function throwIfRefused(refusal: string | null): void {
@@ -57,7 +58,7 @@ async function findQuoratePartitions(node: Node, { localNode, members }: EngineS
 }
 
 /** Asks every online node a question through /etc/pve. Its answer proves that it can read and write there. */
-async function findSilentNodes(node: Node): Promise<GateNode[]> {
+async function findSilentNodes(node: Node): Promise<Finding[]> {
   const { engine, files, tree } = node;
   const isWritable = async (): Promise<boolean> => (await tree.status())?.writability.kind === 'writable';
   if (!(await isWritable()) || isOpen(await lastRollout(tree))) return [];
@@ -84,12 +85,7 @@ async function findSilentNodes(node: Node): Promise<GateNode[]> {
   return (others.length > 0 ? others : silent).map((member) => describeSilentNode(node, nameOfMember(member)));
 }
 
-const describeSilentNode = ({ services }: Node, name: string): GateNode => ({
-  name,
-  isOnline: true,
-  fault: {
-    hangs: true,
-    evidence: 'pmxcfs has not responded for 10 s.',
-    remedy: `Run "pvecm status" there to see the cause. If it names none, run "${services.command('restart', 'pmxcfs')}".`,
-  },
-});
+function describeSilentNode({ services }: Node, name: string): Finding {
+  const remedy = `Run "pvecm status" there to see the cause. If it names none, run "${services.command('restart', 'pmxcfs')}".`;
+  return reportProbed(name, true, 'pmxcfs has not responded for 10 s.', remedy);
+}

@@ -3,63 +3,60 @@
  * before its plan and again at its start, on every kind of cluster. Repair, a rollback and `pvecm expected` never ask. Pure.
  */
 import { listed } from '../conf/named-node.ts';
-import type { Finding } from './finding.ts';
+import { finding, findingText, type Finding } from './finding.ts';
 
 /** `keep` confirms a change that is on trial. */
 export type ChangeStage = 'plan' | 'start' | 'keep';
 
-export interface FileSystemFault {
-  /** False when pmxcfs is stopped, refuses writes, or has left the cluster. */
-  readonly hangs: boolean;
-  /** A sentence that says what was observed. */
-  readonly evidence: string;
-  /** A sentence. Null when the evidence includes it. */
-  readonly remedy: string | null;
-}
-
-export interface GateNode {
-  readonly name: string;
-  readonly isOnline: boolean;
-  /** The change removes this node. */
-  readonly isLeaving?: boolean;
-  readonly fault: FileSystemFault | null;
-  /** The trial of an earlier change has lost its rollback timer there. */
-  readonly hasStoppedTimer?: boolean;
-}
-
-export interface GateFacts {
+interface GatedCluster {
   /** The node names of each partition that has quorum. */
   readonly quoratePartitions: readonly (readonly string[])[];
-  readonly nodes: readonly GateNode[];
+  /** The findings by which /etc/pve does not work on their nodes: those of a fresh probe, and those of the second check. */
+  readonly faults: readonly Finding[];
+  readonly offline?: readonly string[];
+  /** The change removes these nodes. */
+  readonly leaving?: readonly string[];
+  /** The trial of an earlier change has lost its rollback timer on these nodes. */
+  readonly stoppedTimers?: readonly string[];
 }
 
+const describeState = (hangs: boolean, names: readonly string[]): string =>
+  `/etc/pve ${hangs ? 'hangs' : 'is not working'} on ${listed(names)}`;
+
+/** The finding of a probe. `evidence`: a sentence that says what was observed. */
+export const reportProbed = (name: string, hangs: boolean, evidence: string, remedy: string): Finding =>
+  finding(hangs ? 'tree-hangs' : 'tree-stale', 'error', `${describeState(hangs, [name])}. ${evidence}`, {
+    nodes: [name],
+    remedy,
+  });
+
 /** Returns why the change is refused and what to do, or null. */
-export function whyChangeRefused({ nodes, quoratePartitions }: GateFacts, stage: ChangeStage): string | null {
+export function whyChangeRefused(cluster: GatedCluster, stage: ChangeStage): string | null {
+  const { faults, leaving = [], offline = [], quoratePartitions, stoppedTimers = [] } = cluster;
   if (quoratePartitions.length > 1) return describeSplitBrain(quoratePartitions, stage);
   // The comparison with the baseline judges /etc/pve during a trial.
   if (stage === 'keep') return null;
-  const faulty = nodes.flatMap((node) => (node.fault !== null && blocksChange(node) ? { ...node, ...node.fault } : []));
-  const [first] = faulty;
-  if (first === undefined) return describeStoppedTimers(nodes);
-  const same = faulty.filter(({ hangs }) => hangs === first.hangs).map(({ name }) => name);
-  const state = `/etc/pve ${first.hangs ? 'hangs' : 'is not working'} on ${listed(same)}`;
-  const remedy = first.remedy === null ? '' : ` ${first.remedy}`;
-  return `The cluster cannot be changed while ${state}. ${first.evidence}${remedy}`;
+  // A node whose pmxcfs is stopped and that is offline only misses the change, as one that is powered off does.
+  const listBlocking = (found: Finding): string[] =>
+    found.nodes.filter((name) =>
+      isFileSystemHang(found)
+        ? !offline.includes(name) || !leaving.includes(name)
+        : !offline.includes(name) && !leaving.includes(name),
+    );
+  const first = faults.find((found) => listBlocking(found).length > 0);
+  if (first === undefined) return describeStoppedTimers(stoppedTimers.filter((name) => !offline.includes(name)));
+  const hangs = isFileSystemHang(first);
+  const names = new Set(faults.filter((found) => isFileSystemHang(found) === hangs).flatMap(listBlocking));
+  const cause = findingText(first).replace(`${describeState(hangs, first.nodes)}. `, '');
+  return `The cluster cannot be changed while ${describeState(hangs, [...names])}. ${cause}`;
 }
 
-/** A node whose pmxcfs is stopped and that is offline only misses the change, as one that is powered off does. */
-function blocksChange({ fault, isLeaving = false, isOnline }: GateNode): boolean {
-  return fault?.hangs === true ? isOnline || !isLeaving : isOnline && !isLeaving;
-}
-
-function describeStoppedTimers(nodes: readonly GateNode[]): string | null {
-  const names = nodes.flatMap(({ hasStoppedTimer, isOnline, name }) => (hasStoppedTimer && isOnline ? name : []));
-  return names.length === 0
+const describeStoppedTimers = (names: readonly string[]): string | null =>
+  names.length === 0
     ? null
     : `An earlier change is unfinished, because its rollback timer has stopped on ${listed(names)}. Roll it back or keep it first.`;
-}
 
-function describeSplitBrain(partitions: GateFacts['quoratePartitions'], stage: ChangeStage): string {
+function describeSplitBrain(partitions: GatedCluster['quoratePartitions'], stage: ChangeStage): string {
   const sides = listed(partitions.map((names) => `(${names.join(', ')})`));
   const state = `during a split brain: the partitions ${sides} each have quorum`;
   const remedy = 'choose "Repair…" in the app, or power off the nodes of all partitions but one';

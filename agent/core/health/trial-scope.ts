@@ -1,5 +1,6 @@
 /** Decides whether a trial of corosync.conf accounts for the state of its cluster. The page, the tray and the notifications ask. Pure. */
 import { isFileSystemHang } from './change-gate.ts';
+import { CHANGE_FAULTS } from './faults/changes.ts';
 import type { Finding } from './finding.ts';
 import type { Verdict } from './verdict.ts';
 
@@ -21,9 +22,6 @@ export const hasUrgentFault = ({ findings, health, members }: Omit<ShownCluster,
   findings.some(({ isUrgent }) => isUrgent) ||
   members.some((member) => member.findings?.some(isFileSystemHang) === true);
 
-/** The bar of the trial reports these itself. */
-const OF_TRIAL = new Set(['trial-losses', 'rollback-incomplete']);
-
 /** The new file can cut off the nodes and links that take part in its trial. It explains nothing else, and nothing that was there before. */
 export function isExplainedByTrial(cluster: ShownCluster): boolean {
   const { findings, health, members, reportedBy, trial } = cluster;
@@ -36,6 +34,7 @@ export function isExplainedByTrial(cluster: ShownCluster): boolean {
     !hasUrgentFault(cluster) &&
     (mayRestart || members.every(({ trouble }) => trouble?.part !== 'files')) &&
     findings.every(({ id }) => id !== 'forced-quorum') &&
-    health.risks.every(({ id }) => OF_TRIAL.has(id))
+    // The bar of the trial reports the faults of the change itself.
+    health.risks.every((risk) => CHANGE_FAULTS.some(({ id }) => id === risk.id))
   );
 }

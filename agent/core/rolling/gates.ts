@@ -1,4 +1,5 @@
 /** The conditions that one look at the cluster shows; may-stop/gates/ has those that need a question. Each returns whole sentences on what is missing, or null when it is open. Pure. */
+import { isCausedBy } from '../health/faults/catalogue.ts';
 import type { Finding } from '../health/finding.ts';
 import { explainStoreFaults } from '../health/node/store-fault.ts';
 import { mayStop } from '../may-stop/may-stop.ts';
@@ -31,12 +32,9 @@ export function faultsIn({ cluster, ha, nodes }: SeenCluster): Fault[] {
   return [...links, ...storages, ...resources, ...witness];
 }
 
-/** An update causes these findings itself: versions differ between the nodes until the last one is updated. */
-const OF_AN_UPDATE = ['mixed-pacemaker', 'mixed-proxmox'];
-
 export const faultsOfCheckup = ({ findings }: Replies['checkup']): Fault[] =>
   findings
-    .filter(({ id, severity }) => severity !== 'info' && !OF_AN_UPDATE.includes(id))
+    .filter((found) => found.severity !== 'info' && !isCausedBy(found, 'update'))
     .flatMap(({ id, message, nodes, severity }) =>
       (nodes.length === 0 ? [''] : nodes).map((node) => ({ key: `${severity} ${id} ${node}`.trim(), text: message })),
     );

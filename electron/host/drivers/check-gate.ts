@@ -1,18 +1,19 @@
-/** Collects fresh facts for agent/core/health/change-gate.ts from all nodes of a cluster, whatever its type. */
+/** Asks agent/core/health/change-gate.ts with a fresh assessment of a cluster, whatever its type. */
 import {
   isFileSystemHang,
+  reportProbed,
   whyChangeRefused,
   type ChangeStage,
-  type FileSystemFault,
-  type GateFacts,
 } from '../../../agent/core/health/change-gate.ts';
-import { findingText } from '../../../agent/core/health/finding.ts';
+import { entryOf } from '../../../agent/core/health/faults/catalogue.ts';
+import { RESTART_PMXCFS } from '../../../agent/core/health/faults/pmxcfs.ts';
+import type { Finding } from '../../../agent/core/health/finding.ts';
 import { listFindings } from '../../../agent/core/health/checks/check.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { ClusterMember, ClusterState } from '../api.ts';
 import { runReading } from '../command-scope.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { describePmxcfsFault, probeMembers, type MemberProbe } from './probe-members.ts';
+import { probeMembers, type MemberProbe } from './probe-members.ts';
 
 /** A host that takes longer counts with its last report. The countdown of a trial leaves less time. */
 const REFRESH_MS: Readonly<Record<ChangeStage, number>> = { plan: 15_000, start: 15_000, keep: 3_000 };
@@ -25,7 +26,7 @@ export function checkGate(
   leaving: readonly number[] = [],
 ): Promise<void> {
   const evaluate = (probes: Probes): void => {
-    const refusal = whyChangeRefused(gatherGateFacts(fleet.cluster(clusterId), probes, leaving), stage);
+    const refusal = whyRefused(fleet.cluster(clusterId), probes, stage, leaving);
     if (refusal !== null) throw new Error(refusal);
   };
   return runReading(async () => {
@@ -58,13 +59,13 @@ async function probeProxmox(fleet: Fleet, clusterId: string, writes: boolean): P
   return probeMembers(probed, writes);
 }
 
-type Cluster = Pick<
-  ClusterState,
-  'adopted' | 'facts' | 'health' | 'islands' | 'members' | 'name' | 'quorum' | 'writability'
->;
-
 /** Combines the assessment of a cluster with the probes of its nodes. Pure. */
-export function gatherGateFacts(cluster: Cluster, probes: Probes, leaving: readonly number[] = []): GateFacts {
+export function whyRefused(
+  cluster: ClusterState,
+  probes: Probes,
+  stage: ChangeStage,
+  leaving: readonly number[] = [],
+): string | null {
   const { islands, members, name, quorum } = cluster;
   const online = members.flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : []));
   const assessed = islands.length > 0 ? islands : [{ nodeIds: online, quorate: quorum.quorate }];
@@ -75,45 +76,36 @@ export function gatherGateFacts(cluster: Cluster, probes: Probes, leaving: reado
     if (clusterName === name && !isKnown) partitions.push(quorateWith);
   }
   const nameOf = (id: number): string => members.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
-  return {
+  const gated = {
     quoratePartitions: partitions.map((ids) => ids.map(nameOf)),
-    nodes: members.map((member) => ({
-      name: member.name,
-      isOnline: member.state === 'member',
-      hasStoppedTimer: cluster.facts.stoppedTrial?.nodes.includes(member.name) === true,
-      isLeaving: leaving.includes(member.nodeId),
-      fault: findProbedFault(member, probes) ?? findFailedCheck(cluster, member),
-    })),
+    faults: [...members.flatMap((member) => findProbedFault(member, probes)), ...listFileSystemFaults(cluster)],
+    offline: members.flatMap((member) => (member.state === 'member' ? [] : member.name)),
+    leaving: leaving.map(nameOf),
+    stoppedTimers: cluster.facts.stoppedTrial?.nodes ?? [],
   };
+  return whyChangeRefused(gated, stage);
 }
 
-function findProbedFault({ nodeId, state }: ClusterMember, probes: Probes): FileSystemFault | null {
+function findProbedFault({ name, nodeId, state }: ClusterMember, probes: Probes): Finding | [] {
   const { fault = null, quorateWith = null } = probes.get(nodeId) ?? {};
   // A node that is shutting down or overloaded also leaves a login unanswered.
-  if (fault !== null) return state === 'member' || quorateWith !== null ? fault : null;
+  if (fault !== null)
+    return state === 'member' || quorateWith !== null
+      ? reportProbed(name, fault.hangs, fault.evidence, RESTART_PMXCFS)
+      : [];
   const views = [...probes.values()].filter((probe) => probe.quorateWith?.includes(nodeId) && probe.group.length > 0);
   return views.length > 0 && views.every(({ group }) => !group.includes(nodeId))
-    ? describePmxcfsFault(false, 'Its pmxcfs has left the cluster, so it receives no changes.')
-    : null;
+    ? reportProbed(name, false, 'Its pmxcfs has left the cluster, so it receives no changes.', RESTART_PMXCFS)
+    : [];
 }
 
-/** These pass by themselves, concern only the mount, or have a refusal of their own. */
-const HARMLESS_FAULTS = new Set(['starting', 'not-mounted', 'timer-stopped']);
-
-/** Reads the answer of the second check for this node. A fault that no rule knows therefore also refuses a change. */
-function findFailedCheck(cluster: Cluster, { name, trouble }: ClusterMember): FileSystemFault | null {
-  const failed = listFindings(cluster.health.checks, 'no').filter(({ nodes }) => nodes.includes(name));
-  const hang = failed.find(isFileSystemHang);
-  if (hang !== undefined && cluster.adopted !== null) return describePmxcfsFault(true, 'Requests to it time out.');
+/** Reads the answer of the second check. A fault that no rule knows therefore also refuses a change. */
+function listFileSystemFaults({ facts, health, members, quorum, writability }: ClusterState): Finding[] {
   // Without quorum /etc/pve is read-only everywhere. A removal of the missing nodes is the way out of that.
-  const isWritable = cluster.facts.hasFiles && cluster.quorum.quorate && cluster.writability !== 'read-only';
-  const fault =
-    hang ??
-    failed.find(
-      ({ check, id, severity }) =>
-        isWritable && check === 'configuration' && severity === 'error' && !HARMLESS_FAULTS.has(id),
-    );
-  if (fault === undefined) return null;
-  const evidence = trouble === null ? findingText(fault) : `Cause: ${trouble.reason}`;
-  return { hangs: hang !== undefined, evidence, remedy: null };
+  const isWritable = facts.hasFiles && quorum.quorate && writability !== 'read-only';
+  const isFault = (found: Finding): boolean =>
+    isWritable && found.check === 'configuration' && found.severity === 'error' && !entryOf(found).allowsChanges;
+  return listFindings(health.checks, 'no')
+    .filter((found) => isFileSystemHang(found) || isFault(found))
+    .map((found) => ({ ...found, nodes: found.nodes.filter((node) => members.some(({ name }) => name === node)) }));
 }

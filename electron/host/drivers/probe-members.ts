@@ -2,8 +2,6 @@
  * Tests /etc/pve on every node of a Proxmox VE cluster, in a limited time. A node that the app is not connected to is tested through
  * one that it is connected to, with the SSH keys that the nodes have for each other.
  */
-import type { FileSystemFault } from '../../../agent/core/health/change-gate.ts';
-import { RESTART_PMXCFS } from '../../../agent/core/health/faults/pmxcfs.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { quote, quoteAll } from '../../../agent/core/shell-word.ts';
 import type { ClusterMember } from '../api.ts';
@@ -56,14 +54,9 @@ export interface MemberProbe {
   readonly quorateWith: readonly number[] | null;
   /** The IDs of the nodes whose pmxcfs takes part in the cluster file system, as this node sees them. Empty when unknown. */
   readonly group: readonly number[];
-  readonly fault: FileSystemFault | null;
+  /** `evidence` is a sentence. */
+  readonly fault: { readonly hangs: boolean; readonly evidence: string } | null;
 }
-
-export const describePmxcfsFault = (hangs: boolean, evidence: string): FileSystemFault => ({
-  hangs,
-  evidence,
-  remedy: RESTART_PMXCFS,
-});
 
 /** Reads the output of the probe on one node. */
 export function readProbe(output: string): MemberProbe {
@@ -71,14 +64,14 @@ export function readProbe(output: string): MemberProbe {
   const idsIn = (text = ''): number[] => text.split(' ').map(Number).filter(Boolean);
   const isLate = (name: string): boolean => /^(124|137)$/.test(valueOf(name) ?? '');
   const hasFailed = (name: string): boolean => (valueOf(name) ?? '0') !== '0';
-  const findFault = (): FileSystemFault | null => {
-    if (isLate('read')) return describePmxcfsFault(true, `A read did not return within ${ACCESS_S} s.`);
-    if (isLate('write')) return describePmxcfsFault(true, `A write did not return within ${ACCESS_S} s.`);
-    if (hasFailed('read')) return describePmxcfsFault(false, '/etc/pve/corosync.conf cannot be read.');
-    if (hasFailed('write')) return describePmxcfsFault(false, 'A write was refused, although the node has quorum.');
+  const findFault = (): MemberProbe['fault'] => {
+    if (isLate('read')) return { hangs: true, evidence: `A read did not return within ${ACCESS_S} s.` };
+    if (isLate('write')) return { hangs: true, evidence: `A write did not return within ${ACCESS_S} s.` };
+    if (hasFailed('read')) return { hangs: false, evidence: '/etc/pve/corosync.conf cannot be read.' };
+    if (hasFailed('write')) return { hangs: false, evidence: 'A write was refused, although the node has quorum.' };
     // sshd has sent its greeting within ConnectTimeout, or ssh would have exited with 255.
     if (isLate('ssh') && valueOf('login') === undefined)
-      return describePmxcfsFault(true, "An SSH login from another node hangs, and root's keys are in /etc/pve.");
+      return { hangs: true, evidence: "An SSH login from another node hangs, and root's keys are in /etc/pve." };
     return null;
   };
   const ring = valueOf('ring') ?? '';

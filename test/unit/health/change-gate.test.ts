@@ -1,10 +1,10 @@
 /** No change starts during a split brain or while /etc/pve hangs, and the ways out of both stay open. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { whyChangeRefused, type ChangeStage } from '../../../agent/core/health/change-gate.ts';
+import type { ChangeStage } from '../../../agent/core/health/change-gate.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import { readProbe } from '../../../electron/host/drivers/probe-members.ts';
-import { gatherGateFacts } from '../../../electron/host/drivers/check-gate.ts';
+import { whyRefused } from '../../../electron/host/drivers/check-gate.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { facts, NAMES, pacemaker, partition, proxmox, reportOf, said } from '../adopted/recorded-cluster.ts';
 
@@ -22,7 +22,7 @@ function refusal(hosts: readonly (Answers | null)[], { leaving, probes = {}, sta
   const reports = NAMES.flatMap((name, index) => (hosts[index] ? reportOf(name, facts(name, hosts[index])) : []));
   const view = clusterView('payroll', 'payroll', reports, [], null, 0) ?? assert.fail();
   const results = new Map(Object.entries(probes).map(([id, output]) => [Number(id), readProbe(output)]));
-  return whyChangeRefused(gatherGateFacts(view, results, leaving), stage) ?? 'allowed';
+  return whyRefused(view, results, stage, leaving) ?? 'allowed';
 }
 
 const pcs = pacemaker();

@@ -2,13 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setConfigVersion, setValue } from '../../../agent/core/conf/index.ts';
-import { whyChangeRefused } from '../../../agent/core/health/change-gate.ts';
 import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import type { TrialMeta } from '../../../agent/core/health/observation/trial-state.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
 import { isExplainedByTrial } from '../../../agent/core/health/trial-scope.ts';
 import type { ClusterState, OperationKind } from '../../../electron/host/api.ts';
-import { gatherGateFacts } from '../../../electron/host/drivers/check-gate.ts';
+import { whyRefused } from '../../../electron/host/drivers/check-gate.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { Operations } from '../../../electron/host/operations.ts';
 import {
@@ -185,7 +184,7 @@ describe('a rollback timer', () => {
       assert.match(view.health.headline, /^At risk\. The rollback timer has stopped on db1, db2 and db3/);
       assert.deepEqual(view.facts.stoppedTrial, { version: 1, nodes: NAMES, decided, canKeep });
       assert.deepEqual([view.trial, view.facts.underWay], [undefined, []]);
-      assert.match(whyChangeRefused(gatherGateFacts(view, new Map()), 'plan') ?? '', /Roll it back or keep it first/);
+      assert.match(whyRefused(view, new Map(), 'plan') ?? '', /Roll it back or keep it first/);
     });
 
   test('that is a few seconds late, waits for quorum, or has reported its rollback is no error', () => {

@@ -1,7 +1,7 @@
 /** Finds the checks that passed when a trial began, and fail now. The snapshots cover the first three checks in more detail. */
 import type { Check } from '../checks/check.ts';
-import { entryOf } from '../faults/catalogue.ts';
-import { firstSentence, type CheckId, type Finding } from '../finding.ts';
+import { isCausedBy } from '../faults/catalogue.ts';
+import { firstSentence, type CheckId } from '../finding.ts';
 import type { HealthComparison, Loss } from './compare.ts';
 
 const LABELS: Readonly<Partial<Record<CheckId, string>>> = {
@@ -13,17 +13,12 @@ const LABELS: Readonly<Partial<Record<CheckId, string>>> = {
 export const listPassed = (checks: readonly Check[]): CheckId[] =>
   checks.flatMap(({ answer, id }) => (answer === 'yes' ? id : []));
 
-/** The snapshots report a service that is down. */
-function isServiceOutage(found: Finding): boolean {
-  const { during = [] } = entryOf(found);
-  return during !== 'never' && during.includes('restart');
-}
-
 export function compareChecks(passed: readonly CheckId[], checks: readonly Check[]): HealthComparison {
   const failed = checks.flatMap(({ id, results }) => {
     const label = LABELS[id];
     const found = results.flatMap(({ answer, finding }) => (answer === 'no' && finding) || []);
-    const text = [...new Set(found.filter((fault) => !isServiceOutage(fault)).map(firstSentence))].join(' ');
+    // The snapshots report a service that is down.
+    const text = [...new Set(found.filter((fault) => !isCausedBy(fault, 'restart')).map(firstSentence))].join(' ');
     return label === undefined || text === '' || !passed.includes(id) ? [] : { id, label, text };
   });
   return {

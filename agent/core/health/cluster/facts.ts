@@ -118,9 +118,9 @@ export interface Facts {
 /**
  * The temporary effects of a change. `files`: the copies of corosync.conf differ. `membership`: the nodelist, the votes or the QDevice
  * change. `ha`: HA is disarmed, which on Proxmox VE 8 stops its services. `restart`: the cluster services restart. `host`: a join or a
- * removal writes and deletes the files of its host.
+ * removal writes and deletes the files of its host. `update`: a rolling update has not reached every node yet.
  */
-export type ChangeEffect = 'files' | 'membership' | 'ha' | 'restart' | 'host';
+export type ChangeEffect = 'files' | 'membership' | 'ha' | 'restart' | 'host' | 'update';
 
 export interface RunningChange {
   /** Null for a change of a single host, which the node itself shows. */

@@ -4,7 +4,7 @@ import { MANAGEMENT_FAULTS } from '../checks/management.ts';
 import { NOT_ENABLED } from '../checks/reboot.ts';
 import { QUORUM_FAULTS } from '../checks/quorum.ts';
 import { HA_FAULTS } from '../checks/ha-faults.ts';
-import type { Facts } from '../cluster/facts.ts';
+import type { ChangeEffect, Facts } from '../cluster/facts.ts';
 import { listAnswering } from '../cluster/hosts.ts';
 import { TIMER_STOPPED_FAULT } from '../cluster/stopped-trial.ts';
 import type { Finding } from '../finding.ts';
@@ -97,6 +97,12 @@ const ENTRIES = new Map([
 
 export const entryOf = ({ fault, id }: Pick<Finding, 'fault' | 'id'>): Fault =>
   ENTRIES.get(fault ?? id) ?? UNKNOWN_FAULT;
+
+/** Tells whether a change with this effect can cause the finding on purpose. */
+export function isCausedBy(found: Finding, effect: ChangeEffect): boolean {
+  const { during = [] } = entryOf(found);
+  return during !== 'never' && during.includes(effect);
+}
 
 /** Completes a finding that was stored, or made without its entry. */
 export const withEntry = (found: Finding): Finding =>

@@ -5,11 +5,13 @@ import type { NodeFinding } from '../node/fault.ts';
 import { STORE_FAILED } from '../node/store-fault.ts';
 import { annotate, type Fault } from './fault.ts';
 
-const EXPLANATIONS: Readonly<Partial<Record<CheckId, Readonly<Record<string, string>>>>> = {
+type Entry = string | Pick<Fault, 'allowsChanges' | 'explanation'>;
+
+const EXPLANATIONS: Readonly<Partial<Record<CheckId, Readonly<Record<string, Entry>>>>> = {
   quorum: {
     stopped: 'The cluster engine or pmxcfs was stopped.',
     failed: 'The cluster engine or pmxcfs has exited, or does not start.',
-    starting: 'The cluster engine or pmxcfs is starting.',
+    starting: { explanation: 'The cluster engine or pmxcfs is starting.', allowsChanges: true },
     silent: 'The cluster engine or pmxcfs is running, but is not responding.',
     'bad-key': 'The cluster engine cannot use its key.',
     'not-listed': 'corosync.conf on the node does not list it.',
@@ -25,14 +27,14 @@ const EXPLANATIONS: Readonly<Partial<Record<CheckId, Readonly<Record<string, str
   configuration: {
     trouble: 'The node has reported a fault in its own words.',
     'database-damaged': 'pmxcfs cannot open its database.',
-    'not-mounted': 'pmxcfs is running, but /etc/pve is not mounted.',
+    'not-mounted': { explanation: 'pmxcfs is running, but /etc/pve is not mounted.', allowsChanges: true },
     'read-only': '/etc/pve refuses writes on this node, although it has quorum.',
     'store-failed': 'The node cannot store changes to /etc/pve on its disk.',
     'tree-hangs': 'Requests to /etc/pve time out.',
     'disk-read-only': 'A disk that holds cluster data is read-only.',
     'disk-full': 'A disk that holds cluster data is full.',
     'backup-failed': 'The database of /etc/pve cannot be backed up.',
-    'timer-stopped': 'The rollback timer of a change has stopped on the node.',
+    'timer-stopped': { explanation: 'The rollback timer of a change has stopped on the node.', allowsChanges: true },
   },
   management: { 'ssh-refused': 'The other nodes cannot log in to the node.' },
   reboot: {
@@ -47,7 +49,7 @@ const EXPLANATIONS: Readonly<Partial<Record<CheckId, Readonly<Record<string, str
 };
 
 export const NODE_FAULTS: readonly Fault[] = CHECK_IDS.flatMap((check) =>
-  Object.entries(EXPLANATIONS[check] ?? {}).map(([id, explanation]) => ({
+  Object.entries(EXPLANATIONS[check] ?? {}).map(([id, entry]) => ({
     id: `node-${id}`,
     releasedId: id,
     check,
@@ -56,7 +58,7 @@ export const NODE_FAULTS: readonly Fault[] = CHECK_IDS.flatMap((check) =>
     impact: 'redundancy',
     explains: check === 'quorum' ? ['node-absent'] : [],
     isInHeadline: true,
-    explanation,
+    ...(typeof entry === 'string' ? { explanation: entry } : entry),
     fix: 'remedy',
   })),
 );

@@ -80,6 +80,7 @@ export const VERSION_FAULTS: readonly Fault[] = [
   {
     ...VERSIONS,
     id: 'mixed-proxmox',
+    during: ['update'],
     ...mixed(
       'Proxmox VE versions',
       ({ observation }) => proxmoxVersionOf(observation),
@@ -89,6 +90,7 @@ export const VERSION_FAULTS: readonly Fault[] = [
   {
     ...VERSIONS,
     id: 'mixed-pacemaker',
+    during: ['update'],
     ...mixed(
       'Pacemaker versions',
       ({ observation }) => packageOf(observation, 'pacemaker'),
