@@ -4,15 +4,13 @@ import {
   deviceOf,
   fitVotes,
   hasHalves,
-  model,
   newConf,
-  parse,
   removeKey,
   setValue,
   withDevice,
 } from '../../agent/core/conf/index.ts';
 import { addNodes, fitPacemakerVotes, renewDevice } from '../../agent/core/conf/predicted-conf.ts';
-import { votingOf } from '../../agent/core/conf/voting.ts';
+import { forecastVotes } from '../../agent/core/conf/voting.ts';
 import { survivableFailures } from '../../agent/core/quorum/failures.ts';
 import type { AdoptedCluster, ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
@@ -88,30 +86,15 @@ export function gainOf(cluster: Joined, hosts: number, hasQDeviceJoining = false
     hasTree: facts.deciding === 'tree',
   } as const;
 
-  const countVotes = (text: string, doesVote = true) => {
-    const voting = votingOf(model(parse(text)), reader);
-    const ring = voting.ring.filter(({ nodeId }) => !absent.includes(nodeId));
-    const present = ring.reduce((sum, { votes }) => sum + votes, doesVote ? voting.witness : 0);
-    const { expectedVotes: expected, quorum: needed } = voting.quorum;
-    const votes = { ...voting.quorum, totalVotes: present, quorate: present >= needed };
-    return {
-      expected,
-      needed,
-      present,
-      given: voting.witness,
-      survived: survivableFailures(ring, votes, facts.deciding),
-    };
-  };
-
   const witness = hasQDeviceJoining ? undefined : quorum.witness;
   const isSilent = witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
-  const { given, survived, ...votes } = countVotes(after, !isSilent);
+  const { given, tolerated: survived, ...votes } = forecastVotes(after, absent, reader, !isSilent);
   const present = members.filter(({ state }) => state === 'member');
   const now = survivableFailures(present, quorum, facts.deciding);
 
   function describeDevice(): string | null {
     if (witness === undefined) {
-      const helped = hasHalves(after) ? countVotes(withDevice(after, 'q')).survived : 0;
+      const helped = hasHalves(after) ? forecastVotes(withDevice(after, 'q'), absent, reader).tolerated : 0;
       return helped > survived ? `With a QDevice, the cluster would tolerate ${failures(helped)}.` : null;
     }
     if (adopted !== null && deviceOf(after) === null)

@@ -1,4 +1,6 @@
 /** Decides whether a cluster can have a QDevice, and describes the change before it is made. Pure. */
+import { dialectOfEngine } from '../../core/conf/engines.ts';
+import { forecastVotes } from '../../core/conf/voting.ts';
 import { counted } from '../../core/counted.ts';
 import { deviceOf, fitExpectedVotes, hasHalves, withDevice, withoutDevice } from '../../core/conf/index.ts';
 import { type EngineStatus, nameOfMember } from '../../core/engine/engine.ts';
@@ -58,9 +60,15 @@ export function withoutQDevice(present: string): string | null {
 }
 
 /** Says what the QDevice does for this cluster. */
-export function qdeviceSentences(text: string, nodes: number): readonly string[] {
+export function qdeviceSentences(text: string, { engine, members }: EngineStatus): readonly string[] {
   const device = deviceOf(text);
   if (device === null) return [];
+  const nodes = members.length;
+  const { tolerated } = forecastVotes(text, [], { dialect: dialectOfEngine(engine), hasTree: true }, false);
+  const withoutIt =
+    tolerated === 0
+      ? 'While the QDevice is down, a single node failure causes a loss of quorum.'
+      : `While the QDevice is down, the cluster tolerates ${counted(tolerated, 'node failure')}.`;
   const half = nodes / 2;
   const most = nodes - 1;
   return device.algorithm === 'ffsplit'
@@ -68,10 +76,10 @@ export function qdeviceSentences(text: string, nodes: number): readonly string[]
         nodes === 2
           ? 'If one of the two nodes fails, the other keeps quorum. If they lose contact with each other, exactly one keeps quorum.'
           : `If ${half} of the ${nodes} nodes fail, the others keep quorum. If the cluster splits in half, exactly one half keeps quorum.`,
-        'If the QDevice fails, the cluster stays quorate while all nodes are online, but one more failure causes a loss of quorum.',
+        withoutIt,
       ]
     : [
         `With the ${counted(most, 'vote')} from the QDevice, the cluster can keep quorum even if only one of its ${nodes} nodes remains.`,
-        'While the QDevice is down, a single node failure causes a loss of quorum.',
+        withoutIt,
       ];
 }

@@ -91,7 +91,7 @@ export async function planWitness(node: Node, request: QDeviceRequest): Promise<
     engine: status.engine,
     changes: text !== null,
     dependents,
-    sentences: qdeviceSentences(text ?? present, status.members.length),
+    sentences: qdeviceSentences(text ?? present, status),
     steps: [...onHost, ...stepsFor(node, request.host)],
   };
 }

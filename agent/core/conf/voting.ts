@@ -6,7 +6,14 @@ import { MAX_NODES } from './rules/limits.ts';
 import type { Dialect } from './rules/report.ts';
 import { parse } from './syntax.ts';
 import type { NodeId } from '../totem/ids.ts';
-import { afterFailures, decidingOn, type Deciding, type Voter, type Votes } from '../quorum/failures.ts';
+import {
+  afterFailures,
+  decidingOn,
+  survivableFailures,
+  type Deciding,
+  type Voter,
+  type Votes,
+} from '../quorum/failures.ts';
 import { majorityOf } from '../quorum/majority.ts';
 import { quorumSettingsOf, rulesOf, type TieBreaker } from '../quorum/settings.ts';
 
@@ -80,4 +87,14 @@ export function quorumWithout(
   const { ring, quorum, deciding } = votingOf(model(parse(text)), reader);
   const { votes, quorate } = afterFailures(failed, ring, quorum, deciding);
   return { votes, expected: quorum.expectedVotes, needed: quorum.quorum, quorate };
+}
+
+/** The votes of the cluster that this file makes while these nodes are offline, and the number of further failures that it tolerates. */
+export function forecastVotes(text: string, offline: readonly number[], reader: Reader, hasQDeviceVote = true) {
+  const { deciding, quorum, ring, witness } = votingOf(model(parse(text)), reader);
+  const online = ring.filter(({ nodeId }) => !offline.includes(nodeId));
+  const present = online.reduce((sum, { votes }) => sum + votes, hasQDeviceVote ? witness : 0);
+  const votes = { ...quorum, totalVotes: present, quorate: present >= quorum.quorum };
+  const tolerated = survivableFailures(online, votes, deciding);
+  return { expected: quorum.expectedVotes, needed: quorum.quorum, present, given: witness, tolerated };
 }

@@ -1,12 +1,11 @@
 /** Finds out which votes, links and nodes remain when a node stops. Pure. */
 import { listNames } from '../conf/named-node.ts';
 import type { NodeFacts } from '../health/cluster/facts.ts';
+import { countTolerated, partWithout } from '../health/cluster/node-loss.ts';
 import { listStoreFaults } from '../health/cluster/store-faults.ts';
 import type { Finding } from '../health/finding.ts';
 import { adviseOnStoreFaults, describeStoreFaults, type StoreFault } from '../health/node/store-fault.ts';
-import { survivableFailures } from '../quorum/failures.ts';
 import { majorityOf } from '../quorum/majority.ts';
-import { partAfter, type PartLeft } from '../quorum/part-after.ts';
 import type { StopFacts } from './facts.ts';
 import { costs, fact, prevents } from './reasons.ts';
 
@@ -26,7 +25,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   }
   if (working.length === 0)
     return [prevents('quorum', 'no other node is available', `Stopping ${name} would stop the whole cluster.`)];
-  const after = partWithout(facts, [nodeId]);
+  const after = partWithout(facts, [nodeId], true);
   const votes = votesWords(after.votes, expectedVotes, needed);
   const cut = working.filter((one) => !after.nodeIds.includes(one.nodeId));
   const reach = cut.length === 1 ? 'reaches' : 'reach';
@@ -66,12 +65,6 @@ function lackingQDevice({ quorum: { witness }, witnessAway }: StopFacts, staying
   return lacking.length === 0 ? '' : ` The QDevice is not voting for ${listNames(lacking)}.`;
 }
 
-function partWithout({ apart, deciding, nodes, quorum }: StopFacts, gone: readonly number[]): PartLeft {
-  const isJoined = (a: number, b: number): boolean => !apart.some((pair) => pair.includes(a) && pair.includes(b));
-  // `inOrder`: a single node that is switched off, or whose engine restarts, tells the others that it leaves.
-  return partAfter(nodes.filter(isWorking), quorum, deciding, { gone, isJoined, inOrder: gone.length === 1 });
-}
-
 /** Counts the votes as if the node had left the cluster, which then expects fewer. */
 export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
   const others = nodes.filter((one) => one.nodeId !== nodeId);
@@ -91,11 +84,10 @@ export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: Nod
 
 /** Reports problems of the nodes that stay on. */
 export function stateOfOthers(facts: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
-  const { deciding, linksDown, nodes, quorum, witnessAway } = facts;
+  const { linksDown, nodes, witnessAway } = facts;
   const others = nodes.filter((one) => one.nodeId !== nodeId);
-  const after = partWithout(facts, [nodeId]);
-  const rest = others.filter((one) => after.nodeIds.includes(one.nodeId));
-  const survives = survivableFailures(rest, { ...quorum, totalVotes: after.votes }, deciding);
+  const after = partWithout(facts, [nodeId], true);
+  const survives = countTolerated(facts, after);
   const away = others.filter((one) => !isWorking(one));
   const links = linksDown.filter(({ nodes: pair }) => !pair.includes(nodeId));
   return [

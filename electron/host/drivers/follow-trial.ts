@@ -1,7 +1,9 @@
 /** Tells whether an apply is under way, and shows in its operation how its trial has ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isOrAre } from '../../../agent/core/counted.ts';
+import { listed } from '../../../agent/core/conf/named-node.ts';
 import { describeLosses } from '../../../agent/core/health/baseline/compare.ts';
-import type { ApplyCheck, EndedApply } from '../api.ts';
+import type { ApplyCheck, ClusterMember, EndedApply } from '../api.ts';
 import type { ApplyChecks } from '../fleet/apply-checks.ts';
 import type { Operations } from '../operations.ts';
 import type { DriverContext } from './driver.ts';
@@ -18,12 +20,27 @@ const TRIAL_POLL_MS = 1000;
 /** Longer than any trial. */
 const TRIAL_MS = 15 * 60_000;
 
+interface Members {
+  cluster(clusterId: string): { readonly members: readonly Pick<ClusterMember, 'name' | 'state'>[] };
+}
+
+/** Names the nodes that have a change. One that is offline has missed it. */
+export function describeReach(fleet: Members, clusterId: string): string {
+  const offline = fleet.cluster(clusterId).members.flatMap(({ name, state }) => (state === 'member' ? [] : name));
+  return offline.length === 0 ? 'every node' : `all nodes except ${listed(offline)}, which ${isOrAre(offline)} offline`;
+}
+
 /** Waits for the end of a trial, and then says in the operation whether the nodes kept the file or rolled it back. */
 export async function followTrial(
   {
     applyChecks,
+    fleet,
     operations,
-  }: { readonly applyChecks: Pick<ApplyChecks, 'verifyRollback'>; readonly operations: Pick<Operations, 'endTrial'> },
+  }: {
+    readonly applyChecks: Pick<ApplyChecks, 'verifyRollback'>;
+    readonly fleet: Members;
+    readonly operations: Pick<Operations, 'endTrial'>;
+  },
   clusterId: string,
   operation: string,
   /** The newest first. */
@@ -41,7 +58,10 @@ export async function followTrial(
       operations.endTrial(
         operation,
         kept
-          ? { state: 'done', result: `Version ${last.version} is kept on every node. Confirmed by ${last.by}.` }
+          ? {
+              state: 'done',
+              result: `Version ${last.version} is kept on ${describeReach(fleet, clusterId)}. Confirmed by ${last.by}.`,
+            }
           : { state: 'cancelled', error: describeRollback(last, await applyChecks.verifyRollback(clusterId, last)) },
       );
       return;

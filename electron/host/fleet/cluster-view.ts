@@ -1,4 +1,5 @@
 /** Turns the assessment of a cluster into the view that the page gets. Pure. */
+import { partWithout } from '../../../agent/core/health/cluster/node-loss.ts';
 import { ownFindings } from '../../../agent/core/health/faults/reported-by-nodes.ts';
 import { clusterFencingOf } from '../../../agent/core/health/observation/fencing.ts';
 import { counted } from '../../../agent/core/counted.ts';
@@ -7,13 +8,12 @@ import { assessCluster, type Assessment, type ClusterOperation } from '../../../
 import type { Reporter } from '../../../agent/core/health/cluster/identify.ts';
 import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/core/health/cluster/nodes.ts';
 import { listPlacements } from '../../../agent/core/health/cluster/workloads.ts';
-import { entryOf } from '../../../agent/core/health/faults/catalogue.ts';
+import { isCausedBy } from '../../../agent/core/health/faults/catalogue.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import { hasAgent, clockOf } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf, hostnameOf } from '../../../agent/core/health/observation/observation.ts';
 import { describeTopology } from '../../../agent/core/health/topology/topology.ts';
 import { verdictOf } from '../../../agent/core/health/verdict.ts';
-import { partAfter } from '../../../agent/core/quorum/part-after.ts';
 import type { HealthProblem } from '../../../agent/rpc/api.ts';
 import { formatRingId } from '../../../agent/core/totem/ids.ts';
 import type { CheckupState, ClusterMember, ClusterState, ConnectionState } from '../api.ts';
@@ -48,8 +48,7 @@ type Member = ReportedHost & Reporter;
 /** The same cluster with its check-up, and with the verdict that follows from both. */
 export function withCheckup<State extends ClusterState>(cluster: State, checkup: CheckupState): State {
   // The nodes or the QDevice may have changed since an old health check.
-  const isOutdated = (found: Finding): boolean =>
-    checkup.isOld && entryOf(found).during?.includes('membership') === true;
+  const isOutdated = (found: Finding): boolean => checkup.isOld && isCausedBy(found, 'membership');
   const news = (checkup.last?.news ?? []).filter((found) => !isOutdated(found));
   return {
     ...cluster,
@@ -119,21 +118,11 @@ export function clusterView(
     reachable.map((host) => host.status),
     ring.map(({ nodeId }) => nodeId),
   );
-  const { apart, deciding, writeFault } = facts.cluster;
-  const { notStoring } = facts.cluster.quorum;
-  // While some members reach each other only through a third one, they lose each other when that one fails.
-  const isJoined = (a: number, b: number): boolean =>
-    facts.cluster.detours.length === 0 || !apart.some((pair) => pair.includes(a) && pair.includes(b));
+  const { writeFault } = facts.cluster;
   const members = nodes.map((node, index): ClusterMember => {
     const host = known.find((candidate) => candidate.id === node.entry?.id);
     const before = previous?.members.find(({ nodeId }) => nodeId === node.nodeId);
-    const after =
-      isLive && node.state === 'member'
-        ? partAfter(ring, { ...status.quorum, ...(notStoring && { notStoring }) }, deciding, {
-            gone: [node.nodeId],
-            isJoined,
-          })
-        : null;
+    const after = isLive && node.state === 'member' ? partWithout(facts.cluster, [node.nodeId]) : null;
     return {
       ...describeNode(node, host, assessment),
       links: links.get(node.nodeId) ?? [],

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { mayChoose } from '../../../agent/core/health/cluster/ha-placement.ts';
+import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.ts';
 import { planText } from '../../../agent/core/rolling/words.ts';
 import { guestFindings } from '../../../agent/core/may-stop/guests.ts';
 import { stopFacts } from '../../../agent/core/may-stop/collect.ts';
@@ -264,11 +265,20 @@ describe('where HA chooses', () => {
 });
 
 test('may-stop knows replicas, devices of containers, and lines that it cannot check', () => {
-  const said = (invention: Invention): string => {
+  const said = (invention: Invention, deadLrm = ''): string => {
     const cluster = new InventedProxmox(invention);
     const { nodes, state } = cluster.look;
     const [guest = assert.fail()] = state.guests;
-    const limits = { 100: limitsOf(state, guest, nodes.get('pve1')?.files ?? new Map(), ['pve2', 'pve3']) };
+    const ties = { 'vm:100': { localStorages: ['zfs'], replicas: ['pve3'], hasDevices: false } };
+    const scene = {
+      ...state.ha,
+      hasManager: true,
+      crms: ['pve2'],
+      deadLrms: new Map([[deadLrm, 'stopped' as const]]),
+      ties,
+    };
+    const { effects } = predictRecovery(scene, { lost: [{ name: 'pve1', nodeId: 1 }], isQuorate: true });
+    const limits = { 100: limitsOf(state, guest, nodes.get('pve1')?.files ?? new Map(), ['pve2', 'pve3'], effects) };
     const ownStorages = { 100: invention.replication === undefined ? [] : ['zfs'] };
     const details = { pacemaker: null, free: {}, ownStorages, limits };
     const guests = [{ ...guest, name: null, haState: invention.ha === undefined ? null : 'started' }];
@@ -284,6 +294,7 @@ test('may-stop knows replicas, devices of containers, and lines that it cannot c
     said({ ...replicated, rules: [prefers('pve1:2,pve3:1')] }),
     `Proxmox VE HA restarts 100 on another node. ${replica}`,
   );
+  assert.match(said({ ...replicated, rules: [prefers('pve1:2,pve3:1')] }, 'pve3'), /^100 stops with pve1\./);
   assert.match(
     said({ guests: { 'ct:100': `${ROOT}dev0: /dev/ttyUSB0\n` } }),
     /100 cannot be migrated\. It uses dev0 on its node\./,

@@ -171,17 +171,18 @@ test('standby has begun when the guests run elsewhere, and names one that must s
 test('a lock, a device and a rule keep a guest from being offered for a migration', () => {
   const state = stateAt('against-strict', 0);
   const limits = (vmid: number, conf: string, lock: string | null = null) =>
-    limitsOf(state, { ...guestIn(state, vmid), lock }, new Map([[confOf(guestIn(state, vmid)), conf]]), [
-      'pve2',
-      'pve3',
-    ]);
+    limitsOf(
+      state,
+      { ...guestIn(state, vmid), lock },
+      new Map([[confOf(guestIn(state, vmid)), conf]]),
+      ['pve2', 'pve3'],
+      [],
+    );
   const free = 'serial0: socket\nusb1: spice\n\n[before]\nusb0: host=1-2\n';
-  assert.deepEqual(limits(100, free), { unmovable: null, barred: ['pve2'], canRestart: true });
+  assert.deepEqual(limits(100, free), { unmovable: null, barred: ['pve2'], canRestart: false });
   assert.equal(limits(100, '', 'backup').unmovable, 'It is locked: backup.');
-  const { canRestart, unmovable } = limits(100, 'usb0: host=046d:c52b\nhostpci0: mapping=gpu\n');
-  assert.deepEqual([canRestart, unmovable], [false, 'It uses usb0, hostpci0 on its node.']);
-  const tied = stateAt('maintenance-strict', 0);
-  assert.equal(limitsOf(tied, guestIn(tied), new Map(), ['pve1', 'pve3']).canRestart, false);
+  const { unmovable } = limits(100, 'usb0: host=046d:c52b\nhostpci0: mapping=gpu\n');
+  assert.equal(unmovable, 'It uses usb0, hostpci0 on its node.');
   const guests = [
     { vmid: 100, memory: 1, runs: true, barred: ['pve2'] },
     { vmid: 101, memory: 1, runs: true, unmovable: 'It is locked: backup.' },

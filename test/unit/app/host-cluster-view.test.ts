@@ -83,6 +83,18 @@ describe('the picture of a cluster', () => {
     const five = view(witness({ local: 1, nodes: 5, ring: [1] }));
     assert.match(five.health.headline, /until 2 more nodes return\.$/);
   });
+  test('the vote of a QDevice counts among the ways back to quorum', () => {
+    const headline = (ring: readonly number[]): string => {
+      const host = witness({ local: 1, nodes: 4, ring });
+      const engine = host.report.engine ?? assert.fail();
+      const members = ring.map((id) => ({ nodeId: nodeId(id), votes: false, client: 'answers' as const }));
+      const device = { host: 'q', votes: 1, members };
+      const quorum = { ...engine.quorum, expectedVotes: 5, witness: device };
+      return view({ ...host, report: { ...host.report, engine: { ...engine, quorum } } }).health.headline;
+    };
+    assert.equal(headline([1]), 'Read-only until one more node returns and the QDevice votes.');
+    assert.equal(headline([1, 2]), 'Read-only until the QDevice votes, or one more node returns.');
+  });
   test('the quorate side of a partition is believed, whichever report comes first', () => {
     const minority = witness({ local: 1, ring: [1] });
     const majority = witness({ local: 2, ring: [2, 3] });

@@ -21,7 +21,8 @@ async function appliedOperation(): Promise<{ operations: Operations; id: string 
   return { operations, id };
 }
 
-const contextOf = (operations: Operations, check: ApplyCheck | null = null) => ({
+const contextOf = (operations: Operations, check: ApplyCheck | null = null, state: 'member' | 'absent' = 'member') => ({
+  fleet: { cluster: () => ({ members: [{ name: 'b', state }] }) },
   operations,
   applyChecks: { verifyRollback: () => Promise.resolve(check) },
 });
@@ -55,6 +56,13 @@ describe('the operation of an apply', () => {
       'Version 8 was not confirmed, and its rollback is incomplete: b has left the cluster.',
     );
     assert.equal(await errorWith(null), 'Version 8 was not confirmed, and its rollback could not be verified.');
+  });
+
+  test('does not claim that an offline node has the change', async () => {
+    const { operations, id } = await appliedOperation();
+    const history = () => Promise.resolve([entry('only', 'confirmed')]);
+    await followTrial(contextOf(operations, null, 'absent'), 'c', id, history, null, 1);
+    assert.match(operations.views()[0]?.result ?? '', /^Version 8 is kept on all nodes except b, which is offline\./);
   });
 
   test('says who kept the changes', async () => {

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { model, newConf, parse, withDevice } from '../../../agent/core/conf/index.ts';
 import type { EngineStatus } from '../../../agent/core/engine/engine.ts';
-import { withQDevice } from '../../../agent/changes/qdevice/plan.ts';
+import { qdeviceSentences, withQDevice } from '../../../agent/changes/qdevice/plan.ts';
 import { couldBothHaveQuorum } from '../../../agent/core/conf/two-quorums.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { BUNDLED, type EngineKind } from '../../../agent/core/conf/engines.ts';
@@ -114,4 +114,11 @@ describe('the app', () => {
     assert.equal(label(2, 1, both('none')), 'No client');
     assert.equal(label(3, 0, []), 'Inactive');
   });
+});
+
+test('the plan counts the failures that the cluster tolerates while its QDevice is down', () => {
+  const withoutIt = (count: number) => qdeviceSentences(withDevice(conf(count), 'q'), status(count)).at(-1) ?? '';
+  assert.match(withoutIt(2), /a single node failure causes a loss of quorum/);
+  assert.match(withoutIt(4), /tolerates 1 node failure\./);
+  assert.match(withoutIt(6), /tolerates 2 node failures\./);
 });

@@ -2,9 +2,8 @@
 import { BUNDLED } from '../../conf/engines.ts';
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
-import { survivableFailures } from '../../quorum/failures.ts';
-import { partAfter } from '../../quorum/part-after.ts';
 import type { NodeFacts, ReportedFacts } from '../cluster/facts.ts';
+import { countTolerated } from '../cluster/node-loss.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
 import { explainStoreFaults } from '../node/store-fault.ts';
 
@@ -93,15 +92,10 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
 }
 
 /** `lost`: members that count as failed already. */
-function survivable({ apart, deciding, nodes, quorum }: ReportedFacts, lost: readonly NodeFacts[]): number {
-  const ring = nodes.filter((one) => one.state !== 'absent' && !lost.includes(one));
-  const left = { ...quorum, totalVotes: lost.reduce((sum, { votes }) => sum - votes, quorum.totalVotes) };
-  const isJoined = (a: number, b: number): boolean => !apart.some((pair) => pair.includes(a) && pair.includes(b));
-  // The failing member may be the one that connects the others.
-  const canSplit =
-    apart.length > 0 &&
-    ring.some(({ nodeId }) => !partAfter(ring, left, deciding, { gone: [nodeId], isJoined }).quorate);
-  return canSplit ? 0 : survivableFailures(ring, left, deciding);
+function survivable(cluster: ReportedFacts, lost: readonly NodeFacts[]): number {
+  const nodeIds = cluster.nodes.flatMap((node) => (node.state === 'absent' || lost.includes(node) ? [] : node.nodeId));
+  const votes = lost.reduce((sum, node) => sum - node.votes, cluster.quorum.totalVotes);
+  return countTolerated(cluster, { nodeIds, votes });
 }
 
 /**
@@ -143,7 +137,8 @@ function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesM
 }
 
 /** Continues the sentence "Read-only"; null while the cluster takes writes. */
-function whyHalted({ deciding, nodes, quorum, reporter, writeFault }: ReportedFacts): string | null {
+function whyHalted(cluster: ReportedFacts): string | null {
+  const { deciding, nodes, quorum, reporter, writeFault } = cluster;
   const { engine, name, readOnly } = reporter;
   // A node cannot see that an absent one runs, so it advises to expect fewer votes. Then both parts would write.
   const isAbsentOn = nodes.some(({ isOn, state }) => state === 'absent' && isOn === true);
@@ -162,11 +157,7 @@ function whyHalted({ deciding, nodes, quorum, reporter, writeFault }: ReportedFa
   }
   if (engine === 'operational' && quorum.quorum === 0) return ': Corosync runs without a quorum provider';
   if (engine === 'forming') return ' until the cluster membership has formed';
-  if (quorum.totalVotes < quorum.quorum) {
-    const missing = nodesMissing(nodes, quorum);
-    if (missing === null) return ' until enough nodes return';
-    return missing === 1 ? ' until one more node returns' : ` until ${missing} more nodes return`;
-  }
+  if (quorum.totalVotes < quorum.quorum) return ` until ${describeMissingVotes(cluster)}`;
   if (nodes.some((one) => one.name === name && one.fault === 'files'))
     return ` on ${name}, whose /etc/pve is not working`;
   if (quorum.flags.includes('2Node') && deciding === BUNDLED) {
@@ -179,14 +170,17 @@ function whyHalted({ deciding, nodes, quorum, reporter, writeFault }: ReportedFa
     : ' until the cluster engine reports quorum';
 }
 
-/** The fewest absent nodes that restore quorum when they return; null when all of them are not enough. */
-function nodesMissing(nodes: readonly NodeFacts[], quorum: ReportedFacts['quorum']): number | null {
-  const votes = nodes.filter(({ state }) => state === 'absent').map((one) => one.votes);
-  votes.sort((a, b) => b - a);
-  let sum = quorum.totalVotes;
-  for (const [index, vote] of votes.entries()) {
-    sum += vote;
-    if (sum >= quorum.quorum) return index + 1;
-  }
-  return null;
+/** Names the fewest absent nodes that restore quorum. A QDevice withholds its vote from a minority, so it may vote when they return. */
+function describeMissingVotes({ nodes, quorum, witnessAway }: ReportedFacts): string {
+  const absent = nodes.flatMap(({ state, votes }) => (state === 'absent' ? votes : [])).sort((a, b) => b - a);
+  const describe = (given: number): string | null => {
+    let sum = quorum.totalVotes + given;
+    if (sum >= quorum.quorum) return null;
+    const count = absent.findIndex((votes) => (sum += votes) >= quorum.quorum) + 1;
+    return count === 1 ? 'one more node returns' : `${count === 0 ? 'enough' : `${count} more`} nodes return`;
+  };
+  const alone = describe(0) ?? '';
+  const helped = describe(witnessAway ? (quorum.witness?.votes ?? 0) : 0);
+  if (helped === alone) return alone;
+  return helped === null ? `the QDevice votes, or ${alone}` : `${helped} and the QDevice votes`;
 }

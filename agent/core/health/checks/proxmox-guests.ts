@@ -1,12 +1,12 @@
 /** Answers for each HA guest of Proxmox VE why it is not running, and where it would go if its node failed. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { partAfter } from '../../quorum/part-after.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { mayChoose, type PlacedService } from '../cluster/ha-placement.ts';
 import { predictService } from '../cluster/ha-recovery.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
+import { partWithout } from '../cluster/node-loss.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 import { GUEST_DOWN, GUEST_FAILED, NO_NODE_LEFT, NO_RECOVERY } from '../faults/proxmox-ha.ts';
 import type { CheckId } from '../finding.ts';
@@ -109,15 +109,11 @@ function explainOnMember(ha: HaScene, { sid, state }: PlacedService, node: strin
 /** Null where another result says why HA would not recover the guest. */
 function explainRecovery({ cluster, nodes }: Facts, ha: HaScene, service: PlacedService): Outcome | null {
   if (service.wanted !== 'started') return { answer: 'off', reason: `Its requested state is "${service.wanted}".` };
-  const members = nodes.filter(({ state }) => state === 'member');
-  const node = members.find(({ name }) => name === service.node);
+  const node = nodes.find(({ name, state }) => name === service.node && state === 'member');
   if (ha.isDisarmed || !ha.hasManager) return null;
   if (node === undefined || service.state === 'error' || service.state === 'freeze')
     return { answer: 'unknown', reason: 'HA is not running it now.' };
-  const { quorate } = partAfter(members, cluster.quorum, cluster.deciding, {
-    gone: [node.nodeId],
-    isJoined: () => true,
-  });
+  const { quorate } = partWithout(cluster, [node.nodeId]);
   if (!quorate || ha.nodes.every(({ name, state }) => name === node.name || state !== 'online')) {
     const reason = quorate ? 'No other node is available to HA.' : 'The remaining nodes would have no quorum.';
     return { fault: NO_NODE_LEFT, reason, remedy: 'Bring the other nodes online, or add a node or a QDevice.' };

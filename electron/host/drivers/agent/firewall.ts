@@ -5,7 +5,7 @@ import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from '
 import { author } from '../../author.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { DriverContext } from '../driver.ts';
-import { FIREWALL_ON_TRIAL } from '../follow-trial.ts';
+import { FIREWALL_ON_TRIAL, describeReach } from '../follow-trial.ts';
 import { cancellable, memberOf } from './members.ts';
 import { proveNewConnection, throughNewConnection } from '../../fleet/new-connection.ts';
 
@@ -73,7 +73,10 @@ async function followTrial(
     context.operations.endTrial(
       operation,
       outcome === 'confirmed'
-        ? { state: 'done', result: `The new rules are kept on every node. Confirmed by ${by}.` }
+        ? {
+            state: 'done',
+            result: `The new rules are kept on ${describeReach(context.fleet, clusterId)}. Confirmed by ${by}.`,
+          }
         : { state: 'cancelled', error: `The previous rules were restored on all nodes: ${reason.replace(/\.$/, '')}.` },
     );
     return;

@@ -42,7 +42,7 @@ export const proxmoxDriver: ClusterDriver = {
 
   expectVotes: expectVotesThrough('pvecm expected'),
   forecastFailure: async ({ fleet }, clusterId, loss) => forecastRecovery(fleet, clusterId, loss),
-  askBeforeStop: async ({ fleet }, clusterId, { name }) => sanitized(await askProxmox(fleet, clusterId, name)),
+  askBeforeStop: async ({ fleet }, clusterId, node) => sanitized(await askProxmox(fleet, clusterId, node)),
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   standby: standbyThrough(requestProxmoxStandby),
 

@@ -1,12 +1,12 @@
-/** Answers What if for Proxmox VE from the observations of its nodes, as the status does. */
+/** Answers What if and may-stop for Proxmox VE from the observations of its nodes, as the status does. */
 import { predictRecovery } from '../../../../agent/core/health/cluster/ha-recovery.ts';
-import { describeHa } from '../../../../agent/core/health/cluster/ha-scene.ts';
+import { describeHa, type HaScene } from '../../../../agent/core/health/cluster/ha-scene.ts';
 import type { FailureForecast, NodeLoss } from '../../../../agent/core/health/failure-forecast.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 
-export function forecastRecovery(fleet: Fleet, clusterId: string, loss: NodeLoss): FailureForecast {
+export function describeObservedHa(fleet: Fleet, clusterId: string): HaScene | null {
   const live = fleet.observations().filter(({ isLive }) => isLive);
-  const ha = describeHa(
+  return describeHa(
     fleet.cluster(clusterId).members.map(({ hostId, name, nodeId, state }) => ({
       name,
       nodeId,
@@ -14,6 +14,10 @@ export function forecastRecovery(fleet: Fleet, clusterId: string, loss: NodeLoss
       observation: live.find((host) => host.hostId === hostId)?.observation ?? null,
     })),
   );
+}
+
+export function forecastRecovery(fleet: Fleet, clusterId: string, loss: NodeLoss): FailureForecast {
+  const ha = describeObservedHa(fleet, clusterId);
   if (ha === null) throw new Error('No node with quorum has reported the status of HA.');
   return predictRecovery(ha, loss);
 }

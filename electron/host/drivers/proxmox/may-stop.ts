@@ -1,7 +1,8 @@
 /** Asks Proxmox VE for the facts about a node that is to stop which only its nodes know. Changes nothing. */
 import { readGuest } from '../../../../agent/core/guests/conf/guest-conf.ts';
 import { ownStoragesIn } from '../../../../agent/core/guests/storages/own-storages.ts';
-import { mayChoose } from '../../../../agent/core/health/cluster/ha-placement.ts';
+import { predictRecovery } from '../../../../agent/core/health/cluster/ha-recovery.ts';
+import type { Effect, NodeLoss } from '../../../../agent/core/health/failure-forecast.ts';
 import { freeMemory } from '../../../../agent/core/may-stop/measured.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { GuestLimits, GuestView, StopDetails } from '../../api.ts';
@@ -12,16 +13,21 @@ import { whyRefused } from './guest-progress.ts';
 import { judgeLines } from '../../../../agent/core/guests/conf/proxmox-lines.ts';
 import { whyVolumesStay, confOf, listFullReplicas } from '../../../../agent/core/guests/storages/proxmox-volumes.ts';
 import { filesIn } from './guests.ts';
+import { describeObservedHa } from './ha-recovery.ts';
 import { serviceOfGuest } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
 import type { ProxmoxState } from './state.ts';
 
-/** Finds what keeps a guest of Proxmox VE from leaving its node. `files`: of /etc/pve, by their paths. `others`: the other nodes. */
+/**
+ * Finds what keeps a guest of Proxmox VE from leaving its node. `files`: of /etc/pve, by their paths. `others`: the other nodes.
+ * `effects`: what HA would do without its node.
+ */
 export function limitsOf(
   state: ProxmoxState,
   guest: GuestView,
   files: ReadonlyMap<string, string>,
   others: readonly string[],
+  effects: readonly Effect[],
 ): GuestLimits {
   const { devices, unchecked } = judgeLines(readGuest(files.get(confOf(guest)) ?? ''), guest.kind);
   const isOff = guest.state === 'off';
@@ -33,32 +39,34 @@ export function limitsOf(
   );
   const ofNodes = refusals.includes(null) ? null : [...new Set(refusals)].join(' ') || null;
   const ofGuest = guest.lock === null ? null : `It is locked: ${guest.lock}.`;
-  const copies = listFullReplicas(files, guest);
-  const replicas = copies.filter((node) => others.includes(node));
-  const service = serviceOfGuest(state.ha, guest.vmid);
-  const nodes = state.ha.nodes.filter(({ name }) => others.includes(name));
-  const choices = service === undefined ? others : mayChoose({ ...state.ha, nodes }, service);
-  // HA does not know where the replicas are.
-  const hasNode = choices.length > 0 && (copies.length === 0 || choices.every((node) => replicas.includes(node)));
+  const replicas = listFullReplicas(files, guest).filter((node) => others.includes(node));
+  const { sid } = serviceOfGuest(state.ha, guest.vmid) ?? {};
   return {
     unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} on its node.` : (ofGuest ?? ofNodes),
     barred: others.filter((_, index) => refusals[index] !== null),
-    canRestart: hasNode && !state.ha.isDisarmed && devices.every(({ isMapped }) => isMapped),
+    canRestart: effects.some(({ fate, name }) => name === sid && fate === 'moves'),
     ...(replicas.length > 0 && { replicas }),
     ...(unchecked.length > 0 && { unchecked }),
   };
 }
 
-export async function askProxmox(fleet: Fleet, clusterId: string, node: string): Promise<StopDetails> {
+export async function askProxmox(
+  fleet: Fleet,
+  clusterId: string,
+  lost: NodeLoss['lost'][number],
+): Promise<StopDetails> {
+  const { name: node } = lost;
   const [printed, state] = await Promise.all([
     askMembers(membersOf(fleet, clusterId), proxmoxScript([node]), (text) => text),
     proxmoxState(fleet, clusterId, true),
   ]);
   const files = filesIn(printed);
   const others = fleet.cluster(clusterId).members.flatMap(({ name }) => (name === node ? [] : [name]));
+  const ha = describeObservedHa(fleet, clusterId);
+  const effects = ha === null ? [] : predictRecovery(ha, { lost: [lost], isQuorate: true }).effects;
   const limits = state.guests
     .filter((guest) => guest.node === node)
-    .map((guest) => [guest.vmid, limitsOf(state, guest, files, others)] as const);
+    .map((guest) => [guest.vmid, limitsOf(state, guest, files, others, effects)] as const);
   return { ...readProxmox(printed), limits: Object.fromEntries(limits) };
 }
 
