@@ -40,12 +40,21 @@ ${withCibCopy(`${STEPS}\n${steps.join(' &&\n')} && echo done`, COPY_S)} 2>/dev/n
 
 export const NO_ANSWER = 'could not predict its actions: "crm_simulate" returned no result';
 
+/** An instance that has failed may still be running, for instance after a migration that broke off. */
+const withFailedInstances = (status: PacemakerStatus): PacemakerStatus => ({
+  ...status,
+  resources: status.resources.map((resource) => ({
+    ...resource,
+    nodes: [...resource.nodes, ...(resource.failedOn ?? [])],
+  })),
+});
+
 /** Reads the output of each step that prints, by its position. Throws unless all steps have succeeded. */
 export function readSimulation(printed: string) {
   const parts = printed.split('\f');
   if (parts.at(-1)?.trim() !== 'done') throw new Error(`Pacemaker ${NO_ANSWER}.`);
   return {
-    statusAt: (index: number): PacemakerStatus => readPacemakerStatus(parts[index] ?? ''),
+    statusAt: (index: number): PacemakerStatus => withFailedInstances(readPacemakerStatus(parts[index] ?? '')),
     transitionAt: (index: number): Transition => readTransition(parts[index] ?? ''),
   };
 }

@@ -78,7 +78,7 @@ function listEffects(
       const { id: resource, isMachine } = now;
       const own = actions.filter((action) => action.resource === resource && !action.isBlocked);
       const then = findIn(after, resource) ?? { ...now, nodes: [], promotedOn: [] };
-      const stays = when === 'begin' && [then.nodes, then.lostOn, then.unmanagedOn].flat().includes(inTurn);
+      const stays = when === 'begin' && [then.nodes, then.lostOn].flat().includes(inTurn);
       const roles = roleEffects(own, now, then, inTurn);
       const effects: Effect[] = [
         ...roles.filter(({ kind }) => kind !== 'promotes'),

@@ -115,6 +115,7 @@ function readResource(
   const [first] = elements;
   const clone = (first && listParents(first).find(({ tagName }) => tagName !== 'group')) ?? null;
   const lostOn = instances.flatMap((instance) => instance.nodes.filter((node) => unmonitored.includes(node)));
+  const failedOn = instances.flatMap(({ nodes, state }) => (state === 'failed' ? nodes : []));
   const unmanagedOn = instances.flatMap(({ isManaged, nodes }) => (isManaged ? [] : nodes));
   const role = elements.map((element) => valueOf(element, 'target_role')).join();
   // A bundle does not say that it is promotable, but the roles of its replicas do.
@@ -131,6 +132,7 @@ function readResource(
     id,
     ...(first && readResourceDetails(first)),
     ...(lostOn.length > 0 && { lostOn }),
+    ...(failedOn.length > 0 && { failedOn }),
     ...(unmanagedOn.length > 0 && { unmanagedOn }),
     isFenceDevice: first !== undefined && valueOf(first, 'resource_agent').startsWith('stonith:'),
     isClone: clone !== null,

@@ -171,6 +171,11 @@ describe(
       await shell('crm_resource --resource vm1 --meta --set-parameter is-managed --parameter-value false');
       const { isPossible, questions } = await plan({ shutDown: ['all'] });
       assert.deepEqual([isPossible, questions], [false, ['vm1 pve1: skip-node']]);
+      await shell(
+        `crm_simulate -x ${file} --op-inject vm1_asyncmon_0@host1=1 -I ${file}.next && mv ${file}.next ${file}`,
+      );
+      assert.match(await shell('crm_mon --one-shot'), /vm1.*FAILED/);
+      assert.deepEqual((await plan({ shutDown: ['all'] })).questions, ['vm1 pve1: skip-node']);
     });
 
     test('Pacemaker 2.0, whose tools have no --output-as, answers too', async () => {

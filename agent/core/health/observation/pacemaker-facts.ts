@@ -10,6 +10,8 @@ export interface ResourceDetails {
   readonly follows?: string;
   /** The nodes on which it was last seen, and which Pacemaker no longer monitors. */
   readonly lostOn?: readonly string[];
+  /** The nodes on which it has failed, and has not been stopped yet. */
+  readonly failedOn?: readonly string[];
   /** The nodes with an instance that Pacemaker does not manage, even if it has failed. */
   readonly unmanagedOn?: readonly string[];
   /** Its agent runs a whole virtual machine. */
