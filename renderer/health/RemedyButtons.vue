@@ -46,6 +46,10 @@ function offerFor(action: Action): Offer | null {
       const ask = { kind: 'recover', nodeId: action.nodeId, name: action.name, alarm: finding.message } as const;
       return { text: 'Recover guests…', changes: true, run: () => dialogs.open({ kind: 'ha', clusterId, ask }) };
     }
+    case 'separate-node': {
+      const run = () => dialogs.open({ kind: 'separate-node', clusterId, nodeId: action.nodeId, name: action.name });
+      return { text: `Separate ${action.name}…`, changes: true, run };
+    }
     case 'add-link':
       if (newLink(cluster) === null) return null;
       if (!capabilities.changeLive) return editConf;
@@ -67,7 +71,7 @@ function offerFor(action: Action): Offer | null {
 const runsSteps = computed(() => finding.fix === 'steps' && canFix(cluster, finding));
 const offers = computed((): Offer[] => {
   const action = finding.remedy?.action;
-  const hasRepair = action === undefined ? canFix(cluster, finding) : runsSteps.value && action.kind !== 'bring-back';
+  const hasRepair = canFix(cluster, finding) && action?.kind !== 'bring-back';
   return [
     hasRepair ? offerRepair() : null,
     finding.fix === 'diagnosis' ? offerRepair('Diagnose…') : null,

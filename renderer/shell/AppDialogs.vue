@@ -57,6 +57,7 @@ const dialogs = useDialogs();
     />
     <SeparateNodeDialog
       v-else-if="dialogs.current.kind === 'separate-node'"
+      :node-name="dialogs.current.name"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
       @close="dialogs.close()"

@@ -67,7 +67,7 @@ export interface HostForm {
 type OpenDialog =
   | { readonly kind: 'add-host'; readonly known?: Partial<HostForm> }
   | { readonly kind: 'remove-node'; readonly clusterId: string; readonly nodeId: number }
-  | { readonly kind: 'separate-node'; readonly clusterId: string; readonly nodeId: number }
+  | { readonly kind: 'separate-node'; readonly clusterId: string; readonly nodeId: number; readonly name?: string }
   | { readonly kind: 'capture' }
   | { readonly kind: 'repair'; readonly clusterId: string; readonly findingKey?: string }
   | { readonly kind: 'bridge'; readonly clusterId: string }

@@ -13,7 +13,11 @@ export interface Evidence {
 
 /** A remedy that the app can carry out with one click. */
 export type Action =
-  | { readonly kind: 'bring-back' | 'install-agent' | 'recover-guests'; readonly nodeId: number; readonly name: string }
+  | {
+      readonly kind: 'bring-back' | 'install-agent' | 'recover-guests' | 'separate-node';
+      readonly nodeId: number;
+      readonly name: string;
+    }
   | { readonly kind: 'review-set-aside'; readonly id: string }
   /** These open the dialog or the page for it. */
   | { readonly kind: 'add-link' | 'add-witness' | 'edit-conf' };

@@ -1,6 +1,5 @@
 /** The guests of Proxmox VE, as a repair needs them. */
-import { formatContainerEvents, formatVmPid } from '../health/readers/proxmox-guests.ts';
-import { quote } from '../shell-word.ts';
+import { formatGuestStop } from '../health/readers/proxmox-guests.ts';
 import type { RepairHost } from './evidence.ts';
 import { guestsOf } from './host.ts';
 
@@ -27,20 +26,6 @@ export function listOwnGuests(host: RepairHost, member: RepairHost | undefined):
     const [file, original] = [files, originals].map((some) => some.find((candidate) => candidate.id === id));
     return original === undefined || (file !== undefined && file.stamp !== original.stamp && !isCopyOfCluster);
   });
-}
-
-/**
- * Stops a guest on this node without a shutdown, and fails unless its processes have ended. It is one line, and does not use /etc/pve.
- * `qm stop` needs the guest's configuration on this node, and only queues a request for an HA resource. A stop of VMID.scope succeeds
- * without any effect, because qemu-server sets KillMode=process.
- */
-export function formatGuestStop(id: string): string {
-  const vmid = Number(id.slice('vm:'.length));
-  if (!id.startsWith('ct:'))
-    return `${formatVmPid(vmid)} | xargs -rn1 start-stop-daemon --stop --oknodo --retry TERM/10/KILL/30 --pid`;
-  // lxc-stop waits for a hook that reads /etc/pve, and fails for a container that has already stopped.
-  const killRest = `while file=$(grep -ls "populated 1" ${formatContainerEvents(`${vmid}`)}); [ "$file" ]; do echo 1 > "\${file%.*}.kill"; sleep 1; done`;
-  return `timeout 10 lxc-stop --kill --name ${vmid}; timeout 30 sh -c ${quote(killRest)}`;
 }
 
 /** A guest that does not stop fails the step, but only after the others have been stopped. */

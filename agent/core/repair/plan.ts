@@ -9,6 +9,7 @@ import { fitVersion, fixQDeviceVotes } from './choose-conf.ts';
 import { findClones } from './clones.ts';
 import { compareNodes } from './compare-nodes.ts';
 import { findErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
+import { withDeletedNodes } from './deleted-nodes.ts';
 import { planDisarming } from './disarm.ts';
 import { withDamagedDatabases } from './damaged-database.ts';
 import { withEmptiedTree } from './emptied-tree.ts';
@@ -54,7 +55,9 @@ export function planRepair(all: ClusterEvidence, request: RepairRequest, backupD
 function planCluster(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): Draft {
   const survey = surveyCluster(all, request.strayNodes ?? 'rejoin');
   const proposed = planWith(survey, { ...request, text: undefined }, backupDirectory);
-  if (request.text === undefined || request.text === proposed.conf.text) return proposed;
+  if (request.text === undefined)
+    return withDeletedNodes(proposed, all, (text) => planWith(survey, { ...request, text }, backupDirectory));
+  if (request.text === proposed.conf.text) return proposed;
   const planned = planWith(survey, request, backupDirectory);
   const regainsMajority = planned.missingNodes === null && planned.steps.length > 0;
   const causes = proposed.causes.map((cause) =>

@@ -1,8 +1,9 @@
 /** Guests and resources that run twice: which copy must stop. */
 import { valueOf, type PacemakerResource } from '../health/observation/observation.ts';
+import { formatGuestStop } from '../health/readers/proxmox-guests.ts';
 import { quote } from '../shell-word.ts';
 import { isStray, type ClusterEvidence, type RepairHost } from './evidence.ts';
-import { findGuestOwners, formatGuestStop, listOwnGuests } from './guests.ts';
+import { findGuestOwners, listOwnGuests } from './guests.ts';
 import { isRunning, isQuorate, memberIdsOf, guestsOf, nameOf, hasMember, engineOf } from './host.ts';
 import type { ManualCommand, RepairPlan } from './plan-types.ts';
 

@@ -26,6 +26,7 @@ interface Ha {
   readonly away?: readonly number[];
   readonly services?: Readonly<Record<string, object>>;
   readonly disarm?: string;
+  readonly inMaintenance?: string;
   readonly commands?: string;
   readonly version?: string;
   readonly hasTimer?: boolean;
@@ -50,6 +51,7 @@ function nodeOf(id: number, ha: Ha): SurveyedNode {
     quorum: `Node ID:          ${id}\nQuorate:          Yes\n\nExpected votes:   3\nHighest expected: 3\nTotal votes:      ${members.length}\nQuorum:           2\n\nMembership information\n----------------------\n    Nodeid      Votes Name\n${members.map((member) => `         ${member}          1 pve${member}\n`).join('')}`,
     'ha-manager': JSON.stringify({
       service_status: services,
+      ...(ha.inMaintenance && { node_request: { [ha.inMaintenance]: { maintenance: 1 } } }),
       ...(disarm && { disarm: { mode: 'freeze', state: disarm } }),
     }),
     'ha-files': commands.replace(/^(?=.)/gm, 'ha/crm_commands:'),
@@ -105,6 +107,10 @@ describe('the watchdog', () => {
       ].map((ha) => whyNotArmed(nodesOf(ha))),
       ['HA is still disarmed', 'ct:101 and vm:100 are still frozen', 'The watchdog on pve2 is not armed yet', null],
     );
+  });
+
+  test('is armed again although a stopped guest stays frozen on a node in maintenance', () => {
+    assert.equal(whyNotArmed(nodesOf({ services: { 'vm:100': on(2, 'freeze') }, inMaintenance: 'pve2' })), null);
   });
 });
 

@@ -224,7 +224,7 @@ test('Proxmox VE names a guest that HA has given up, and a stopped pve-ha-lrm', 
   assert.equal(assess(onProxmox()).health.label, 'Healthy');
   assert.equal(assess(onProxmox({}, { state: 'error' })).health.headline, 'HA resource vm:100 has failed.');
   const stopped = onProxmox({ system: said('db1 systemd'), 'ha-node': said('watchdog closed') }).slice(0, 1);
-  assert.match(assess([...stopped, ...onProxmox().slice(1)]).health.headline, /pve-ha-lrm is not responding on db1,/);
+  assert.match(assess([...stopped, ...onProxmox().slice(1)]).health.headline, /pve-ha-lrm is not running on db1,/);
 });
 
 test('no HA manager is active as soon as pve-ha-crm has stopped on every node', () => {

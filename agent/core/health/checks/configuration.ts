@@ -17,7 +17,8 @@ import {
 import { quoteLog } from '../cluster/tool-output.ts';
 import { findPacemakerStatus } from '../cluster/workloads.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
-import { CIB_SILENT, RESTART_PMXCFS, TREE_STALE, WATCHDOG_STALLED } from '../faults/pmxcfs.ts';
+import { restartPveCluster } from '../faults/pmxcfs-fixes.ts';
+import { CIB_SILENT, TREE_STALE, WATCHDOG_STALLED, GUESTS_KEEP_RUNNING } from '../faults/pmxcfs.ts';
 import type { Finding } from '../finding.ts';
 import { isQuorateHost, runsDaemon, runsPacemaker } from '../observation/host-state.ts';
 import { NOT_COLLECTED, valueOf, type Observation } from '../observation/observation.ts';
@@ -63,8 +64,11 @@ function checkPmxcfs(facts: Facts): Finding[] {
         message: 'No node can write to /etc/pve, although the cluster has quorum.',
         nodes: namesOf(writers),
         evidence: writers.map(({ name }) => ({ node: name, text: `ha-manager: lrm ${name} (old timestamp - dead?)` })),
-        remedy:
-          'One pmxcfs can block all others. Find it with "journalctl -b -u pve-cluster" on each node, and run "systemctl restart pve-cluster" there.',
+        remedy: restartPveCluster(
+          facts,
+          namesOf(facts.nodes.filter(({ state }) => state === 'member')),
+          `One pmxcfs can block all others, and only the logs of pve-cluster may tell which. ${GUESTS_KEEP_RUNNING}`,
+        ),
       }),
     ];
   return members.flatMap((node) => {
@@ -79,7 +83,7 @@ function checkPmxcfs(facts: Facts): Finding[] {
       message: `/etc/pve is not current on ${node.name}: its pmxcfs does not follow the cluster.`,
       nodes: [node.name],
       evidence: [{ node: node.name, text }, ...quoteLog(node, 'pve-cluster')],
-      remedy: RESTART_PMXCFS,
+      remedy: restartPveCluster(facts, [node.name], GUESTS_KEEP_RUNNING),
     });
   });
 }

@@ -3,6 +3,7 @@ import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { reportFault } from '../faults/fault.ts';
 import { findDoubleStarts, listPlacements, listAgentGuests } from '../cluster/workloads.ts';
+import { stopSecondGuests } from '../faults/second-guests.ts';
 import { RUNNING_TWICE } from './ha-faults.ts';
 import { answerFor, type Probe } from './check.ts';
 
@@ -25,6 +26,7 @@ const reportDoubleStarts: Probe = (facts) =>
         text: `${describe(all.filter((start) => start.nodes.includes(node)))} here.`,
       })),
       remedy:
+        stopSecondGuests(facts, all) ??
         'Two copies can corrupt shared data. Decide which copy to keep, and stop the other one or power off its node.',
     });
   });

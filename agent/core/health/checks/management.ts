@@ -1,13 +1,13 @@
 /** The fifth check: the nodes can manage each other. Here that is the SSH between them, on Proxmox VE and with our agent. */
 import { plainAddress } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
-import { ADOPT_NODE_ADDRESS } from '../../conf/repair-advice.ts';
 import type { Facts } from '../cluster/facts.ts';
-import { namesOf } from '../cluster/hosts.ts';
+import { namesOf, isProxmoxCluster } from '../cluster/hosts.ts';
 import { listLiveNodes, listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { isBooting } from '../cluster/proxmox-node.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
-import type { Finding } from '../finding.ts';
+import { listRestartSteps, MAP_NAME_FIRST, ADOPTING_ADDRESS, listAddressSteps } from '../faults/pmxcfs-fixes.ts';
+import type { Finding, Remedy, FixStep } from '../finding.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { settledValueOf } from '../observation/settled.ts';
 import type { PeerLogin } from '../readers/peer-logins.ts';
@@ -90,32 +90,46 @@ const checkAddresses = (facts: Facts): Finding[] =>
     const address = publishedAddressOf(node);
     if (address === null || facts.nodes.length < 2 || !isForeignAddress(facts, node, address)) return [];
     const { name } = node;
+    const restart = listRestartSteps(facts, name);
     return reportFault(WRONG_ADDRESS, {
       message: `The other nodes contact ${name} at ${address}, which is not its address. Migrations and consoles fail.`,
       nodes: [name],
       evidence: [{ node: name, text: `/etc/pve/.members lists ${name} with "ip": "${address}".` }],
-      remedy: `Make sure that /etc/hosts on ${name} has its own address. Then ${ADOPT_NODE_ADDRESS}`,
+      remedy:
+        restart === null ? MAP_NAME_FIRST : { text: ADOPTING_ADDRESS, steps: [...restart, ...listAddressSteps(name)] },
     });
   });
 
-function adviseOn(target: string, failed: readonly Login[]): string {
+/** "pvecm updatecerts" publishes the host key and the root key of its node, and links root's authorized_keys into /etc/pve again. */
+function adviseOn(target: string, failed: readonly Login[], facts: Facts): Remedy {
   const said = failed.map(({ error }) => error).join();
-  const sources = listed(failed.map(({ from }) => from));
+  const sources = failed.map(({ from }) => from);
+  const publish = (node: string): FixStep => ({ node, title: 'Publish its SSH keys', command: 'pvecm updatecerts' });
   if (/Host key verification failed/.test(said))
-    return `If the SSH host keys of ${target} were replaced on purpose, run "pvecm updatecerts" on ${target}.`;
+    return {
+      text: `The SSH host key of ${target} differs from the one that the cluster knows. If nobody has replaced it, another machine may be using the address.`,
+      steps: [publish(target)],
+      confirmation: `The SSH host keys of ${target} were replaced on purpose.`,
+    };
   if (/Permission denied/.test(said))
-    return `Run "pvecm updatecerts" on ${target} and on ${sources}. If that does not help, check PermitRootLogin in sshd_config on ${target}.`;
-  return `Check that sshd is running on ${target}, and that no firewall blocks it for ${sources}.`;
+    return {
+      text: `${target} does not accept the root key. If publishing the keys does not help, check PermitRootLogin in sshd_config on ${target}.`,
+      steps: [target, ...sources].map(publish),
+    };
+  const text = `Check that sshd is running on ${target}, and that no firewall blocks it for ${listed(sources)}.`;
+  const start = { node: target, title: 'Start sshd, now and at boot', command: 'systemctl enable --now ssh' };
+  // The unit has other names outside Debian.
+  return /Connection refused/.test(said) && isProxmoxCluster(facts) ? { text, steps: [start] } : { text };
 }
 
-function checkLogins(logins: readonly Login[]): Finding[] {
+function checkLogins(logins: readonly Login[], facts: Facts): Finding[] {
   const failures = logins.filter(({ error }) => error !== null);
   return [...Map.groupBy(failures, ({ node }) => node)].map(([target, failed]) =>
     reportFault(LOGIN_FAILED, {
       message: `${listed(failed.map(({ from }) => from))} cannot log in to ${target} by SSH, so migrations to ${target} fail.`,
       nodes: [target],
       evidence: failed.map(({ address, error, from }) => ({ node: from, text: `ssh root@${address}: ${error}` })),
-      remedy: adviseOn(target, failed),
+      remedy: adviseOn(target, failed, facts),
     }),
   );
 }
@@ -128,7 +142,7 @@ export const probeManagement: Probe = (facts) => {
   const reached = nodes.filter(({ name }) => logins.some(({ error, node }) => node === name && error === null));
   return [
     ...checkAddresses(facts),
-    ...checkLogins(logins),
+    ...checkLogins(logins, facts),
     ...answerFor('management', 'yes', namesOf(reached), 'Another node has logged in by SSH.'),
     ...answerFor('management', 'unknown', namesOf(nodes.filter((node) => !reached.includes(node)))),
   ];

@@ -8,15 +8,16 @@ import type { HaScene } from '../cluster/ha-scene.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { partWithout } from '../cluster/node-loss.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
+import { retryGuests } from '../faults/proxmox-ha-fixes.ts';
 import { GUEST_DOWN, GUEST_FAILED, NO_NODE_LEFT, NO_RECOVERY } from '../faults/proxmox-ha.ts';
 import type { CheckId } from '../finding.ts';
-import { valueOf } from '../observation/observation.ts';
+import { valueOf, hostnameOf } from '../observation/observation.ts';
 import { answerFor, type Answer, type Probe } from './check.ts';
 
-/** `reason` is a sentence about one guest. `nodes`: those whose faults may be the cause. */
+/** `reason` is a sentence about one guest. A guest in the error state has steps instead of a `remedy`. `nodes`: those whose faults may be the cause. */
 type Outcome =
   | { readonly answer: Exclude<Answer, 'no'>; readonly reason: string }
-  | { readonly fault: Fault; readonly reason: string; readonly remedy: string; readonly nodes?: readonly string[] };
+  | { readonly fault: Fault; readonly reason: string; readonly remedy?: string; readonly nodes?: readonly string[] };
 
 /** A start includes the recovery of its disks, but none takes this long. */
 const START_MS = 300_000;
@@ -53,15 +54,14 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
 /** Null for a guest that the finding about frozen guests names. */
 function explainState(facts: Facts, ha: HaScene, service: PlacedService): Outcome | null {
   const { sid, state, wanted } = service;
-  if (state === 'error' && wanted !== 'disabled' && wanted !== 'ignored') {
-    const remedy =
-      'Find the cause in the task log. Then set the requested state to "disabled", which clears the error, and back.';
-    return { fault: GUEST_FAILED, reason: '', remedy };
-  }
+  if (state === 'error' && wanted !== 'disabled' && wanted !== 'ignored') return { fault: GUEST_FAILED, reason: '' };
   if (wanted !== 'started') return { answer: 'off', reason: `Its requested state is "${wanted}".` };
   const live = listLiveNodes(facts);
   const runner = live.find(({ observation }) => valueOf(observation.guests)?.running.includes(sid));
   if (runner !== undefined) return { answer: 'yes', reason: `It is running on ${runner.name}.` };
+  const deleted = facts.unlisted.find(({ guests }) => valueOf(guests)?.running.includes(sid));
+  if (deleted !== undefined)
+    return { answer: 'unknown', reason: `It is running on ${hostnameOf(deleted)}, which is no longer a node.` };
   const node = facts.nodes.find(({ name }) => name === service.node);
   if (node !== undefined && node.state !== 'member' && state === 'freeze') return null;
   const isSeen = live.some(({ name, observation }) => name === node?.name && observation.guests.state === 'known');
@@ -90,6 +90,8 @@ function explainOnMember(ha: HaScene, { sid, state }: PlacedService, node: strin
       `Fix pve-ha-lrm on ${node}.`,
       node,
     );
+  if (state === 'freeze' && ha.manager.maintained?.includes(node) === true)
+    return down(`It is frozen on ${node}.`, `End the maintenance mode of ${node}.`, node);
   if (MOVING.includes(state ?? '')) return { answer: 'unknown', reason: `HA is migrating it from ${node}.` };
   if (isConfirmed)
     return down(`Its process on ${node} has ended.`, 'HA starts it again. Check its task log if it stays down.', node);
@@ -152,7 +154,12 @@ function describeFault(fault: Fault, sids: readonly string[]): { summary: string
 }
 
 /** Guests with the same outcome share one result. */
-function collect(check: CheckId, ha: HaScene, explain: (service: PlacedService) => Outcome | null): ReturnType<Probe> {
+function collect(
+  check: CheckId,
+  facts: Facts,
+  ha: HaScene,
+  explain: (service: PlacedService) => Outcome | null,
+): ReturnType<Probe> {
   const outcomes = ha.services.flatMap((service) => {
     const outcome = explain(service);
     return outcome === null ? [] : { outcome, service };
@@ -178,13 +185,20 @@ function collect(check: CheckId, ha: HaScene, explain: (service: PlacedService) 
         nodes,
         subjects: sids,
         evidence,
-        remedy: { text: remedy, command: 'ha-manager status' },
+        remedy:
+          remedy === undefined
+            ? retryGuests(
+                facts,
+                ha,
+                same.map(({ service }) => service),
+              )
+            : { text: remedy, command: 'ha-manager status' },
       }),
     ];
   });
 }
 
 export const checkGuests = (facts: Facts, ha: HaScene): ReturnType<Probe> => [
-  ...collect('workloads', ha, (service) => explainState(facts, ha, service)),
-  ...collect('recovery', ha, (service) => explainRecovery(facts, ha, service)),
+  ...collect('workloads', facts, ha, (service) => explainState(facts, ha, service)),
+  ...collect('recovery', facts, ha, (service) => explainRecovery(facts, ha, service)),
 ];

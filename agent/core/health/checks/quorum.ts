@@ -107,7 +107,9 @@ function checkWatchdogs(facts: Facts): Finding[] {
     nodes.length === 1
       ? 'has no quorum, so its watchdog will reset it'
       : 'have no quorum, so their watchdogs will reset them';
-  return nodes.length === 0 ? [] : [reportFault(RESET_COMING, { message: `${listed(nodes)} ${fate}.`, nodes })];
+  const remedy =
+    'Restoring the connection to the other nodes in time averts the reset. Do not force quorum there: the other nodes may then start the same workloads.';
+  return nodes.length === 0 ? [] : [reportFault(RESET_COMING, { message: `${listed(nodes)} ${fate}.`, nodes, remedy })];
 }
 
 function checkNodes(facts: Facts): ReturnType<Probe> {

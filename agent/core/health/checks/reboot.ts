@@ -2,28 +2,17 @@
 import { familyOf } from '../../conf/address.ts';
 import { deviceOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
-import { ADOPT_NODE_ADDRESS } from '../../conf/repair-advice.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { namesOf } from '../cluster/hosts.ts';
-import { listLiveNodes, listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
+import { listLiveNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { haOf } from '../cluster/proxmox-ha.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
-import {
-  checkOwnName,
-  checkRingNames,
-  CORRECT_HOSTS,
-  HOST_RENAMED,
-  isLoopback,
-  OWN_NAME_FOREIGN,
-  quoteLookup,
-  resolverOf,
-} from '../faults/names.ts';
+import { checkRingNames, resolverOf } from '../faults/names.ts';
 import type { Finding, FixStep } from '../finding.ts';
-import { shortName } from '../observation/configured-cluster.ts';
 import { hasAgent, hasSystemd, isProxmox, runsPacemaker } from '../observation/host-state.ts';
-import { hostnameOf, valueOf } from '../observation/observation.ts';
+import { valueOf } from '../observation/observation.ts';
 import { answerFor, type Probe } from './check.ts';
-import { isForeignAddress, publishedAddressOf } from './management.ts';
+import { checkOwnNames } from './own-names.ts';
 
 export const NOT_ENABLED: Fault = {
   id: 'not-enabled',
@@ -35,81 +24,6 @@ export const NOT_ENABLED: Fault = {
   explanation: 'A service that the cluster needs does not start at boot on a node.',
 };
 
-/** The name by which the cluster software looks for this host. Pacemaker needs the host name only if the nodelist has no name for it. */
-function findRequiredName({ nodeId, observation: host }: LiveNode): string | null {
-  const { addresses = [], name = null } =
-    valueOf(host.configured)?.members.find((node) => node.nodeId === nodeId) ?? {};
-  if (hasAgent(host) || isProxmox(host)) return name;
-  if (name !== null || addresses.some(({ address }) => familyOf(address) === null)) return null;
-  return valueOf(host.pacemaker)?.nodes.find((node) => node.nodeId === nodeId)?.name ?? null;
-}
-
-function checkHostName(node: LiveNode): Finding[] {
-  const { faults, name, observation: host } = node;
-  const required = findRequiredName(node);
-  if (required === null || faults.some(({ id }) => id === 'hostname')) return [];
-  const differs = (other: string | null | undefined): other is string =>
-    Boolean(other) && shortName(other ?? '').toLowerCase() !== shortName(required).toLowerCase();
-  const current = hostnameOf(host);
-  const atBoot = hasSystemd(host) ? valueOf(host.hostNames)?.atBoot : null;
-  const atStart = isProxmox(host) ? valueOf(host.pmxcfsView)?.nodeName : null;
-  const evidence = Object.entries({
-    '"uname -n" prints': current,
-    '/etc/hostname has': atBoot,
-    '/etc/pve/.members has the nodename': atStart,
-  })
-    .filter(([, other]) => differs(other))
-    .map(([source, other]) => ({ node: name, text: `${source} ${other}.` }));
-  if (evidence.length === 0) return [];
-  const needsRestart = differs(atStart) || (isProxmox(host) && host.pmxcfs.state === 'absent');
-  const steps = [
-    differs(current) || differs(atBoot)
-      ? `Run "hostnamectl set-hostname ${required}" there, and make sure that /etc/hosts maps ${required} to its address.`
-      : '',
-    needsRestart ? `Restart the services that have the wrong name: "${RESTART_AFTER_RENAME}".` : '',
-  ];
-  const isActive = differs(current) || differs(atStart);
-  const harm = hasAgent(host) || isProxmox(host) ? 'find its guests' : 'be the same node for Pacemaker';
-  return [
-    reportFault(HOST_RENAMED, {
-      message: differs(current)
-        ? `The host name of the node ${name} is ${current}, so it cannot ${harm}.`
-        : differs(atStart)
-          ? `The services on ${name} still run under the name ${atStart}, so it cannot ${harm}.`
-          : `${name} would boot with the host name ${atBoot}, and could not ${harm}.`,
-      severity: isActive ? 'error' : 'warning',
-      nodes: [name],
-      evidence,
-      remedy: steps.join(' ').trim(),
-    }),
-  ];
-}
-
-const RESTART_AFTER_RENAME =
-  'systemctl restart pve-cluster && systemctl try-restart pvedaemon pveproxy pvestatd pvescheduler pve-ha-crm pve-ha-lrm';
-
-/** pmxcfs announces the first address of the host name that is no loopback (lookup_node_ip in src/pmxcfs/pmxcfs.c). */
-function checkOwnAddress(facts: Facts, node: LiveNode): Finding[] {
-  const { name, observation } = node;
-  const resolver = resolverOf(node);
-  const hostname = shortName(hostnameOf(observation));
-  const address = resolver.resolved.get(hostname)?.find((found) => !isLoopback(found));
-  if (address === undefined) return checkOwnName(resolver, hostname, observation.pmxcfs.state === 'absent');
-  if (!isForeignAddress(facts, node, address)) return [];
-  const isPublished = publishedAddressOf(node) === address;
-  const harm = isPublished
-    ? 'Migrations and consoles fail.'
-    : 'After a restart of pve-cluster, migrations and consoles would fail.';
-  return [
-    reportFault(OWN_NAME_FOREIGN, {
-      message: `${hostname} resolves to ${address} on ${name}, which is not an address of that node. ${harm}`,
-      nodes: [name],
-      evidence: [quoteLookup(resolver, hostname)],
-      remedy: isPublished ? `${CORRECT_HOSTS} Then ${ADOPT_NODE_ADDRESS}` : CORRECT_HOSTS,
-    }),
-  ];
-}
-
 function checkNames(facts: Facts, live: readonly LiveNode[]): Finding[] {
   const addresses = live
     .flatMap(({ observation }) => valueOf(observation.configured)?.members ?? [])
@@ -117,11 +31,7 @@ function checkNames(facts: Facts, live: readonly LiveNode[]): Finding[] {
   const ringNames = [...new Set(addresses.map(({ address }) => address))].filter((word) => familyOf(word) === null);
   const isReported = (name: string, id: string): boolean =>
     live.some((node) => node.name === name && node.faults.some((fault) => fault.id === id));
-  return [
-    ...live.flatMap(checkHostName),
-    ...checkRingNames(live.map(resolverOf), ringNames, isReported),
-    ...listProxmoxNodes(facts).flatMap((node) => checkOwnAddress(facts, node)),
-  ];
+  return [...checkOwnNames(facts), ...checkRingNames(live.map(resolverOf), ringNames, isReported)];
 }
 
 const bootOf = ({ observation }: LiveNode, unit: string): string => valueOf(observation.units)?.[unit]?.boot ?? '';

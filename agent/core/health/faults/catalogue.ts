@@ -9,6 +9,7 @@ import { listAnswering } from '../cluster/hosts.ts';
 import { TIMER_STOPPED_FAULT } from '../cluster/stopped-trial.ts';
 import type { Finding } from '../finding.ts';
 import { AGENT_FAULTS } from './agent.ts';
+import { NODE_DELETED } from './deleted-node.ts';
 import { PACEMAKER_FAULTS } from './pacemaker.ts';
 import { NODE_FAULTS } from './reported-by-nodes.ts';
 import { MISSING_FACT_FAULTS } from './missing-facts.ts';
@@ -41,6 +42,7 @@ import { annotate, reportFault, type Fault } from './fault.ts';
 /** Findings of the same severity are shown in this order. */
 export const CATALOGUE: readonly Fault[] = [
   ...PARTITION_FAULTS,
+  NODE_DELETED,
   TREE_EMPTIED,
   ...NAME_FAULTS,
   ...PMXCFS_FAULTS,

@@ -25,6 +25,7 @@ export const HOST_RENAMED: Fault = {
   ...NAME,
   id: 'host-renamed',
   releasedId: 'hostname',
+  precedesRepair: true,
   explains: [
     'own-name-unresolvable',
     'own-name-loopback',
@@ -76,6 +77,8 @@ const ENTRIES = {
   unresolvable: entriesOf('unresolvable'),
   'local-address-loopback': entriesOf('local-address-loopback'),
 };
+
+export const ownNameFault = (problem: Problem): Fault => ENTRIES[problem].own;
 
 const NAME_DIFFERS: Fault = {
   ...NAME,
@@ -158,21 +161,3 @@ export const checkRingNames = (
     }),
     ...findDifference(resolvers, name),
   ]);
-
-export const CORRECT_HOSTS = "Map the name to the node's network address in /etc/hosts there.";
-
-/** Debian's installer writes the host name beside 127.0.1.1. `isDown`: pmxcfs is not running. */
-export function checkOwnName(node: Resolver, hostname: string, isDown: boolean): Finding[] {
-  const problem = findProblem(node, hostname, 'any');
-  if (problem === null) return [];
-  const start = isDown ? ' Then run "systemctl restart pve-cluster".' : '';
-  return [
-    reportFault(ENTRIES[problem].own, {
-      message: `The name ${hostname} ${describeProblem(problem)} on ${node.name}. pve-cluster cannot start until this is fixed.`,
-      ...(isDown && { severity: 'error' }),
-      nodes: [node.name],
-      evidence: [quoteLookup(node, hostname)],
-      remedy: CORRECT_HOSTS + start,
-    }),
-  ];
-}

@@ -1,12 +1,14 @@
 /** The faults by which the shared configuration does not work on a node that is online. checks/configuration.ts reports those without a `find`. */
 import { listed } from '../../conf/named-node.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { namesOf } from '../cluster/hosts.ts';
 import { listProxmoxNodes } from '../cluster/live-nodes.ts';
 import { listGivenUp } from '../cluster/proxmox-node.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { hasHungMount } from '../observation/host-state.ts';
 import { settledValueOf } from '../observation/settled.ts';
 import { onNodes, type Fault } from './fault.ts';
+import { restartPveCluster, checkSpaceStep } from './pmxcfs-fixes.ts';
 
 /** The faults that follow on a node without a working /etc/pve. */
 export const PMXCFS_EFFECTS = [
@@ -18,8 +20,11 @@ export const PMXCFS_EFFECTS = [
   'no-recovery',
 ];
 
+/** For the refusal of a change, which has no steps. */
 export const RESTART_PMXCFS =
   'Check for a full disk with "df -h /var/lib/pve-cluster" there, and then run "systemctl restart pve-cluster".';
+
+export const GUESTS_KEEP_RUNNING = 'Guests keep running during a restart of pve-cluster.';
 
 const OUTAGE = {
   check: 'configuration',
@@ -36,6 +41,7 @@ const CONNECT_S = 15;
 export const TREE_STALE: Fault = {
   ...OUTAGE,
   id: 'tree-stale',
+  precedesRepair: true,
   during: ['restart', 'membership'],
   explains: PMXCFS_EFFECTS,
   explanation: 'pmxcfs answers on a node, but its view of the cluster or its copy of /etc/pve is not current.',
@@ -63,6 +69,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     ...OUTAGE,
     id: 'pmxcfs-gave-up',
     releasedId: 'store-failed',
+    precedesRepair: true,
     during: 'never',
     explains: [...PMXCFS_EFFECTS, 'tree-stale', 'pmxcfs-hangs', 'tree-hangs', 'node-tree-hangs'],
     explanation:
@@ -78,7 +85,12 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
           message: `pmxcfs has stopped replicating on ${name}, so /etc/pve is outdated and cannot be written there.`,
           nodes: [name],
           evidence: [{ node: witness.name, text }, ...logs],
-          remedy: `It does not recover by itself. ${RESTART_PMXCFS}`,
+          remedy: restartPveCluster(
+            facts,
+            [name],
+            `It does not recover by itself. If the disk of /var/lib/pve-cluster is full, free some space first. ${GUESTS_KEEP_RUNNING}`,
+            (node) => [checkSpaceStep(node)],
+          ),
         };
       });
     },
@@ -87,8 +99,9 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     ...OUTAGE,
     id: 'pmxcfs-hangs',
     releasedId: 'tree-hangs',
+    precedesRepair: true,
     during: 'never',
-    explains: [...PMXCFS_EFFECTS, 'tree-hangs', 'node-tree-hangs'],
+    explains: [...PMXCFS_EFFECTS, 'tree-stale', 'tree-hangs', 'node-tree-hangs'],
     explanation: 'pmxcfs does not answer reads on a node.',
     find(_hosts, facts) {
       // A blocked write may be waiting for another node. pmxcfs serves reads from memory, so require that reading fails too.
@@ -101,7 +114,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
           { node: node.name, text: 'A read of /etc/pve/corosync.conf did not return.' },
           ...quoteLog(node, 'pve-cluster'),
         ]),
-        remedy: RESTART_PMXCFS,
+        remedy: restartPveCluster(facts, namesOf(hung), GUESTS_KEEP_RUNNING),
       }));
     },
   },

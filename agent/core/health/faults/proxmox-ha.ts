@@ -5,9 +5,10 @@ import { isBooting } from '../cluster/proxmox-node.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { runsDaemon } from '../observation/host-state.ts';
 import { onNodes, type Fault } from './fault.ts';
+import { startWatchdogMux } from './proxmox-ha-fixes.ts';
 
-const OUTAGE = { check: 'workloads', needs: [], severity: 'error', impact: 'service', fix: 'commands' } as const;
-const GAP = { check: 'recovery', needs: [], severity: 'warning', impact: 'redundancy', fix: 'commands' } as const;
+const OUTAGE = { check: 'workloads', needs: [], severity: 'error', impact: 'service', fix: 'remedy' } as const;
+const GAP = { check: 'recovery', needs: [], severity: 'warning', impact: 'redundancy', fix: 'remedy' } as const;
 
 export const GUEST_FAILED: Fault = {
   ...OUTAGE,
@@ -74,7 +75,6 @@ export const NO_RECOVERY: Fault = {
   during: ['ha', 'restart', 'membership'],
   explanation:
     'An HA guest would stay down if its node failed, because of its rules, its disks or the state of the other nodes.',
-  fix: 'remedy',
 };
 
 export const NO_NODE_LEFT: Fault = {
@@ -91,7 +91,6 @@ const NO_WATCHDOG_MUX: Fault = {
   severity: 'error',
   during: ['ha', 'restart'],
   explanation: 'watchdog-mux is not running on a node of Proxmox VE, so HA cannot arm its watchdog.',
-  fix: 'remedy',
   find(_hosts, facts) {
     const nodes = listProxmoxNodes(facts);
     const hasGuests = nodes.some((node) => Object.keys(haOf(node)?.requested ?? {}).length > 0);
@@ -106,10 +105,7 @@ const NO_WATCHDOG_MUX: Fault = {
         { node: node.name, text: 'The process watchdog-mux is not running.' },
         ...quoteLog(node, 'watchdog-mux'),
       ]),
-      remedy: {
-        text: 'Find out why the service stopped, and run "systemctl start watchdog-mux" there.',
-        command: 'systemctl status watchdog-mux',
-      },
+      remedy: startWatchdogMux(bare),
     }));
   },
 };

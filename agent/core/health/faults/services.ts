@@ -7,6 +7,7 @@ import { strandedOf } from '../cluster/stranded.ts';
 import { lacksAgent } from './agent.ts';
 import { listProxmoxNodes } from '../cluster/live-nodes.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
+import { startPveCluster, restartPveCluster } from './pmxcfs-fixes.ts';
 import { PMXCFS_EFFECTS } from './pmxcfs.ts';
 import { onNodes, type Fault } from './fault.ts';
 import type { Evidence } from '../finding.ts';
@@ -64,8 +65,6 @@ const usesPacemaker = (host: Observation): boolean =>
 
 const hasQDevice = ({ diskConf }: Observation): boolean | null =>
   diskConf.state === 'known' ? deviceOf(diskConf.value) !== null : null;
-
-const PVE_CLUSTER_ADVICE = 'Check "journalctl -b -u pve-cluster" on that node, then run "systemctl start pve-cluster".';
 
 const OUTAGE = { severity: 'error', impact: 'redundancy', fix: 'repair' } as const;
 
@@ -165,18 +164,18 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     during: ['restart'],
     explains: PMXCFS_EFFECTS,
     explanation: 'pve-cluster is not running on a node, so it has no /etc/pve.',
-    fix: 'commands',
+    precedesRepair: true,
     find: (_hosts, { nodes }) => [
       ...listProxmoxNodes({ nodes })
         .filter(({ observation }) => observation.pmxcfs.state === 'absent')
-        .map(({ name, observation }) => ({
+        .map(({ name, observation, state }) => ({
           message: `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`,
           nodes: [name],
           evidence: [
             { node: name, text: 'No running pmxcfs serves /etc/pve.' },
             ...quoteLog({ name, observation }, 'pve-cluster'),
           ],
-          remedy: PVE_CLUSTER_ADVICE,
+          remedy: startPveCluster({ nodes }, { name, observation, state }),
         })),
       // Root's authorized_keys is a link into /etc/pve, so the app is often locked out of such a node.
       ...nodes
@@ -185,7 +184,11 @@ export const SERVICE_FAULTS: readonly Fault[] = [
           message: `pve-cluster is not running on ${name}, or has not joined the cluster.`,
           nodes: [name],
           evidence: [{ node: name, text: '/etc/pve/.members on the other nodes lists it with "online": 0.' }],
-          remedy: `Log in with root's password, because its SSH keys are in /etc/pve. ${PVE_CLUSTER_ADVICE}`,
+          remedy: restartPveCluster(
+            { nodes },
+            [name],
+            'If it does not start, "journalctl -b -u pve-cluster" tells why.',
+          ),
         })),
     ],
   },

@@ -15,6 +15,8 @@ export interface OutcomeValues {
   readonly haTies: Readonly<Record<string, Ties>>;
   /** The HA guests that should run, and whose start no LRM has confirmed yet. */
   readonly haStarts: readonly string[];
+  /** The node that has the configuration of each guest. */
+  readonly guestOwners: Readonly<Record<string, string>>;
   readonly peerLogins: readonly PeerLogin[];
   readonly hostNames: HostNames;
   /** The last log lines of each cluster service that is stopped or in trouble. */

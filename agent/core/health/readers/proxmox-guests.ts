@@ -3,6 +3,7 @@
  * A pid file outlives a killed QEMU, and its pid may be reused. So a process is a VM only if its own arguments name the VM's pid file,
  * as in vm_running_locally of qemu-server.
  */
+import { quote } from '../../shell-word.ts';
 
 /** Prints the cmdline file of each candidate. The scope is searched too, because "qm stop" deletes the pid file without a check. */
 const listCandidates = (vmid: string): string =>
@@ -24,3 +25,17 @@ sed -n 's|.* @/var/lib/lxc/\([0-9]*\)/command$|\1|p' /proc/net/unix | sort -u`;
 /** The files that say whether a container has processes: lxc.cgroup.dir.container in pve-container, on cgroup v2 and on a hybrid system. */
 export const formatContainerEvents = (vmid: string): string =>
   `/sys/fs/cgroup/lxc/${vmid}/cgroup.events /sys/fs/cgroup/unified/lxc/${vmid}/cgroup.events`;
+
+/**
+ * Stops a guest on this node without a shutdown, and fails unless its processes have ended. It is one line, and does not use /etc/pve.
+ * `qm stop` needs the guest's configuration on this node, and only queues a request for an HA resource. A stop of VMID.scope succeeds
+ * without any effect, because qemu-server sets KillMode=process.
+ */
+export function formatGuestStop(id: string): string {
+  const vmid = Number(id.slice('vm:'.length));
+  if (!id.startsWith('ct:'))
+    return `${formatVmPid(vmid)} | xargs -rn1 start-stop-daemon --stop --oknodo --retry TERM/10/KILL/30 --pid`;
+  // lxc-stop waits for a hook that reads /etc/pve, and fails for a container that has already stopped.
+  const killRest = `while file=$(grep -ls "populated 1" ${formatContainerEvents(`${vmid}`)}); [ "$file" ]; do echo 1 > "\${file%.*}.kill"; sleep 1; done`;
+  return `timeout 10 lxc-stop --kill --name ${vmid}; timeout 30 sh -c ${quote(killRest)}`;
+}

@@ -61,3 +61,12 @@ export function readGivenUp(text: string): number[] {
     .filter((nodeId) => !storing.includes(nodeId))
     .sort((a, b) => a - b);
 }
+
+/** Reads /etc/pve/.vmlist (cfs_create_vmlist_msg in src/pmxcfs/status.c). */
+export const readGuestOwners = (text: string): Record<string, string> =>
+  Object.fromEntries(
+    [...text.matchAll(/"(\d+)": *\{ *"node": *"([^"]+)", *"type": *"(\w+)"/g)].map(([, vmid, node = '', type]) => [
+      `${type === 'lxc' ? 'ct' : 'vm'}:${vmid}`,
+      node,
+    ]),
+  );

@@ -11,7 +11,12 @@ import { hasSettled } from '../../health/observation/settled.ts';
 import { HOST_NAMES_SHELL, readHostNames } from '../../health/readers/host-names.ts';
 import { PEER_LOGINS_SHELL, readPeerLogins } from '../../health/readers/peer-logins.ts';
 import { readManager, runsLrm } from '../../health/readers/proxmox-ha.ts';
-import { PROCESS_GROUPS_SHELL, readGivenUp, readPmxcfsView } from '../../health/readers/proxmox-members.ts';
+import {
+  PROCESS_GROUPS_SHELL,
+  readGivenUp,
+  readPmxcfsView,
+  readGuestOwners,
+} from '../../health/readers/proxmox-members.ts';
 import { HA_RULES_SHELL, HA_TIES_SHELL, readHaRuleFiles, readHaTies } from './proxmox-rules.ts';
 import { readUnitLogs, UNIT_LOGS_SHELL } from './unit-logs.ts';
 
@@ -55,6 +60,7 @@ export const OUTCOME_QUESTIONS = [
     everyS: ({ givenUp }: Observation) => (hasSettled(givenUp, GIVEN_UP_S) ? 12 : GIVEN_UP_S / 2),
     needs: 'proxmox',
   },
+  { name: 'guest-owners', command: 'cat /etc/pve/.vmlist', after: ['guests'], everyS: SLOW_S, needs: 'pmxcfs' },
   { name: 'ha-rules', command: HA_RULES_SHELL, after: ['pmxcfs', 'services'], everyS: 120, needs: 'pmxcfs' },
   {
     ...COSTLY,
@@ -99,6 +105,7 @@ export function readOutcomes(answers: FactReader, isFirstReading: boolean): Requ
     haRules: read('ha-rules', readHaRuleFiles),
     haTies: read('ha-ties', readHaTies),
     haStarts: read('ha-manager', listStarts),
+    guestOwners: read('guest-owners', readGuestOwners),
     peerLogins: read('peer-logins', readPeerLogins),
     hostNames: read('host-names', readHostNames),
     unitLogs: read('unit-log', readUnitLogs),

@@ -3,6 +3,7 @@ import type { LinkAddress } from '../../../../agent/core/changes/join/new-node.t
 import { machineScript, model, parse, readMachine, type ConfNode } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { checkPlainName } from '../../../../agent/core/conf/valid-names.ts';
+import { findingText } from '../../../../agent/core/health/finding.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
 import { corosyncVersionOf, packageOf, corosyncMajorOf } from '../../../../agent/core/health/observation/host-state.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
@@ -99,7 +100,7 @@ export async function describeNewNodes(
     const ofHost = [
       ...(await checkRemoteNode(survey.view, host, [name, link.entry.name, sshAddress])),
       corosyncCheck(survey, facts, name),
-      freeCheck(facts, name),
+      freeCheck(facts, name, survey.view),
       ...checkName(name, [...nodelist, ...nodes]),
       ...checkResolution(name, findUnresolved(nodelist, onMembers, onNewHosts[index] ?? new Map())),
       ...(choice.ok ? [] : [failed('address', 'The host has an address on every link', choice.error)]),
@@ -202,13 +203,14 @@ function corosyncCheck({ nodes, manager }: Survey, facts: HostReading | null, na
     : { ...check, state: 'warn', detail: `Corosync ${versions}: upgrade to matching versions soon.` };
 }
 
-function freeCheck(facts: HostReading | null, name: string): Check {
+function freeCheck(facts: HostReading | null, name: string, cluster: Survey['view']): Check {
   const check = { id: 'free', title: 'The host does not belong to another cluster' };
+  const deleted = cluster.findings.find(({ fault, nodes }) => fault === 'node-deleted' && nodes.includes(name));
+  const detail =
+    deleted === undefined
+      ? `${name} has the corosync.conf of another cluster. Remove it from that cluster first.`
+      : findingText(deleted);
   return facts !== null && statusOf(facts.observation) !== null
-    ? {
-        ...check,
-        state: 'fail',
-        detail: `${name} has the corosync.conf of another cluster. Remove it from that cluster first.`,
-      }
+    ? { ...check, state: 'fail', detail }
     : { ...check, state: 'pass', detail: 'The host has no cluster configuration (corosync.conf).' };
 }

@@ -27,7 +27,8 @@ export function whyNotArmed(nodes: readonly HaNodeFacts[]): string | null {
   if (manager === null) return 'No quorate node has told the state of HA';
   if (manager.disarm !== null) return 'HA is still disarmed';
   const members = quorateOf(nodes);
-  const frozen = members.flatMap(({ name }) => frozenOn(manager, name));
+  // The LRM of a node in maintenance never reports the mode "active", so its guests stay frozen until the maintenance ends.
+  const frozen = members.flatMap(({ name }) => (manager.maintained?.includes(name) ? [] : frozenOn(manager, name)));
   if (frozen.length > 0) return `${listed(frozen)} ${isOrAre(frozen)} still frozen`;
   const open = members.find(
     (member) =>

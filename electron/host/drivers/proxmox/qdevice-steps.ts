@@ -37,8 +37,13 @@ const DEVICE_MODEL = '"$(cmap_value -g quorum.device.model)"';
 const waitForVote = (nodes: readonly TrialHost[]): Promise<void> =>
   waitOnAll(nodes, 'has_qdevice_vote', 'The QDevice is not voting');
 
-const waitForRemoval = (nodes: readonly TrialHost[]): Promise<void> =>
-  waitOnAll(nodes, `[ -z ${DEVICE_MODEL} ] && ! has_process corosync-qdevice`, 'The QDevice is still in use');
+const RESET_UNIT = '! has_systemd || systemctl reset-failed corosync-qdevice 2>/dev/null; exit 0';
+
+/** The client exits with an error when its section leaves corosync.conf, which is before pvecm stops it. The unit then stays failed. */
+async function waitForRemoval(nodes: readonly TrialHost[]): Promise<void> {
+  await waitOnAll(nodes, `[ -z ${DEVICE_MODEL} ] && ! has_process corosync-qdevice`, 'The QDevice is still in use');
+  await Promise.all(nodes.map((node) => runQDeviceShell(node, RESET_UNIT)));
+}
 
 /** pmxcfs needs a moment after a join or a removal. */
 const waitForMembers = ({ nodes, runner }: QDeviceNodes): Promise<void> =>
@@ -113,8 +118,7 @@ export function setupSteps(cluster: QDeviceNodes, address: string): HostStep[] {
       ...setup,
       async run(context) {
         // The unit fails repeatedly after its installation, and systemd may refuse another start.
-        const reset = '! has_systemd || systemctl reset-failed corosync-qdevice 2>/dev/null; exit 0';
-        await Promise.all(nodes.map((node) => runQDeviceShell(node, reset)));
+        await Promise.all(nodes.map((node) => runQDeviceShell(node, RESET_UNIT)));
         await setup.run(context);
       },
       undo: undoSetup(cluster),

@@ -124,7 +124,7 @@ export class ProceduresOnPve extends AppOnCluster {
 
   async assertNoQDevice(names: readonly string[]): Promise<void> {
     await this.assertCluster(names);
-    const traces = `pidof corosync-qdevice; ls -d /etc/corosync/qdevice/net/nssdb /etc/pve/q*.* /etc/systemd/system/*.wants/corosync-qdevice.service 2>/dev/null; :`;
+    const traces = `pidof corosync-qdevice; systemctl is-failed corosync-qdevice | grep -x failed; ls -d /etc/corosync/qdevice/net/nssdb /etc/pve/q*.* /etc/systemd/system/*.wants/corosync-qdevice.service 2>/dev/null; :`;
     for (const name of names) assert.equal(await this.run(name, traces), '', name);
   }
 

@@ -1,0 +1,142 @@
+/** A part of the sixth check: each node has the host name that the cluster knows, and on Proxmox VE that name resolves to the node. */
+import { familyOf } from '../../conf/address.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import type { Facts } from '../cluster/facts.ts';
+import { listLiveNodes, listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
+import { reportFault } from '../faults/fault.ts';
+import { setHostNameStep } from '../faults/name-fixes.ts';
+import {
+  describeProblem,
+  findProblem,
+  HOST_RENAMED,
+  isLoopback,
+  OWN_NAME_FOREIGN,
+  ownNameFault,
+  quoteLookup,
+  resolverOf,
+} from '../faults/names.ts';
+import {
+  ADOPTING_ADDRESS,
+  listAddressSteps,
+  listNameSteps,
+  listOwnNameSteps,
+  listRenameSteps,
+  listRestartSteps,
+} from '../faults/pmxcfs-fixes.ts';
+import type { Finding, Remedy } from '../finding.ts';
+import { shortName } from '../observation/configured-cluster.ts';
+import { hasAgent, hasSystemd, isProxmox } from '../observation/host-state.ts';
+import { hostnameOf, valueOf } from '../observation/observation.ts';
+import { isForeignAddress, publishedAddressOf } from './management.ts';
+
+/** The name by which the cluster software looks for this host. Pacemaker needs the host name only if the nodelist has no name for it. */
+function findRequiredName({ nodeId, observation: host }: LiveNode): string | null {
+  const { addresses = [], name = null } =
+    valueOf(host.configured)?.members.find((node) => node.nodeId === nodeId) ?? {};
+  if (hasAgent(host) || isProxmox(host)) return name;
+  if (name !== null || addresses.some(({ address }) => familyOf(address) === null)) return null;
+  return valueOf(host.pacemaker)?.nodes.find((node) => node.nodeId === nodeId)?.name ?? null;
+}
+
+const CORRECT_HOSTS = "Map the name to the node's network address in /etc/hosts there.";
+
+/** `isActive`: the wrong name is in use, so any service that has started since may have read it. */
+function restoreName(facts: Facts, node: LiveNode, required: string, isActive: boolean): Remedy {
+  const text =
+    'A node cannot be renamed while it is in a cluster. If cloud-init sets the name, it needs "preserve_hostname: true".';
+  if (!isProxmox(node.observation)) return { text, steps: [setHostNameStep(node, required)] };
+  const steps = isActive ? listRestartSteps(facts, node.name) : listNameSteps(facts, node);
+  if (steps === null)
+    return { text: `${text} First map ${required} to the node's network address in /etc/hosts there.` };
+  return { text, steps: isActive ? [...steps, ...listRenameSteps(node.name)] : steps };
+}
+
+function checkHostName(facts: Facts, node: LiveNode): Finding[] {
+  const { faults, name, observation: host } = node;
+  const required = findRequiredName(node);
+  if (required === null || faults.some(({ id }) => id === 'hostname')) return [];
+  const differs = (other: string | null | undefined): other is string =>
+    Boolean(other) && shortName(other ?? '').toLowerCase() !== shortName(required).toLowerCase();
+  const current = hostnameOf(host);
+  const atBoot = hasSystemd(host) ? valueOf(host.hostNames)?.atBoot : null;
+  const atStart = isProxmox(host) ? valueOf(host.pmxcfsView)?.nodeName : null;
+  const evidence = Object.entries({
+    '"uname -n" prints': current,
+    '/etc/hostname has': atBoot,
+    '/etc/pve/.members has the nodename': atStart,
+  })
+    .filter(([, other]) => differs(other))
+    .map(([source, other]) => ({ node: name, text: `${source} ${other}.` }));
+  if (evidence.length === 0) return [];
+  const isActive = differs(current) || differs(atStart);
+  const harm = hasAgent(host) || isProxmox(host) ? 'find its guests' : 'be the same node for Pacemaker';
+  return [
+    reportFault(HOST_RENAMED, {
+      message: differs(current)
+        ? `The host name of the node ${name} is ${current}, so it cannot ${harm}.`
+        : differs(atStart)
+          ? `The services on ${name} still run under the name ${atStart}, so it cannot ${harm}.`
+          : `${name} would boot with the host name ${atBoot}, and could not ${harm}.`,
+      severity: isActive ? 'error' : 'warning',
+      nodes: [name],
+      evidence,
+      remedy: restoreName(facts, node, required, isActive),
+    }),
+  ];
+}
+
+function correctHosts(facts: Facts, node: LiveNode): Remedy {
+  const steps = listOwnNameSteps(facts, node);
+  return steps === null ? { text: CORRECT_HOSTS } : { text: "The name must resolve to the node's own address.", steps };
+}
+
+/** Debian's installer writes the host name beside 127.0.1.1. A stopped pmxcfs is left to the repair, which compares its database first. */
+function checkResolution(facts: Facts, node: LiveNode, hostname: string): Finding[] {
+  const resolver = resolverOf(node);
+  const problem = findProblem(resolver, hostname, 'any');
+  if (problem === null) return [];
+  const byHand = `${USE_REPAIR} By hand: map the name to the node's network address in /etc/hosts there, and then start pve-cluster.`;
+  return [
+    reportFault(ownNameFault(problem), {
+      message: `The name ${hostname} ${describeProblem(problem)} on ${node.name}. pve-cluster cannot start until this is fixed.`,
+      nodes: [node.name],
+      evidence: [quoteLookup(resolver, hostname)],
+      ...(node.observation.pmxcfs.state === 'absent'
+        ? { severity: 'error', fix: 'repair', remedy: byHand }
+        : { remedy: correctHosts(facts, node) }),
+    }),
+  ];
+}
+
+/** pmxcfs announces the first address of the host name that is no loopback (lookup_node_ip in src/pmxcfs/pmxcfs.c). */
+function checkOwnAddress(facts: Facts, node: LiveNode): Finding[] {
+  const { name, observation } = node;
+  const resolver = resolverOf(node);
+  const hostname = shortName(hostnameOf(observation));
+  const address = resolver.resolved.get(hostname)?.find((found) => !isLoopback(found));
+  if (address === undefined) return checkResolution(facts, node, hostname);
+  if (!isForeignAddress(facts, node, address)) return [];
+  const published = publishedAddressOf(node);
+  const isInUse = published !== null && isForeignAddress(facts, node, published);
+  const harm = isInUse
+    ? 'Migrations and consoles fail.'
+    : 'After a restart of pve-cluster, migrations and consoles would fail.';
+  const remedy = correctHosts(facts, node);
+  const restart = listRestartSteps(facts, name) ?? [];
+  return [
+    reportFault(OWN_NAME_FOREIGN, {
+      message: `${hostname} resolves to ${address} on ${name}, which is not an address of that node. ${harm}`,
+      nodes: [name],
+      evidence: [quoteLookup(resolver, hostname)],
+      remedy:
+        isInUse && remedy.steps
+          ? { text: ADOPTING_ADDRESS, steps: [...remedy.steps, ...restart, ...listAddressSteps(name)] }
+          : remedy,
+    }),
+  ];
+}
+
+export const checkOwnNames = (facts: Facts): Finding[] => [
+  ...listLiveNodes(facts).flatMap((node) => checkHostName(facts, node)),
+  ...listProxmoxNodes(facts).flatMap((node) => checkOwnAddress(facts, node)),
+];

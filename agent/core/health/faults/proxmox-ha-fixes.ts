@@ -1,0 +1,133 @@
+/** The remedies for the HA of Proxmox VE. None of them kills an HA service, because watchdog-mux would then reset the node. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import { isOrAre } from '../../counted.ts';
+import { quote } from '../../shell-word.ts';
+import type { Facts } from '../cluster/facts.ts';
+import type { PlacedService } from '../cluster/ha-placement.ts';
+import type { HaScene } from '../cluster/ha-scene.ts';
+import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
+import { haOf } from '../cluster/proxmox-ha.ts';
+import type { FixStep, Remedy } from '../finding.ts';
+import { valueOf } from '../observation/observation.ts';
+import { listUnmaskSteps } from './pmxcfs-fixes.ts';
+
+const HA_UNITS = ['pve-ha-crm', 'pve-ha-lrm'];
+
+/** The HA services want pve-cluster, which wants Corosync. Only on a member with /etc/pve does that start nothing else. */
+const listWorking = (facts: Facts): LiveNode[] =>
+  listProxmoxNodes(facts).filter(
+    ({ observation, state }) => state === 'member' && observation.pmxcfs.state === 'known',
+  );
+
+/** Enabling a unit that is enabled changes nothing, and a plain start would not last beyond the next boot. */
+const listStartSteps = (node: LiveNode): FixStep[] => [
+  ...listUnmaskSteps(node, ['watchdog-mux', ...HA_UNITS]),
+  {
+    node: node.name,
+    title: 'Start the HA services, now and at boot',
+    command: `systemctl enable --now ${HA_UNITS.join(' ')}`,
+  },
+];
+
+/** Administrators stop the HA services before work on the network, to keep the watchdogs closed. */
+const confirmEnd = (names: readonly string[]): string =>
+  `No maintenance is in progress on ${listed(names)}. Once HA is running, the watchdog resets a node that loses quorum.`;
+
+export function startHaServices(facts: Facts, names: readonly string[], text: string): Remedy {
+  const nodes = listWorking(facts).filter(({ name }) => names.includes(name));
+  if (nodes.length === 0) return { text };
+  return { text, steps: nodes.flatMap(listStartSteps), confirmation: confirmEnd(nodes.map(({ name }) => name)) };
+}
+
+/** The stop command waits for an hour for a process that is suspended (stop_wait_time in Service/pve_ha_lrm.pm). */
+export const restartLrm = (node: string): Remedy => ({
+  text: `Check the log of pve-ha-lrm on ${node} for a hung task or storage. Do not kill the process, because the watchdog would reset the node. Guests keep running during a restart.`,
+  command: 'journalctl -b -u pve-ha-lrm -n 20',
+  steps: [
+    { node, title: 'Resume pve-ha-lrm if it is suspended', command: 'systemctl kill --signal=CONT pve-ha-lrm' },
+    { node, title: 'Restart pve-ha-lrm', command: 'systemctl restart pve-ha-lrm' },
+  ],
+});
+
+export function startManager(facts: Facts, { crms }: HaScene): Remedy {
+  const stopped = facts.nodes.flatMap(({ name }) => (crms.includes(name) ? [] : name));
+  const wait = 'A new manager may wait two minutes for the lock of the old one.';
+  const remedy = startHaServices(facts, stopped, `At least one node must run pve-ha-crm. ${wait}`);
+  return remedy.steps
+    ? remedy
+    : { text: `Check the log of pve-ha-crm on each node. ${wait}`, command: 'ha-manager status' };
+}
+
+/**
+ * A node that loses quorum while HA is disarmed is not reset. After "disarm-ha ignore" its guests are not frozen either, so the armed
+ * manager would start them a second time.
+ */
+export function armHa(facts: Facts, { manager, source }: HaScene): Remedy {
+  const exposed = facts.cluster.nodes.filter(
+    ({ name, state }) =>
+      state !== 'member' && manager.services.some((service) => service.node === name && service.state !== 'freeze'),
+  );
+  const names = exposed.map(({ name }) => name);
+  if (exposed.some(({ isOn, state }) => isOn === true || state !== 'absent'))
+    return {
+      text: `Before you arm HA, bring ${listed(names)} back into the cluster or switch off the power there. Otherwise HA starts the guests a second time.`,
+    };
+  const working = listWorking(facts);
+  const stopped = working.filter(
+    (node) => haOf(node)?.runsLrm === false || valueOf(node.observation.units)?.['pve-ha-crm']?.state === 'inactive',
+  );
+  const arm = { node: source.name, title: 'Arm HA', command: 'ha-manager crm-command arm-ha' };
+  const poweredOff = names.length === 0 ? '' : ` ${listed(names)} ${isOrAre(names)} powered off.`;
+  return {
+    text: 'Arm HA when maintenance is finished.',
+    steps: [...stopped.flatMap(listStartSteps), ...(manager.disarm === null ? [] : [arm])],
+    confirmation: confirmEnd(['any node']) + poweredOff,
+  };
+}
+
+/** The manager thaws a guest only when the LRM of its node reports the mode "active" (manage in src/PVE/HA/Manager.pm). */
+export const endMaintenance = ({ source }: HaScene, name: string): Remedy => ({
+  text: `HA neither starts nor recovers these guests until ${name} leaves maintenance mode.`,
+  steps: [
+    {
+      node: source.name,
+      title: `End the maintenance mode of ${name}`,
+      command: `ha-manager crm-command node-maintenance disable ${quote(name)}`,
+    },
+  ],
+  confirmation: `The maintenance of ${name} is finished, and HA may move guests back to it.`,
+});
+
+/** In the error state, HA accepts no request but "disabled" (ha-manager(1), "Error Recovery"). */
+function listRetrySteps(node: string, { sid, wanted }: PlacedService): FixStep[] {
+  const wait = `until ha-manager status | grep -q "^service ${sid} (.*, disabled)"; do sleep 2; done`;
+  return [
+    { node, title: `Clear the error of ${sid}`, command: `ha-manager set ${quote(sid)} --state disabled` },
+    { node, title: `Wait until HA has disabled ${sid}`, command: `timeout 120 sh -c ${quote(wait)}` },
+    { node, title: `Request the state "${wanted}" again`, command: `ha-manager set ${quote(sid)} --state ${wanted}` },
+  ];
+}
+
+/** Without a manager the guests would stay disabled. On a node that is only cut off they may still run, with the watchdog closed. */
+export function retryGuests({ nodes }: Facts, ha: HaScene, services: readonly PlacedService[]): Remedy {
+  const text = 'Find the cause in the task log, and correct it. HA does not try again by itself.';
+  const away = services.flatMap(({ node }) =>
+    node === null || nodes.some(({ name, state }) => name === node && state === 'member') ? [] : node,
+  );
+  if (away.length > 0) return { text: `${text} First bring ${listed([...new Set(away)])} back into the cluster.` };
+  if (ha.isDisarmed || !ha.hasManager)
+    return { text: `${text} HA must be armed and have a manager to clear the error.` };
+  return {
+    text,
+    steps: services.flatMap((service) => listRetrySteps(ha.source.name, service)),
+    confirmation: `The cause of the error is corrected, and HA may shut down ${listed(services.map(({ sid }) => sid))} if still running.`,
+  };
+}
+
+export const startWatchdogMux = (nodes: readonly LiveNode[]): Remedy => ({
+  text: 'The HA services start watchdog-mux at boot. If it fails again, check the watchdog module in /etc/default/pve-ha-manager.',
+  steps: nodes.flatMap((node) => [
+    ...listUnmaskSteps(node, ['watchdog-mux']),
+    { node: node.name, title: 'Start watchdog-mux', command: 'systemctl start watchdog-mux' },
+  ]),
+});

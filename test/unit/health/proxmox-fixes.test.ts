@@ -1,0 +1,171 @@
+/** The conditions under which a fix for Proxmox VE gets other steps, or none. hosts/fixes/fixes-proxmox runs the usual ones. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { describe, test } from 'node:test';
+import { cmapOf } from '../../../agent/core/conf/cmap.ts';
+import { removeNode, setConfigVersion } from '../../../agent/core/conf/index.ts';
+import { listHostsSteps } from '../../../agent/core/health/faults/name-fixes.ts';
+import type { Finding } from '../../../agent/core/health/finding.ts';
+import type { ClusterState } from '../../../electron/host/api.ts';
+import { conf, NAMES, partition, said, STOPPED } from '../adopted/recorded-cluster.ts';
+import {
+  assess,
+  groups,
+  haFiles,
+  logins,
+  manager,
+  members,
+  on,
+  read,
+  see,
+  unit,
+  type Answers,
+  type Scene,
+} from './proxmox-scenes.ts';
+
+const find = ({ findings }: ClusterState, fault: string): Finding =>
+  findings.find((found) => found.fault === fault) ?? assert.fail(JSON.stringify(findings));
+
+const stepsOf = (view: ClusterState, fault: string): string =>
+  (find(view, fault).remedy?.steps ?? []).map(({ command, node }) => `${node}: ${command}`).join('\n');
+
+/** db1 has left the partition. */
+const withoutDb1 =
+  (all: Answers): Scene =>
+  (name) => ({
+    ...all,
+    guests: '',
+    quorum: name === 'db1' ? partition([1], 3) : partition([2, 3], 3, NAMES.indexOf(name) + 1),
+  });
+
+describe('a restart of pve-cluster', () => {
+  const hung = { 'tree-hangs': 'yes', 'tree-conf': { kind: 'late' } } as const;
+
+  test('comes after everything that would keep it from starting', () => {
+    const broken = { ...hung, 'host-names': '/etc/hostname db2\ndb2', units: unit('pve-cluster', 'active', 'masked') };
+    assert.match(
+      stepsOf(see(on('db2', broken)), 'pmxcfs-hangs'),
+      /^db2: .*'\$a 10\.243\.114\.2 db2' \/etc\/hosts\ndb2: systemctl unmask pve-cluster\ndb2: systemctl restart pve-cluster$/,
+    );
+  });
+
+  test('starts no Corosync that is stopped, because its file may be outdated', () => {
+    const stopped = { ...STOPPED, running: 'pmxcfs' };
+    assert.match(stepsOf(see(on('db2', { ...stopped, ...hung })), 'pmxcfs-hangs'), /--job-mode=ignore-requirements/);
+    const absent = find(see(on('db2', { ...stopped, running: '', 'tree-mount': said('', 1) })), 'no-tree');
+    assert.equal(absent.fix, 'repair');
+    assert.doesNotMatch(absent.remedy?.text ?? '', /systemctl/);
+  });
+
+  test('is left to the console where the app is locked out', () => {
+    const { fix, remedy } = find(
+      assess(
+        read(() => ({ 'process-groups': groups([1, 2]) })),
+        ['db3'],
+      ),
+      'pmxcfs-gave-up',
+    );
+    assert.deepEqual([fix, remedy?.steps?.at(-1)?.node], ['commands', 'db3']);
+    assert.match(remedy?.text ?? '', /root's password/);
+  });
+});
+
+test('the correction of /etc/hosts keeps the domain, the aliases and the other hosts', () => {
+  const [step] = listHostsSteps('db1', 'db1', '192.0.2.1', ['127.0.0.1', '192.0.2.9']);
+  const command = step?.command.replace(' -i.bak', '').replace(' /etc/hosts', '') ?? assert.fail();
+  const lines = {
+    '127.0.0.1 localhost db1': '127.0.0.1 localhost',
+    '192.0.2.9\tdb1.example.com db1 pvelocalhost': '192.0.2.1\tdb1.example.com db1 pvelocalhost',
+    '192.0.2.9 db10 db1 backup': '192.0.2.9 db10 backup',
+    '192.0.2.99 db1-ipmi': '192.0.2.99 db1-ipmi',
+    '2001:db8::1 db1': '2001:db8::1 db1',
+    '# 192.0.2.9 db1': '# 192.0.2.9 db1',
+  };
+  const output = execFileSync('sh', ['-c', command], { input: Object.keys(lines).join('\n'), encoding: 'utf8' });
+  assert.deepEqual(output.split('\n'), Object.values(lines));
+});
+
+test('a renamed host gets its name back before any service restarts, and no restart if the name is not in use yet', () => {
+  const renamed = {
+    system: 'new\nsystemd',
+    'host-names': '/etc/hostname new\nnew 10.243.114.1',
+    'tree-members': members('new'),
+  };
+  assert.match(
+    stepsOf(see(on('db1', renamed)), 'host-renamed'),
+    /10\.243\.114\.1 db1.*set-hostname db1.*restart pve-cluster.*restart pve-ha-crm.*restart pve-ha-lrm$/s,
+  );
+  const later = on('db1', { 'host-names': '/etc/hostname new\ndb1 10.243.114.1' });
+  assert.equal(stepsOf(see(later), 'host-renamed'), 'db1: hostnamectl set-hostname db1');
+});
+
+test('a new host key is published only after a confirmation', () => {
+  const refused: Scene = (name) => ({
+    'peer-logins': logins(name, (to) => (to === 'db3' ? 'Host key verification failed.' : '')),
+  });
+  assert.equal(stepsOf(see(refused), 'login-failed'), 'db3: pvecm updatecerts');
+  assert.match(find(see(refused), 'login-failed').remedy?.confirmation ?? '', /replaced on purpose/);
+});
+
+describe('HA', () => {
+  test('services are unmasked and enabled, and not only started', () => {
+    const masked = on('db3', { 'ha-node': 'watchdog closed', units: unit('pve-ha-lrm', 'inactive', 'masked') });
+    assert.equal(
+      stepsOf(see(masked), 'lrm-dead'),
+      'db3: systemctl unmask pve-ha-lrm\ndb3: systemctl enable --now pve-ha-crm pve-ha-lrm',
+    );
+  });
+
+  test('is not armed while a node that is cut off may run guests that are not frozen', () => {
+    const ignoring = manager({ state: 'started' }).replace('{', '{"disarm":{"mode":"ignore","state":"disarmed"},');
+    const hosts = read(withoutDb1({ 'ha-manager': ignoring, 'ha-node': 'watchdog closed\nlrm running' }));
+    assert.equal(stepsOf(assess(hosts), 'ha-disarmed'), '');
+    const { confirmation = '', steps = [] } = find(assess(hosts, ['db1']), 'ha-disarmed').remedy ?? {};
+    assert.deepEqual([/db1 is powered off/.test(confirmation), steps.length], [true, 1]);
+  });
+
+  test('gives a guest in the error state its former request, and leaves it alone on a node that is away', () => {
+    const failed = { 'ha-manager': manager({ state: 'error' }), 'ha-files': haFiles({}, 'stopped') };
+    assert.match(
+      stepsOf(
+        see(() => failed),
+        'guest-failed',
+      ),
+      /--state disabled\n.*until.*\n.*--state stopped$/,
+    );
+    assert.equal(stepsOf(assess(read(withoutDb1(failed)), ['db1']), 'guest-failed'), '');
+  });
+});
+
+test('of a guest that runs twice, the copy without the configuration stops, unless a node has an /etc/pve of its own', () => {
+  const twice = { guests: 'vm:100', 'guest-owners': '"100": { "node": "db2", "type": "qemu", "version": 1 }' };
+  assert.deepEqual(
+    find(
+      see(() => twice),
+      'running-twice',
+    ).remedy?.steps?.map(({ node }) => node),
+    ['db1', 'db3'],
+  );
+  const local = on('db3', { 'tree-members': '{"nodename": "db3", "version": 0}' }, twice);
+  assert.equal(stepsOf(see(local), 'running-twice'), '');
+});
+
+test('a node that was deleted while running can be separated, and added again while the cluster has its directory', () => {
+  const removed = removeNode(conf, 3);
+  const text = setConfigVersion(removed.ok ? removed.value : assert.fail(), 99);
+  const seeDeleted = (all: Answers): Finding => {
+    const rest = (name: string): Answers => ({
+      conf: text,
+      'tree-conf': text,
+      cmap: [...cmapOf(text)].map(([key, value]) => `${key} (str) = ${value}`).join('\n'),
+      quorum: partition([1, 2], 2, NAMES.indexOf(name) + 1),
+    });
+    return find(
+      see((name) => ({ ...all, ...(name === 'db3' ? { ...STOPPED, running: 'pmxcfs' } : rest(name)) })),
+      'node-deleted',
+    );
+  };
+  const { fix, remedy } = seeDeleted({});
+  assert.deepEqual([fix, remedy?.action], ['repair', { kind: 'separate-node', nodeId: 3, name: 'db3' }]);
+  assert.equal(seeDeleted({ 'ha-files': haFiles().replace(/.*db3.*/, '') }).fix, 'remedy');
+});
