@@ -126,6 +126,10 @@ function choose({ run }: Offer): unknown {
 </template>
 
 <style scoped>
+.fold + .buttons {
+  margin-top: var(--gap-1);
+}
+
 .buttons,
 .commands {
   margin-top: var(--gap-2);
@@ -136,10 +140,11 @@ function choose({ run }: Offer): unknown {
 }
 
 .fold {
-  margin-top: 2px;
+  margin-top: var(--gap-1);
 }
 
 summary {
+  padding-block: var(--gap-1);
   cursor: pointer;
 }
 </style>

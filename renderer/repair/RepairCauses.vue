@@ -44,7 +44,7 @@ function select({ finding: found, isSelected }: RepairCause): void {
       <span>Include in the repair</span>
     </label>
     <FixCommands
-      v-else-if="cause.finding?.remedy?.steps?.length && cause.commands?.length"
+      v-else-if="cause.finding?.remedy?.steps?.length"
       :cluster-id="clusterId"
       :finding="cause.finding"
       @gone="emit('choose', {})"

@@ -91,11 +91,7 @@ export interface Finding {
   readonly isUrgent?: true;
 }
 
-/** Maintenance mode may be on purpose, so only errors lead to the commands. A finding with a button of its own needs none. */
-export const isRepairable = ({ fix, remedy, severity }: Finding): boolean =>
-  fix === 'repair' ||
-  fix === 'steps' ||
-  (fix === 'commands' && severity === 'error' && remedy?.action === undefined && remedy?.steps === undefined);
+export const isRepairable = ({ fix }: Finding): boolean => fix === 'repair' || fix === 'steps';
 
 /** Repair follows advice, and switches on what an administrator has switched off, only when it is asked to. */
 export const isFixedByDefault = (found: Finding): boolean =>

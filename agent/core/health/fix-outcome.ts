@@ -34,6 +34,10 @@ export const isSameFault = (target: FixTarget, { fault, id, nodes, subjects = []
 export const listFreshFindings = ({ assessment, checkup }: FreshFacts): Finding[] =>
   [...assessment.allFindings, ...(checkup?.findings ?? [])].flatMap(withEffects);
 
+/** Only our agent tells of a host of the demo, or of a lab without root, so the check of a reboot never gets an answer there. */
+export const listUnwatched = ({ nodes }: Assessment): string[] =>
+  nodes.flatMap(({ host, name }) => (host?.observation.source === 'agent' && !host.observation.hostNames ? name : []));
+
 /** A rule finds nothing without its facts, so a missing finding proves nothing then. */
 function whyUnread({ fault, sources }: FixTarget, { assessment, checkup }: FreshFacts): string | null {
   const { cluster, hosts, nodes } = assessment.facts;
@@ -67,10 +71,11 @@ export function evaluateFix(
   const { nodes, verdict } = fresh.assessment;
   const names = [...target.subjects, ...target.nodes];
   const offline = nodes.flatMap(({ host, name }) => (host?.isLive === true ? [] : name));
+  const unread = [...offline, ...(target.check === 'reboot' ? listUnwatched(fresh.assessment) : [])];
   const isRelevant = ({ finding, subjects }: CheckResult): boolean =>
     overlap(names, subjects) &&
     (finding === undefined
-      ? subjects.length === 0 || subjects.some((name) => !offline.includes(name))
+      ? subjects.length === 0 || subjects.some((name) => !unread.includes(name))
       : !isKnown(finding));
   const results = verdict.checks.find(({ id }) => id === target.check)?.results.filter(isRelevant) ?? [];
   const failed = results.find(({ answer }) => answer === 'no')?.finding;

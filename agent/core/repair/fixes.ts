@@ -32,7 +32,8 @@ const isEffect = ({ check }: Finding): boolean => check === 'recovery' || check 
 const runsAlone = ({ check, remedy }: Finding): boolean =>
   check === 'quorum' || check === 'configuration' || remedy?.confirmation !== undefined;
 
-function toCause(finding: Finding, isSelected: boolean | undefined): RepairCause {
+/** `isSelected`: missing where Repair cannot run the steps. */
+export function toCause(finding: Finding, isSelected?: boolean): RepairCause {
   const { evidence, message, nodes, remedy } = finding;
   return {
     kind: 'finding',
@@ -74,7 +75,12 @@ export function withFixes(
   const shown = all.filter((found) => choiceOf(found) !== undefined || (isNotable(found) && !mustWait(found)));
   const selected = shown.filter((found) => isRunnable(found) && (choiceOf(found) ?? isFixedByDefault(found)));
   const causes = shown.map((found) => toCause(found, isRunnable(found) ? selected.includes(found) : undefined));
-  if (selected.length === 0) return { ...plan, causes: [...causes, ...plan.causes] };
+  const hung = shown.flatMap((found) => (entryOf(found).precedesRepair === true ? found.nodes : []));
+  // The planner has its own command for a process that hangs, and one fault must not get two.
+  const others = plan.causes.filter(
+    ({ kind, nodes }) => kind !== 'service-hung' || !nodes.every((name) => hung.includes(name)),
+  );
+  if (selected.length === 0) return { ...plan, causes: [...causes, ...others] };
 
   const keepsPlan = hasOwnSteps && !selected.some((found) => runsAlone(found) || entryOf(found).precedesRepair);
   const own = keepsPlan ? plan.steps : [];
@@ -93,7 +99,7 @@ export function withFixes(
     isPostponed && cause.advice === null ? { ...cause, advice: 'Run Repair again after these steps.' } : cause;
   const fixed: RepairPlan = {
     ...plan,
-    causes: [...causes, ...plan.causes.filter(({ kind }) => kind !== 'unknown').map(postpone)],
+    causes: [...causes, ...others.filter(({ kind }) => kind !== 'unknown').map(postpone)],
     steps: [...own, ...added.map((step, index) => ({ id: `${own.length + index + 1}-fix`, ...step }))],
     confirmations: [...(keepsPlan ? plan.confirmations : []), ...confirmations],
     // The blockers, warnings and notes of the planner are about its own steps.

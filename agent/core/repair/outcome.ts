@@ -5,6 +5,7 @@ import { isOrAre } from '../counted.ts';
 import type { Answer, CheckResult } from '../health/checks/check.ts';
 import type { Assessment } from '../health/cluster/assess.ts';
 import { withEffects, type CheckId, type Finding } from '../health/finding.ts';
+import { listUnwatched } from '../health/fix-outcome.ts';
 import { haveSameSettings } from './conf-files.ts';
 import type { ServiceName } from './evidence.ts';
 import { diskConfOf } from './host.ts';
@@ -54,12 +55,7 @@ function isOwed(found: Finding, plan: RepairPlan, before: Assessment): boolean {
   if (id === 'forced-quorum') return abandoned.length === 0;
   const isOld = resultsOf(before).some(({ finding }) => finding?.id === id && finding.nodes.join() === nodes.join());
   const started = listStarted(plan, check === 'quorum' ? 'corosync' : 'pmxcfs');
-  return (
-    fix === 'repair' ||
-    (fix === 'commands' && remedy?.steps === undefined) ||
-    !isOld ||
-    nodes.some((name) => started.includes(name))
-  );
+  return fix === 'repair' || !isOld || nodes.some((name) => started.includes(name));
 }
 
 /** No check knows what the plan has installed. Our agent's removal of nodes changes the file again. */
@@ -81,9 +77,11 @@ export function findRemainingFaults(plan: RepairPlan, before: Assessment, now: A
   const repaired = plan.nodes.flatMap(({ hostId, name }) =>
     hostId === null || listAbandoned(plan).includes(name) ? [] : name,
   );
-  const silent = (['quorum', 'configuration', 'reboot'] as const).flatMap((check) =>
-    listSubjects(now, check, 'unknown'),
-  );
+  const silent = [
+    ...listSubjects(now, 'quorum', 'unknown'),
+    ...listSubjects(now, 'configuration', 'unknown'),
+    ...listSubjects(now, 'reboot', 'unknown').filter((name) => !listUnwatched(now).includes(name)),
+  ];
   const unconfirmed = repaired.filter((name) => silent.includes(name));
   if (unconfirmed.length > 0) return [`The state of ${listed(unconfirmed)} is unknown.`];
 

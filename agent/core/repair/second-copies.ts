@@ -74,7 +74,7 @@ export function listSecondCopyStops(
   plan: RepairPlan,
 ): ManualCommand[] | null {
   const keeper = findKeeper(evidence, plan);
-  if (keeper === undefined) return [];
+  if (keeper === undefined || evidence.kind === 'agent') return [];
   if (evidence.kind === 'proxmox') {
     const stops = stopGuestCopies(ids, keeper, evidence, plan);
     const manual = stops.flatMap(({ isStep, ...command }) => (isStep ? [] : command));

@@ -29,7 +29,7 @@ function listCommands(
   request: RepairRequest = {},
 ): string[] {
   const evidence = cluster.evidence(change);
-  const found = finding('running-twice', 'error', `${id} is running twice.`);
+  const found = { ...finding('running-twice', 'error', `${id} is running twice.`), subjects: [id] };
   const { causes } = withAssessedCauses(cluster.plan(request, evidence), [found], evidence);
   return (causes[0]?.commands ?? []).map(({ command, where }) => `${where}: ${command}`);
 }

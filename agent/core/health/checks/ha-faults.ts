@@ -10,7 +10,7 @@ export const RUNNING_TWICE: Fault = {
   during: 'never',
   explanation: 'A guest or resource runs on two nodes at once, which can corrupt its data.',
   explains: ['ha-failed'],
-  fix: 'commands',
+  fix: 'diagnosis',
 };
 
 export const HA_FAILED: Fault = {

@@ -40,7 +40,7 @@ export interface Fault {
   /** The description of this fault in the manual. */
   readonly explanation: string;
   /** `repair` where the planner of Repair fixes it. Otherwise the fix of a finding follows from its remedy. */
-  readonly fix?: Fix;
+  readonly fix?: Exclude<Fix, 'commands' | 'steps'>;
   /** Repair runs its steps before those of the planner, because it hides facts or would make those steps fail. */
   readonly precedesRepair?: true;
   /** Missing where a check or a node reports the fault. `hosts`: those that answer now. */

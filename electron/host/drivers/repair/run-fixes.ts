@@ -28,12 +28,15 @@ interface FixRun {
 export const listSelected = ({ causes }: RepairPlan): Finding[] =>
   causes.flatMap(({ finding, isSelected }) => (isSelected === true && finding) || []);
 
+/** False for a finding that only a health check has. */
+export const isLiveFinding = (found: Finding, { assessment }: ClusterEvidence): boolean =>
+  assessment.allFindings.some((live) => findingKey(live) === findingKey(found));
+
 export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>, run: FixRun): HostStep[] {
   const { before, clusterId, plan, signal } = run;
   const fixed = listSelected(plan);
   if (fixed.length === 0) return [];
-  const liveKeys = before.assessment.allFindings.map(findingKey);
-  const isLive = (found: Finding): boolean => liveKeys.includes(findingKey(found));
+  const isLive = (found: Finding): boolean => isLiveFinding(found, before);
   const output: string[] = [];
 
   /** An earlier step may have ended the fault, and a node that was confirmed as off may have come back. */

@@ -22,7 +22,7 @@ import { HaHold } from '../proxmox/disarm.ts';
 import { until } from '../adopted/wait.ts';
 import type { DriverContext } from '../driver.ts';
 import { collectEvidence, assessAgain, listLogins } from './collect-evidence.ts';
-import { listFixSteps, listSelected } from './run-fixes.ts';
+import { isLiveFinding, listFixSteps, listSelected } from './run-fixes.ts';
 
 /** The commands limit their own waits. Pacemaker's unit allows 30 minutes for a stop, and SBD_DELAY_START delays its start. */
 const STEP_MS = 15 * 60_000;
@@ -39,13 +39,12 @@ async function review({ checkups, fleet }: DriverContext, clusterId: string, req
   const cluster = fleet.cluster(clusterId);
   const { adopted, members } = cluster;
   const planned = planRepair(evidence, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
-  const explained = withAssessedCauses(
-    adopted === null ? withNodeOutages(planned, members) : planned,
+  const sources = { findings: allFindings, news: checkups.stateOf(cluster).last?.news ?? [], logins };
+  const plan = withAssessedCauses(
+    withFixes(adopted === null ? withNodeOutages(planned, members) : planned, sources, request, evidence),
     adopted === null ? findings.filter(({ fix }) => fix === 'repair' || fix === 'diagnosis') : findings,
     evidence,
   );
-  const news = checkups.stateOf(cluster).last?.news ?? [];
-  const plan = withFixes(explained, { findings: allFindings, news, logins }, request, evidence);
   const digest = hash('sha256', JSON.stringify([plan.steps, plan.confirmations]));
   return { evidence, plan: { ...plan, id: `${stamp}-${digest.slice(0, 16)}` } };
 }
@@ -65,7 +64,7 @@ async function verifyPlan(context: DriverContext, clusterId: string, request: Re
   const planAgain = () => review(context, clusterId, request, planId.slice(0, STAMP_LENGTH));
   let { evidence, plan } = await planAgain();
   // A finding of the last health check may be minutes old.
-  if (listSelected(plan).some((found) => !evidence.assessment.allFindings.includes(found))) {
+  if (!listSelected(plan).every((found) => isLiveFinding(found, evidence))) {
     await context.checkups.run(clusterId, true);
     ({ evidence, plan } = await planAgain());
   }
