@@ -20,7 +20,6 @@ export interface ProofRig {
 const FINDING_MS = 150_000;
 const REPAIR_MS = 420_000;
 const VERIFY_MS = 60_000;
-/** A plan is refused when the cluster has changed since, and a fix may have to wait for a second run. */
 const MAX_REPAIRS = 3;
 
 const log = (line: string): void => console.log(`${new Date().toISOString().slice(11, 19)} ${line}`);
@@ -156,24 +155,24 @@ async function applyFixes<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof
       findCauses(rig, faults).filter(({ fix }) => fix === 'steps' || (fix === 'repair' && (!byHand || request))),
     );
   const choices = proofs.reduce<RepairRequest>((made, { request }) => ({ ...made, ...request }), {});
-  let repairs = 0;
-  let refusal: string | null = null;
-  const hasRepaired = async (): Promise<boolean> => {
-    const due = listDue();
-    if (due.length === 0) return true;
-    refusal = await repair(rig, due, choices);
-    if (refusal !== null) log(refusal);
-    if (refusal !== null) return false;
+  for (let run = 0; run < MAX_REPAIRS; run += 1) {
+    let refusal: string | null = null;
+    let isMixed = false;
+    const hasRepaired = async (): Promise<boolean> => {
+      const due = listDue();
+      isMixed = new Set(due.map(({ fix }) => fix)).size > 1;
+      refusal = due.length === 0 ? null : await repair(rig, due, choices);
+      if (refusal !== null) log(refusal);
+      return refusal === null;
+    };
+    assert.ok(await until(hasRepaired, VERIFY_MS, 3000), `${refusal}\n${describeShown(rig)}`);
     // A fix of the quorum or the configuration postpones the planner's steps.
-    const isMixed = new Set(due.map(({ fix }) => fix)).size > 1;
-    if (isMixed)
-      await readAgain(
-        rig,
-        proofs.flatMap(({ faults }) => faults),
-      );
-    return !isMixed || ++repairs === MAX_REPAIRS;
-  };
-  assert.ok(await until(hasRepaired, VERIFY_MS, 3000), `${refusal}\n${describeShown(rig)}`);
+    if (!isMixed) break;
+    await readAgain(
+      rig,
+      proofs.flatMap(({ faults }) => faults),
+    );
+  }
   return all;
 }
 

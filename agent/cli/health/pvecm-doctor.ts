@@ -42,7 +42,7 @@ const findingLines = ({ effects = [], evidence, message, remedy, severity }: Fin
   ...(remedy?.isTemporary ? [`  ${NOT_LASTING}`] : []),
 ];
 
-function checkupText(checkup: Checkup): string {
+export function checkupText(checkup: Checkup): string {
   const { examined, findings, silent } = checkup;
   const gaps = uncheckedWords(checkup);
   const lacking = silent.length === 0 ? '' : ` ${listed(silent.map(({ name }) => name))} did not respond.`;

@@ -24,6 +24,9 @@ const ORDER: readonly (CheckId | undefined)[] = [
   'workloads',
 ];
 
+const comesFirst = (found: Finding): boolean => entryOf(found).precedesRepair === true;
+const rankOf = (found: Finding): number => (comesFirst(found) ? -1 : ORDER.indexOf(found.check));
+
 const stepsOf = ({ remedy }: Finding) => remedy?.steps ?? [];
 
 const isEffect = ({ check }: Finding): boolean => check === 'recovery' || check === 'workloads';
@@ -62,27 +65,25 @@ export function withFixes(
   const liveKeys = findings.map(findingKey);
   const all = [...findings, ...news.filter((found) => !liveKeys.includes(findingKey(found)))]
     .filter((found) => stepsOf(found).length > 0)
-    .sort((a, b) => ORDER.indexOf(a.check) - ORDER.indexOf(b.check));
+    .sort((a, b) => rankOf(a) - rankOf(b));
   const hasOwnSteps = plan.steps.length > 0;
   const isDisturbed = plan.causes.some(({ kind }) => kind === 'network' || kind === 'service-hung');
   // Most findings are effects of what the planner repairs, and go away by themselves.
   const mustWait = (found: Finding): boolean =>
-    entryOf(found).precedesRepair !== true &&
-    found.impact !== 'data' &&
-    (hasOwnSteps || (isDisturbed && isEffect(found)));
+    !comesFirst(found) && found.impact !== 'data' && (hasOwnSteps || (isDisturbed && isEffect(found)));
   const isNotable = (found: Finding): boolean =>
     findings.includes(found) ? found.severity !== 'info' : isFixedByDefault(found);
   const shown = all.filter((found) => choiceOf(found) !== undefined || (isNotable(found) && !mustWait(found)));
   const selected = shown.filter((found) => isRunnable(found) && (choiceOf(found) ?? isFixedByDefault(found)));
   const causes = shown.map((found) => toCause(found, isRunnable(found) ? selected.includes(found) : undefined));
-  const hung = shown.flatMap((found) => (entryOf(found).precedesRepair === true ? found.nodes : []));
+  const hung = shown.flatMap((found) => (comesFirst(found) ? found.nodes : []));
   // The planner has its own command for a process that hangs, and one fault must not get two.
   const others = plan.causes.filter(
     ({ kind, nodes }) => kind !== 'service-hung' || !nodes.every((name) => hung.includes(name)),
   );
   if (selected.length === 0) return { ...plan, causes: [...causes, ...others] };
 
-  const keepsPlan = hasOwnSteps && !selected.some((found) => runsAlone(found) || entryOf(found).precedesRepair);
+  const keepsPlan = hasOwnSteps && !selected.some((found) => runsAlone(found) || comesFirst(found));
   const own = keepsPlan ? plan.steps : [];
   const added = selected.flatMap((found) =>
     stepsOf(found).map(({ command, node, title }): Omit<RepairStep, 'id'> => {
@@ -90,21 +91,23 @@ export function withFixes(
       return { title, where: node, hostId: logins.get(node)?.id ?? '', command, input: null, action };
     }),
   );
-  const confirmations = selected.flatMap((found) => {
+  const confirmations = selected.flatMap((found, index) => {
     const text = found.remedy?.confirmation;
-    return text === undefined ? [] : { id: findingKey(found), text };
+    return text === undefined ? [] : { id: `fix-${index + 1}`, text };
   });
-  const isPostponed = !keepsPlan && (hasOwnSteps || plan.blockers.length > 0);
+  const isPartial =
+    !keepsPlan && (hasOwnSteps || plan.blockers.length > 0 || others.some(({ advice }) => advice === null));
   const postpone = (cause: RepairCause): RepairCause =>
-    isPostponed && cause.advice === null ? { ...cause, advice: 'Run Repair again after these steps.' } : cause;
+    isPartial && cause.advice === null ? { ...cause, advice: 'Run Repair again after these steps.' } : cause;
   const fixed: RepairPlan = {
     ...plan,
     causes: [...causes, ...others.filter(({ kind }) => kind !== 'unknown').map(postpone)],
     steps: [...own, ...added.map((step, index) => ({ id: `${own.length + index + 1}-fix`, ...step }))],
     confirmations: [...(keepsPlan ? plan.confirmations : []), ...confirmations],
+    ...(isPartial && { isPartial }),
     // The blockers, warnings and notes of the planner are about its own steps.
     blockers: [],
-    notes: keepsPlan ? plan.notes : [],
+    notes: keepsPlan ? plan.notes : plan.blockers.map((reason) => `The rest of the repair cannot run yet: ${reason}`),
     warnings: [
       ...(keepsPlan ? plan.warnings : []),
       ...selected.flatMap(({ remedy }) =>

@@ -213,6 +213,8 @@ export interface RepairPlan {
   readonly steps: readonly RepairStep[];
   /** The same steps for a machine that can log in to the nodes. Empty without steps. */
   readonly script: string;
+  /** The steps of the planner wait for a second run, because a fix must come first. */
+  readonly isPartial?: true;
   /** The directory on each node that gets the backups. */
   readonly backupDirectory: string;
 }

@@ -1,6 +1,8 @@
 /** The steps of findings in a plan, and the check that tells whether they have worked. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { printedFindings } from '../../../agent/cli/health/printed-findings.ts';
+import { checkupText } from '../../../agent/cli/health/pvecm-doctor.ts';
 import { entryOf } from '../../../agent/core/health/faults/catalogue.ts';
 import { annotate, reportFault, type Fault, type Occurrence } from '../../../agent/core/health/faults/fault.ts';
 import {
@@ -95,13 +97,23 @@ test("a fix waits for the planner's steps, follows them on request, and replaces
   const both = plan(cluster, [effect], choose(effect));
   assert.deepEqual([both.steps.slice(0, -1), listFixes(both)], [own.steps, ['n2 fix-guest']]);
   for (const found of [createFinding('a', 'quorum'), createFinding('a', 'recovery', { confirmation: 'n3 is off.' })]) {
-    const { causes, steps } = plan(cluster, [found], choose(found));
+    const { causes, isPartial, steps } = plan(cluster, [found], choose(found));
+    assert.equal(isPartial, true);
     assert.deepEqual(
       steps.map(({ command }) => command),
       ['fix-a'],
     );
     assert.match(causes.find(({ kind }) => kind === 'authkey')?.advice ?? '', /Run Repair again/);
   }
+});
+
+test('pvecm doctor prints the steps that Repair runs', () => {
+  const findings = [createFinding('a', 'quorum', { confirmation: 'n3 is off.', isTemporary: true })];
+  assert.match(
+    checkupText({ verdict: 'error', findings, examined: ['n2'], silent: [], unchecked: [] }),
+    /Fix: Do this\.\n {2}Confirm this first: n3 is off\.\n {2}Run on n2: fix-a\n {2}This fix does not last/,
+  );
+  assert.deepEqual(printedFindings(findings)[0]?.remedy?.steps, [{ node: 'n2', title: 'Fix a', command: 'fix-a' }]);
 });
 
 test('a place that has only text still gives the commands', () => {

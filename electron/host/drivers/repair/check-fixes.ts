@@ -1,8 +1,19 @@
 /** Reads a cluster again to see whether a fix has worked, after the steps of a repair and for "Check again". */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { entryOf } from '../../../../agent/core/health/faults/catalogue.ts';
-import { findingKey, toFixTarget, type Finding, type FixTarget } from '../../../../agent/core/health/finding.ts';
-import { evaluateFix, type FixOutcome, type FreshFacts } from '../../../../agent/core/health/fix-outcome.ts';
+import {
+  findingKey,
+  toFixTarget,
+  withEffects,
+  type Finding,
+  type FixTarget,
+} from '../../../../agent/core/health/finding.ts';
+import {
+  evaluateFix,
+  isSameFault,
+  type FixOutcome,
+  type FreshFacts,
+} from '../../../../agent/core/health/fix-outcome.ts';
 import { throwIfCancelled } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { pollDelayMs } from '../adopted/wait.ts';
@@ -13,16 +24,24 @@ import { assessAgain } from './collect-evidence.ts';
 const HOLD_MS = 3000;
 /** The slow facts are read only at these times, because fail2ban bans a node after five refused logins. */
 const COMPLETE_AT_MS = [0, 15_000, 60_000];
-
-const needsCheckup = ({ fault }: FixTarget): boolean => entryOf({ id: fault }).healthCheck !== undefined;
+/** After this time, the first part of a repair only has to end its own faults. */
+const PARTIAL_MS = 20_000;
 
 export async function checkAgain(
-  { checkups, fleet }: DriverContext,
+  { applyChecks, checkups, fleet }: DriverContext,
   clusterId: string,
   target: FixTarget,
 ): Promise<FixOutcome> {
+  const findSame = (findings: readonly Finding[] = []): Finding | undefined =>
+    findings.flatMap(withEffects).find((found) => isSameFault(target, found));
+  const needsCheckup =
+    entryOf({ id: target.fault }).healthCheck !== undefined ||
+    findSame(checkups.stateOf(fleet.cluster(clusterId)).last?.findings) !== undefined;
   const assessment = await assessAgain(fleet, clusterId, 'complete');
-  return evaluateFix(target, { assessment, checkup: needsCheckup(target) ? await checkups.run(clusterId) : null });
+  const checkup = needsCheckup ? await checkups.run(clusterId) : null;
+  // The view has a few findings that no assessment of the nodes has, such as those of a trial.
+  const shown = findSame(applyChecks.addTo(fleet.cluster(clusterId)).findings);
+  return shown === undefined ? evaluateFix(target, { assessment, checkup }) : { state: 'remains', finding: shown };
 }
 
 interface AwaitedFixes {
@@ -31,6 +50,8 @@ interface AwaitedFixes {
   readonly otherKeys: readonly string[];
   /** Only a health check sees one of the fixed findings. */
   readonly needsCheckup: boolean;
+  /** The planner has yet to repair other faults, which may keep the checks from passing. */
+  readonly isPartial: boolean;
   readonly timeoutMs: number;
 }
 
@@ -49,9 +70,9 @@ export async function waitForFixes(
   signal: AbortSignal,
 ): Promise<{ readonly hasWorked: boolean; readonly sentences: readonly string[] }> {
   const targets = awaited.fixed.map(toFixTarget);
-  const describe = (fresh: FreshFacts, keys: readonly string[]): string[] => [
+  const describe = (fresh: FreshFacts, keys: readonly string[], some: readonly FixTarget[] = targets): string[] => [
     ...new Set(
-      targets.flatMap((target) =>
+      some.flatMap((target) =>
         describeOutcome(evaluateFix(target, fresh, (found) => keys.includes(findingKey(found)))),
       ),
     ),
@@ -68,7 +89,12 @@ export async function waitForFixes(
     try {
       const assessment = await assessAgain(fleet, clusterId, isComplete ? 'complete' : 'settled');
       const fresh = { assessment, checkup: awaited.needsCheckup ? await checkups.run(clusterId, true) : null };
-      failures = describe(fresh, awaited.otherKeys);
+      const isExcused = awaited.isPartial && waitedMs >= PARTIAL_MS;
+      failures = describe(
+        fresh,
+        awaited.otherKeys,
+        isExcused ? targets.map((target) => ({ ...target, check: null })) : targets,
+      );
       if (failures.length === 0 && hasPassed) return { hasWorked: true, sentences: describe(fresh, []) };
     } catch (error) {
       failures = [messageOf(error)];

@@ -54,7 +54,10 @@ export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>,
     return steps.filter(isDue).length >= due.length || steps.every(isDue) ? steps.filter(isDue) : [];
   }
 
-  const steps = fixed.flatMap((found) => {
+  // Findings with the same key are selected together, and count as one fix.
+  const steps = [...Map.groupBy(fixed, findingKey).values()].flatMap((same) => {
+    const found = same.find(({ remedy }) => remedy?.confirmation !== undefined) ?? same[0];
+    if (found === undefined) return [];
     const own = plan.steps.filter(({ action }) => action.kind === 'fix' && action.key === findingKey(found));
     let due: Promise<readonly RepairStep[]> | undefined;
     return own.map((step): HostStep => {
@@ -86,6 +89,7 @@ export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>,
   const awaited = {
     fixed,
     otherKeys,
+    isPartial: plan.isPartial === true,
     needsCheckup: !fixed.every(isLive),
     timeoutMs: run.timeoutMs ?? (waitsForHa ? PROXMOX_HA_MS : SETTLE_MS),
   };
@@ -104,7 +108,10 @@ export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>,
         output.length === 0 ? 'The commands printed nothing.' : `Output: ${output.slice(-OUTPUT_LINES).join(' ')}`;
       throw new Error(`All steps are done, but the check does not pass. ${sentences.join(' ')} ${printed}`);
     },
-    outcome: () => (others.length === 0 ? null : `The check still fails for another reason. ${others.join(' ')}`),
+    outcome: () =>
+      others.length === 0
+        ? null
+        : `The fault is gone, but its check does not pass for another reason. ${others.join(' ')}`,
   };
   return [...steps, check];
 }

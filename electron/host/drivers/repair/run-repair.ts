@@ -88,7 +88,8 @@ export function startRepair(
     {
       kind: 'repair',
       title: `Repair ${name}`,
-      result: `The repair of ${name} is complete.`,
+      // The plan decides how this sentence ends.
+      result: `The repair of ${name}`,
       cancellable: true,
       locks: [clusterId],
       clusterId,
@@ -121,11 +122,16 @@ export function startRepair(
         planned.length === 0 ? [] : [...toHostSteps(fleet, planned, before), check],
         listFixSteps(context, { clusterId, plan, before, signal, runStep: runFix }),
       ];
+      const outcomes = [
+        plan.isPartial ? 'has fixed the selected faults. Run Repair again for any that remain.' : 'is complete.',
+      ];
+      const onOutcome = (sentence: string): void => void outcomes.push(sentence);
       try {
         for (const steps of parts.filter(({ length }) => length > 0)) {
           const { run } = prepareProcedure({ tool: null, confirmations: plan.confirmations, steps });
-          await run({ onStep: step, onOutcome: addToResult, signal, author: author() }, { confirmed, passwords: {} });
+          await run({ onStep: step, onOutcome, signal, author: author() }, { confirmed, passwords: {} });
         }
+        addToResult(outcomes.join(' '));
       } finally {
         for (const { id } of before.hosts) fleet.host(id).refresh();
       }
