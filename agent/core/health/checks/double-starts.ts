@@ -5,6 +5,7 @@ import { reportFault } from '../faults/fault.ts';
 import { findDoubleStarts, listPlacements, listAgentGuests } from '../cluster/workloads.ts';
 import { stopSecondGuests } from '../faults/second-guests.ts';
 import { RUNNING_TWICE } from './ha-faults.ts';
+import { stopSecondCopies } from './pacemaker-fixes.ts';
 import { answerFor, type Probe } from './check.ts';
 
 /** One finding names them all, so that the headline hides none. */
@@ -27,6 +28,7 @@ const reportDoubleStarts: Probe = (facts) =>
       })),
       remedy:
         stopSecondGuests(facts, all) ??
+        stopSecondCopies(facts, all) ??
         'Two copies can corrupt shared data. Decide which copy to keep, and stop the other one or power off its node.',
     });
   });

@@ -1,7 +1,8 @@
 /** The fixes for Pacemaker's resources and nodes. They use pcs where the cluster has it, and otherwise Pacemaker's own tools. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
-import type { PacemakerCluster } from '../cluster/pacemaker.ts';
+import type { Facts } from '../cluster/facts.ts';
+import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import type { Switch } from '../observation/pacemaker-settings.ts';
 import type { Obstacle } from '../pacemaker/why-stopped.ts';
@@ -211,7 +212,10 @@ export function reconnect(cluster: PacemakerCluster, { bundle, cibId }: Workload
 }
 
 /** Pacemaker ends a double start by itself, unless the resource is blocked or unmanaged. It then needs to be told what is left. */
-export function stopSecondCopies(cluster: PacemakerCluster, ids: readonly string[]): Remedy | null {
+export function stopSecondCopies(facts: Facts, starts: readonly { readonly id: string }[]): Remedy | null {
+  const cluster = facts.partitions.length === 1 ? findPacemaker(facts) : null;
+  if (cluster === null) return null;
+  const ids = starts.map(({ id }) => id);
   const stuck = cluster.workloads.filter(
     ({ id, isManaged, nodes, state }) => ids.includes(id) && nodes.length > 1 && (!isManaged || state === 'blocked'),
   );

@@ -50,6 +50,7 @@ export const TREE_STALE: Fault = {
 export const CIB_SILENT: Fault = {
   ...OUTAGE,
   id: 'cib-silent',
+  precedesRepair: true,
   explanation: 'Pacemaker is running on a node, but neither cibadmin nor crm_mon gets an answer there.',
 };
 

@@ -98,6 +98,3 @@ export interface SchedulerForecast {
   /** The simulated actions after each node's failure. A node has no entry if it runs nothing, or if the simulation ran out of time. */
   readonly losses: Readonly<Record<string, Transition>>;
 }
-
-/** The state of each node, as pcs on this host sees it. */
-export type PcsdStates = Readonly<Record<string, 'online' | 'offline' | 'unauthenticated'>>;

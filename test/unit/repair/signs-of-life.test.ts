@@ -1,0 +1,56 @@
+/** Repair confirms the fencing of a node only when nothing shows that it runs. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterEvidence } from '../../../agent/core/repair/evidence.ts';
+import { listUnfencedAddresses, refuseWhileAlive } from '../../../agent/core/repair/signs-of-life.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+import type { HostState } from './simulated-host.ts';
+
+/** n3 is off. `edge` is a remote node. */
+function withUnfenced(name: string, ofN2: Partial<HostState> = {}): ClusterEvidence {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  cluster.stop(cluster.node(2));
+  cluster.node(2).isOn = false;
+  const nodes = [
+    ...[1, 2, 3].map((nodeId) => ({ name: `n${nodeId}`, nodeId, state: nodeId === 3 ? 'offline' : 'online' })),
+    { name: 'edge', nodeId: null, state: 'online' },
+  ].map((node) => (node.name === name ? { ...node, state: 'unclean' } : node));
+  const kind = { isFenceDevice: false, isClone: false, needsPromotion: false, isWanted: true, isManaged: true };
+  const resources = [{ ...kind, id: 'app', state: 'stopped', nodes: [], promotedOn: [], lostOn: [name] }] as const;
+  const pacemaker = { dc: 'n1', isQuorate: true, isPaused: false, nodes, resources, unfenced: [name] };
+  return cluster.evidence(({ hostname }) => ({ pacemaker, ...(hostname === 'n2' && ofN2) }));
+}
+
+/** The commands of the fix, or the first sentence of the refusal. */
+function offer(evidence: ClusterEvidence, reached = new Map<string, unknown>()): string {
+  const findings = refuseWhileAlive(evidence.assessment.findings, evidence, reached);
+  const { confirmation, steps, text } =
+    findings.find(({ fault }) => fault === 'fencing-failed')?.remedy ?? assert.fail();
+  assert.equal(confirmation === undefined, steps === undefined);
+  return steps?.map(({ command, node }) => `${node}: ${command}`).join() ?? text.replace(/\. .*/, '');
+}
+
+test('a node without a sign of life can be confirmed, and each sign is named', () => {
+  const silent = withUnfenced('n3');
+  assert.equal(offer(silent), 'n1: stonith_admin --confirm n3');
+  const addresses = listUnfencedAddresses(silent.assessment);
+  assert.ok(addresses.length > 1 && addresses.includes('n3'), addresses.join());
+  for (const address of addresses)
+    assert.equal(
+      offer(withUnfenced('n3', { respondingAddresses: [address] })),
+      `n3 is still running: ${address} responds to n2`,
+    );
+  assert.equal(offer({ ...silent, respondingNodes: [3] }), 'n3 is still running: the app can reach its host');
+  assert.equal(offer(withUnfenced('n2')), 'n2 is still running Corosync');
+});
+
+test('a probe without an answer is no proof that the node is off', () => {
+  const unread = ['whether the missing nodes respond'];
+  assert.equal(offer(withUnfenced('n3', { unread })), 'n2 could not check whether n3 responds');
+});
+
+test('a remote node is not confirmed while it responds', () => {
+  assert.equal(offer(withUnfenced('edge')), 'n1: stonith_admin --confirm edge');
+  assert.match(offer(withUnfenced('edge', { respondingAddresses: ['edge'] })), /^edge is still running/);
+  assert.match(offer(withUnfenced('edge'), new Map([['edge', {}]])), /the app can reach its host/);
+});
