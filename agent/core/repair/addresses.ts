@@ -87,27 +87,19 @@ function listWrongAddresses(members: readonly Member[]): { member: Member; link:
   );
 }
 
-const describeOwnAddresses = ({ node }: Member): string =>
-  listed(addressesOf(node).map(({ address }) => address)) || 'none';
-
 export function fixAddresses(text: string, hosts: readonly RepairHost[]): { text: string; causes: RepairCause[] } {
   const { members } = rosterOf(text, hosts);
   let fixed = text;
   const moved = new Set<Member>();
   const details: string[] = [];
-  for (const { address, link, member } of listWrongAddresses(members)) {
+  for (const { link, member } of listWrongAddresses(members)) {
     const { entry, name, nodeId } = member;
     const found = findNewAddress(member, link, members);
     if (found === null && hasWorkingLink(member, members)) continue;
     moved.add(member);
-    const fault =
-      familyOf(address) === null
-        ? "does not resolve to that node's address on every node"
-        : "is not one of the node's addresses";
-    details.push(
-      `ring${link}_addr ${address} of ${name} ${fault}. Addresses on the node: ${describeOwnAddresses(member)}.${found === null ? '' : ` The proposed file uses ${found}.`}`,
-    );
+    // checkAddresses() asks the administrator for an address that cannot be guessed.
     if (found === null) continue;
+    details.push(`The proposed file uses ${found} as ring${link}_addr of ${name}.`);
     // Without a name, ring0_addr is the name of the node.
     const keys = { ...(entry.name === null && link === 0 && { name }), [`ring${link}_addr`]: found };
     for (const [key, value] of Object.entries(keys)) {
@@ -125,7 +117,7 @@ export function fixAddresses(text: string, hosts: readonly RepairHost[]): { text
 export function checkAddresses(text: string, members: readonly Member[]): Findings {
   const wrong = listWrongAddresses(members).map(({ address, link, member }) => ({
     isFatal: !hasWorkingLink(member, members),
-    text: `${member.name} cannot be reached at ring${link}_addr ${address}. Addresses on the node: ${describeOwnAddresses(member)}.`,
+    text: `${member.name} cannot be reached at ring${link}_addr ${address}. Addresses on the node: ${listed(addressesOf(member.node).map((own) => own.address)) || 'none'}.`,
   }));
   const hasSpareLink = linksOf(text).length > 1;
   return {

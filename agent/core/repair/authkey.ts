@@ -2,14 +2,13 @@
 import { MIN_KEY_LENGTH } from '../conf/encryption.ts';
 import { model, parse, protectionOf } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
-import { listed } from '../conf/named-node.ts';
 import type { RankedPartition } from '../health/cluster/partitions.ts';
 import { valueOf } from '../health/observation/observation.ts';
 import { engineAgeOf, clockOf } from '../health/observation/host-state.ts';
 import { splitAtHiddenKey } from './conf-files.ts';
 import { diskConfOf, isIn, loadedKeysOf } from './host.ts';
 import type { RepairHost } from './evidence.ts';
-import { nodeNames, causeOn, type Member } from './roster.ts';
+import { causeOn, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 
 export interface KeyRepair extends Findings {
@@ -68,16 +67,7 @@ export function planKey(text: string, members: readonly Member[], main: RankedPa
   const wrong = members.filter((member) => best === undefined || digestOf(member) !== digestOf(best));
   const repair = { source, isNew: best === undefined, receivers: wrong.filter((member) => member !== source) };
   const faulty = wrong.filter(({ node }) => node.cleared === undefined);
-  const file = findKeyFile(text);
-  const describeFault = ({ node: { key } }: Member): string => {
-    if (key === null) return 'does not exist';
-    if (key.bytes < MIN_KEY_LENGTH) return `has ${key.bytes} bytes, but needs ${MIN_KEY_LENGTH}`;
-    return `differs from the one on ${source?.name}`;
-  };
-  const details = [...Map.groupBy(faulty, describeFault)].map(
-    ([fault, some]) => `${file} on ${listed(nodeNames(some))} ${fault}.`,
-  );
-  return { ...repair, causes: causeOn('authkey', faulty, 'The authkey is missing or different on', details) };
+  return { ...repair, causes: causeOn('authkey', faulty, 'The authkey is missing or different on') };
 }
 
 function planInlineKey(text: string, members: readonly Member[], main: RankedPartition | undefined): KeyRepair {
@@ -93,7 +83,5 @@ function planInlineKey(text: string, members: readonly Member[], main: RankedPar
     return { source: null, isNew: false, receivers: [], blockers: [blocker] };
   }
   const receivers = holders.filter(({ node }) => inlineKeyOf(node) !== inlineKeyOf(source.node));
-  const details = [`totem.key in corosync.conf differs from the key on ${source.name}.`];
-  const causes = causeOn('authkey', receivers, 'The cluster key is different on', details);
-  return { source, isNew: false, receivers, causes };
+  return { source, isNew: false, receivers, causes: causeOn('authkey', receivers, 'totem.key is different on') };
 }

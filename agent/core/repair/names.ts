@@ -13,8 +13,6 @@ export interface NameFix {
   readonly member: Member;
   readonly hostname: string;
   readonly address: string;
-  /** What the name resolves to now. */
-  readonly found: string | undefined;
   /** The node's Corosync has resolved the name wrongly at its start. */
   readonly needsRestart: boolean;
 }
@@ -47,7 +45,7 @@ function checkName(listedNode: ListedNode, hostname: string, members: readonly M
     const lines = hostsFile.split('\n').filter((line) => hasName(line, hostname));
     const hasOnlyWrongLines = lines.length > 0 && !lines.some((line) => wordsOf(line)[0] === address);
     if (works && isListed && found !== undefined && !hasOnlyWrongLines) return [];
-    return { member, hostname, address, found, needsRestart: isListed && !works };
+    return { member, hostname, address, needsRestart: isListed && !works };
   });
 }
 
@@ -63,7 +61,7 @@ function checkOwnName(member: Member, members: readonly Member[]): NameFix[] {
   const address = [findRightAddress(hostname, member, members), login, entry.addresses[0]?.address].find(
     (candidate = '') => isUsable(candidate) && ownsAddress(node, candidate),
   );
-  return address === undefined ? [] : [{ member, hostname, address, found, needsRestart: false }];
+  return address === undefined ? [] : [{ member, hostname, address, needsRestart: false }];
 }
 
 export function findNameFixes(text: string, { hosts, kind }: ClusterEvidence): NameFix[] {
@@ -107,16 +105,10 @@ getent ahosts "$name" | cut -d ' ' -f 1 | grep -qxF "$address" || { echo "$name 
 
 export function planNames(fixes: readonly NameFix[], backupDirectory: string): Findings & { readonly steps: Step[] } {
   const lineOf = ({ address, hostname }: NameFix): string => `"${address} ${hostname}"`;
-  const byName = [...Map.groupBy(fixes, ({ hostname }) => hostname)];
+  const members = [...new Set(fixes.map(({ member }) => member))];
+  const details = fixes.map((fix) => `/etc/hosts on ${fix.member.name} needs the line ${lineOf(fix)}.`);
   return {
-    causes: byName.flatMap(([hostname, some]) => {
-      const details = some.map(
-        (fix) =>
-          `On ${fix.member.name}, ${hostname} ${fix.found === undefined ? 'does not resolve' : `resolves to ${fix.found}`}. /etc/hosts on ${fix.member.name} needs the line ${lineOf(fix)}.`,
-      );
-      const members = some.map(({ member }) => member);
-      return causeOn('name-resolution', members, `${hostname} does not resolve correctly on`, details);
-    }),
+    causes: causeOn('name-resolution', members, 'A host name does not resolve correctly on', details),
     confirmations: fixes.map((fix) => ({
       id: `hosts:${fix.member.name}:${fix.hostname}`,
       text: `Add ${lineOf(fix)} to /etc/hosts on ${fix.member.name}, and remove ${fix.hostname} from its other lines.`,

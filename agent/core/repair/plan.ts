@@ -5,6 +5,7 @@ import { listReporters } from '../health/cluster/identify.ts';
 import { rankPartitions } from '../health/cluster/partitions.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
 import { planKey } from './authkey.ts';
+import { withFindingsAsCauses } from './cause-wording.ts';
 import { fitVersion, fixQDeviceVotes } from './choose-conf.ts';
 import { findClones } from './clones.ts';
 import { compareNodes } from './compare-nodes.ts';
@@ -21,7 +22,6 @@ import { planMajority, reachesMajority, removeNodes } from './majority.ts';
 import { rosterOf, nodeNames, type Member } from './roster.ts';
 import { planMerge } from './merge.ts';
 import { planNames } from './names.ts';
-import { checkNodeAddresses } from './node-address.ts';
 import { diagnoseNetwork } from './network/diagnose.ts';
 import { describeSplit } from './network/split.ts';
 import type { Findings, RepairPlan, RepairRequest } from './plan-types.ts';
@@ -47,7 +47,8 @@ import { describeEdits } from './unloaded-edit.ts';
 const NOTHING_TO_DO = { steps: [], confirmations: [] } as const;
 
 export function planRepair(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan {
-  const plan = withEmptiedTree(withDamagedDatabases(planCluster(all, request, backupDirectory), all), all);
+  const draft = withEmptiedTree(withDamagedDatabases(planCluster(all, request, backupDirectory), all), all);
+  const plan = { ...draft, causes: withFindingsAsCauses(draft.causes, all.assessment.allFindings) };
   const steps = plan.steps.map((step, index) => ({ id: `${index + 1}-${step.action.kind}`, ...step }));
   return { ...plan, steps, script: formatScript(all.name, { ...plan, steps }, [all.hosts, all.qnetd ?? []].flat()) };
 }
@@ -156,7 +157,6 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
     { causes: [...describeRefusals(refused), ...known], confirmations: names.confirmations ?? [] },
     { causes: findClones(members, all) },
     checkAddresses(text, members),
-    checkNodeAddresses(survey, members, file.moved.causes),
     { warnings: base.isFallback === true && request.text === undefined ? [describeFallback(base.source)] : [] },
     // An apply can roll an edit back. Only the address of a node that is cut off cannot wait for one.
     evidence.kind === 'agent' &&

@@ -41,12 +41,8 @@ function planLeftovers(members: readonly Member[], { kind }: ClusterEvidence, ba
   const left = members.filter(({ node }) => hasFailed(node) || (hasLeftovers && bootOf(node, 'qdevice') === 'enabled'));
   const wasUsed = hasLeftovers || kind === 'proxmox';
   if (kind === 'agent' || !wasUsed || left.length === 0) return NONE;
-  const details = left.map(
-    ({ name, node }) =>
-      `corosync-qdevice.service on ${name} ${hasFailed(node) ? 'has failed' : 'starts at boot'}, but corosync.conf has no QDevice.`,
-  );
   const affected = members.filter((member) => left.includes(member) || (member.node.certificates ?? null) !== null);
-  const causes = causeOn('qdevice', left, 'The QDevice is only half removed on', details);
+  const causes = causeOn('qdevice', left, 'The QDevice is only half removed on');
   return { ...NONE, causes, steps: listRemovalSteps(affected, backupDirectory) };
 }
 

@@ -5,7 +5,7 @@ import { hasSystemd } from '../health/observation/host-state.ts';
 import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
 import { nodeNames, causeOn, type Member } from './roster.ts';
-import type { Findings, RepairCause } from './plan-types.ts';
+import type { Findings } from './plan-types.ts';
 
 export function describeService(service: ServiceName, { dialect, kind }: ClusterEvidence): string {
   if (service === 'corosync') return dialect === 'bundled' ? 'the cluster engine' : 'Corosync';
@@ -47,13 +47,8 @@ export function shouldEnable(
 
 export const hasFilesInMountPoint = ({ node }: Member): boolean => node.mountPointFiles.length > 0;
 
-const describeMountPoint = ({ name, node }: Member): RepairCause => ({
-  kind: 'service-stopped',
-  nodes: [name],
-  title: `pve-cluster cannot mount /etc/pve on ${name}, because the directory is not empty`,
-  details: [`It contains ${listed(node.mountPointFiles)}, written while /etc/pve was not mounted.`],
-  advice: null,
-});
+const describeMountPoint = ({ name, node }: Member): string =>
+  `pve-cluster cannot mount /etc/pve on ${name}, because the directory is not empty: it contains ${listed(node.mountPointFiles)}.`;
 
 /** True if the service states could not be read. The repair is then refused, and does not report the services as stopped or missing. */
 const areServicesUnknown = ({ node: { agent, observation } }: Member): boolean =>
@@ -70,24 +65,30 @@ export function checkServices(
   const isUnused = (node: Member['node'], service: ServiceName): boolean =>
     evidence.kind === 'agent' && service === 'pacemaker' && !isInstalled(node, service);
   const known = members.filter((member) => !areServicesUnknown(member));
-  const local = members.filter(({ node }) => node.isLocalMode);
-  const causes = needed.flatMap((service): RepairCause[] => {
-    const masked = members.filter(({ node }) => bootOf(node, service) === 'masked');
-    const stopped = known.filter((member) => {
-      const { node } = member;
-      if (isRunning(node, service) || masked.includes(member) || isUnused(node, service) || node.cleared) return false;
-      if (service === 'pmxcfs' && (node.isLocalMode || hasFilesInMountPoint(member))) return false;
-      if (service === 'corosync') return !isExplained(member);
-      return service === 'pmxcfs' || isRunning(node, 'corosync');
-    });
-    const describe = (kind: RepairCause['kind'], some: readonly Member[], state: string): RepairCause[] =>
-      causeOn(kind, some, `${capitalize(describeService(service, evidence))} is ${state} on`);
-    return [
-      ...describe('service-masked', masked, 'masked'),
-      ...describe('service-stopped', service === 'pmxcfs' ? local : [], 'running in local mode'),
-      ...describe(service === 'qdevice' ? 'qdevice' : 'service-stopped', stopped, 'not running'),
-    ];
-  });
+  const masked = members.filter(({ node }) => needed.some((service) => bootOf(node, service) === 'masked'));
+  const isStopped = (member: Member, service: ServiceName): boolean => {
+    const { node } = member;
+    if (service === 'pmxcfs' && (node.isLocalMode || hasFilesInMountPoint(member))) return true;
+    if (isRunning(node, service) || bootOf(node, service) === 'masked' || isUnused(node, service) || node.cleared)
+      return false;
+    if (service === 'corosync') return !isExplained(member);
+    return service === 'pmxcfs' || isRunning(node, 'corosync');
+  };
+  const { qdevice = [], others = [] } = Object.groupBy(needed, (service) =>
+    service === 'qdevice' ? service : 'others',
+  );
+  const lacking = (services: readonly ServiceName[]): Member[] =>
+    known.filter((member) => services.some((service) => isStopped(member, service)));
+  const causes = [
+    ...causeOn('service-masked', masked, 'A cluster service is masked on'),
+    ...causeOn(
+      'service-stopped',
+      lacking(others),
+      'A cluster service is not running on',
+      members.filter(hasFilesInMountPoint).map(describeMountPoint),
+    ),
+    ...causeOn('qdevice', lacking(qdevice), 'The QDevice client is not running on'),
+  ];
   const blockers = known.flatMap(({ name, node }) => [
     ...needed.flatMap((service) =>
       !isInstalled(node, service) && !isUnused(node, service)
@@ -115,5 +116,5 @@ export function checkServices(
     disabled.length === 0
       ? []
       : [`The cluster does not start at boot on ${listed(nodeNames(disabled))}. The repair does not change that.`];
-  return { causes: [...members.filter(hasFilesInMountPoint).map(describeMountPoint), ...causes], blockers, notes };
+  return { causes, blockers, notes };
 }

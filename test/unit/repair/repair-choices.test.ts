@@ -287,7 +287,7 @@ test('the failed client of a half-removed QDevice is named and disabled, and tha
       cluster.evidence(({ services }) => ({ certificates: null, services: { ...services, qdevice } })),
     );
   };
-  assert.match(planOn('proxmox').causes[0]?.details[0] ?? '', /^corosync-qdevice\.service on n1 has failed/);
+  assert.match(planOn('proxmox').causes[0]?.title ?? '', /^corosync-qdevice\.service has failed on n1/);
   assert.deepEqual(changesOf(planOn('proxmox')), ['n1 remove-qdevice-client', 'n2 remove-qdevice-client']);
   assert.deepEqual(planOn('pacemaker').causes, []);
 });
@@ -297,20 +297,4 @@ test('a guest that HA has moved is no loss of the fenced node', () => {
   assert.deepEqual(listLosses(storeWith('nodes/n3/qemu-server/101.conf', 'nodes/n3/lxc/102.conf'), kept, false), [
     'nodes/n3/lxc/102.conf',
   ]);
-});
-
-test('a Proxmox VE node whose host name gets another address is told to restart pve-cluster and renew its certificate', () => {
-  const warn = (kind: 'proxmox' | 'pacemaker', address: string): string => {
-    const cluster = new SimulatedCluster(kind, 3);
-    FAULTS['one address'](cluster, cluster.node(2));
-    const management = { interface: 'eth1', address: '198.51.100.3', prefix: 24 };
-    const evidence = cluster.evidence(({ addresses, hostname }) =>
-      hostname === 'n3' ? { resolved: new Map([['n3', address]]), addresses: [...addresses, management] } : {},
-    );
-    return cluster.plan({}, evidence).warnings.join();
-  };
-  // /etc/hosts has the old address, or already the new one.
-  for (const address of ['192.0.2.3', '192.0.2.103'])
-    assert.match(warn('proxmox', address), /old address of n3\. .*restart pve-cluster && pvecm updatecerts --force/);
-  assert.doesNotMatch(warn('proxmox', '198.51.100.3') + warn('pacemaker', '192.0.2.3'), /updatecerts/);
 });
