@@ -87,7 +87,11 @@ export function planMerge(
       : highest.store.generation + 1;
   const label = (copy: Copy): string => listed(nodeNames(copy.members));
   // Without quorum of its own, the kept copy may be overtaken by two other nodes that connect a few seconds before it.
-  const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.quorate !== true) ? raised : null;
+  const mayLose = differing.some((copy) => isContested(copy) || kept.partition?.quorate !== true);
+  // The steps publish corosync.conf only if the kept copy lacks it, so a copy with another file must not win either.
+  const confOf = ({ store }: Copy): string | undefined => store.entries.get('corosync.conf')?.stamp;
+  const mayRevert = others.some((copy) => confOf(copy) !== confOf(kept) && compareStores(copy.store, kept.store) >= 0);
+  const raiseTo = mayLose || mayRevert ? raised : null;
   const winner = `The ${subject} on ${label(kept)} is kept and replaces the copy on ${listed(others.flatMap((copy) => nodeNames(copy.members)))}.`;
   // Other nodes with quorum can write while pve-cluster restarts on the keeper, and would then lose the merge.
   const raising = ` The repair first increases the version number of this copy, so that it takes precedence. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
@@ -99,7 +103,7 @@ export function planMerge(
     keeper: kept.holder,
     raiseTo,
     choice: losses.length === 0 && raiseTo === null ? null : { selected: kept.holder.name, options: versions },
-    ...(differing.length === 0
+    ...(differing.length === 0 && raiseTo === null
       ? { notes: [`All copies of the ${subject} have the same contents, so nothing is lost when they merge.`] }
       : losses.length === 0 && raiseTo === null
         ? { notes: [winner] }

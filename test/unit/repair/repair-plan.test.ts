@@ -128,6 +128,16 @@ test('a cause with several findings lists them, and one without any keeps its ow
   assert.deepEqual([cause?.title, cause?.details], ['The authkey is missing or different on n4 and n5', []]);
 });
 
+test("a stranded node's config.db with more writes does not bring its older corosync.conf back", () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  FAULTS['off during a change'](cluster, cluster.node(2));
+  for (const { shared, store } of cluster.nodes) store.files.set('corosync.conf', shared ?? '');
+  cluster.node(2).store.counter = 900;
+  const plan = cluster.plan();
+  for (const step of plan.steps) assert.ok(cluster.apply(step, plan), step.id);
+  for (const { shared } of cluster.nodes) assert.equal(shared, plan.conf.text);
+});
+
 test('a split that nothing explains stays unknown, shows no old log lines, and gets no step', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
   cluster.node(2).network = 1;
