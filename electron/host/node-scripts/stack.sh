@@ -89,14 +89,6 @@ stop_service() {
 # The order is that of "pcs cluster stop". Corosync stays while Pacemaker runs, or the other nodes would fence this one.
 stop_stack() { stop_service pacemaker && stop_service corosync-qdevice && stop_service corosync; }
 
-# Restarts whatever runs of the stack, and starts Corosync in any case.
-restart_stack() {
-  check_file /etc/corosync/corosync.conf || return 1
-  stack=$(running_stack)
-  stop_stack && start_service corosync || return 1
-  for unit in $stack; do start_service "$unit" || return 1; done
-}
-
 # check_file FILE: fails with the reason unless Corosync could start with this file here. Corosync reads the uidgid.d
 # next to the file, so the copy gets that of the node, one file at a time to name the faulty one.
 check_file() (

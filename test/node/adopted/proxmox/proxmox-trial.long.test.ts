@@ -10,7 +10,8 @@ import { after, before, describe, test } from 'node:test';
 import { model, parse, removeNode, setConfigVersion, setValue } from '../../../../agent/core/conf/index.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { OperationView } from '../../../../electron/host/api.ts';
-import { AppOnCluster, LOCAL_CONF } from '../../app-on-cluster.ts';
+import { BACKUP_DIRECTORY } from '../../../../electron/host/drivers/adopted/membership/backup.ts';
+import { AppOnCluster } from '../../app-on-cluster.ts';
 import { CorosyncHosts } from '../../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
 import { PVE_FIREWALL } from './played-pve-firewall.ts';
@@ -313,26 +314,22 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
       );
     });
 
-    const changes = (name: string, count: number): Promise<string> =>
+    const bringBack = (nodeId: number) => on.app.api.bringBack(on.cluster.id, nodeId);
+    await assert.rejects(bringBack(2), /is not isolated by an outdated corosync\.conf/);
+    const setWrites = (count: number): Promise<string> =>
       hosts.run(
-        name,
-        `mkdir -p /var/lib/pve-cluster && sqlite3 /var/lib/pve-cluster/config.db 'PRAGMA journal_mode=WAL;
-CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INTEGER NOT NULL); REPLACE INTO tree (inode, version) VALUES (0, ${count})'`,
+        'pve3',
+        `service pve-cluster stop && sqlite3 /var/lib/pve-cluster/config.db 'UPDATE tree SET version = ${count} WHERE inode = 0' && service pve-cluster start`,
       );
-    const bringBack = async (nodeId: number): Promise<OperationView> =>
-      on.ended((await on.app.api.bringBack(on.cluster.id, nodeId)).operation);
-    assert.match((await bringBack(2)).error ?? '', /is not isolated by an outdated corosync\.conf/);
-    for (const name of NAMES) await hosts.run(name, 'rm /var/lib/pve-cluster/config.db*');
-    assert.match((await bringBack(3)).error ?? '', /cannot be read/);
-    await Promise.all(NAMES.map((name) => changes(name, name === 'pve3' ? 900 : 500)));
-    assert.match((await bringBack(3)).error ?? '', /its copy would replace the cluster's copy/);
+    await setWrites(900_000);
+    await assert.rejects(bringBack(3), /pve3 needs more than the cluster's corosync\.conf/);
     assert.equal(on.onDisk('pve3'), old);
 
-    await changes('pve3', 400);
-    const view = await bringBack(3);
+    await setWrites(1);
+    const view = await on.ended((await bringBack(3)).operation);
     assert.equal(view.state, 'done', JSON.stringify(view, null, 1));
     assert.equal(on.onDisk('pve3'), next);
-    assert.equal(readFileSync(hosts.path('pve3', `${LOCAL_CONF}.version-${version}`), 'utf8'), old);
+    assert.equal(await hosts.run('pve3', `cat ${BACKUP_DIRECTORY}/*-repair/corosync.conf`), old);
     await until('a whole ring', 20_000, () => on.ringOf(3) && !findings().some(({ id }) => id === 'stranded'));
   });
 
