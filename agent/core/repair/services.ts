@@ -1,7 +1,7 @@
 /** Finds the services that a node needs and that are stopped, masked or not enabled. */
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
-import { hasSystemd } from '../health/observation/host-state.ts';
+import { hasSystemd, usesPacemaker } from '../health/observation/host-state.ts';
 import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
 import { nodeNames, causeOn, type Member } from './roster.ts';
@@ -18,18 +18,17 @@ export const capitalize = (text: string): string =>
   /^(pve-|pmxcfs|sbd)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
 
 export function listNeededServices(text: string, evidence: ClusterEvidence): ServiceName[] {
-  // The package alone does not mean that the cluster uses Pacemaker.
-  const usesPacemaker =
+  const needsPacemaker = evidence.hosts.some((host) =>
     evidence.kind === 'agent'
-      ? evidence.hosts.some((host) => hasSystemd(host.observation) && isInstalled(host, 'pacemaker'))
-      : evidence.kind === 'pacemaker' &&
-        evidence.hosts.some((node) => isRunning(node, 'pacemaker') || (node.ha?.resources.length ?? 0) > 0);
+      ? hasSystemd(host.observation) && isInstalled(host, 'pacemaker')
+      : evidence.kind === 'pacemaker' && usesPacemaker(host.observation),
+  );
   const usesQDevice = model(parse(text)).quorum.device !== null && evidence.dialect !== 'bundled';
   return [
     ...(hasSharedConf(evidence) ? (['pmxcfs'] as const) : []),
     'corosync',
     ...(usesQDevice ? (['qdevice'] as const) : []),
-    ...(usesPacemaker ? (['pacemaker'] as const) : []),
+    ...(needsPacemaker ? (['pacemaker'] as const) : []),
   ];
 }
 

@@ -7,8 +7,12 @@ import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { bootOf, listUnread, diskConfOf, isActive } from '../../../agent/core/repair/host.ts';
 import { COMMAND_PREAMBLE } from '../../../agent/core/repair/script.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
-import { listLookupQuestions, listStateQuestions } from '../../../electron/host/drivers/repair/questions.ts';
-import { completeObservation, readRepairFacts } from '../../../electron/host/drivers/repair/read-evidence.ts';
+import {
+  listLookupQuestions,
+  listStateQuestions,
+  OF_UNWATCHED,
+} from '../../../electron/host/drivers/repair/questions.ts';
+import { readRepairFacts, completeObservation } from '../../../electron/host/drivers/repair/read-evidence.ts';
 import { readCib, readPveStore } from '../../../electron/host/drivers/repair/read-stores.ts';
 import { Cabling } from '../../../electron/simulator/cabling.ts';
 import { Machine } from '../../../electron/simulator/machine/machine.ts';
@@ -33,7 +37,7 @@ test('an answer that did not come is a gap, and a missing file is none', () => {
     [isActive(host, 'corosync'), bootOf(host, 'corosync'), isActive(host, 'pacemaker')],
     [true, 'masked', null],
   );
-  assert.match(listUnread(host).join('\n'), /^Could not read the authkey \(timeout\).*\nCould not read the CIB /);
+  assert.match(listUnread(host).join('\n'), /^Could not read the authkey \(timed out\).*\nCould not read the CIB /);
 });
 
 test('a CIB is compared by resources, constraints and properties, without their values', () => {
@@ -122,6 +126,7 @@ test('the simulated shell of the demo answers the questions, and runs the steps 
   assert.equal(await run('cat /backups/corosync.conf /etc/corosync/authkey'), `broken${key}`);
 
   const questions = [
+    ...OF_UNWATCHED,
     ...listStateQuestions({ kind: 'agent', dialect: 'bundled' }),
     ...listLookupQuestions({
       keyFile: '/etc/corosync/authkey',

@@ -123,6 +123,7 @@ function observe(host: HostState, kind: ClusterKind): Observation {
   const packages = {
     ...(host.corosyncPackage && { corosync: host.corosyncPackage }),
     ...(kind === 'proxmox' && { 'pve-cluster': '9.0.6' }),
+    ...(kind === 'pacemaker' && { pacemaker: '3.0.0' }),
   };
   const ha = { runsLrm: true, hasTimer: false, isArmPending: false, requested: {}, lrms: {} };
   const observation: Observation = {

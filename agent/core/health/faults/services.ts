@@ -20,6 +20,7 @@ import {
   isProxmox,
   hasAgent,
   usesBundledEngine,
+  usesPacemaker,
 } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { findOutdatedNodes, hasInvalidCopy, describeCorrection, describeFirstError } from '../cluster/conf-faults.ts';
@@ -55,13 +56,6 @@ function describeStart(facts: Facts, host: HostFacts): string {
 
 const seenOn = (hosts: readonly HostFacts[], text: string): Evidence[] =>
   hosts.map(({ name }) => ({ node: name, text }));
-
-/** The package alone does not make a Pacemaker cluster. Our agent switches HA off by disabling the service, and keeps the CIB. */
-const usesPacemaker = (host: Observation): boolean =>
-  runsDaemon(host, 'pacemakerd') === true ||
-  (managerOfHost(host) === 'pacemaker' &&
-    valueOf(host.cib)?.hasResources === true &&
-    !(hasAgent(host) && valueOf(host.units)?.['pacemaker']?.boot !== 'enabled'));
 
 const hasQDevice = ({ diskConf }: Observation): boolean | null =>
   diskConf.state === 'known' ? deviceOf(diskConf.value) !== null : null;

@@ -63,6 +63,13 @@ export function managerOfHost(host: Observation): AdoptedManager {
 
 export const isProxmox = (host: Observation): boolean => managerOfHost(host) === 'proxmox';
 
+/** The package alone does not make a Pacemaker cluster. Our agent switches HA off by disabling the service, and keeps the CIB. */
+export const usesPacemaker = (host: Observation): boolean =>
+  runsPacemaker(host) ||
+  (managerOfHost(host) === 'pacemaker' &&
+    valueOf(host.cib)?.hasResources === true &&
+    !(hasAgent(host) && valueOf(host.units)?.['pacemaker']?.boot !== 'enabled'));
+
 /** Corosync is installed, or has left a file. */
 export const isCorosyncHost = (host: Observation): boolean =>
   Boolean(valueOf(host.software)?.corosync) ||

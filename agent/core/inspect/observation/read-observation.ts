@@ -24,7 +24,7 @@ import {
 import { readProxmoxHa } from '../../health/readers/proxmox-ha.ts';
 import { readCabling } from '../../health/readers/read-cabling.ts';
 import { knetLinks, missedSchedules, readCmap, readObjects, ringStatistics } from '../../health/readers/read-cmap.ts';
-import { NO_FILE, textOf, type Answer } from '../../health/readers/sections.ts';
+import { NO_FILE, textOf, whyFailed, outputOf, type Answer } from '../../health/readers/sections.ts';
 import { readSbd } from '../../pacemaker/fencing/sbd.ts';
 import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readSchedulerForecast } from '../../pacemaker/scheduler.ts';
@@ -43,55 +43,41 @@ import { readHostSettings, readSbdDetails } from './settings.ts';
 /** An answer without a time is from now. */
 export type TimedAnswers = ReadonlyMap<string, Answer & { readonly atMs?: number }>;
 
-function whyFailed(answer: Answer | undefined): string {
-  if (answer === undefined) return NOT_COLLECTED;
-  if (answer.kind === 'late') return 'timed out';
-  if (answer.kind === 'cut') return 'the connection was lost';
-  if (answer.kind === 'missing') return 'the command is not installed';
-  return answer.text.trim().split('\n').at(-1)?.slice(0, 200) || `exit code ${answer.code}`;
-}
-
 /** Most answers stay the same for many contacts. */
 const parsed = new WeakMap<Answer, Map<string, unknown>>();
 
 class Reader {
-  readonly #answers: TimedAnswers;
+  readonly answers: TimedAnswers;
   readonly nowMs: number;
 
   constructor(answers: TimedAnswers, nowMs: number) {
-    this.#answers = answers;
+    this.answers = answers;
     this.nowMs = nowMs;
   }
 
   timeOf(name: string): number {
-    return this.#answers.get(name)?.atMs ?? this.nowMs;
+    return this.answers.get(name)?.atMs ?? this.nowMs;
   }
 
   text(name: string): string | null {
-    return textOf(this.#answers, name);
-  }
-
-  /** Also the output of a command that has failed. */
-  output(name: string): string {
-    const answer = this.#answers.get(name);
-    return answer?.kind === 'said' ? answer.text : '';
+    return textOf(this.answers, name);
   }
 
   failure(name: string): Fact<never> {
-    return unreadable(whyFailed(this.#answers.get(name)), this.timeOf(name));
+    return unreadable(whyFailed(this.answers.get(name)), this.timeOf(name));
   }
 
   isLate(name: string): boolean {
-    return this.#answers.get(name)?.kind === 'late';
+    return this.answers.get(name)?.kind === 'late';
   }
 
   hasEnded(name: string): boolean {
-    return this.#answers.get(name)?.kind === 'said';
+    return this.answers.get(name)?.kind === 'said';
   }
 
   /** `parse` returns null for a fact that is absent, and throws on a text that it cannot read. `key` tells two facts of one answer apart. */
   fact<T>(name: string, parse: (text: string) => T | null, key = name): Fact<T> {
-    const answer = this.#answers.get(name);
+    const answer = this.answers.get(name);
     if (answer?.kind === 'said' && answer.code === NO_FILE) return absent(this.timeOf(name));
     if (answer?.kind !== 'said' || answer.code !== 0) return this.failure(name);
     try {
@@ -317,7 +303,7 @@ function readCorosync(read: Reader, host: Host, previous: Observation | null): C
   const major = majorIn(host);
   const cmap = new Map(Object.entries(runningConf.value));
   // corosync-quorumtool exits with 2 without quorum.
-  const tool = readQuorumTool(read.output('quorum'));
+  const tool = readQuorumTool(outputOf(read.answers, 'quorum'));
   const stats = read.fact('stats', readCmap);
   const keys = valueOf(stats) ?? new Map<string, string>();
   const knet = knetLinks(keys, findLocalNode(cmap, tool) ?? 0);

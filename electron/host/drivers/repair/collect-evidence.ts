@@ -41,12 +41,12 @@ import { readObservation } from '../../../../agent/core/inspect/observation/read
 import { DISARM_COMMANDS } from '../adopted/disarm.ts';
 import { disarmMethodOf, WHILE_DISARMED } from '../proxmox/fencing.ts';
 import { listNetworkQuestions, readNetwork } from './network-questions.ts';
-import { formatCaDigest, listLookupQuestions, listStateQuestions, type Lookups } from './questions.ts';
+import { formatCaDigest, listLookupQuestions, listStateQuestions, OF_UNWATCHED, type Lookups } from './questions.ts';
 import {
-  completeObservation,
   readCaDigest,
   readRepairFacts,
   readQnetdClients,
+  completeObservation,
   type HostAnswers,
 } from './read-evidence.ts';
 
@@ -211,7 +211,9 @@ function observeNow(host: RemoteHost): Promise<Observation | null> {
 }
 
 /** A host that stops responding has only unreadable facts, and those block the plan. */
-async function askState(host: RemoteHost, questions: readonly Question[]): Promise<HostAnswers> {
+async function askState(host: RemoteHost, own: readonly Question[]): Promise<HostAnswers> {
+  const isUnwatched = host.client !== null && host.watcher === null;
+  const questions = [...(isUnwatched ? OF_UNWATCHED : []), ...own];
   // The observation is made of the agent's report, so both are taken at the same moment.
   const observing = observeNow(host).then((observed) => ({ observed, report: host.report }));
   const [answers, { observed, report }] = await Promise.all([ask(host, questions), observing]);
@@ -221,11 +223,8 @@ async function askState(host: RemoteHost, questions: readonly Question[]): Promi
     lost.set('system', { kind: 'said', code: 0, text: host.entry.name });
     return { ...told, observation: readObservation(lost, Date.now()) };
   }
-  if (report === null) return { ...told, observation: observed };
-  return {
-    ...told,
-    observation: await addSharedConf(completeObservation(observed, answers, report.clockMs), host),
-  };
+  const whole = isUnwatched && report !== null ? completeObservation(observed, answers, report.clockMs) : observed;
+  return { ...told, observation: await addSharedConf(whole, host) };
 }
 
 /** The agent reads its services before its engine, so a report from the moment of a start or stop contradicts itself. */

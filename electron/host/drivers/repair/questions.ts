@@ -5,7 +5,7 @@ import { ifExists, NO_FILE, readFile, type Question } from '../../../../agent/co
 import { pickQuestions } from '../../../../agent/core/inspect/observation/questions.ts';
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { READ_CIB } from '../../../../agent/core/pacemaker/read-cib.ts';
-import { CIB_FILE, ENTER_MOUNT_POINT } from '../../../../agent/core/repair/commands.ts';
+import { ENTER_MOUNT_POINT } from '../../../../agent/core/repair/commands.ts';
 import type { ClusterEvidence } from '../../../../agent/core/repair/evidence.ts';
 import { DISK_FILE } from '../../../../agent/core/repair/file-causes.ts';
 import { COUNTER_QUERY, OPEN_DATABASE_COPY, PVE_DATABASE } from '../../../../agent/core/repair/pve-database.ts';
@@ -51,14 +51,8 @@ else
   grep -hs -i -e corosync -e qdevice /var/log/syslog /var/log/corosync/corosync.log | tail -n 20
 fi`;
 
-/** The observation of our agent lacks these facts, or has them only from newer agents. */
-const listAgentQuestions = (dialect: ClusterEvidence['dialect']): Question[] =>
-  pickQuestions(
-    'conf',
-    'tree-conf',
-    'key',
-    ...(dialect === 'bundled' ? [] : ['running', 'cmap', 'runs-for', 'now', 'units']),
-  );
+/** The app does not watch a simulated host or a lab node without root, so it asks their shells for these facts of the observation. */
+export const OF_UNWATCHED = pickQuestions('conf', 'key', 'tree-conf');
 
 /** The questions that a repair needs besides the observation of a host. */
 export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dialect' | 'kind'>): Question[] {
@@ -72,10 +66,6 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
     // An address on a NIC that is down is no reason to change corosync.conf.
     'all-addresses': kind !== 'agent' && 'ip -o addr show',
     check: dialect === 'corosync3' && 'corosync -t',
-    'ha-enabled':
-      kind === 'agent' &&
-      dialect !== 'bundled' &&
-      `[ -d /run/systemd/system ] && systemctl is-enabled pacemaker && grep -q '<primitive ' ${CIB_FILE}`,
     store: kind === 'proxmox' && PVE_STORE_SCRIPT,
     copy: kind === 'agent' && `"$RINGMASTER_ROOT"${AGENT_PROGRAM} pmxcfs describe --json`,
     'mount-point':
@@ -84,8 +74,7 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
     certificates: kind !== 'agent' && CERTIFICATES_SCRIPT,
     paused: kind !== 'agent' && "ps -eo state=,unit= 2>/dev/null | sed -n 's/^T *//p'",
   };
-  const own = Object.entries(asked).flatMap(([name, command]) => (command === false ? [] : { name, command }));
-  return [...(kind === 'agent' ? listAgentQuestions(dialect) : []), ...own];
+  return Object.entries(asked).flatMap(([name, command]) => (command === false ? [] : { name, command }));
 }
 
 export interface Lookups {

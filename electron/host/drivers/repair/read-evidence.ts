@@ -1,14 +1,10 @@
 /** Reads the facts that only a repair collects. An answer that did not come is a gap, never a "no". Pure. */
 import { hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
-import { runsDaemon } from '../../../../agent/core/health/observation/host-state.ts';
-import {
-  known,
-  NOT_COLLECTED,
-  valueOf,
-  type Observation,
-} from '../../../../agent/core/health/observation/observation.ts';
+import { withAgentFacts } from '../../../../agent/core/health/observation/from-agent.ts';
+import { runsPacemaker, usesPacemaker } from '../../../../agent/core/health/observation/host-state.ts';
+import { valueOf, known, type Observation } from '../../../../agent/core/health/observation/observation.ts';
 import { readAddresses, readLookups } from '../../../../agent/core/health/readers/machine-questions.ts';
-import { NO_FILE, textOf, type Answers } from '../../../../agent/core/health/readers/sections.ts';
+import { NO_FILE, outputOf, textOf, whyFailed, type Answers } from '../../../../agent/core/health/readers/sections.ts';
 import { readObservation } from '../../../../agent/core/inspect/observation/read-observation.ts';
 import type { RepairFacts } from '../../../../agent/core/repair/evidence.ts';
 import { UNITS } from '../../../../agent/core/repair/host.ts';
@@ -28,53 +24,28 @@ const ESSENTIAL: Readonly<Record<string, string>> = {
   responding: 'whether the missing nodes respond',
 };
 
-const outputOf = (answers: Answers, name: string): string => {
-  const answer = answers.get(name);
-  return answer?.kind === 'said' ? answer.text : '';
-};
-
 const linesOf = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
 
 /** Reads the output of `corosync-qnetd-tool -l`. */
 export const readQnetdClients = (output: string): number[] =>
   [...output.matchAll(/^\s+Node ID (\d+):/gm)].map(([, nodeId]) => Number(nodeId));
 
-const SHELL_FACTS = [
-  'diskConf',
-  'sharedConf',
-  'keyDigest',
-  'keyBytes',
-  'processes',
-  'units',
-  'runningConf',
-  'engineAgeS',
-  'clock',
-] as const;
-
-/** Completes the observation of our agent with the answers of a shell. `clockMs`: the time on the node, from its report. */
-export function completeObservation(own: Observation, answers: Answers, clockMs: number): Observation {
-  const shell = readObservation(answers, own.atMs);
-  const facts = SHELL_FACTS.flatMap((name) => {
-    const fact = shell[name];
-    return fact?.state === 'unreadable' && fact.reason === NOT_COLLECTED && name !== 'diskConf'
-      ? []
-      : [[name, fact] as const];
-  });
-  const clock = known({ nowMs: clockMs, uptimeS: 0, counters: null }, own.atMs);
-  return { ...own, ...(own.clock.state !== 'known' && { clock }), ...Object.fromEntries(facts) };
-}
+/** Completes the report of an unwatched host with the answers of its shell. `clockMs`: the time on the node, from that report. */
+export const completeObservation = (own: Observation, answers: Answers, clockMs: number): Observation => ({
+  ...withAgentFacts(readObservation(answers, own.atMs), own, true),
+  clock: known({ nowMs: clockMs, uptimeS: 0, counters: null }, own.atMs),
+});
 
 function readAgent(report: NodeReport, answers: Answers, observation: Observation): RepairFacts['agent'] {
   const { engine, fileSystem, findings = [], hasRepairedConf, services } = report;
   const runs = (name: string): boolean => services.some((found) => found.name === name && found.state === 'running');
-  const runsPacemaker = runsDaemon(observation, 'pacemakerd') === true;
   return {
     services: {
       corosync: (engine !== null && engine.state.kind !== 'down') || runs('engine'),
       // With a damaged database, the supervisor starts it again every second.
       pmxcfs: runs('pmxcfs') && !findings.some(({ id }) => id === 'database-damaged'),
       ...(engine?.engine === 'corosync' && { qdevice: runs('qdevice') }),
-      ...((runsPacemaker || textOf(answers, 'ha-enabled') !== null) && { pacemaker: runsPacemaker }),
+      ...(usesPacemaker(observation) && { pacemaker: runsPacemaker(observation) }),
     },
     hasRepairedConf: hasRepairedConf === true,
     isOlder: hasRepairedConf === undefined,
@@ -116,13 +87,7 @@ function listMissingAnswers(answers: Answers, asked: readonly string[]): string[
     const answer = answers.get(name);
     const subject = ESSENTIAL[name];
     if (subject === undefined || (answer?.kind === 'said' && [0, NO_FILE].includes(answer.code))) return [];
-    const reason =
-      answer?.kind === 'said'
-        ? (linesOf(answer.text).at(-1) ?? `exit code ${answer.code}`)
-        : answer?.kind === 'missing'
-          ? 'a command is not installed'
-          : 'timeout';
-    return `${subject} (${reason.slice(0, 200)}).`;
+    return `${subject} (${whyFailed(answer)}).`;
   });
 }
 
