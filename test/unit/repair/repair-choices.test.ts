@@ -139,7 +139,7 @@ test('a host that forms a cluster with other hosts is never changed', () => {
   assert.deepEqual(cluster.plan({}, evidence).steps, []);
   assert.equal(
     cluster.plan({}, evidence).causes[0]?.title,
-    'n3 is listed as a node, but belongs to another cluster, "other"',
+    'n3 is listed as a node and is reachable, but belongs to another cluster, "other"',
   );
   const { steps } = cluster.plan({ strayNodes: 'remove' }, evidence);
   assert.ok(steps.length > 0 && steps.every(({ where }) => where !== 'n3'));

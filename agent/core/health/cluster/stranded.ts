@@ -6,29 +6,23 @@ import { model, parse } from '../../conf/index.ts';
 import { proxmoxName } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
 import { isProxmox, isQuorateHost, listMemberIds } from '../observation/host-state.ts';
-import { valueOf, hostnameOf, type Observation } from '../observation/observation.ts';
+import { valueOf, hostnameOf } from '../observation/observation.ts';
 import { listInvalidCopies } from './conf-faults.ts';
+import type { HostFacts } from './facts.ts';
 
-interface Sighting {
-  readonly observation: Observation;
-}
-
-export interface Stranded<T extends Sighting> {
-  readonly node: T;
-  /** Its id in the cluster's file. */
-  readonly nodeId: number;
+interface Stranded {
+  readonly node: HostFacts;
   readonly version: number;
   /** The cluster's file gives it another address on one of its links. */
   readonly hasMoved: boolean;
-  /** A node that has quorum, its file, and the version of that. */
-  readonly source: T;
-  readonly text: string;
+  /** A node that has quorum, and the version of its file. */
+  readonly source: HostFacts;
   readonly clusterVersion: number;
 }
 
 /** `nodes` are those that answer now. */
-export function strandedOf<T extends Sighting>(nodes: readonly T[]): Stranded<T>[] {
-  const versionIn = ({ observation }: T): number => versionOf(valueOf(observation.sharedConf)) ?? 0;
+export function strandedOf(nodes: readonly HostFacts[]): Stranded[] {
+  const versionIn = ({ observation }: HostFacts): number => versionOf(valueOf(observation.sharedConf)) ?? 0;
   const [source] = nodes
     .filter(({ observation }) => isProxmox(observation) && isQuorateHost(observation))
     .sort((a, b) => versionIn(b) - versionIn(a));
@@ -60,9 +54,9 @@ export function strandedOf<T extends Sighting>(nodes: readonly T[]): Stranded<T>
     const hasMoved = old.some(({ link, address }) =>
       next.some((other) => other.link === link && other.address !== address),
     );
-    return [{ node, nodeId, version, hasMoved, source, text, clusterVersion }];
+    return [{ node, version, hasMoved, source, clusterVersion }];
   });
 }
 
-const isInConfTrial = ({ observation: { trial } }: Sighting): boolean =>
+const isInConfTrial = ({ observation: { trial } }: HostFacts): boolean =>
   trial.state === 'known' && trial.value.decided === 'open' && trial.value.meta.firewall === undefined;

@@ -1,8 +1,11 @@
 /** Faults of the links between the nodes. */
+import { familyOf, plainAddress } from '../../conf/address.ts';
+import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { CHANGE_ADDRESS_ON_PROXMOX, REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
 import { listAnswering, isAgentCluster } from '../cluster/hosts.ts';
 import {
+  addressesOf,
   clockOf,
   runsDaemon,
   clusterConfOf,
@@ -14,7 +17,6 @@ import {
 import { valueOf } from '../observation/observation.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { flappingLinks } from '../cluster/flaps.ts';
-import { strangeAddresses, type StrangeAddress } from '../cluster/own-addresses.ts';
 import { manyRetransmits } from '../cluster/retransmits.ts';
 import type { Occurrence, Fault } from './fault.ts';
 
@@ -23,13 +25,18 @@ const MAX_EVIDENCE = 6;
 
 export const linkSubject = (link: number): string => `link ${link}`;
 
-/** Our agent reports a missing address itself. */
-const listStrangeAddresses = (hosts: readonly HostFacts[]): StrangeAddress[] =>
-  hosts.flatMap(({ name, nodeId, observation }) =>
-    nodeId === null || observation.agent.state === 'known' || !runsDaemon(observation, 'corosync')
-      ? []
-      : strangeAddresses(clusterConfOf(observation) ?? '', [{ nodeId, name, observation }]),
-  );
+/** The addresses in corosync.conf that their node does not have. Our agent reports a missing address itself. */
+function listStrangeAddresses({ name, nodeId, observation }: HostFacts) {
+  const own = addressesOf(observation).map(({ address }) => address);
+  const isComparable = own.length > 0 && observation.agent.state !== 'known' && runsDaemon(observation, 'corosync');
+  if (nodeId === null || !isComparable) return [];
+  const { nodelist } = model(parse(clusterConfOf(observation) ?? ''));
+  // A name may resolve to another address on that node.
+  const isStrange = (address: string): boolean =>
+    familyOf(address) !== null && !address.startsWith('127.') && !own.map(plainAddress).includes(plainAddress(address));
+  const { addresses = [] } = nodelist.find((node) => node.nodeId === nodeId) ?? {};
+  return addresses.flatMap(({ address, link }) => (isStrange(address) ? { name, nodeId, link, address, own } : []));
+}
 
 const nameIn = ({ cluster }: Facts, id: number): string =>
   cluster.nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
@@ -114,7 +121,7 @@ export const LINK_FAULTS: readonly Fault[] = [
     explains: ['link-down', 'link-flaps'],
     explanation: 'A node does not have the address that corosync.conf lists for one of its links.',
     find: (hosts, facts) =>
-      listStrangeAddresses(hosts).map(({ name, nodeId, link, address, own }) => ({
+      hosts.flatMap(listStrangeAddresses).map(({ name, nodeId, link, address, own }) => ({
         message: `corosync.conf lists ${address} for ${name} on link ${link}, but ${name} does not have that address.`,
         nodes: [name],
         subjects: [linkSubject(link)],
