@@ -80,6 +80,14 @@ export class RepairThroughApp {
     onProgress: (view: OperationView) => unknown = () => undefined,
   ): Promise<OperationView> {
     const { operation } = await this.#app.api.repair(this.#clusterId, request, { planId: plan.id, confirmed });
+    return this.#follow(operation, onProgress);
+  }
+
+  async bringBack(nodeId: number): Promise<OperationView> {
+    return this.#follow((await this.#app.api.bringBack(this.#clusterId, nodeId)).operation, () => undefined);
+  }
+
+  async #follow(operation: string, onProgress: (view: OperationView) => unknown): Promise<OperationView> {
     const view = (): OperationView =>
       this.#app.snapshot().operations.find(({ id }) => id === operation) ?? assert.fail();
     const hasEnded = async (): Promise<boolean> => {

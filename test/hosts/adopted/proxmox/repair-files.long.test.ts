@@ -63,7 +63,14 @@ describe('the repair of the files of a Proxmox VE cluster', { skip: whyNoHosts()
     await rig.reconnect();
     await rig.waitFor('hp3', '! pidof corosync');
     // pmxcfs may have fetched the file before Corosync exited.
-    await rig.run('hp3', `sed -i '/token: 3500/d; s/config_version: .*/config_version: 1/' ${LOCAL_CONF}`);
+    const strand = `systemctl stop corosync; sed -i '/token: 3500/d; s/config_version: .*/config_version: 1/' ${LOCAL_CONF}`;
+    await rig.run('hp3', strand);
+    await rig.app.plan(['files-differ']);
+    const { error, state } = await rig.app.bringBack(3);
+    assert.equal(state, 'done', error ?? '');
+    await rig.run('hp3', `cmp ${LOCAL_CONF} ${SHARED_CONF} && corosync-quorumtool -s -i | grep -q "^Nodes: *3"`);
+
+    await rig.run('hp3', strand);
     await rig.app.plan(['files-differ']);
     await rig.run('hp3', 'systemctl stop pve-cluster');
     await rig.app.repairInPage(['files-differ', 'service-stopped']);

@@ -10,8 +10,7 @@ import { after, before, describe, test } from 'node:test';
 import { model, parse, removeNode, setConfigVersion, setValue } from '../../../../agent/core/conf/index.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { OperationView } from '../../../../electron/host/api.ts';
-import { BACKUP_DIRECTORY } from '../../../../electron/host/drivers/adopted/membership/backup.ts';
-import { AppOnCluster } from '../../app-on-cluster.ts';
+import { AppOnCluster, LOCAL_CONF } from '../../app-on-cluster.ts';
 import { CorosyncHosts } from '../../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
 import { PVE_FIREWALL } from './played-pve-firewall.ts';
@@ -295,7 +294,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     await until('pve3 in the app', 60_000, () => on.ringOf(3) && !isGone() && on.knowsAllFiles());
   });
 
-  test('a node that has missed a change is brought back, unless its /etc/pve would win', async () => {
+  test('a node that has missed a change is reported, and bringBack refuses it while its /etc/pve would win', async () => {
     await hosts.run('pve3', 'service corosync stop');
     await until('pve3 without quorum', 20_000, () => !hasQuorum('pve3') && on.ringOf(2));
     const old = on.onDisk('pve3');
@@ -325,11 +324,9 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     await assert.rejects(bringBack(3), /pve3 needs more than the cluster's corosync\.conf/);
     assert.equal(on.onDisk('pve3'), old);
 
+    // Repair cannot verify /etc/pve on these hosts, so hosts/adopted/proxmox/repair-files has the call that succeeds.
     await setWrites(1);
-    const view = await on.ended((await bringBack(3)).operation);
-    assert.equal(view.state, 'done', JSON.stringify(view, null, 1));
-    assert.equal(on.onDisk('pve3'), next);
-    assert.equal(await hosts.run('pve3', `cat ${BACKUP_DIRECTORY}/*-repair/corosync.conf`), old);
+    await hosts.run('pve3', `printf %s ${quote(next)} > ${LOCAL_CONF} && service corosync start`);
     await until('a whole ring', 20_000, () => on.ringOf(3) && !findings().some(({ id }) => id === 'stranded'));
   });
 
