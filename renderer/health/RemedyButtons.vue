@@ -36,8 +36,6 @@ function offerFor(action: Action): Offer | null {
     run: () => goTo({ screen: 'configuration', rest: '' }),
   };
   switch (action.kind) {
-    case 'bring-back':
-      return offerRepair();
     case 'install-agent': {
       const host = fleet.host(cluster.members.find(({ nodeId }) => nodeId === action.nodeId)?.hostId ?? null);
       return host && { text: 'Install the agent', changes: true, run: () => installAgent(host) };
@@ -71,9 +69,8 @@ function offerFor(action: Action): Offer | null {
 const runsSteps = computed(() => finding.fix === 'steps' && canFix(cluster, finding));
 const offers = computed((): Offer[] => {
   const action = finding.remedy?.action;
-  const hasRepair = canFix(cluster, finding) && action?.kind !== 'bring-back';
   return [
-    hasRepair ? offerRepair() : null,
+    canFix(cluster, finding) ? offerRepair() : null,
     finding.fix === 'diagnosis' ? offerRepair('Diagnose…') : null,
     action === undefined ? null : offerFor(action),
   ].filter((offer) => offer !== null);

@@ -14,7 +14,7 @@ export interface Evidence {
 /** A remedy that the app can carry out with one click. */
 export type Action =
   | {
-      readonly kind: 'bring-back' | 'install-agent' | 'recover-guests' | 'separate-node';
+      readonly kind: 'install-agent' | 'recover-guests' | 'separate-node';
       readonly nodeId: number;
       readonly name: string;
     }

@@ -7,7 +7,7 @@ import { firstSentence, type Finding } from '../health/finding.ts';
 import type { CauseKind, RepairCause } from './plan-types.ts';
 
 /** The entries of the catalogue that each released kind of cause stands for. */
-const FAULTS: Readonly<Partial<Record<CauseKind, readonly string[]>>> = {
+export const FAULTS_OF_KIND: Readonly<Partial<Record<CauseKind, readonly string[]>>> = {
   'invalid-file': ['invalid-conf', 'restart-risk'],
   'unloaded-edit': ['restart-risk', 'drift', 'tree-drift', 'stale'],
   'files-differ': ['stranded', 'restart-risk', 'drift', 'tree-drift', 'stale', 'node-conf-differs', 'node-old-config'],
@@ -28,7 +28,8 @@ const FAULTS: Readonly<Partial<Record<CauseKind, readonly string[]>>> = {
 
 const selectFindings = (findings: readonly Finding[], cause: RepairCause): Finding[] =>
   findings.flatMap((found) =>
-    FAULTS[cause.kind]?.includes(found.fault ?? '') === true && found.nodes.some((name) => cause.nodes.includes(name))
+    FAULTS_OF_KIND[cause.kind]?.includes(found.fault ?? '') === true &&
+    found.nodes.some((name) => cause.nodes.includes(name))
       ? found
       : selectFindings(found.effects ?? [], cause),
   );

@@ -3,9 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { withDevice } from '../../../agent/core/conf/index.ts';
 import { hideInlineKey } from '../../../agent/core/conf/inline-key.ts';
+import { entryOf } from '../../../agent/core/health/faults/catalogue.ts';
 import { firstSentence } from '../../../agent/core/health/finding.ts';
 import { unreadable } from '../../../agent/core/health/observation/observation.ts';
 import { isMembershipChanging } from '../../../agent/core/health/cluster/partitions.ts';
+import { FAULTS_OF_KIND } from '../../../agent/core/repair/cause-wording.ts';
 import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
 import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
 import { formatScript } from '../../../agent/core/repair/script.ts';
@@ -114,6 +116,10 @@ test('a cause has the words of its finding, and adds only what the repair propos
     assert.equal(`${cause?.title}.`, firstSentence(found));
     if (id === 'address') assert.deepEqual(cause?.details, ['The proposed file uses 192.0.2.103 as ring0_addr of n3.']);
   }
+});
+
+test('every fault that words a cause is in the catalogue', () => {
+  for (const id of Object.values(FAULTS_OF_KIND).flat()) assert.equal(entryOf({ id }).id, id);
 });
 
 test('a cause with several findings lists them, and one without any keeps its own title', () => {

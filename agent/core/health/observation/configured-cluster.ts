@@ -2,6 +2,7 @@
 import { engineErrorsOf } from '../../conf/diagnose.ts';
 import { applyEdits, model, parse, remembered, syntaxErrorOf, type ConfNode, type Dialect } from '../../conf/index.ts';
 import { proxmoxName } from '../../conf/named-node.ts';
+import { isLoopback } from '../../conf/valid-names.ts';
 import { nodeId } from '../../totem/ids.ts';
 import type { MemberStatus } from './engine-status.ts';
 import type { ClusterSettings } from './observation.ts';
@@ -53,8 +54,6 @@ const readLeniently = remembered((text) => {
     nodes: countUsable(salvaged) > countUsable(nodelist) ? salvaged : nodelist,
   };
 });
-
-const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
 /** Debian's package comes with a cluster of one node at 127.0.0.1, and starts Corosync on it. */
 export function isExample(nodes: readonly Pick<ListedNode, 'addresses'>[], networks: readonly string[] = []): boolean {

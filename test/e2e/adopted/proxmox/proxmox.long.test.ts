@@ -1,6 +1,7 @@
 /** Tests the pages on an invented cluster of Proxmox VE: a trial of the firewall, and the button for a stranded node. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { withEntry } from '../../../../agent/core/health/faults/catalogue.ts';
 import { finding } from '../../../../agent/core/health/finding.ts';
 import type { AdoptedCluster, Snapshot } from '../../../../electron/host/api.ts';
 import { leftoversOf } from '../../../../electron/host/drivers/proxmox/leftovers.ts';
@@ -25,7 +26,7 @@ function withStrandedNode(): Snapshot {
   const node = { manager: 'proxmox', corosync: '3.1.9', programs: [], running: true } as const;
   const stranded = finding('stranded', 'error', 'pve3 cannot rejoin the cluster: it has version 3 of corosync.conf.', {
     evidence: [{ node: 'pve3', text: '/etc/corosync/corosync.conf has config_version 3.' }],
-    remedy: { text: 'It needs the file of the cluster.', action: { kind: 'bring-back', nodeId: 3, name: 'pve3' } },
+    remedy: 'It needs the file of the cluster.',
   });
   const adopted: AdoptedCluster = {
     manager: 'proxmox',
@@ -35,7 +36,9 @@ function withStrandedNode(): Snapshot {
   };
   return {
     ...snapshot,
-    clusters: snapshot.clusters.map((cluster) => withCapabilities({ ...cluster, adopted, findings: [stranded] })),
+    clusters: snapshot.clusters.map((cluster) =>
+      withCapabilities({ ...cluster, adopted, findings: [withEntry(stranded)] }),
+    ),
     hosts: snapshot.hosts.map((host, index) => ({
       ...host,
       agent: { kind: 'absent' },
