@@ -20,7 +20,7 @@ export const FAULTS_OF_KIND: Readonly<Partial<Record<CauseKind, readonly string[
     'name-differs',
   ],
   authkey: ['keys-differ', 'key-invalid', 'node-wrong-key', 'node-bad-key'],
-  'not-a-member': ['not-a-member'],
+  'not-a-member': ['not-a-member', 'node-deleted'],
   'service-stopped': ['stopped', 'pacemaker-stopped', 'no-tree', 'pmxcfs-local', 'node-stopped', 'node-failed'],
   'service-masked': ['masked'],
   qdevice: ['qdevice-leftover'],

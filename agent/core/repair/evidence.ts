@@ -34,8 +34,6 @@ export interface StoredHa {
   /** `nodes`: the node to which Proxmox VE has assigned the resource. */
   readonly resources: readonly { readonly id: string; readonly nodes: readonly string[] }[];
   readonly hasFencing: boolean;
-  /** The cluster property stop-all-resources of Pacemaker is set. */
-  readonly stopsAll?: boolean;
 }
 
 export interface HostLogin {

@@ -5,7 +5,6 @@ import * as z from 'zod';
 import type { Answer } from '../../../../agent/core/health/readers/sections.ts';
 import { readManager } from '../../../../agent/core/health/readers/proxmox-ha.ts';
 import { isFencingEnabled } from '../../../../agent/core/conf/watchdogs/fencing-properties.ts';
-import { isTrue } from '../../../../agent/core/conf/watchdogs/pacemaker-values.ts';
 import { configurationIn } from '../../../../agent/core/pacemaker/configuration.ts';
 import { childOf, childrenOf, readXml, valueOf } from '../../../../agent/core/pacemaker/xml.ts';
 import type { StoredHa, StoreEntry, StoreEvidence } from '../../../../agent/core/repair/evidence.ts';
@@ -138,7 +137,6 @@ export function readCib(xml: string): ReadStore | null {
       ? valueOf(element, 'id')
       : [],
   );
-  const configuration = configurationIn(root);
   return {
     store: {
       generation: Number(valueOf(root, 'admin_epoch')),
@@ -147,8 +145,7 @@ export function readCib(xml: string): ReadStore | null {
     },
     ha: {
       resources: ids.map((id) => ({ id, nodes: [] })),
-      hasFencing: isFencingEnabled(configuration),
-      stopsAll: isTrue(configuration.properties.get('stop-all-resources'), false),
+      hasFencing: isFencingEnabled(configurationIn(root)),
     },
   };
 }
