@@ -1,7 +1,7 @@
 /** Predicts where Pacemaker would run each resource after a change, or without a node. crm_simulate(8) works on a copy, and changes nothing. */
 import { XMLSerializer, type Element } from '@xmldom/xmldom';
 import { HOLD, holdXml, type Hold } from './holds.ts';
-import { seenResources } from '../core/pacemaker/monitor.ts';
+import { listPossibleNodes, readResources } from '../core/pacemaker/status.ts';
 import { runToolWell } from './run-command.ts';
 import { NO_ANSWER } from '../core/pacemaker/simulation.ts';
 import { allIn, childOf, escaped, readXml, valueOf } from '../core/pacemaker/xml.ts';
@@ -27,7 +27,7 @@ export async function placesAfter(cib: string, imagined: Imagined): Promise<Plac
   const printed = await runToolWell('crm_simulate', options, imaginedCib(cib, imagined));
   const status = childOf(readXml(printed, 'the output of crm_simulate'), 'revised_cluster_status');
   if (status === null) throw new Error(`Pacemaker ${NO_ANSWER}`);
-  return new Map([...seenResources(childOf(status, 'resources'))].map(([id, { nodes }]) => [id, nodes]));
+  return new Map(readResources(status).map((resource) => [resource.id, listPossibleNodes(resource)]));
 }
 
 const constraintsOf = (cib: Element): Element | null => childOf(childOf(cib, 'configuration'), 'constraints');

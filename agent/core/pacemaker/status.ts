@@ -1,18 +1,60 @@
 /** Reads the output of `crm_mon --one-shot --inactive --output-as=xml` without the CIB, for the observation of a host. Pure. */
 import type { Element } from '@xmldom/xmldom';
 import type { PacemakerResource, PacemakerStatus } from '../health/observation/observation.ts';
-import { readSummary, seenIn } from './monitor.ts';
+import type { FencingEvent, HaFailure, HaNode, HaResource } from './ha-state.ts';
 import type { ResourceDetails, StatusDetails } from '../health/observation/pacemaker-facts.ts';
-import { allIn, childOf, childrenOf, valueOf } from './xml.ts';
+import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 const idOf = (element: Element): string => valueOf(element, 'id').replace(/:\d+$/, '');
 
 /** Throws when the text is not XML. */
-export function readPacemakerStatus(text: string): PacemakerStatus {
-  const { failures, resets, root, unmonitored, ...summary } = readSummary(text);
-  const failed = failures.map(({ resource }) => resource);
-  const list = childOf(root, 'resources');
+export function readSummary(text: string) {
+  // crm_mon may print warnings first.
+  const root = readXml(text.slice(Math.max(0, text.search(/^</m))), 'the output of crm_mon');
+  const summary = childOf(root, 'summary');
+  const options = childOf(summary, 'cluster_options');
+  const dc = childOf(summary, 'current_dc');
+  const nodes = childrenOf(childOf(root, 'nodes'), 'node').map((node) => ({
+    ...nodeOf(node),
+    nodeId: valueOf(node, 'type') === 'remote' ? null : Number(valueOf(node, 'id')) || null,
+  }));
+  // Nothing is monitored on these nodes, so crm_mon shows what ran there last.
+  const unmonitored = nodes.flatMap(({ name, state }) => (state === 'pending' || state === 'unclean' ? name : []));
+  const failures = failuresIn(childOf(root, 'failures'));
+  return {
+    root,
+    dc: dc !== null && valueOf(dc, 'present') === 'true' ? valueOf(dc, 'name') : null,
+    isQuorate: dc !== null && valueOf(dc, 'with_quorum') === 'true',
+    isPaused: options !== null && valueOf(options, 'maintenance-mode') === 'true',
+    nodes,
+    failures,
+    resources: readResources(
+      root,
+      unmonitored,
+      failures.map(({ resource }) => resource),
+    ),
+    resets: fencingEventsIn(childOf(root, 'fence_history')),
+  };
+}
+
+/** A clone has an entry for each instance, with the same id, or with the number of the instance behind a colon. */
+export function readResources(
+  status: Element,
+  unmonitored: readonly string[] = [],
+  failed: readonly string[] = [],
+): PacemakerResource[] {
+  const list = childOf(status, 'resources');
   const instances = Map.groupBy(list === null ? [] : allIn(list, 'resource'), idOf);
+  return [...instances].map(([id, elements]) => readResource(id, elements, unmonitored, failed.includes(id)));
+}
+
+/** The nodes that crm_mon lists for a resource. It may still be running where it has failed, or is no longer monitored. */
+export const listPossibleNodes = ({ failedOn = [], lostOn = [], nodes }: PacemakerResource): string[] => [
+  ...new Set([...nodes, ...failedOn, ...lostOn]),
+];
+
+export function readPacemakerStatus(text: string): PacemakerStatus {
+  const { failures, resets, root, ...summary } = readSummary(text);
   return {
     ...summary,
     ...readStatusDetails(root),
@@ -26,7 +68,6 @@ export function readPacemakerStatus(text: string): PacemakerStatus {
     unfenced: summary.nodes.flatMap(({ name }) =>
       resets.find(({ node, state }) => node === name && state !== 'running')?.state === 'failed' ? name : [],
     ),
-    resources: [...instances].map(([id, elements]) => readResource(id, elements, unmonitored, failed.includes(id))),
   };
 }
 
@@ -145,3 +186,78 @@ function readResource(
     promotedOn: active.flatMap((instance) => (/^(Promoted|Master)$/.test(instance.role) ? instance.nodes : [])),
   };
 }
+
+function nodeOf(element: Element): HaNode {
+  const is = (name: string): boolean => valueOf(element, name) === 'true';
+  const state = (): HaNode['state'] => {
+    if (is('unclean')) return 'unclean';
+    if (!is('online')) return 'offline';
+    if (is('pending')) return 'pending';
+    if (is('standby') || is('standby_onfail')) return 'standby';
+    return is('maintenance') ? 'maintenance' : 'online';
+  };
+  return { name: valueOf(element, 'name'), state: state() };
+}
+
+/**
+ * States of a resource that is about to change. Older versions write them into the attribute `pending`, newer ones into `role`.
+ */
+const PENDING: Readonly<Record<string, HaResource['state']>> = {
+  Starting: 'starting',
+  Stopping: 'stopping',
+  Migrating: 'moving',
+  Promoting: 'starting',
+  Demoting: 'stopping',
+};
+
+function seenIn(element: Element): Pick<HaResource, 'isManaged' | 'isWanted' | 'nodes' | 'state'> {
+  const is = (name: string): boolean => valueOf(element, name) === 'true';
+  const state = (): HaResource['state'] => {
+    if (is('blocked')) return 'blocked';
+    const pending = PENDING[valueOf(element, 'pending')] ?? PENDING[valueOf(element, 'role')];
+    if (pending !== undefined) return pending;
+    if (is('failed') && !is('failure_ignored')) return 'failed';
+    return is('active') ? 'running' : 'stopped';
+  };
+  return {
+    state: state(),
+    nodes: childrenOf(element, 'node').map((node) => valueOf(node, 'name')),
+    isManaged: is('managed'),
+    isWanted: valueOf(element, 'target_role').toLowerCase() !== 'stopped',
+  };
+}
+
+/** Pacemaker 2.1 writes "2026-12-24 12:03:12Z". Null for anything else. */
+function timeOf(text: string): number | null {
+  const ms = Date.parse(text.replace(' ', 'T').replace(' ', ''));
+  return Number.isNaN(ms) ? null : ms;
+}
+
+const newestFirst = (one: { atMs: number | null }, other: { atMs: number | null }): number =>
+  (other.atMs ?? Infinity) - (one.atMs ?? Infinity) || 0;
+
+function failuresIn(list: Element | null): { readonly resource: string; readonly failure: HaFailure }[] {
+  return childrenOf(list, 'failure')
+    .map((element) => {
+      // vm-100_migrate_to_0
+      const [, resource = '', operation = ''] =
+        /^(.*?)_(start|stop|monitor|migrate_to|migrate_from|promote|demote|notify|asyncmon)_\d+$/.exec(
+          valueOf(element, 'op_key'),
+        ) ?? [];
+      const reason = valueOf(element, 'exitreason') || valueOf(element, 'exitstatus');
+      const atMs = timeOf(valueOf(element, 'last-rc-change'));
+      return { resource, failure: { node: valueOf(element, 'node'), operation, reason, atMs } };
+    })
+    .sort((one, other) => newestFirst(one.failure, other.failure));
+}
+
+const FENCING_STATES: Readonly<Record<string, FencingEvent['state']>> = { success: 'done', failed: 'failed' };
+
+const fencingEventsIn = (list: Element | null): FencingEvent[] =>
+  childrenOf(list, 'fence_event')
+    .map((element) => ({
+      node: valueOf(element, 'target'),
+      state: FENCING_STATES[valueOf(element, 'status')] ?? 'running',
+      atMs: timeOf(valueOf(element, 'completed')),
+    }))
+    .sort(newestFirst);

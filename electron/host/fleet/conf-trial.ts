@@ -180,11 +180,5 @@ function untilBlamedMs(
   return formingMs(cluster) + (isStarting ? STARTING_MS : 0);
 }
 
-const linksDownIn = ({ members }: ClusterState): number[] =>
-  [
-    ...new Set(
-      members.flatMap(({ links }) =>
-        links.filter(({ peers }) => peers.some(({ state }) => state === 'down')).map(({ link }) => link),
-      ),
-    ),
-  ].sort((a, b) => a - b);
+const linksDownIn = ({ facts }: ClusterState): number[] =>
+  [...new Set(facts.linksDown.map(({ link }) => link))].sort((a, b) => a - b);

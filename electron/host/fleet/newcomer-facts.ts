@@ -4,13 +4,8 @@ import { hostnameOf } from '../../../agent/core/health/observation/observation.t
 import type { OwnAddress } from '../../../agent/rpc/api.ts';
 import type { RemoteHost } from './remote-host.ts';
 
-interface HostFacts {
-  readonly name: string;
-  readonly addresses: readonly OwnAddress[];
-}
-
 /** Returns the host's name and addresses, from its agent or its observation. Rejects when the host is not connected. */
-export async function newcomerFacts(host: RemoteHost): Promise<HostFacts> {
+export async function newcomerFacts(host: RemoteHost): Promise<{ name: string; addresses: readonly OwnAddress[] }> {
   if (host.reachable && host.report !== null) {
     return { name: host.report.hostname, addresses: host.report.addresses };
   }

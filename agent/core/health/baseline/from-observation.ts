@@ -1,5 +1,5 @@
 /** Takes the services, the HA state and the workloads of a snapshot from the observations of the hosts. Pure. */
-import { findLrmReports, isHaDisarmed, quorateOf, haOf } from '../cluster/proxmox-ha.ts';
+import { findLrmReports, isHaDisarmed, quorateOf, haOf, type HaNodeFacts } from '../cluster/proxmox-ha.ts';
 import { findPacemakerStatus } from '../cluster/workloads.ts';
 import { hasSystemd, clockOf, listMemberIds } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
@@ -30,11 +30,7 @@ export function listServices(observation: Observation): ServiceState[] {
   });
 }
 
-interface ObservedNode {
-  readonly name: string;
-  readonly nodeId: number;
-  readonly observation: Observation;
-}
+type ObservedNode = HaNodeFacts & { readonly nodeId: number };
 
 export function observePacemaker(nodes: readonly ObservedNode[]): Pick<ClusterSnapshot, 'ha' | 'workloads'> {
   const status = findPacemakerStatus({ reporters: quorateOf(nodes) })?.value;

@@ -3,6 +3,7 @@
  * field must be optional. Null always means "not observed", and is never compared.
  */
 import * as z from 'zod/mini';
+import type { EngineStatus } from '../observation/engine-status.ts';
 
 const service = z.object({
   /** The name of its unit, without `.service`. */
@@ -54,18 +55,6 @@ export type NodeSnapshot = z.infer<typeof nodeSnapshot>;
 export type Workload = z.infer<typeof workload>;
 export type ClusterSnapshot = z.infer<typeof clusterSnapshot>;
 
-/** The part of an engine's status that a snapshot needs. */
-interface Membership {
-  readonly localNode: number;
-  readonly state: { readonly kind: string };
-  readonly members: readonly { readonly nodeId: number; readonly state: 'member' | 'absent' }[];
-  readonly links: readonly { readonly link: number; readonly peer: number; readonly connected: boolean }[];
-  readonly quorum: {
-    readonly quorate: boolean;
-    readonly witness?: { readonly members: readonly { readonly nodeId: number; readonly votes: boolean }[] };
-  };
-}
-
 /** Converts the status of a node's engine, with or without our agent. */
 export function readMembership({
   links,
@@ -73,7 +62,7 @@ export function readMembership({
   members,
   quorum,
   state,
-}: Membership): Pick<NodeSnapshot, 'links' | 'members' | 'nodeId' | 'qdeviceVote' | 'quorate'> {
+}: EngineStatus): Pick<NodeSnapshot, 'links' | 'members' | 'nodeId' | 'qdeviceVote' | 'quorate'> {
   const isUp = state.kind !== 'down';
   return {
     nodeId: localNode,

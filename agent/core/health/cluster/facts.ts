@@ -1,10 +1,9 @@
 /** The one set of facts about a cluster, with or without our agent. assess.ts makes it; every rule reads it. */
 import type { Deciding, Votes } from '../../quorum/failures.ts';
-import type { EngineStateFacts } from '../node/facts.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import type { StoreFault } from '../node/store-fault.ts';
-import type { MemberStatus } from '../observation/engine-status.ts';
+import type { EngineState, MemberStatus } from '../observation/engine-status.ts';
 import type { Observation } from '../observation/observation.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
@@ -79,7 +78,7 @@ export interface ReportedFacts extends ClusterFacts {
     readonly name: string;
     /** It answers now; otherwise no node does, and these are the last facts. */
     readonly isLive: boolean;
-    readonly engine: EngineStateFacts['kind'];
+    readonly engine: EngineState['kind'];
     /** Null unless its /etc/pve refuses writes. `reason` is null while that is being synchronized. */
     readonly readOnly: { readonly reason: string | null } | null;
   };

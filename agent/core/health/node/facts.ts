@@ -1,6 +1,7 @@
 /** The facts that a node with our agent knows about itself. agent/inspect collects them. */
 import type { Diagnostic } from '../../conf/index.ts';
-import type { StoreHealth } from './store-fault.ts';
+import type { FileSystemStatus } from '../../pmxcfs/control.ts';
+import type { EngineState } from '../observation/engine-status.ts';
 
 export interface ServiceFacts {
   readonly state: 'running' | 'stopped' | 'failed';
@@ -18,21 +19,10 @@ export interface ProcessFacts {
   readonly silence: { readonly sinceMs: number | null } | null;
 }
 
-export type EngineStateFacts =
-  | { readonly kind: 'operational' | 'forming' }
-  | { readonly kind: 'outdated' | 'down'; readonly reason: string };
-
-interface FileSystemFacts {
-  readonly mount: { readonly kind: 'mounted' } | { readonly kind: 'none'; readonly reason: string };
-  readonly synced: boolean;
-  readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };
-  readonly stores?: StoreHealth;
-}
-
 export interface ProgramFacts {
   readonly status: {
     readonly localNode?: number;
-    readonly state: EngineStateFacts;
+    readonly state: EngineState;
     readonly quorum: { readonly quorate: boolean };
   };
   readonly pmxcfs: ProcessFacts;
@@ -40,7 +30,7 @@ export interface ProgramFacts {
   readonly corosync: ProcessFacts | null;
   /** The engine in pmxcfs; null where the node uses Corosync, and until pmxcfs tells it. */
   readonly bundledEngine: ServiceFacts | null;
-  readonly fileSystem: FileSystemFacts | null;
+  readonly fileSystem: Pick<FileSystemStatus, 'mount' | 'stores' | 'synced' | 'writability'> | null;
   /** False on a node of a lab without root. */
   readonly needsMount: boolean;
   /** The shell command for a service. */

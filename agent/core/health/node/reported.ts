@@ -1,5 +1,6 @@
 /** Translates between the findings of a node and `trouble`, the one sentence that older agents send and that --json prints. */
-import type { EngineStateFacts, ServiceFacts } from './facts.ts';
+import type { EngineState } from '../observation/engine-status.ts';
+import type { ServiceFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
 
 export interface HealthProblem extends Pick<NodeFinding, 'part' | 'sinceMs'> {
@@ -14,7 +15,7 @@ export function healthProblemOf(findings: readonly NodeFinding[]): HealthProblem
 }
 
 export interface ReportedState {
-  readonly engine: { readonly state: EngineStateFacts };
+  readonly engine: { readonly state: EngineState };
   readonly fileSystem: object | null;
   readonly services: readonly (ServiceFacts & { readonly name: string })[];
   readonly trouble?: HealthProblem | null;
