@@ -13,14 +13,21 @@ import {
   type Workload,
 } from '../health/pacemaker/workloads.ts';
 
-export const failureScript = ({ isQuorate, isShutdown, lost }: NodeLoss): string =>
-  simulationScript([
+// shellcheck allow SC2154 CIB_file: withCibCopy sets it.
+export function failureScript({ isQuorate, isShutdown, lost }: NodeLoss): string {
+  const ids = lost.map(({ nodeId }) => nodeId).join('|') || '0';
+  return simulationScript([
     'report',
-    `inject ${isShutdown ? '--node-down' : '--node-fail'} '${lost.map(({ nodeId }) => nodeId).join('|') || 0}'`,
+    `for name in $(names '${ids}'); do set -- "$@" ${isShutdown ? '--node-down' : '--node-fail'} "$name"; done`,
     // crm_simulate 2.1 ignores its option --quorum unless a node changes too.
     `sed -i 's/ have-quorum="[^"]*"/ have-quorum="${Number(isQuorate)}"/' "$CIB_file"`,
-    String.raw`simulate --run && printf '\f'`,
+    // Pacemaker 3.0.0 prints no result of a simulation with --node-down, so that is a call of its own.
+    ...(isShutdown
+      ? ['simulate "$@" --save-input "$CIB_file.next" >/dev/null && mv "$CIB_file.next" "$CIB_file" && set --']
+      : []),
+    String.raw`simulate --run "$@" && printf '\f'`,
   ]);
+}
 
 function compare({ id: name, ...before }: Workload, after: Outcome): Effect[] {
   const gained = after.nodes.filter((node) => !before.nodes.includes(node));
@@ -68,7 +75,12 @@ export function readFailureForecast(
     loss.isShutdown
       ? workload.isWanted && (isService(workload) || placeOf(workload).nodes.length === 0)
       : isService(workload);
-  const effects = workloads
+  // An instance that has failed may still be running, and then stops with its node.
+  const withFailed = (workload: Workload): Workload => ({
+    ...workload,
+    nodes: [...workload.nodes, ...(workload.failedOn ?? []).filter((node) => lost.includes(node))],
+  });
+  const effects = (loss.isShutdown ? workloads.map(withFailed) : workloads)
     .filter((workload) => matters(workload) && workload.nodes.length > 0)
     .flatMap((workload) =>
       compare(workload, placeOf(workload)).map((effect): Effect => {

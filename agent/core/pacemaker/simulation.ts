@@ -7,20 +7,13 @@ import { readPacemakerStatus } from './status.ts';
 /**
  * `report` prints the status of the copy, and `advance` prints the next transition and carries it out. Pacemaker may have other names
  * for the nodes than corosync.conf, so the other functions take their ids.
- * `inject` is a call of its own, because Pacemaker 3.0.0 prints no result of a simulation with --node-down.
  * The attribute set of `standby` has the highest score, so it overrules the others. Deleting it leaves an administrator's standby.
  */
 // shellcheck allow SC2154 CIB_file: withCibCopy sets it.
 const STEPS = String.raw`simulate() { timeout -k 1 30 crm_simulate --xml-file "$CIB_file" "$@"; }
 report() { status=$(${CRM_MON}) && printf '%s\n\f' "$status"; }
 advance() { simulate --simulate --save-output "$CIB_file.next" && mv "$CIB_file.next" "$CIB_file" && printf '\f'; }
-inject() {
-  option=$1 ids=$2; set --
-  for name in $(printf '%s\n' "$status" | sed -nE "s/.*<node name=\"([^\"]*)\" id=\"($ids)\" online=.*/\1/p"); do
-    set -- "$@" "$option" "$name"
-  done
-  [ $# = 0 ] || { simulate "$@" --save-input "$CIB_file.next" >/dev/null && mv "$CIB_file.next" "$CIB_file"; }
-}
+names() { printf '%s\n' "$status" | sed -nE "s/.*<node name=\"([^\"]*)\" id=\"($1)\" online=.*/\1/p"; }
 standby() {
   cibadmin --modify --allow-create --scope nodes --xml-text "<node id='$1'><instance_attributes id='forecast-$1' score='INFINITY'>
     <nvpair id='forecast-$1-standby' name='standby' value='on'/></instance_attributes></node>" >/dev/null
@@ -40,21 +33,12 @@ ${withCibCopy(`${STEPS}\n${steps.join(' &&\n')} && echo done`, COPY_S)} 2>/dev/n
 
 export const NO_ANSWER = 'could not predict its actions: "crm_simulate" returned no result';
 
-/** An instance that has failed may still be running, for instance after a migration that broke off. */
-const withFailedInstances = (status: PacemakerStatus): PacemakerStatus => ({
-  ...status,
-  resources: status.resources.map((resource) => ({
-    ...resource,
-    nodes: [...resource.nodes, ...(resource.failedOn ?? [])],
-  })),
-});
-
 /** Reads the output of each step that prints, by its position. Throws unless all steps have succeeded. */
 export function readSimulation(printed: string) {
   const parts = printed.split('\f');
   if (parts.at(-1)?.trim() !== 'done') throw new Error(`Pacemaker ${NO_ANSWER}.`);
   return {
-    statusAt: (index: number): PacemakerStatus => withFailedInstances(readPacemakerStatus(parts[index] ?? '')),
+    statusAt: (index: number): PacemakerStatus => readPacemakerStatus(parts[index] ?? ''),
     transitionAt: (index: number): Transition => readTransition(parts[index] ?? ''),
   };
 }

@@ -4,6 +4,7 @@ import type { PlannedAction, Transition } from '../health/observation/pacemaker-
 import { LEAVES, STARTS } from '../health/pacemaker/workloads.ts';
 import { err, messageOf, ok, type Result } from '../result.ts';
 import type { HaEffect, StandbyForecast } from '../rolling/ha-forecast.ts';
+import { listPossibleNodes } from './status.ts';
 import { readSimulation, simulationScript } from './simulation.ts';
 
 const turnOf = (id: number): string => `standby ${id} && report && advance && end_standby ${id} && report && advance`;
@@ -77,8 +78,8 @@ function listEffects(
     .flatMap((now) => {
       const { id: resource, isMachine } = now;
       const own = actions.filter((action) => action.resource === resource && !action.isBlocked);
-      const then = findIn(after, resource) ?? { ...now, nodes: [], promotedOn: [] };
-      const stays = when === 'begin' && [then.nodes, then.lostOn].flat().includes(inTurn);
+      const then = findIn(after, resource) ?? { ...now, nodes: [], promotedOn: [], failedOn: [], lostOn: [] };
+      const stays = when === 'begin' && listPossibleNodes(then).includes(inTurn);
       const roles = roleEffects(own, now, then, inTurn);
       const effects: Effect[] = [
         ...roles.filter(({ kind }) => kind !== 'promotes'),

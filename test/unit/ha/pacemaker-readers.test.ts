@@ -51,7 +51,7 @@ void test('a guest that starts does not run yet', () => {
   const configuration = readConfiguration(configured(guestXml({ kind: 'vm', vmid: 100, downS: 180 })));
   const seen = (attributes: string): string | undefined =>
     readMonitor(
-      `<r><summary/><resources><resource id="vm-100" active="true" managed="true" ${attributes}/></resources></r>`,
+      `<r><summary/><resources><resource id="vm-100" active="true" managed="true" ${attributes}><node name="pve1"/></resource></resources></r>`,
       configuration,
     ).resources[0]?.state;
   assert.equal(seen('role="Starting"'), 'starting');

@@ -2,6 +2,7 @@
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import type { PacemakerStatus } from '../../../../../agent/core/health/observation/observation.ts';
 import { readSimulation, simulationScript } from '../../../../../agent/core/pacemaker/simulation.ts';
+import { listPossibleNodes } from '../../../../../agent/core/pacemaker/status.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 
 interface Leaving {
@@ -48,6 +49,11 @@ export const removalScript = (nodeIds: readonly number[]): string =>
     'advance >/dev/null && report',
   ]);
 
+const withPossibleNodes = (status: PacemakerStatus): PacemakerStatus => ({
+  ...status,
+  resources: status.resources.map((resource) => ({ ...resource, nodes: listPossibleNodes(resource) })),
+});
+
 const placesOf = ({ resources }: PacemakerStatus, wanted: string, role: 'nodes' | 'promotedOn'): readonly string[] =>
   resources.find(({ id }) => id === wanted)?.[role] ?? [];
 
@@ -75,8 +81,8 @@ function describeMoves(now: PacemakerStatus, then: PacemakerStatus): string[] {
 export function forecastResources(output: string, leaving: readonly Leaving[]): ResourceForecast {
   const { statusAt } = readSimulation(output);
   const present = statusAt(0);
-  const now = statusAt(1);
-  const then = statusAt(2);
+  const now = withPossibleNodes(statusAt(1));
+  const then = withPossibleNodes(statusAt(2));
   const findLost = (role: 'nodes' | 'promotedOn'): string[] =>
     now.resources.flatMap(({ id, [role]: nodes }) =>
       nodes.length > 0 && placesOf(then, id, role).length === 0 ? id : [],
