@@ -37,6 +37,8 @@ export const COMMAND_EFFECTS: Readonly<Record<string, Declared>> = {
   'pvecm create': LOCKS_NODE,
   'pvecm add': LOCKS_NODE,
   'pvecm addnode': ROLLOUT,
+  'pvecm readmit': READS,
+  'pvecm rejoin': LOCKS_NODE,
   'pvecm undoadd': RECORDS_ITSELF,
   'pvecm status': READS,
   'pvecm nodes': READS,

@@ -4,7 +4,7 @@ import { Command, Help, type Option } from 'commander';
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Status and troubleshooting:': ['status', 'nodes', 'doctor', 'explain', 'log', 'report', 'metrics'],
   'Cluster setup:': ['create', 'rename-cluster', 'move-engine', 'install-corosync', 'dissolve'],
-  'Nodes:': ['add', 'delnode', 'leave', 'rename-node', 'addnode', 'undoadd'],
+  'Nodes:': ['add', 'delnode', 'leave', 'rename-node', 'rejoin', 'addnode', 'undoadd', 'readmit'],
   'Configuration and quorum:': ['conf', 'history', 'set-aside', 'qdevice', 'expected'],
   'Network:': ['link', 'readdress', 'probe', 'bridge', 'firewall'],
   'High availability and maintenance:': ['ha', 'may-stop', 'rolling', 'upgrade'],

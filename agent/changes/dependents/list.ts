@@ -349,9 +349,11 @@ const SSH_TRUST: Dependent = {
     join: ({ names }) => follows(`The keys of ${listed(names)} are added to /etc/pve/priv.`),
     remove: ({ nodes }) =>
       follows(`The keys of ${listed(nodes.map(({ name }) => name))} are removed from /etc/pve/priv.`),
-    dissolve: () => warns('The hosts can still log in to each other, using the keys in /etc/pve/priv/authorized_keys.'),
+    dissolve: () => warns('The hosts can no longer log in to each other with the keys of the cluster.'),
     'leave-alone': () =>
-      warns('The nodes of the cluster can still log in to this host, using the keys in /etc/pve/priv/authorized_keys.'),
+      warns(
+        'The nodes of the cluster can no longer log in to this host. It can log in to them until it is removed there.',
+      ),
     'rename-node': ({ to }) => follows(`The known SSH host keys are updated with the new node name ${to}.`),
     addresses: () =>
       follows(

@@ -74,7 +74,7 @@ export function untilMember({ allowance, calls, node, signal, ticket }: Arrival)
   };
 
   return waitAtMost(node, signal, LONGEST_JOIN_MS + allowance, 'this node did not become a member', () => {
-    const seen = lookForMembership(node, ticket.nodeId);
+    const seen = lookForMembership(node, ticket.nodeId, ticket.rejoin?.awaitsOthers !== true);
     if ('found' in seen) {
       calls.started();
       return seen;
@@ -126,7 +126,7 @@ async function lookForTree(node: Node, nodeId: number): Promise<Look<number>> {
   return isOpenJoin ? { missing: 'the members have not confirmed the join' } : { found: tree.entries };
 }
 
-function lookForMembership(node: Node, nodeId: number): Look<string> {
+function lookForMembership(node: Node, nodeId: number, needsQuorum = true): Look<string> {
   const status = node.engine.status();
   if (status === null) return { missing: `the file ${node.paths.conf} is gone` };
   if (status.state.kind === 'down') return { missing: `the cluster engine is not responding: ${status.state.reason}` };
@@ -135,7 +135,7 @@ function lookForMembership(node: Node, nodeId: number): Look<string> {
   if (own?.state !== 'member' || status.ringId === null) return { missing: 'no membership has formed' };
   // A node with several votes could be quorate alone without having joined.
   if (others.length === 0) return { missing: 'no other member has responded', cause: { code: 'network' } };
-  if (!status.quorum.quorate) {
+  if (needsQuorum && !status.quorum.quorate) {
     return {
       missing: `${status.quorum.totalVotes} of the ${status.quorum.quorum} votes needed for quorum are present`,
       cause: { code: 'no-quorum' },

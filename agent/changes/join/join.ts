@@ -26,6 +26,7 @@ import { refuseRolledBack, untilInSync, untilMember } from './arrival.ts';
 import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
 import { waitFor } from '../../node/wait-for.ts';
 import type { JoinTicket } from '../../core/changes/join/ticket.ts';
+import { refuseUnknownGuests } from './rejoin.ts';
 
 /** With Corosync the node installs corosync-qdevice in this time. */
 const QDEVICE_MS: Readonly<Record<EngineKind, number>> = { [BUNDLED]: 30_000, corosync: 120_000 };
@@ -81,6 +82,7 @@ export async function joinCluster(
 
 async function join(node: Node, ticket: JoinTicket, watcher: Watcher, calls: JoinCalls): Promise<void> {
   const { paths, services } = node;
+  const { rejoin } = ticket;
   const hasQDevice = deviceOf(ticket.conf) !== null || restingHost(ticket.conf) !== null;
   const procedure = new Procedure(joinSteps(node, ticket.engine, { hasHa: ticket.hasHa, hasQDevice }), watcher);
   const allowance = allowanceMs(ticket.engine, modelOf(ticket.conf).nodelist.length);
@@ -89,7 +91,8 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher, calls: Joi
   try {
     await procedure.step('check', async (say) => {
       checkTicket(node, ticket);
-      await refuseOwnCib(node);
+      // The CIB of a node that rejoins is an outdated copy of the cluster's.
+      await (rejoin === undefined ? refuseOwnCib(node) : refuseUnknownGuests(node, rejoin.vmids));
       await refuseUnfitNewcomer(node.hostname, ticket);
       say(`${node.hostname} is node ${ticket.nodeId} of the cluster ${ticket.clusterName}`);
     });
@@ -97,9 +100,9 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher, calls: Joi
       await procedure.step('install', (say) => installCorosync(node, say, watcher.signal));
     }
     const own = await procedure.step('belongings', async (say) => {
-      // A removed node still has the tree of its former cluster, which must not come along.
-      const files =
-        node.leftCluster() === null && (await node.tree.status()) !== null ? await readBelongings(node.tree) : [];
+      // A node that was removed or rejoins still has old files of its cluster, which must not come along.
+      const isNew = node.leftCluster() === null && rejoin === undefined;
+      const files = isNew && (await node.tree.status()) !== null ? await readBelongings(node.tree) : [];
       say(files.length === 0 ? 'none' : `${counted(files.length, 'file')}`);
       return files;
     });
@@ -135,6 +138,10 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher, calls: Joi
       say('started');
     });
     await procedure.step('member', async (say) => say(`member of ring ${await untilMember(arrival)}`));
+    if (rejoin?.awaitsOthers === true) {
+      node.files.endJoin();
+      return procedure.end();
+    }
     await procedure.step('sync', async (say) => say(`${await untilInSync(arrival)} entries`));
     calls.end();
     if (node.ssh !== null) await procedure.step('trust', (say) => introduce(node, say));

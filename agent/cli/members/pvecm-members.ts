@@ -1,13 +1,17 @@
 /** The commands of pvecm that create a cluster and bring nodes into it. */
+import { text as readText } from 'node:stream/consumers';
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
+import { joinCluster } from '../../changes/join/join.ts';
+import { makeRejoinTicket } from '../../changes/join/rejoin.ts';
 import { BUNDLED, engineNamed, type EngineKind } from '../../core/conf/engines.ts';
 import { addNodeToCluster, undoAddNode } from '../../changes/join/add-node.ts';
 import { isMemberAsWanted } from '../../changes/join/already-member.ts';
 import { createCluster, planCreate, refuseForeign, type CreateRequest } from '../../changes/create/create.ts';
 import type { OwnAddress } from '../../core/conf/stable-addresses.ts';
 import { preflightAdd } from '../../changes/join/preflight.ts';
+import { quote } from '../../core/shell-word.ts';
 import { qdeviceHint } from './pvecm-qdevice.ts';
-import { addThisNode, planAddThisNode } from './pvecm-add.ts';
+import { addThisNode, planAddThisNode, parseTicket } from './pvecm-add.ts';
 import { notListed } from '../../inspect/ways-out.ts';
 import {
   answer,
@@ -56,6 +60,7 @@ export function addMemberCommands(program: Command, context: PvecmContext): void
   addCreate(program, context);
   addAdd(program, context);
   addMemberSide(program, context);
+  addRejoin(program, context);
 }
 
 function addCreate(program: Command, context: PvecmContext): void {
@@ -196,6 +201,41 @@ function addMemberSide(program: Command, context: PvecmContext): void {
       await context.clusterStatus();
       const changed = await undoAddNode(node, id, context.watcher(options));
       answer(options, { changed, nodeId: id }, `Node ${id} is no longer in corosync.conf.\n`);
+    });
+}
+
+function addRejoin(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  program
+    .command('readmit <name>')
+    .description('print the join information for a listed node that was reinstalled or separated (run on a member)')
+    .addOption(jsonOption)
+    .action(async (name: string, options: JsonOption) => {
+      const ticket = await makeRejoinTicket(node, await context.clusterStatus(), name);
+      const words = `${name} can rejoin as node ${ticket.nodeId}. Pass the output of "pvecm readmit ${quote(name)} --json" to "pvecm rejoin" on that host. It contains the cluster key.\n`;
+      answer(options, ticket, words);
+    });
+
+  program
+    .command('rejoin')
+    .description(
+      'rejoin the cluster under the same node ID, with the output of "pvecm readmit --json" on standard input',
+    )
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      const ticket = process.stdin.isTTY
+        ? null
+        : await readText(process.stdin)
+            .then(parseTicket)
+            .catch(() => null);
+      if (ticket?.rejoin === undefined)
+        throw new Error(
+          `standard input must have the output of "pvecm readmit ${quote(node.hostname)} --json" from a member`,
+        );
+      await joinCluster(node, ticket, context.watcher(options));
+      const rest = ticket.rejoin.awaitsOthers ? ' When /etc/pve is writable again, run "pvecm updatecerts" here.' : '';
+      const words = `${node.hostname} is a member of the cluster ${ticket.clusterName} again.${rest}\n`;
+      answer(options, { changed: true, ...(await context.clusterStatus()) }, words);
     });
 }
 

@@ -20,4 +20,11 @@ export interface JoinTicket extends WatchdogTerms {
   readonly hasHa?: true;
   /** The nodes that join with it. Their tickets differ by the node id only. */
   readonly more?: readonly { readonly name: string; readonly nodeId: number }[];
+  /** The node is listed already, and has lost its cluster files. */
+  readonly rejoin?: {
+    /** The VMIDs of the cluster's guests. */
+    readonly vmids: readonly number[];
+    /** Other nodes must return too before /etc/pve is writable. */
+    readonly awaitsOthers: boolean;
+  };
 }
