@@ -111,14 +111,15 @@ export async function bootstrapAgent(
 
     const runtimeHome = `${AGENT_HOME}/runtimes/${quote(runtime.id)}`;
     const programHome = `${AGENT_HOME}/agents/${quote(manifest.version)}`;
-    const has = await connection.exec(
-      `test -x ${runtimeHome}/node && echo runtime; test -f ${programHome}/agent.mjs && echo program; exit 0`,
-    );
-    const parts: { part: BundlePart; home: string; file: string; name: string }[] = [];
+    // A part that exists may be damaged, so it counts only if it runs.
+    const runtimeWorks = `${runtimeHome}/node --version > /dev/null 2>&1`;
+    const programWorks = `${programHome}/ringmaster-agent version 2> /dev/null | grep -q .`;
+    const has = await connection.exec(`${runtimeWorks} && echo runtime; ${programWorks} && echo program; exit 0`);
+    const parts: { part: BundlePart; home: string; works: string; name: string }[] = [];
     if (!has.stdout.includes('runtime'))
-      parts.push({ part: runtime, home: runtimeHome, file: 'node', name: 'the runtime' });
+      parts.push({ part: runtime, home: runtimeHome, works: runtimeWorks, name: 'the runtime' });
     if (!has.stdout.includes('program'))
-      parts.push({ part: manifest.program, home: programHome, file: 'agent.mjs', name: 'the agent' });
+      parts.push({ part: manifest.program, home: programHome, works: programWorks, name: 'the agent' });
 
     const total = parts.reduce((sum, { part }) => sum + part.bytes, 0);
     if (total > 0) {
@@ -136,11 +137,11 @@ export async function bootstrapAgent(
       );
     }
     let before = 0;
-    for (const { part, home, file, name } of parts) {
+    for (const { part, home, works, name } of parts) {
       const doing = `Uploading ${name}`;
       onProgress(doing, before / total);
       const at = before;
-      await upload(connection, join(bundleDirectory, part.file), part, incoming, { home, file }, (bytes) =>
+      await upload(connection, join(bundleDirectory, part.file), part, incoming, { home, works }, (bytes) =>
         onProgress(doing, Math.min(1, (at + bytes) / total)),
       );
       before += part.bytes;
@@ -232,7 +233,7 @@ async function upload(
   source: string,
   part: BundlePart,
   incoming: string,
-  { home, file }: { readonly home: string; readonly file: string },
+  { home, works }: { readonly home: string; readonly works: string },
   onBytes: (bytes: number) => void,
 ): Promise<void> {
   const archive = `${incoming}/${quote(part.file)}`;
@@ -250,11 +251,11 @@ async function upload(
     ),
     'unpack the agent',
   );
-  // If another run has installed the same part, its copy stays. A leftover without the main file is replaced.
+  // If another run has installed the same part, its copy stays. One that does not run is replaced.
   const move = `mv -T ${unpacked} ${home}`;
   await expectSuccess(
     connection.exec(
-      `mkdir -p "$(dirname ${home})" && { ${move} 2>/dev/null || test -e ${home}/${file} || { rm -rf ${home} && ${move}; }; }`,
+      `mkdir -p "$(dirname ${home})" && { ${move} 2>/dev/null || ${works} || { rm -rf ${home} && ${move}; }; }`,
     ),
     'move the agent to its installation directory',
   );
