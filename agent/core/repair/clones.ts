@@ -1,10 +1,13 @@
-/** Finds a second host with the name and the ring address of a node. The ring looks complete while one of the two is in it. */
+/** Hosts that were copied from the disk of a node. */
 import { plainAddress } from '../conf/address.ts';
+import { listClones } from '../health/cluster/clones.ts';
 import { valueOf } from '../health/observation/observation.ts';
+import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
 import { nameOf, ownsAddress } from './host.ts';
 import type { RepairCause } from './plan-types.ts';
 import type { Member } from './roster.ts';
+import { stepOn, canAddSteps, type Draft } from './step.ts';
 
 const listFixedAddresses = ({ observation }: RepairHost): string =>
   (valueOf(observation.addresses) ?? [])
@@ -14,6 +17,7 @@ const listFixedAddresses = ({ observation }: RepairHost): string =>
 
 const loginOf = (host: RepairHost): string => host.sshArguments.at(-1) ?? nameOf(host);
 
+/** A second host with the name and the ring address of a node. The ring looks complete while one of the two is in it. */
 export const findClones = (members: readonly Member[], { hosts }: ClusterEvidence): RepairCause[] =>
   members.flatMap(({ entry, name, node }) =>
     hosts.flatMap((other): RepairCause | [] => {
@@ -30,3 +34,42 @@ export const findClones = (members: readonly Member[], { hosts }: ClusterEvidenc
       };
     }),
   );
+
+/** A clone that kept its name would also keep the guests of the original, so it is renamed before it leaves. */
+export function withClones(plan: Draft, { agentProgram, assessment, hosts }: ClusterEvidence): Draft {
+  const clones = listClones(assessment.facts).flatMap((clone) => {
+    const node = hosts.find(({ observation }) => observation === clone.observation);
+    return node === undefined ? [] : { ...clone, node };
+  });
+  const action = { kind: 'separate-clone' } as const;
+  const steps = clones.flatMap(({ name, node, original }) => {
+    const leave = `${quote(node.root + agentProgram)} pvecm leave --yes`;
+    const unique = quote(`${original}-clone`);
+    const rename = `hostnamectl set-hostname ${unique} || { hostname ${unique} && echo ${unique} > /etc/hostname; }`;
+    return [
+      ...(original === null ? [] : [stepOn({ name, node }, action, `Rename the clone to ${unique}`, rename)]),
+      stepOn({ name, node }, action, 'Make the clone a standalone host', leave),
+    ];
+  });
+  const causes = clones.map(({ message }): RepairCause => {
+    const advice = canAddSteps(plan) ? null : 'Fix the other causes first, or shut down the clone.';
+    return { kind: 'not-a-member', nodes: [], title: message.replace(/\.$/, ''), details: [], advice };
+  });
+  if (clones.length === 0 || !canAddSteps(plan)) return { ...plan, causes: [...plan.causes, ...causes] };
+  return {
+    ...plan,
+    causes: [...plan.causes, ...causes],
+    steps: [...steps, ...plan.steps],
+    confirmations: [
+      ...plan.confirmations,
+      ...clones.map(({ name, node }) => ({
+        id: `clone:${node.id}`,
+        text: `The host at ${loginOf(node)} (${name}) is a copy, and no node of the cluster. It gives up the guests of the original, and shuts down those that it runs.`,
+      })),
+    ],
+    notes: [
+      ...plan.notes,
+      'A clone still has the SSH keys of the original. Replace its host keys and the key of root before you join it, or hand it over.',
+    ],
+  };
+}

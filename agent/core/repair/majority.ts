@@ -76,6 +76,8 @@ function findSignOfLife({ entry, name, nodeId }: ListedNode, evidence: ClusterEv
   return found === undefined ? null : `${found.address} responds`;
 }
 
+export const STAYS_INQUORATE = 'The cluster will still have no quorum after these steps.';
+
 export interface Majority extends Findings {
   /** The cluster has quorum once the steps are done. */
   readonly willBeQuorate: boolean;
@@ -123,12 +125,18 @@ export function planMajority(situation: Situation): Majority {
   const isHeldByQDevice =
     lowers && !hasQDeviceVote && evidence.dialect !== 'bundled' && device !== null && device.votes >= votes;
   const regainsByEdit = isLost && hasVotes && choice !== 'permanent';
+  const { bare = [], unseen = [] } = Object.groupBy(missing, (node) =>
+    isLoggedIn(node, evidence) ? 'bare' : 'unseen',
+  );
   const staysForced = staysQuorate && restarts.anchor?.hasMajority === false && choice !== 'permanent';
   return {
     willBeQuorate: hasVotes || lowers,
     expectedVotes: lowers ? votes : null,
     isHeldByQDevice,
-    causes: names.length === 0 ? [] : [describeMissing(missing, isLost, choice, evidence)],
+    causes: [
+      ...(bare.length === 0 ? [] : [describeBareHosts(nodeNames(bare))]),
+      ...(unseen.length === 0 ? [] : [describeMissing(unseen, isLost, choice, evidence)]),
+    ],
     blockers: [
       ...(losesQuorum
         ? [`Corosync must restart, and would not regain quorum without ${listed(names) || 'the QDevice'}.`]
@@ -160,7 +168,7 @@ export function planMajority(situation: Situation): Majority {
       ...((lowers && choice === 'temporary') || (evidence.kind === 'agent' && regainsByEdit)
         ? describeReturn(names, evidence)
         : []),
-      ...(hasVotes || lowers ? [] : ['The cluster will still have no quorum after these steps.']),
+      ...(hasVotes || lowers ? [] : [STAYS_INQUORATE]),
     ],
   };
 }
@@ -197,6 +205,19 @@ function gainsWeight({ base, before, hasQDeviceVote, roster, text }: Situation):
   if (changes.some((change) => change.kind !== 'value' || change.section !== 'quorum.device')) return true;
   return changes.length > 0 && !reachesMajority(base, before, true) && reachesMajority(text, roster, hasQDeviceVote);
 }
+
+/** The planner needs the report of our agent, so a host without one counts as missing although the app reads it. */
+const isLoggedIn = ({ nodeId }: ListedNode, { assessment, kind }: ClusterEvidence): boolean =>
+  kind === 'agent' &&
+  assessment.nodes.some((node) => node.nodeId === nodeId && (node.host ?? node.stray)?.isLive === true);
+
+const describeBareHosts = (nodes: readonly string[]): RepairCause => ({
+  kind: 'unreachable',
+  nodes,
+  title: `The agent is missing or not responding on ${listed(nodes)}`,
+  details: ['The app is logged in there, but the repair needs the agent.'],
+  advice: 'Install the agent with the button of its finding, or under Hosts. Then read the nodes again.',
+});
 
 function describeMissing(
   missing: readonly ListedNode[],

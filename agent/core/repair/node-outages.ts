@@ -1,4 +1,4 @@
-/** Adds the causes that our agent finds on its own node, and that no step can fix: a process that hangs, and a disk that fails. */
+/** Adds the causes that our agent finds on its own node, unless they have steps of their own: a process that hangs, and a disk that fails. */
 import type { Finding } from '../health/finding.ts';
 import { STORE_FAILED } from '../health/node/store-fault.ts';
 import type { RepairCause, RepairPlan } from './plan-types.ts';
@@ -28,8 +28,8 @@ function describeOutage(name: string, { id, message, remedy }: Finding): RepairC
 /** A process that hangs hides the facts that a plan needs, so the plan then has no steps. */
 export function withNodeOutages(plan: RepairPlan, nodes: readonly ReportingNode[]): RepairPlan {
   const outages = nodes.flatMap(({ findings = [], name }) => findings.flatMap((found) => describeOutage(name, found)));
-  if (outages.length === 0) return plan;
-  const hung = outages.flatMap(({ kind, nodes: names }) => (kind === 'service-hung' ? names : []));
+  const hung = nodes.flatMap(({ findings = [], name }) => (findings.some(({ id }) => id === 'silent') ? name : []));
+  if (outages.length === 0 && hung.length === 0) return plan;
   const isSymptom = ({ kind, nodes: names }: RepairCause): boolean =>
     kind === 'unknown' || (names.length > 0 && names.every((name) => hung.includes(name)));
   return {

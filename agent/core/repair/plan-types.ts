@@ -137,7 +137,7 @@ type SubjectAction =
         | 'update-certificates';
     }
   | { readonly kind: 'request-certificate' | 'sign-certificate' | 'import-certificate' | 'copy-certificates' }
-  | { readonly kind: 'restore-files' | 'reset-database' }
+  | { readonly kind: 'restore-files' | 'reset-database' | 'rejoin' | 'separate-clone' }
   | { readonly kind: 'remove-qdevice-client' };
 
 /** The app runs these with a timer on each node, which arms HA again if the app dies. `hostIds`: the quorate nodes. */

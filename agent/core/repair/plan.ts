@@ -4,10 +4,11 @@ import { listed } from '../conf/named-node.ts';
 import { listReporters } from '../health/cluster/identify.ts';
 import { rankPartitions } from '../health/cluster/partitions.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
+import { withAgentStrays } from './agent-strays.ts';
 import { planKey } from './authkey.ts';
 import { withFindingsAsCauses } from './cause-wording.ts';
 import { fitVersion, fixQDeviceVotes } from './choose-conf.ts';
-import { findClones } from './clones.ts';
+import { findClones, withClones } from './clones.ts';
 import { compareNodes } from './compare-nodes.ts';
 import { findErrors, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
 import { withDeletedNodes } from './deleted-nodes.ts';
@@ -47,7 +48,10 @@ import { describeEdits } from './unloaded-edit.ts';
 const NOTHING_TO_DO = { steps: [], confirmations: [] } as const;
 
 export function planRepair(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan {
-  const draft = withEmptiedTree(withDamagedDatabases(planCluster(all, request, backupDirectory), all), all);
+  const draft = [withDamagedDatabases, withEmptiedTree, withAgentStrays, withClones].reduce(
+    (planned, extend) => extend(planned, all),
+    planCluster(all, request, backupDirectory),
+  );
   const plan = { ...draft, causes: withFindingsAsCauses(draft.causes, all.assessment.allFindings) };
   const steps = plan.steps.map((step, index) => ({ id: `${index + 1}-${step.action.kind}`, ...step }));
   return { ...plan, steps, script: formatScript(all.name, { ...plan, steps }, [all.hosts, all.qnetd ?? []].flat()) };

@@ -29,3 +29,7 @@ export const stepOn = (
   command: string,
   input: Step['input'] = null,
 ): Step => ({ title, ...commandOn(host, command), input, action });
+
+/** False if the planner has dropped its steps, because the repair is refused or must wait. */
+export const canAddSteps = ({ blockers, causes }: Draft): boolean =>
+  blockers.length === 0 && !causes.some(({ kind }) => kind === 'unknown' || kind === 'service-hung');

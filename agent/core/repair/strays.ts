@@ -59,7 +59,7 @@ export function findStrays(text: string, hosts: readonly RepairHost[], all: Clus
   });
 }
 
-/** A node of our agent has keys of its own, which only its join can register. */
+/** Whether the planner treats it as a stopped node. Our agent has a command for this: agent-strays.ts. */
 export const canRejoin = ({ isForeign }: Stray, { kind }: ClusterEvidence): boolean => !isForeign && kind !== 'agent';
 
 /** The host as it is once the repair has stopped and cleared it. The rest of the planner then treats it as any stopped node. */
@@ -101,7 +101,7 @@ function describeCause(
   members: readonly Member[],
   evidence: ClusterEvidence,
 ): RepairCause {
-  const { isForeign, name, nodeId, role } = stray;
+  const { name, role } = stray;
   const copied = evidence.kind === 'proxmox' ? listCopiedResources(stray, findReference(members)) : [];
   const cause = {
     kind: 'not-a-member',
@@ -112,26 +112,8 @@ function describeCause(
         ? []
         : [`It still has a copy of the HA configuration, and can start ${listed(copied)} a second time.`],
   } as const;
-  const [member] = members;
-  if (isHandled) return { ...cause, advice: null };
-  if (isForeign || member === undefined)
-    return {
-      ...cause,
-      advice: `Choose to remove ${name} from this cluster, or take it out of its other cluster first.`,
-    };
-  const pvecm = `${quote(evidence.agentProgram)} pvecm`;
-  const links = stray.entry.addresses.map(({ address, link }) => `--link${link} ${quote(address)}`).join(' ');
-  return {
-    ...cause,
-    advice: `Choose to remove ${name}, and then drag its host onto the cluster. To keep its node ID, use these commands instead.`,
-    commands: [
-      { where: member.name, command: `${pvecm} delnode ${quote(name)}` },
-      {
-        where: name,
-        command: `${pvecm} add ${quote(member.entry.addresses[0]?.address ?? member.name)} --nodeid ${nodeId} ${links}`,
-      },
-    ],
-  };
+  const advice = `Choose to remove ${name} from this cluster, or take it out of its other cluster first.`;
+  return { ...cause, advice: isHandled ? null : advice };
 }
 
 function checkRejoin(stray: Stray, reference: Member | undefined, { kind }: ClusterEvidence): Findings {
@@ -215,11 +197,10 @@ export function describeStrays(
 ): Findings[] {
   const reference = findReference(members);
   return strays.flatMap((stray) => {
-    const isHandled = choice === 'remove' || canRejoin(stray, evidence);
     const check = choice === 'remove' ? checkRemoval : checkRejoin;
     return [
-      { causes: [describeCause(stray, isHandled, members, evidence)] },
-      isHandled ? check(stray, reference, evidence) : {},
+      { causes: [describeCause(stray, choice === 'remove' || !stray.isForeign, members, evidence)] },
+      choice === 'remove' || canRejoin(stray, evidence) ? check(stray, reference, evidence) : {},
     ];
   });
 }

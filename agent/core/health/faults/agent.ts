@@ -1,9 +1,11 @@
 /** Faults of our agent that it cannot report itself. The app finds them over SSH. */
 import { BUNDLED } from '../../conf/engines.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { listClones } from '../cluster/clones.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
-import { shortName } from '../observation/configured-cluster.ts';
-import { addressesOf, corosyncMajorOf, hasAgent, runsCorosync } from '../observation/host-state.ts';
-import { hostnameOf, NOT_COLLECTED, statusOf, valueOf, type Observation } from '../observation/observation.ts';
+import { isAgentCluster } from '../cluster/hosts.ts';
+import { corosyncMajorOf, hasAgent, runsCorosync } from '../observation/host-state.ts';
+import { NOT_COLLECTED, statusOf, valueOf, type Observation } from '../observation/observation.ts';
 import type { Fault, Occurrence } from './fault.ts';
 
 /** The agent may have been deleted without a trace. Only a node with Corosync can be a member without it. */
@@ -14,36 +16,35 @@ export function lacksAgent(host: Observation, { hosts }: Pick<Facts, 'hosts'>): 
   return corosyncMajorOf(host) === null || ours.every((other) => statusOf(other)?.engine === BUNDLED);
 }
 
-const offerInstallation = ({ name, nodeId }: HostFacts, text: string): NonNullable<Occurrence['remedy']> =>
+const offerInstallation = (
+  { name, nodeId }: Pick<HostFacts, 'name' | 'nodeId'>,
+  text: string,
+): NonNullable<Occurrence['remedy']> =>
   nodeId === null ? text : { text, action: { kind: 'install-agent', nodeId, name } };
 
 export const SEPARATE_CLONE =
   'Give it a unique name with "hostnamectl set-hostname NAME", and then run "pvecm leave" there.';
 
-/** A copy of a node's disk is a second host with that node's name and id. */
-function findClones({ nodes, unlisted }: Facts): Occurrence[] {
-  return unlisted.filter(hasAgent).flatMap((host) => {
-    const name = shortName(hostnameOf(host));
-    const original = nodes.find((node) => node.name === name && node.host?.isLive === true);
-    if (original?.host === undefined || statusOf(host)?.localNode !== original.nodeId) return [];
-    const own = addressesOf(original.host.observation);
-    const at = addressesOf(host).find(({ address }) => !own.some((other) => other.address === address))?.address;
-    // One machine may have been added as two hosts.
-    if (at === undefined) return [];
+/** A reinstalled host is no node any more, so it is not among the hosts of the cluster. */
+const findBareHosts = (facts: Facts): Occurrence[] =>
+  facts.nodes.flatMap(({ name, nodeId, role, stray }) => {
+    if (role !== 'wiped' || stray === undefined || hasAgent(stray.observation) || !isAgentCluster(facts)) return [];
     return {
-      message: `A second host at ${at} has the name and the cluster files of ${name}, so it is probably a clone.`,
-      summary: `${name} has a clone`,
-      remedy: `The clone can start the guests of ${name} a second time. ${SEPARATE_CLONE}`,
+      message: `${name} is listed as a node, but has neither the Ringmaster agent nor the cluster configuration.`,
+      summary: `The agent is missing on ${name}`,
+      nodes: [name],
+      remedy: offerInstallation(
+        { name, nodeId },
+        'Install the agent. Repair can then bring the node back with its node ID.',
+      ),
     };
   });
-}
 
 const OF_AGENT = {
   needs: ['installation'],
   impact: 'redundancy',
   during: ['host'],
   explains: ['node-absent', 'node-failed', 'node-silent', 'node-trouble', 'state-unknown'],
-  fix: 'remedy',
 } as const;
 
 export const AGENT_FAULTS: readonly Fault[] = [
@@ -53,8 +54,10 @@ export const AGENT_FAULTS: readonly Fault[] = [
     check: 'reboot',
     severity: 'error',
     explanation: 'The Ringmaster agent was deleted from a node, so its cluster services cannot start again.',
-    find: (hosts, facts) =>
-      hosts
+    explains: [...OF_AGENT.explains, 'not-a-member'],
+    find: (hosts, facts) => [
+      ...findBareHosts(facts),
+      ...hosts
         .filter(({ observation }) => lacksAgent(observation, facts))
         .map((host) => ({
           message: `The Ringmaster agent is missing on ${host.name}, so its cluster services cannot start.`,
@@ -66,6 +69,7 @@ export const AGENT_FAULTS: readonly Fault[] = [
             'Install the agent. The node then rejoins, and gets /etc/pve from the other nodes.',
           ),
         })),
+    ],
   },
   {
     ...OF_AGENT,
@@ -99,7 +103,15 @@ export const AGENT_FAULTS: readonly Fault[] = [
     impact: 'advice',
     during: ['membership'],
     explanation: 'A host was copied from the disk of a node, and still has the identity of that node.',
-    fix: 'remedy',
-    find: (_hosts, facts) => findClones(facts),
+    fix: 'repair',
+    find: (_hosts, facts) =>
+      listClones(facts).map(({ message, name, original }) => ({
+        message,
+        summary: original === null ? `${name} is a clone` : `${original} has a clone`,
+        remedy:
+          original === null
+            ? `${USE_REPAIR} By hand: run "pvecm leave" there. It can then join as a new node.`
+            : `The clone can start the guests of ${original} a second time. ${USE_REPAIR} By hand: ${SEPARATE_CLONE.replace('Give', 'give')}`,
+      })),
   },
 ];

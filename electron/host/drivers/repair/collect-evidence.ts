@@ -337,8 +337,13 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     ...readRepairFacts(told),
   });
   const reached = states.map(({ host, told }) => toRepairHost(host, told));
+  const observeBare = async (host: RemoteHost): Promise<ObservedHost[]> => {
+    const observation = hosts.includes(host) ? null : await observeNow(host);
+    return observation === null ? [] : [describeHost(host, observation)];
+  };
+  const bare = (await Promise.all(probed.flat().map(observeBare))).flat();
   const partial: ClusterEvidence = {
-    assessment: assess(fleet, clusterId, reached),
+    assessment: assess(fleet, clusterId, [...reached, ...bare]),
     hosts: reached,
     kind,
     dialect,
