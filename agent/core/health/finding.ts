@@ -89,6 +89,8 @@ export interface Finding {
   readonly fix?: Fix;
   /** No change causes it on purpose, so it is an alarm at any time. */
   readonly isUrgent?: true;
+  /** The node has reported it about itself, so it is shown on that node. */
+  readonly isFromNode?: true;
 }
 
 export const isRepairable = ({ fix }: Finding): boolean => fix === 'repair' || fix === 'steps';
@@ -169,9 +171,6 @@ export const firstSentence = ({ message }: Finding): string => message.split(/(?
 /** A sentence for each effect. What a node reports of itself only repeats the cause, so it is left out. */
 export const listEffects = ({ effects = [] }: Finding): string[] => [
   ...new Set(
-    effects.flatMap((effect) => [
-      ...(effect.fault === `node-${effect.id}` ? [] : [firstSentence(effect)]),
-      ...listEffects(effect),
-    ]),
+    effects.flatMap((effect) => [...(effect.isFromNode ? [] : [firstSentence(effect)]), ...listEffects(effect)]),
   ),
 ];

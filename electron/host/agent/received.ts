@@ -146,6 +146,14 @@ const nodeFinding = z.object({
   nodes: z.array(name).max(MAX_NODES),
   evidence: z.array(z.object({ node: name, text: sentence })).max(100),
   remedy: z.object({ text: sentence }).nullable(),
+  localFix: z
+    .object({
+      text: sentence,
+      steps: z.array(z.object({ title: sentence, command: sentence })).max(10),
+      confirmation: sentence.exactOptional(),
+      isManual: z.literal(true).exactOptional(),
+    })
+    .exactOptional(),
   part: nodePart,
   sinceMs: time.nullable(),
 });

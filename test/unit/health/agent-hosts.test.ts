@@ -1,6 +1,7 @@
 /** Hosts with our agent, as the app sees them through the shell and the agent's report together. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setValue } from '../../../agent/core/conf/edits.ts';
 import { setConfigVersion } from '../../../agent/core/conf/index.ts';
 import { isProxmox } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
@@ -68,6 +69,11 @@ test('a mounted /etc/pve does not make a host with our agent one of Proxmox VE',
   assert.equal(isProxmox(read(1, { installation: '' }).observation), true);
   const { findings, health } = view(...NAMES.map((_, index) => hostOf(index + 1)));
   assert.deepEqual([health.label, findings], ['Healthy', []]);
+});
+
+test('the two links of the bundled engine are no leftover of Corosync 2', () => {
+  const rings = setValue(FILE, 'totem', 'rrp_mode', 'passive');
+  assert.deepEqual(idsOf(...[1, 2, 3].map((id) => hostOf(id, { conf: rings, 'tree-conf': rings }))), []);
 });
 
 test('the rules for keys and units fire on a host with our agent', () => {

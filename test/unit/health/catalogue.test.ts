@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
+import { SAME_FAULTS } from '../../../agent/core/health/faults/reported-by-nodes.ts';
 
 const ids = CATALOGUE.map(({ id }) => id);
 
@@ -9,6 +10,13 @@ test('each fault has one entry, with an explanation in whole sentences', () => {
   assert.deepEqual(ids, [...new Set(ids)]);
   assert.deepEqual(
     CATALOGUE.filter(({ explanation }) => !/^\S.{15,}\.$/.test(explanation)).map(({ id }) => id),
+    [],
+  );
+});
+
+test('each fault that a node reports has an entry', () => {
+  assert.deepEqual(
+    Object.values(SAME_FAULTS).filter(([id]) => !ids.includes(id)),
     [],
   );
 });

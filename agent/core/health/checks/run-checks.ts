@@ -3,7 +3,7 @@ import type { Facts, ChangeEffect } from '../cluster/facts.ts';
 import { CHANGING } from '../faults/changes.ts';
 import { reportFault } from '../faults/fault.ts';
 import { isExpected } from '../cluster/running-changes.ts';
-import { ownFindings, NODE_FAULTS } from '../faults/reported-by-nodes.ts';
+import { ownFindings } from '../faults/reported-by-nodes.ts';
 import { withEntry, findFaults, CATALOGUE, entryOf } from '../faults/catalogue.ts';
 import { worstFirst, type Finding } from '../finding.ts';
 import { probeReboot } from './reboot.ts';
@@ -47,7 +47,7 @@ export function runChecks(facts: Facts): CheckedCluster {
   );
   const explained = nestEffects([...found, ...ofNodes]);
   const isListed = (candidate: Finding): boolean =>
-    !NODE_FAULTS.includes(entryOf(candidate)) && (!entryOf(candidate).isInHeadline || candidate.effects !== undefined);
+    !candidate.isFromNode && (!entryOf(candidate).isInHeadline || candidate.effects !== undefined);
   return {
     checks: buildChecks(answers, explained),
     findings: worstFirst(explained.filter(isListed)),
@@ -70,9 +70,17 @@ function withoutExpected(findings: readonly Finding[], facts: Facts): Finding[] 
   return [...rest, reportFault(CHANGING, { message, summary: 'Changing' })];
 }
 
+function canExplain(cause: Finding, effect: Finding): boolean {
+  const { explains = [], id, isInHeadline } = entryOf(cause);
+  if (cause.isFromNode) return cause.check === 'quorum' && entryOf(effect).id === 'node-absent';
+  // A node sees from inside what the rule of the same entry sees from outside.
+  if (effect.isFromNode && effect.fault === id) return !isInHeadline;
+  return explains.includes(entryOf(effect).id);
+}
+
 /** A cause without nodes and subjects is about the whole cluster. */
 function isCauseOf(cause: Finding, effect: Finding): boolean {
-  if (entryOf(cause).explains?.includes(entryOf(effect).id) !== true) return false;
+  if (!canExplain(cause, effect)) return false;
   const { nodes, subjects } = cause;
   if (subjects !== undefined && effect.subjects?.some((subject) => subjects.includes(subject)) === false) return false;
   if (nodes.length === 0 || (subjects !== undefined && effect.subjects !== undefined && effect.nodes.length === 0))

@@ -79,7 +79,7 @@ export const TIMER_STOPPED_FAULT: Fault = {
   severity: 'error',
   impact: 'redundancy',
   during: 'never',
-  explains: ['node-timer-stopped'],
+  allowsChanges: true,
   explanation: 'A change is on trial, and the timer that would roll it back is not running.',
   find: (_hosts, { cluster: { stoppedTrial } }) =>
     stoppedTrial === undefined ? [] : describeStoppedTrial(stoppedTrial),

@@ -22,6 +22,7 @@ import {
   corosyncMajorOf,
   hasAgent,
   isQuorateHost,
+  usesBundledEngine,
 } from '../observation/host-state.ts';
 import { onNodes, type Occurrence, type Fault } from './fault.ts';
 import { describeUnloadedSettings, whyRestartFails } from '../cluster/next-restart.ts';
@@ -213,7 +214,10 @@ const findRestartRisks = (hosts: readonly HostFacts[]): Occurrence[] =>
   );
 
 function findOldDialect(facts: Facts): Occurrence[] {
-  const old = listAnswering(facts).find(({ observation }) => isOldDialect(clusterConfOf(observation) ?? ''));
+  const old = listAnswering(facts).find(
+    // The bundled engine uses redundant rings for its links.
+    ({ observation }) => !usesBundledEngine(observation) && isOldDialect(clusterConfOf(observation) ?? ''),
+  );
   if (old === undefined) return [];
   if (corosyncMajorOf(old.observation) === 3) {
     const message =

@@ -70,14 +70,13 @@ export const KEY_FAULTS: readonly Fault[] = [
   {
     ...KEY,
     id: 'keys-differ',
-    explains: ['node-absent', 'node-wrong-key', 'node-bad-key'],
+    explains: ['node-absent', 'key-invalid'],
     explanation: 'The nodes have different cluster keys. A node with another key cannot rejoin after a restart.',
     find: findDifferingKeys,
   },
   {
     ...KEY,
     id: 'key-invalid',
-    explains: ['node-bad-key'],
     explanation: 'The authkey is missing or too short.',
     find: findInvalidKeys,
   },

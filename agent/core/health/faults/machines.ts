@@ -38,7 +38,7 @@ const remount = (folder: string, node: string): Remedy => ({
 const unwritable = (id: string, state: string, advise: (folder: string, node: string) => Remedy): Entry => ({
   needs: ['disks'],
   impact: 'redundancy',
-  explains: [`node-${id}`, 'disk-low'],
+  explains: ['disk-low'],
   explanation: `A disk that holds cluster data or logs is ${state}.`,
   find: (hosts) =>
     hosts.flatMap(({ name, observation }) =>
@@ -109,7 +109,6 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
   },
   'tree-hangs': {
     severity: 'error',
-    explains: ['node-tree-hangs'],
     explanation: 'Programs that access /etc/pve on a node are blocked.',
     ...onEachHost('treeHang', (seen, { name, observation }) => ({
       message: `/etc/pve hangs on ${name}: programs that access it are blocked.`,

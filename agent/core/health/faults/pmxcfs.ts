@@ -72,7 +72,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     releasedId: 'store-failed',
     precedesRepair: true,
     during: 'never',
-    explains: [...PMXCFS_EFFECTS, 'tree-stale', 'pmxcfs-hangs', 'tree-hangs', 'node-tree-hangs'],
+    explains: [...PMXCFS_EFFECTS, 'tree-stale', 'pmxcfs-hangs', 'tree-hangs'],
     explanation:
       'pmxcfs could not write its database, usually on a full disk. It serves its old copy until it is restarted.',
     find(_hosts, facts) {
@@ -102,7 +102,7 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
     releasedId: 'tree-hangs',
     precedesRepair: true,
     during: 'never',
-    explains: [...PMXCFS_EFFECTS, 'tree-stale', 'tree-hangs', 'node-tree-hangs'],
+    explains: [...PMXCFS_EFFECTS, 'tree-stale', 'tree-hangs'],
     explanation: 'pmxcfs does not answer reads on a node.',
     find(_hosts, facts) {
       // A blocked write may be waiting for another node. pmxcfs serves reads from memory, so require that reading fails too.

@@ -1,6 +1,6 @@
 /** Faults of hosts on which a cluster service is not running, or cannot start. */
 import { deviceOf } from '../../conf/index.ts';
-import { describeStoreFaults, adviseOnStoreFaults } from '../node/store-fault.ts';
+import { describeStoreFaults, adviseOnStoreFaults, readStoreFix } from '../node/store-fault.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { strandedOf } from '../cluster/stranded.ts';
@@ -25,6 +25,7 @@ import {
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { findOutdatedNodes, hasInvalidCopy, describeCorrection, describeFirstError } from '../cluster/conf-faults.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
+import { toRemedy } from './reported-by-nodes.ts';
 
 /** Advises a plain start only where nothing is known to prevent it. */
 function describeStart(facts: Facts, host: HostFacts): string {
@@ -197,11 +198,11 @@ export const SERVICE_FAULTS: readonly Fault[] = [
       listStoreFaults(cluster.nodes)
         // A node that reports the fault itself has a finding of its own.
         .filter(({ nodeId }) => !hosts.some((host) => host.nodeId === nodeId && host.findings[0]?.part === 'files'))
-        .map((fault) => ({
-          message: describeStoreFaults([fault]),
-          nodes: [fault.name],
-          remedy: adviseOnStoreFaults([fault]),
-        })),
+        .map((fault) => {
+          const fix = readStoreFix(fault);
+          const remedy = fix === undefined ? adviseOnStoreFaults([fault]) : toRemedy(fix, fault.name);
+          return { message: describeStoreFaults([fault]), nodes: [fault.name], remedy };
+        }),
   },
   {
     id: 'qdevice-leftover',

@@ -39,6 +39,5 @@ export const SET_ASIDE: Fault = {
   severity: 'warning',
   impact: 'advice',
   explanation: 'Two partitions have both changed /etc/pve, and the merge has kept the changes of only one.',
-  fix: 'remedy',
   find: (_hosts, { nodes }) => listOpenMerges(nodes.flatMap((node) => agentOf(node) ?? [])).map(describeSetAside),
 };

@@ -1,7 +1,14 @@
 /** Words the findings of a node. Their summary is one clause, which the log and `pvecm status` print. */
-import { finding, type Details, type Finding, type Severity } from '../finding.ts';
+import { finding, type Details, type Finding, type Severity, type Remedy, type FixStep } from '../finding.ts';
+
+/** A remedy whose steps all run on the node that reports it. */
+export interface LocalFix extends Pick<Remedy, 'confirmation' | 'isManual' | 'text'> {
+  readonly steps: readonly Omit<FixStep, 'node'>[];
+}
 
 export interface NodeFinding extends Finding {
+  /** Replaces `remedy` in the assessment. That text still has the commands, for the log and for older apps. */
+  readonly localFix?: LocalFix;
   /** The cause and, after a colon, the step that helps. */
   readonly summary: string;
   /**
@@ -25,7 +32,7 @@ export function fault(
   id: string,
   cause: string,
   step: string | null = null,
-  details: Pick<Details, 'evidence'> = {},
+  { localFix, ...details }: Pick<Details, 'evidence'> & Pick<NodeFinding, 'localFix'> = {},
 ): NodeFinding {
   const severity: Severity = part === 'machine' ? 'warning' : 'error';
   const remedy = step === null ? null : asSentence(step);
@@ -34,5 +41,6 @@ export function fault(
     summary: step === null ? cause : `${cause}: ${step}`,
     part,
     sinceMs: null,
+    ...(localFix && { localFix }),
   };
 }

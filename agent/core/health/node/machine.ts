@@ -2,6 +2,7 @@
  * Rules for what has changed on the machine under a member: its name, what names resolve to, its addresses and its disks. A change
  * of the cluster checks these first, but cloud-init, DHCP or a full disk ask nobody. The node may be in the ring all the same.
  */
+import { quote } from '../../shell-word.ts';
 import { applyRules, type Rule } from '../finding.ts';
 import type { MachineFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
@@ -41,7 +42,7 @@ const STEPS: Readonly<Record<string, string>> = {
   'local-address-loopback': 'map the name to its network address in /etc/hosts',
   'local-address-absent': 'check "ip address", or /etc/hosts if the address is a host name',
   'local-missing': 'see "hostname" and "ip address"',
-  'address-broadcast': 'check the prefix length with "ip address"',
+  'address-broadcast': 'check the prefix length with "ip address", and correct it in the network configuration',
   'folder-missing': 'create it',
 };
 
@@ -49,13 +50,20 @@ const unfitForConf: MachineRule = ({ confDiagnostics }) =>
   confDiagnostics.flatMap(({ message, rule }) => {
     const step = STEPS[rule];
     const cause = `in corosync.conf, ${message.replace(/\.$/, '').replace(/^No /, 'no ')}`;
-    return step === undefined ? [] : fault('machine', rule, cause, step);
+    const [, folder] = rule === 'folder-missing' ? (/ needs the directory (\/.*), which /.exec(message) ?? []) : [];
+    const steps = [{ title: `Create ${folder}`, command: `mkdir -p ${quote(folder ?? '')}` }];
+    const details = folder === undefined ? {} : { localFix: { text: 'Corosync does not start without it.', steps } };
+    return step === undefined ? [] : fault('machine', rule, cause, step, details);
   });
 
 const lostLogins: MachineRule = ({ hasLostLogins, hostname }) => {
   const cause = "root's authorized_keys is missing the cluster’s SSH keys, so the other nodes cannot log in here";
+  const localFix = {
+    text: 'If a script manages that file, make it keep the block that the agent adds.',
+    steps: [{ title: 'Copy the SSH keys of the cluster again', command: 'pvecm updatecerts' }],
+  };
   return hasLostLogins === true
-    ? [fault('machine', 'ssh-refused', cause, `run "pvecm updatecerts" on ${hostname}`)]
+    ? [fault('machine', 'ssh-refused', cause, `run "pvecm updatecerts" on ${hostname}`, { localFix })]
     : [];
 };
 

@@ -47,7 +47,14 @@ function whyNoFiles(facts: ProgramFacts, ask: Questions): NodeFinding | null {
   if (storeFault !== undefined) return storeFinding(storeFault);
   if (needsMount && mount.kind === 'none') {
     const step = `load the module with "modprobe fuse", then run "${command('restart', 'pmxcfs')}"`;
-    return fault('files', 'not-mounted', `/etc/pve is not mounted (${mount.reason})`, step);
+    const steps = [
+      { title: 'Load the FUSE module', command: '[ -c /dev/fuse ] || modprobe fuse' },
+      { title: 'Restart pmxcfs', command: command('restart', 'pmxcfs') },
+    ];
+    const text = 'pmxcfs needs /dev/fuse when it starts. In a container, allow FUSE on the host first.';
+    return fault('files', 'not-mounted', `/etc/pve is not mounted (${mount.reason})`, step, {
+      localFix: { text, steps },
+    });
   }
   // Without quorum it is read-only everywhere, which is no fault of this node.
   const isOwnFault = status.quorum.quorate && synced && writability.kind === 'read-only' && !stores?.faults.length;
@@ -106,7 +113,18 @@ function silenceOf(
         ? ['is blocked in the kernel, usually because a disk is not responding', 'check "dmesg" for the disk']
         : ['is running', `if this persists, restart it with "${restart}"`];
   const cause = `${name === 'pmxcfs' ? PMXCFS : name} is not responding; process ${pid} ${why}`;
-  return { ...fault(part, 'silent', cause, step), sinceMs: silence?.sinceMs ?? null };
+  const resume = {
+    text: 'It continues where it was stopped, and catches up with the other nodes.',
+    steps: [{ title: `Resume ${name}`, command: `kill -CONT ${pid}` }],
+  };
+  const replace = {
+    text: 'An overloaded node recovers by itself. If this lasts, restart the process.',
+    steps: [{ title: `Restart ${name}`, command: restart }],
+    confirmation: `Restart ${name}. The node leaves the cluster for a moment, and HA may fence it.`,
+  };
+  // No signal ends a process that waits for a disk.
+  const localFix = state === 'waits' ? undefined : state === 'paused' ? resume : replace;
+  return { ...fault(part, 'silent', cause, step, localFix && { localFix }), sinceMs: silence?.sinceMs ?? null };
 }
 
 function pmxcfsDown(part: Part, { state, reason }: ServiceFacts, facts: ProgramFacts, ask: Questions): NodeFinding {

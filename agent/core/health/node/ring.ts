@@ -14,9 +14,19 @@ export function endpointFault(facts: EndpointFacts): NodeFinding | null {
     return fault('ring', 'address-lost', cause, 'see "ip address"');
   }
   if (portOwner === 'unknown' || (portOwner !== null && ENGINES.has(portOwner.program))) return null;
+  const restarting = { title: 'Restart the cluster engine', command: restart };
   if (portOwner !== null) {
     const cause = `the program ${portOwner.program} (process ${portOwner.pid}) is using UDP port ${port}, which the cluster needs`;
-    return fault('ring', 'port-taken', cause, `stop it, then run "${restart}"`);
+    return fault('ring', 'port-taken', cause, `stop it, then run "${restart}"`, {
+      localFix: {
+        text: `If ${portOwner.program} is a service, also give it another port or disable it, so that it does not take this one again.`,
+        steps: [
+          { title: `Stop ${portOwner.program}`, command: `start-stop-daemon --stop --retry 30 --pid ${portOwner.pid}` },
+          restarting,
+        ],
+        confirmation: `The program ${portOwner.program} (process ${portOwner.pid}) may be stopped.`,
+      },
+    });
   }
   if (!engineRuns) return null;
   return fault(
@@ -24,6 +34,7 @@ export function endpointFault(facts: EndpointFacts): NodeFinding | null {
     'port-closed',
     `the cluster engine is not listening on its UDP port ${port}`,
     `run "${restart}"`,
+    { localFix: { text: 'The engine opens its port when it starts.', steps: [restarting] } },
   );
 }
 

@@ -1,6 +1,6 @@
 /** A member of the ring that cannot store writes to /etc/pve. It votes in the engine, and no write can count on it. */
 import { listNames } from '../../conf/named-node.ts';
-import { fault, type NodeFinding } from './fault.ts';
+import { fault, type NodeFinding, type LocalFix } from './fault.ts';
 
 /** Both are clauses without a full stop. */
 export interface StoreProblem {
@@ -25,7 +25,17 @@ export interface StoreHealth {
 
 export const STORE_FAILED = 'store-failed';
 
-export const storeFinding = ({ cause, step }: StoreProblem): NodeFinding => fault('files', STORE_FAILED, cause, step);
+/** The nodes of every release publish their advice as one clause, whose last part may be a restart of pmxcfs. */
+export function readStoreFix({ step }: Pick<StoreProblem, 'step'>): LocalFix | undefined {
+  const [, first, command] = /^(.*), and run "([^"]+)"$/.exec(step) ?? [];
+  if (command === undefined) return undefined;
+  return { text: `Before the restart, ${first}.`, steps: [{ title: 'Restart pmxcfs', command }], isManual: true };
+}
+
+export function storeFinding(problem: StoreProblem): NodeFinding {
+  const localFix = readStoreFix(problem);
+  return fault('files', STORE_FAILED, problem.cause, problem.step, localFix && { localFix });
+}
 
 export const describeStoreFaults = (faults: readonly StoreFault[]): string =>
   [...Map.groupBy(faults, ({ cause }) => cause)]
