@@ -10,8 +10,8 @@ import type { CauseKind, RepairCause } from './plan-types.ts';
 export const FAULTS_OF_KIND: Readonly<Partial<Record<CauseKind, readonly string[]>>> = {
   'invalid-file': ['invalid-conf', 'restart-risk'],
   'unloaded-edit': ['restart-risk', 'drift', 'tree-drift', 'stale'],
-  'files-differ': ['stranded', 'restart-risk', 'drift', 'tree-drift', 'stale', 'node-conf-differs', 'node-old-config'],
-  'address-changed': ['address', 'node-address-lost', 'node-local-address-absent'],
+  'files-differ': ['stranded', 'restart-risk', 'drift', 'tree-drift', 'stale'],
+  'address-changed': ['address'],
   'name-resolution': [
     'ring-name-unresolvable',
     'ring-name-loopback',
@@ -19,9 +19,9 @@ export const FAULTS_OF_KIND: Readonly<Partial<Record<CauseKind, readonly string[
     'own-name-loopback',
     'name-differs',
   ],
-  authkey: ['keys-differ', 'key-invalid', 'node-wrong-key', 'node-bad-key'],
+  authkey: ['keys-differ', 'key-invalid'],
   'not-a-member': ['not-a-member', 'node-deleted'],
-  'service-stopped': ['stopped', 'pacemaker-stopped', 'no-tree', 'pmxcfs-local', 'node-stopped', 'node-failed'],
+  'service-stopped': ['stopped', 'pacemaker-stopped', 'no-tree', 'pmxcfs-local', 'node-failed'],
   'service-masked': ['masked'],
   qdevice: ['qdevice-leftover'],
 };
@@ -47,11 +47,7 @@ export function withFindingsAsCauses(causes: readonly RepairCause[], findings: r
     for (const found of own) shown.add(found);
     const [only] = own.length === 1 ? own : [];
     // The message of a node's own finding begins with its effect, so it makes no title.
-    if (
-      only === undefined ||
-      only.fault === `node-${only.id}` ||
-      cause.nodes.some((name) => !only.nodes.includes(name))
-    )
+    if (only === undefined || only.isFromNode || cause.nodes.some((name) => !only.nodes.includes(name)))
       return { ...cause, details: [...own.map(({ message }) => message), ...cause.details] };
     const details = cause.details.length > 0 ? cause.details : listEvidence(only);
     return { ...cause, title: firstSentence(only).replace(/\.$/, ''), details };

@@ -25,10 +25,14 @@ function describeOutage(name: string, { id, message, remedy }: Finding): RepairC
   };
 }
 
+/** The planner would take the effects of these for causes of their own. */
+const isBlocking = ({ id, remedy }: Finding): boolean =>
+  id === 'silent' || (id === 'port-taken' && remedy?.steps !== undefined);
+
 /** A process that hangs hides the facts that a plan needs, so the plan then has no steps. */
 export function withNodeOutages(plan: RepairPlan, nodes: readonly ReportingNode[]): RepairPlan {
   const outages = nodes.flatMap(({ findings = [], name }) => findings.flatMap((found) => describeOutage(name, found)));
-  const hung = nodes.flatMap(({ findings = [], name }) => (findings.some(({ id }) => id === 'silent') ? name : []));
+  const hung = nodes.flatMap(({ findings = [], name }) => (findings.some(isBlocking) ? name : []));
   if (outages.length === 0 && hung.length === 0) return plan;
   const isSymptom = ({ kind, nodes: names }: RepairCause): boolean =>
     kind === 'unknown' || (names.length > 0 && names.every((name) => hung.includes(name)));

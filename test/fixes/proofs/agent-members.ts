@@ -51,7 +51,9 @@ pvecm leave --alone --yes && nft delete table inet fault`);
 const corosyncFilesDeleted: AgentProof = {
   faults: ['not-a-member'],
   provoke: async ({ nodes }) =>
-    void (await nodes[2].runOnConsole(`systemctl stop ${PMXCFS} corosync; rm -r /etc/corosync/* ${HOME}/*.json; systemctl start ${PMXCFS}`)),
+    void (await nodes[2].runOnConsole(
+      `systemctl stop ${PMXCFS} corosync; rm -r /etc/corosync/* ${HOME}/*.json; systemctl start ${PMXCFS}`,
+    )),
   verify: checkCluster,
 };
 
@@ -60,7 +62,9 @@ export const reinstalled: AgentProof = {
   async provoke({ lab, nodes }) {
     await lab.reinstall(nodes[2]);
     await nodes[2].start();
-    await nodes[2].run('systemctl disable --quiet --now corosync corosync-qdevice corosync-qnetd; rm /etc/corosync/corosync.conf');
+    await nodes[2].run(
+      'systemctl disable --quiet --now corosync corosync-qdevice corosync-qnetd; rm /etc/corosync/corosync.conf',
+    );
   },
   async byHand(rig, finding) {
     const { causes } = await rig.app.api.planRepair(clusterOf(rig).id, {});
@@ -86,7 +90,9 @@ hostname ${hostname} && echo ${hostname} > /etc/hostname
 systemctl start --no-block ${PMXCFS}`);
   },
   async verify({ nodes, spare }) {
-    await spare.runOnConsole(`[ ! -e /etc/corosync/corosync.conf ] && [ "$(cat /etc/hostname)" != ${nodes[1].name} ] && date > /etc/pve/probe`);
+    await spare.runOnConsole(
+      `[ ! -e /etc/corosync/corosync.conf ] && [ "$(cat /etc/hostname)" != ${nodes[1].name} ] && date > /etc/pve/probe`,
+    );
     await checkMember(nodes[1]);
   },
   restore: async ({ spare }) =>

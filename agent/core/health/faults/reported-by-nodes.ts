@@ -1,6 +1,6 @@
 /** The faults that a node finds by itself (node/). The part of the node that is affected decides the check. */
 import type { HostFacts } from '../cluster/facts.ts';
-import type { CheckId, Finding, Remedy, Fix } from '../finding.ts';
+import type { CheckId, Finding, Remedy } from '../finding.ts';
 import type { LocalFix, NodeFinding } from '../node/fault.ts';
 import { STORE_FAILED } from '../node/store-fault.ts';
 import { annotate, type Fault } from './fault.ts';
@@ -40,7 +40,7 @@ export const NODE_FAULTS: readonly Fault[] = [
  * The entry of each other id that a node reports, with the check that it fails. The rule of that entry sees the same fault from outside,
  * and its finding then takes the node's as an effect.
  */
-export const SAME_FAULTS: Readonly<Record<string, readonly [fault: string, check: CheckId, fix?: Fix]>> = {
+export const SAME_FAULTS: Readonly<Record<string, readonly [fault: string, check: CheckId, fix?: Fault['fix']]>> = {
   stopped: ['node-failed', 'quorum', 'repair'],
   'port-closed': ['node-port-taken', 'quorum'],
   'bad-key': ['key-invalid', 'quorum', 'repair'],
