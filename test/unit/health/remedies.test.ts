@@ -33,6 +33,8 @@ const MOVED = NEWER.replace('10.243.114.3', '10.243.114.33');
 const QDEVICE_KEYS =
   'quorum.device.model (str) = net\nquorum.device.net.host (str) = q\nquorum.device.votes (u32) = 1\n';
 
+const ENABLED_CLIENT = '\nId=corosync-qdevice.service\nLoadState=loaded\nActiveState=inactive\nUnitFileState=enabled\n';
+
 const PACEMAKER = /\b(?:crm_mon|crm_resource|crm_attribute|stonith_admin)\b/;
 const PROXMOX = /\b(?:pvecm|ha-manager|pvenode|qm|pve-cluster|pmxcfs)\b|\/etc\/pve/;
 const PCS = /\bpcs\b/;
@@ -59,12 +61,14 @@ interface NodeState {
   readonly key?: string;
   /** More keys of its running Corosync. */
   readonly keys?: string;
+  /** More words of its answer to TOOL_SIGNS. With any, even none, its QDevice client starts at boot. */
+  readonly signs?: string;
 }
 
 function inspect(
   type: ClusterType,
   id: number,
-  { members, conf = CONF, address, key, keys = '' }: NodeState,
+  { members, conf = CONF, address, key, keys = '', signs }: NodeState,
 ): HostReading {
   const isRunning = members.length > 0;
   const quorum = recorded('knet.quorum-s')
@@ -79,8 +83,8 @@ function inspect(
     addresses: `2: eth0    inet ${address ?? `10.243.114.${id}`}/24 scope global eth0\n`,
     'corosync-version': "Corosync Cluster Engine, version '3.1.7'\n",
     packages: `${TYPES[type].packages} 3.1.7 install ok installed\n`,
-    'tool-signs': TYPES[type].signs,
-    units: 'Id=corosync.service\nLoadState=loaded\nActiveState=active\n',
+    'tool-signs': TYPES[type].signs + (signs ?? ''),
+    units: `Id=corosync.service\nLoadState=loaded\nActiveState=active\n${signs === undefined ? '' : ENABLED_CLIENT}`,
     running: isRunning ? `corosync\n${TYPES[type].packages === 'pacemaker' ? 'pacemakerd\n' : ''}` : '',
     key: (key ?? 'a').repeat(16),
     conf,
@@ -245,6 +249,12 @@ test('lost quorum leads to the repair, and names the native command with its con
   assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /"Repair…".*"corosync-quorumtool -e/);
   assert.match(listRefusals('pcs', MOVED, [1]).join(), /"Repair…".*"corosync-quorumtool -e/);
   assert.match(findAdvice('pcs', 'every node alone', 'drift'), /installs one file on all nodes\. Choose "Repair…"/);
+});
+
+test('the rest of a QDevice is reported with its certificates, and not for the package alone', () => {
+  const isReported = (signs: string): boolean =>
+    assess('pcs', () => ({ members: IDS, signs })).some(({ id }) => id === 'qdevice-leftover');
+  assert.deepEqual([isReported(''), isReported(' qdevice-certificates')], [false, true]);
 });
 
 test('a QDevice without a client is not blamed on the network', () => {

@@ -287,7 +287,7 @@ test('the failed client of a half-removed QDevice is named and disabled, and tha
       cluster.evidence(({ services }) => ({ certificates: null, services: { ...services, qdevice } })),
     );
   };
-  assert.match(planOn('proxmox').causes[0]?.title ?? '', /^corosync-qdevice\.service has failed on n1/);
+  assert.match(planOn('proxmox').causes[0]?.title ?? '', /^corosync-qdevice\.service is still set up on n1/);
   assert.deepEqual(changesOf(planOn('proxmox')), ['n1 remove-qdevice-client', 'n2 remove-qdevice-client']);
   assert.deepEqual(planOn('pacemaker').causes, []);
 });

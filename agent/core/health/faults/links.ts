@@ -23,6 +23,8 @@ import type { Occurrence, Fault } from './fault.ts';
 /** A link of a large cluster joins thousands of pairs. */
 const MAX_EVIDENCE = 6;
 
+const USE_DIAGNOSIS = '"Diagnose…" in the app checks the interfaces, routes and firewalls.';
+
 export const linkSubject = (link: number): string => `link ${link}`;
 
 /** The addresses in corosync.conf that their node does not have. Our agent reports a missing address itself. */
@@ -76,8 +78,8 @@ function findLinksDown(facts: Facts): Occurrence[] {
         .map(({ nodes: [a, b] }) => ({ node: nameOf(a), text: `No connection to ${nameOf(b)}.` })),
       // Only another link that works proves that both nodes run and have the same key.
       remedy: isLast
-        ? `No link between these nodes works. A node that is paused, is restarting or has a different key causes the same symptoms as a network failure. ${USE_REPAIR}`
-        : `The repair checks the interfaces, routes and firewalls that link ${link} uses. ${USE_REPAIR}`,
+        ? `No link between these nodes works. A node that is paused, is restarting or has a different key causes the same symptoms as a network failure. ${USE_DIAGNOSIS}`
+        : `Check the network that link ${link} uses between these nodes. ${USE_DIAGNOSIS}`,
     };
   });
 }

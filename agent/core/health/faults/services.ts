@@ -215,14 +215,16 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     fix: 'repair',
     find(hosts) {
       // Outside Proxmox VE the package is often installed with the others, and its service fails at every boot.
-      const failed = hosts.filter(
-        ({ observation: host }) =>
-          isProxmox(host) &&
-          valueOf(host.units)?.['corosync-qdevice']?.state === 'failed' &&
-          hasQDevice(host) === false,
+      const hasCertificates = hosts.some(({ observation }) =>
+        valueOf(observation.software)?.toolSigns.includes('qdevice-certificates'),
       );
-      return onNodes(failed, (names) => ({
-        message: `corosync-qdevice.service has failed on ${names}, and corosync.conf has no QDevice.`,
+      const left = hosts.filter(({ observation: host }) => {
+        const { boot, state } = valueOf(host.units)?.['corosync-qdevice'] ?? {};
+        const isLeft = state === 'failed' ? hasCertificates || isProxmox(host) : hasCertificates && boot === 'enabled';
+        return isLeft && hasQDevice(host) === false && !hasAgent(host);
+      });
+      return onNodes(left, (names) => ({
+        message: `corosync-qdevice.service is still set up on ${names}, but corosync.conf has no QDevice.`,
         remedy: `A QDevice was only half removed, or never set up. ${USE_REPAIR} By hand: run "systemctl disable corosync-qdevice" and "systemctl reset-failed corosync-qdevice" there, and delete /etc/corosync/qdevice/net/nssdb on all nodes.`,
       }));
     },

@@ -59,14 +59,15 @@ for unit in ${UNITS.join(' ')}; do
   printf 'Id=%s.service\\nLoadState=loaded\\nUnitFileState=%s\\n\\n' "$unit" "$boot"
 done`;
 
-/** pcsd writes known-hosts at "pcs host auth", and crmsh the other files at "crm cluster init". */
+/** pcsd writes known-hosts at "pcs host auth", and crmsh the other files at "crm cluster init". The setup of a QDevice leaves certificates. */
 export const TOOL_SIGNS = `for tool in pcs crm; do ! command -v $tool >/dev/null || echo $tool; done
 ! grep -qs '"token"' /var/lib/pcsd/known-hosts || echo pcs-known-hosts
 ! grep -qs '^[[:space:]]*cluster_uuid:' ${LOCAL_CONF} || echo pcs-uuid
 [ ! -s /etc/csync2/key_hagroup ] || echo crm-csync2
 ! grep -qs '^hosts *=' /etc/crm/crm.conf /root/.config/crm/crm.conf || echo crm-hosts
 ! grep -qs 'Cluster [Ii]nternal on' /var/lib/pacemaker/.ssh/id_*.pub ~hacluster/.ssh/id_*.pub || echo crm-key
-! grep -qs '^[[:space:]]*transport:[[:space:]]*udpu' ${LOCAL_CONF} || echo udpu`;
+! grep -qs '^[[:space:]]*transport:[[:space:]]*udpu' ${LOCAL_CONF} || echo udpu
+[ ! -e /etc/corosync/qdevice/net/nssdb/cert9.db ] || echo qdevice-certificates`;
 
 const TRIAL = `cd ${TRIAL_DIRECTORY} 2>/dev/null && [ -e meta.json ] || exit ${NO_FILE}
 cat meta.json && echo && cat deadline phase && { cat decided 2>/dev/null || echo open; } || exit 0
