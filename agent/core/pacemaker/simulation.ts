@@ -29,14 +29,14 @@ if ! timeout -k 1 ${COPY_S} cibadmin --query --scope crm_config >/dev/null 2>&1;
   ! systemctl is-active --quiet pacemaker 2>/dev/null || echo silent
   exit 0
 fi
-${withCibCopy(`${STEPS}\n${steps.join(' &&\n')} && echo done`, COPY_S)} 2>/dev/null || echo failed`;
+${withCibCopy(`${STEPS}\n${steps.join(' &&\n')} && echo finished`, COPY_S)} 2>/dev/null || echo failed`;
 
 export const NO_ANSWER = 'could not predict its actions: "crm_simulate" returned no result';
 
 /** Reads the output of each step that prints, by its position. Throws unless all steps have succeeded. */
 export function readSimulation(printed: string) {
   const parts = printed.split('\f');
-  if (parts.at(-1)?.trim() !== 'done') throw new Error(`Pacemaker ${NO_ANSWER}.`);
+  if (parts.at(-1)?.trim() !== 'finished') throw new Error(`Pacemaker ${NO_ANSWER}.`);
   return {
     statusAt: (index: number): PacemakerStatus => readPacemakerStatus(parts[index] ?? ''),
     transitionAt: (index: number): Transition => readTransition(parts[index] ?? ''),
