@@ -1,5 +1,6 @@
 /** Reads the state of systemd units with one call of systemctl, and repeats that answer while no unit starts or stops. */
 import { statSync } from 'node:fs';
+import { ACTIVATING } from '../core/health/node/facts.ts';
 import { monotonicMs } from './monotonic.ts';
 import type { ServiceState } from './supervisor-control.ts';
 
@@ -40,7 +41,8 @@ export function toServiceState(name: ServiceState['name'], unit: string, propert
   if (active === 'active' || active === 'reloading')
     return { name, state: 'running', pid: pid > 0 ? pid : null, restarts, reason: null };
   if (active !== 'failed' && property.get('SubState') !== 'auto-restart') {
-    const reason = property.get('ConditionResult') === 'no' ? 'not configured' : null;
+    const reason =
+      active === 'activating' ? ACTIVATING : property.get('ConditionResult') === 'no' ? 'not configured' : null;
     return { name, state: 'stopped', pid: null, restarts, reason };
   }
   const reason = `${unit} failed: ${property.get('Result') ?? 'unknown'}; see journalctl -u ${unit}`;

@@ -109,11 +109,14 @@ dd status=none if=/dev/urandom of=config.db bs=4096 count=2 conv=notrunc && syst
     { restore: async ({ nodes }) => void (await nodes[2].attemptOnConsole('systemctl stop hold-port')) },
   ),
   // The device appears only after pmxcfs has started. A test host cannot load a module.
-  onThirdNode('node-not-mounted', `mv /dev/fuse /dev/no-fuse; systemctl restart ${PMXCFS}; mv /dev/no-fuse /dev/fuse`),
+  onThirdNode(
+    'node-not-mounted',
+    `mount --bind /run/systemd/inaccessible/sock /dev/fuse && systemctl restart ${PMXCFS} && umount /dev/fuse`,
+  ),
   onThirdNode(
     'node-starting',
     `mkdir -p ${SLOW_START} && printf '[Service]\\nExecStartPre=timeout 200 sh -c "while [ -d ${SLOW_START} ]; do sleep 1; done"\\n' > ${SLOW_START}/slow.conf &&
-systemctl daemon-reload && systemctl stop ${PMXCFS} && systemctl start --no-block ${PMXCFS}`,
+systemctl daemon-reload && systemctl stop ${PMXCFS} && systemctl start --no-block ${PMXCFS} && sleep 5`,
     {
       byHand: async ({ nodes }) => void (await nodes[2].runOnConsole(`rm -r ${SLOW_START} && systemctl daemon-reload`)),
     },

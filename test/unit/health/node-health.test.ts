@@ -6,6 +6,7 @@ import type { ownerOfUdpPort } from '../../../agent/os/port-owner.ts';
 import { socketsOn } from '../../../agent/os/port-owner.ts';
 import type { ServiceState } from '../../../agent/os/supervisor-control.ts';
 import { whyAlone } from '../../../agent/inspect/alone.ts';
+import { toServiceState } from '../../../agent/os/unit-states.ts';
 import type { Greeting } from '../../../agent/rollout/news/exchange.ts';
 import type { ProgramFacts } from '../../../agent/core/health/node/facts.ts';
 import { fault } from '../../../agent/core/health/node/fault.ts';
@@ -70,6 +71,10 @@ describe('the health of a node', () => {
     assert.equal(await said({ bundledEngine }), 'engine: /etc/corosync/authkey is missing');
     const whyNotStart = () => Promise.resolve(fault('ring', 'port-taken', 'the program nc has UDP port 5405'));
     assert.equal(await said({ bundledEngine }, { whyNotStart }), 'engine: the program nc has UDP port 5405');
+  });
+  test('is no stopped service while systemd is still starting it', async () => {
+    const starting = toServiceState('pmxcfs', 'ringmaster-pmxcfs.service', new Map([['ActiveState', 'activating']]));
+    assert.equal(await said({ pmxcfs: { service: starting, ...works } }), 'engine: the program pmxcfs is starting');
   });
   test('is a damaged database, also while systemd is starting pmxcfs again', async () => {
     const lastError = () => '/tree/config.db is damaged (page 2). Run "pmxcfs check" for details.';

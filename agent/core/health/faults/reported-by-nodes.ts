@@ -80,7 +80,7 @@ const PARTS: Readonly<Record<NodeFinding['part'], readonly [check: CheckId | nul
 
 export const toRemedy = ({ steps, ...fix }: LocalFix, node: string): Remedy => ({
   ...fix,
-  steps: steps.map((step) => ({ node, ...step })),
+  ...(steps.length > 0 && { steps: steps.map((step) => ({ node, ...step })) }),
 });
 
 /** Words the findings of a node for a reader who is elsewhere. */

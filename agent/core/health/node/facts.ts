@@ -3,6 +3,9 @@ import type { Diagnostic } from '../../conf/index.ts';
 import type { FileSystemStatus } from '../../pmxcfs/control.ts';
 import type { EngineState } from '../observation/engine-status.ts';
 
+/** The reason of a stopped service whose unit systemd is still starting. */
+export const ACTIVATING = 'starting';
+
 export interface ServiceFacts {
   readonly state: 'running' | 'stopped' | 'failed';
   readonly pid: number | null;

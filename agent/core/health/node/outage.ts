@@ -1,5 +1,5 @@
 /** Finds the one reason why a node does not take part in its cluster. The command line, the app and the log show the same one. */
-import type { ProcessFacts, ProgramFacts, ServiceFacts } from './facts.ts';
+import { ACTIVATING, type ProcessFacts, type ProgramFacts, type ServiceFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
 import { storeFinding } from './store-fault.ts';
 
@@ -69,10 +69,18 @@ function damagedDatabase(part: Part, { command }: ProgramFacts, { lastError }: Q
   return fault(part, 'database-damaged', `${PMXCFS} does not start, because ${cause.replaceAll('\n', ' ')}`, step);
 }
 
+const starting = (part: Part, cause: string): NodeFinding =>
+  fault(part, 'starting', cause, null, {
+    localFix: {
+      text: 'Wait a minute. If this lasts, "journalctl -b -e" on that node shows what delays the start.',
+      steps: [],
+    },
+  });
+
 function pmxcfsStarts(part: Part, { lastError }: Questions): NodeFinding {
   const said = lastError();
   const cause = said === null ? `${PMXCFS} is starting` : `${PMXCFS} is restarting after it exited: ${said}`;
-  return fault(part, 'starting', cause);
+  return starting(part, cause);
 }
 
 async function corosyncOutage(
@@ -85,14 +93,15 @@ async function corosyncOutage(
   const { state } = facts.status;
   if (state.kind !== 'down') return null;
   const { service } = corosync;
-  if (service?.state === 'stopped')
+  const isStarting = service?.state === 'running' || service?.reason === ACTIVATING;
+  if (service?.state === 'stopped' && !isStarting)
     return fault('engine', 'stopped', 'Corosync is stopped', `start it with "${facts.command('start', 'engine')}"`);
   const why = await ask.whyNotStart();
   if (why !== null) {
     const summary = `Corosync does not start: ${why.summary}`;
     return { ...why, part: 'engine', message: `Corosync does not start. ${why.message}`, summary };
   }
-  if (service?.state === 'running') return fault('engine', 'starting', 'Corosync is starting or stopping');
+  if (isStarting) return starting('engine', 'Corosync is starting or stopping');
   return fault('engine', 'failed', service?.reason ? `Corosync ${service.reason}` : state.reason);
 }
 
@@ -128,6 +137,7 @@ function silenceOf(
 }
 
 function pmxcfsDown(part: Part, { state, reason }: ServiceFacts, facts: ProgramFacts, ask: Questions): NodeFinding {
+  if (reason === ACTIVATING) return pmxcfsStarts(part, ask);
   if (state === 'stopped')
     return fault(part, 'stopped', `${PMXCFS} is stopped`, `start it with "${facts.command('start', 'pmxcfs')}"`);
   // systemd knows the exit code only.
@@ -142,7 +152,7 @@ function pmxcfsDown(part: Part, { state, reason }: ServiceFacts, facts: ProgramF
 
 async function bundledEngineDown({ command, bundledEngine }: ProgramFacts, ask: Questions): Promise<NodeFinding> {
   if (bundledEngine === null) return pmxcfsStarts('engine', ask);
-  if (bundledEngine.state === 'running') return fault('engine', 'starting', 'the engine is starting');
+  if (bundledEngine.state === 'running') return starting('engine', 'the engine is starting');
   if (bundledEngine.state === 'stopped')
     return fault('engine', 'stopped', 'the engine is stopped', `start it with "${command('start', 'engine')}"`);
   const why = await ask.whyNotStart();
