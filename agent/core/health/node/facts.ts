@@ -1,7 +1,7 @@
 /** The facts that a node with our agent knows about itself. agent/inspect collects them. */
 import type { Diagnostic } from '../../conf/index.ts';
-import type { FileSystemStatus } from '../../pmxcfs/control.ts';
 import type { EngineState } from '../observation/engine-status.ts';
+import type { StoreHealth } from './store-fault.ts';
 
 /** The reason of a stopped service whose unit systemd is still starting. */
 export const ACTIVATING = 'starting';
@@ -22,6 +22,13 @@ export interface ProcessFacts {
   readonly silence: { readonly sinceMs: number | null } | null;
 }
 
+interface FileSystemFacts {
+  readonly mount: { readonly kind: 'mounted' } | { readonly kind: 'none'; readonly reason: string };
+  readonly synced: boolean;
+  readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };
+  readonly stores?: StoreHealth;
+}
+
 export interface ProgramFacts {
   readonly status: {
     readonly localNode?: number;
@@ -33,7 +40,7 @@ export interface ProgramFacts {
   readonly corosync: ProcessFacts | null;
   /** The engine in pmxcfs; null where the node uses Corosync, and until pmxcfs tells it. */
   readonly bundledEngine: ServiceFacts | null;
-  readonly fileSystem: Pick<FileSystemStatus, 'mount' | 'stores' | 'synced' | 'writability'> | null;
+  readonly fileSystem: FileSystemFacts | null;
   /** False on a node of a lab without root. */
   readonly needsMount: boolean;
   /** The shell command for a service. */
