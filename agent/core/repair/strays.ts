@@ -7,7 +7,6 @@ import { isOrAre } from '../counted.ts';
 import { describeStray, roleOf, type StrayRole } from '../health/cluster/identify.ts';
 import { absent } from '../health/observation/observation.ts';
 import { formatGuestStop } from '../health/readers/proxmox-guests.ts';
-import { quote } from '../shell-word.ts';
 import type { ClusterEvidence, RepairHost, ServiceName } from './evidence.ts';
 import { findGuestOwners, listOwnGuests } from './guests.ts';
 import { isRunning, sharedConfOf, diskConfOf, isQuorate, guestsOf, resourcesOf, bootOf, isInstalled } from './host.ts';

@@ -24,7 +24,7 @@ async function checkCluster({ nodes }: AgentRig): Promise<void> {
 }
 
 /** Clicks the button of the finding. */
-export async function installAgentAgain(rig: AgentRig, { remedy }: Finding): Promise<void> {
+async function installAgentAgain(rig: AgentRig, { remedy }: Finding): Promise<void> {
   const action = remedy?.action;
   assert.ok(action?.kind === 'install-agent', JSON.stringify(remedy));
   const hostId = clusterOf(rig).members.find(({ nodeId }) => nodeId === action.nodeId)?.hostId;
