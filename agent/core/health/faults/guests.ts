@@ -69,6 +69,7 @@ const groupByOption = (hosts: Hosts, all: readonly Found[], predicate: (option: 
     const vmids = [...new Set(same.map(({ vmid }) => vmid))];
     return {
       message: `${named(vmids)} ${predicate(option)}.`,
+      subjects: vmids.map((vmid) => `vm:${vmid}`),
       nodes: [...new Set(same.map(({ node }) => node))],
       evidence: same.map(({ node, reason, vmid }) => ({ node, text: `VM ${vmid}: ${reason}.` })),
       remedy: (option === 'machine' ? adviseMachine(hosts, vmids) : null) ?? same[0]?.remedy ?? null,
@@ -176,6 +177,7 @@ const findFailedReplication = (hosts: Hosts): Occurrence[] =>
       const guests = `${verbFor(jobs, 'guest', 'guests')} ${listed(jobs.map(({ vmid }) => `${vmid}`))}`;
       return {
         message: `The replication of ${guests} from ${node} to ${target} is failing, so the data on the target would be outdated or missing after a failover.`,
+        subjects: jobs.map(({ id }) => id),
         nodes: [node],
         evidence: jobs.map(({ error, failures, id, lastSyncMs }) => ({
           node,

@@ -3,7 +3,7 @@ import { quote } from '../../shell-word.ts';
 import type { Remedy } from '../finding.ts';
 import { clocks } from '../network/rules.ts';
 import { unwritableDisks } from '../node/machine.ts';
-import { hasAgent } from '../observation/host-state.ts';
+import { hasAgent, hasSystemd } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { Occurrence } from './fault.ts';
 import { onDemand, onEachHost, type Entry, seconds, verbFor, type Hosts } from './on-demand.ts';
@@ -99,6 +99,7 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
       );
       return listOnce(files, ({ path }) => path).map(({ faults, node, path }) => ({
         message: `/etc/pve/${path} has ${verbFor(faults, 'an error', 'errors')}.`,
+        subjects: [path],
         evidence: faults.map((fault) => ({ node, text: `${fault.replace(/^./, (letter) => letter.toUpperCase())}.` })),
         remedy: {
           text: 'Correct the file. Previous versions are in its history.',
@@ -118,6 +119,13 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
         command: hasAgent(observation)
           ? 'tail /var/log/ringmaster/events.jsonl'
           : 'journalctl -b -u pve-cluster -u corosync -n 50',
+        ...(hasAgent(observation) &&
+          hasSystemd(observation) && {
+            steps: [
+              { node: name, title: 'Restart pmxcfs if it has stalled', command: 'systemctl restart ringmaster-pmxcfs' },
+            ],
+            isManual: true,
+          }),
       },
     })),
   },
@@ -158,6 +166,7 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
         const unset = target === null ? 'ceph osd unset noout' : `ceph osd unset-group noout ${quote(target)}`;
         return {
           message: `Ceph has the noout flag set on ${target ?? 'the whole cluster'}, although its OSDs are up: it will not rebalance data if one of them fails.`,
+          subjects: target === null ? [] : [target],
           nodes: nodes.flatMap(({ name }) => (name === (setFor ?? target) ? name : [])),
           evidence: [{ node, text: `"ceph osd dump" shows the flag.${origin}` }],
           remedy: {

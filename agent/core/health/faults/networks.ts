@@ -10,6 +10,7 @@ import { valueOf } from '../observation/observation.ts';
 import type { NetworkInterface } from '../observation/on-demand.ts';
 import type { InterfaceAddress } from '../readers/machine-questions.ts';
 import { onNodes, type Occurrence } from './fault.ts';
+import { linkSubject } from './links.ts';
 import { confOf, confTextOf, lookUp, onDemand, withEvidence, type Hosts } from './on-demand.ts';
 
 const USUAL_MTU = 1500;
@@ -62,6 +63,7 @@ function findDifferingMtus(hosts: Hosts, facts: Facts, link: number): Occurrence
   const sizes = listed(groups.map(([mtu, some]) => `${mtu} on ${listed(some.map(({ node }) => node))}`));
   return {
     message: `The MTU of link ${link} differs: ${sizes}.`,
+    subjects: [linkSubject(link)],
     nodes: groups.slice(0, -1).flatMap(([, some]) => some.map(({ node }) => node)),
     evidence: groups.flatMap(([, some]) =>
       some.map(({ card, mtu, node }) => ({ node, text: `${card} has MTU ${mtu}.` })),

@@ -1,9 +1,10 @@
 /** Faults of the names of the nodes that only a health check looks for. names.ts has those that keep a node from starting. */
-import { plainAddress, specialOf } from '../../conf/address.ts';
+import { familyOf, plainAddress, specialOf } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { HostFacts } from '../cluster/facts.ts';
 import { addressesOf, isProxmox } from '../observation/host-state.ts';
 import { describeProblem, findProblem, isLoopback, quoteLookup, resolverOf, type Problem } from './names.ts';
+import { listHostsSteps } from './name-fixes.ts';
 import { lookUp, onDemand, withEvidence, type Entry } from './on-demand.ts';
 
 /** The nodes of Proxmox VE tell each other their addresses, so they need only their own names. */
@@ -21,11 +22,24 @@ const unusedName = (problem: Problem): Entry => ({
     const nodes = [...new Set(cases.map(({ node }) => node.name))];
     const [first, ...more] = new Set(cases.map(({ name }) => name));
     const subject = more.length === 0 ? `The name ${first}` : 'The name of a node';
+    // The address that other nodes have for the name comes before that of its first link.
+    const addressOf = (name: string): string | undefined =>
+      [
+        ...hosts.flatMap((host) => lookUp(host, name) ?? []),
+        ...(all.find((node) => node.name === name)?.addresses ?? []).map(({ address }) => address),
+      ].find((address) => familyOf(address) !== null && specialOf(address) === null);
+    const steps = cases.flatMap(({ name, node }) => {
+      const address = addressOf(name);
+      return address === undefined ? [] : listHostsSteps(node.name, name, address, node.resolved.get(name) ?? []);
+    });
     return {
       message: `${subject} ${describeProblem(problem)} on ${listed(nodes)}. Cluster membership is not affected, because corosync.conf does not use that name.`,
       nodes,
       evidence: cases.map(({ name, node }) => quoteLookup(node, name)),
-      remedy: 'Map the name to its network address in /etc/hosts on the affected nodes.',
+      remedy: {
+        text: 'Map the name to its network address in /etc/hosts on the affected nodes.',
+        ...(steps.length > 0 && { steps }),
+      },
     };
   },
 });

@@ -168,28 +168,25 @@ const fenceRace = onCib('Two nodes have no fencing delay.', ({ fencing, host }) 
 
 const unsafeOptions = onCib('A fence device has action or method=cycle.', ({ fencing, host }) =>
   fencing.devices.flatMap(({ id, options }) => {
-    // Pacemaker takes the option for the action that a reboot maps to.
-    const kept = options['action'] === 'off' ? [setOption(host, id, 'pcmk_reboot_action', 'off')] : [];
-    const action = {
-      message: `The fence device ${id} has the deprecated option "action", which overrides what Pacemaker asks for.`,
-      seen: `action is ${options['action']}.`,
-      remedy: {
-        text:
-          kept.length === 0
-            ? 'Remove the option.'
-            : 'Replace it with pcmk_reboot_action, so that a fenced node still stays off.',
-        steps: [...kept, setOption(host, id, 'action', null)],
-      },
+    const { action, method } = options;
+    const isCycle = method === 'cycle';
+    if (!action && !isCycle) return [];
+    const faults = [
+      ...(action ? ['has the deprecated option "action", which overrides what Pacemaker asks for'] : []),
+      ...(isCycle ? ['can report success before the node is off'] : []),
+    ];
+    const steps = [
+      // With action=off, a fenced node stays off. pcmk_reboot_action keeps that.
+      ...(action === 'off' ? [setOption(host, id, 'pcmk_reboot_action', 'off')] : []),
+      ...(action ? [setOption(host, id, 'action', null)] : []),
+      ...(isCycle ? [setOption(host, id, 'method', 'onoff')] : []),
+    ];
+    return {
+      message: `The fence device ${id} ${faults.join(', and ')}.`,
+      subjects: [id],
+      seen: `${listed([...(action ? [`action is ${action}`] : []), ...(isCycle ? ['method is cycle'] : [])])}.`,
+      remedy: { text: 'Correct the options of the device.', steps },
     };
-    const cycle = {
-      message: `The fence device ${id} can report success before the node is off.`,
-      seen: 'method is cycle.',
-      remedy: {
-        text: 'Let the device switch the node off, verify that, and switch it on again.',
-        steps: [setOption(host, id, 'method', 'onoff')],
-      },
-    };
-    return [...(options['action'] ? [action] : []), ...(options['method'] === 'cycle' ? [cycle] : [])];
   }),
 );
 

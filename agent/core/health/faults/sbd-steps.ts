@@ -20,6 +20,7 @@ export function editSettings(host: HostFacts, wanted: Readonly<Record<string, st
   const { file = SBD_FILE, settings = {} } = valueOf(host.observation.sbdDetails) ?? {};
   const changed = Object.entries(wanted).filter(([name, value]) => settings[name] !== value);
   const scripts = changed.flatMap(([name, value]) => {
+    // shellcheck skip: This is an address of sed.
     const present = `^\\s*${name}\\s*=`;
     if (value === undefined) return ['-e', `/${present}/d`];
     const line = `${name}=${/^[\w/.,:-]*$/.test(value) ? value : `"${value}"`}`.replaceAll(/[\\&|]/g, '\\$&');

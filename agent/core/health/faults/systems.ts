@@ -203,7 +203,8 @@ export const SYSTEM_FAULTS = onDemand(SYSTEM, {
   'mixed-knet': mixedPackage('libknet versions', 'libknet1', 'libknet1t64'),
   'mixed-distribution': mixed(
     'operating systems',
-    ({ observation }) => valueOf(observation.system)?.os,
+    // pvecm has only the reports of the agents, which do not name the system.
+    ({ observation }) => valueOf(observation.system)?.os || valueOf(observation.programs)?.system,
     'Finish the upgrade, so that all nodes run the same release.',
   ),
   'mixed-architecture': mixed(

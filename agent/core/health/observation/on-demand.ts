@@ -86,7 +86,7 @@ export interface OnDemandValues {
   readonly disks: readonly (DiskFacts & { readonly totalBytes: number })[];
   /** How long the disk of the cluster's data takes for a write, and a sentence on how that was measured. */
   readonly diskWait: { readonly folder: string; readonly ms: number; readonly how: string };
-  readonly programs: Pick<Versions, 'kernel' | 'qemu'>;
+  readonly programs: Pick<Versions, 'kernel' | 'qemu' | 'system'>;
   /** A sentence on how a hanging /etc/pve showed. Absent when it answers. */
   readonly treeHang: string;
   readonly treeSettings: {
