@@ -2,10 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { GUEST_PACKAGES } from '../../../agent/guests/needs/programs.ts';
-import type { Checkup } from '../../../agent/core/health/checkup/checkup.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { BY_TURNS, LEFT_OUT } from '../../../build/test-run/environment.ts';
 import { diskOf, readPulse, vmScript } from '../../../electron/lab/guests/tiny-guests.ts';
+import { LOGIN, MIGRATION, VMS } from '../../fixes/proofs/agent-guests.ts';
+import { askDoctor, provePrinted } from '../../fixes/prove-printed.ts';
 import { installAgentOn } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
@@ -91,18 +92,13 @@ describe('a cluster with Debian 12 and 13', { skip }, () => {
     await next.run('qm stop 200');
   });
 
-  test('the check-up names what will not start after the upgrade', async () => {
-    const small = '--bios ovmf --efidisk0 local:1,efitype=2m';
-    await assert.rejects(next.run(`qm set 200 ${small}`), /the ovmf package on hp2 has no firmware for efitype=2m/);
-    await old.run(`qm set 100 ${small}`);
-    const found = async (): Promise<string[]> => {
-      const { findings } = JSON.parse((await old.attempt('pvecm doctor --json')).stdout) as Checkup;
-      return findings.flatMap(({ id, message }) => (/^(?:debian-upgrade|vm-cannot-start)$/.test(id) ? message : []));
-    };
-    assert.deepEqual(await found(), ['VM 100 will not start after an upgrade to Debian 13, because of efidisk0.']);
-    await old.run('qm migrate 100 hp2');
-    await assert.rejects(next.run('qm start 100'), /the ovmf package on hp2 has no firmware for efitype=2m/);
-    assert.deepEqual(await found(), ['VM 100 cannot start, because of efidisk0.']);
+  test('the fixes of the health check work', async () => {
+    await assert.rejects(
+      next.run('qm set 200 --bios ovmf --efidisk0 local:1,efitype=2m'),
+      /the ovmf package on hp2 has no firmware for efitype=2m/,
+    );
+    for (const proofs of [VMS, MIGRATION, [LOGIN]])
+      await provePrinted({ nodes: [old, next] as const }, askDoctor, proofs);
   });
 
   test('without the last node of 12 a machine gets the newest type, and Windows keeps its first', async () => {

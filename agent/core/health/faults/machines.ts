@@ -3,7 +3,7 @@ import { quote } from '../../shell-word.ts';
 import type { Remedy } from '../finding.ts';
 import { clocks } from '../network/rules.ts';
 import { unwritableDisks } from '../node/machine.ts';
-import { hasAgent, hasSystemd } from '../observation/host-state.ts';
+import { hasAgent } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { Occurrence } from './fault.ts';
 import { onDemand, onEachHost, type Entry, seconds, verbFor, type Hosts } from './on-demand.ts';
@@ -119,13 +119,6 @@ export const MACHINE_FAULTS = onDemand(MACHINE, {
         command: hasAgent(observation)
           ? 'tail /var/log/ringmaster/events.jsonl'
           : 'journalctl -b -u pve-cluster -u corosync -n 50',
-        ...(hasAgent(observation) &&
-          hasSystemd(observation) && {
-            steps: [
-              { node: name, title: 'Restart pmxcfs if it has stalled', command: 'systemctl restart ringmaster-pmxcfs' },
-            ],
-            isManual: true,
-          }),
       },
     })),
   },
