@@ -1,6 +1,7 @@
 /** Adds the findings that have no steps to the causes of a plan, so that the repair never contradicts the alarm. */
 import { USE_REPAIR } from '../conf/repair-advice.ts';
-import type { Finding } from '../health/finding.ts';
+import { withEffects, type Finding } from '../health/finding.ts';
+import { STORE_FAILED } from '../health/node/store-fault.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { toCause } from './fixes.ts';
 import type { RepairCause, RepairPlan } from './plan-types.ts';
@@ -8,6 +9,21 @@ import { listSecondCopyStops } from './second-copies.ts';
 
 /** The planner sees only the symptoms of these. */
 const ROOT_CAUSES = new Set(['split-brain', 'forked-nodelist', 'running-twice', 'no-quorum-provider']);
+
+/** The planner has no step for a process that hangs or a disk that fails. */
+const isOutage = (found: Finding): boolean =>
+  withEffects(found).some(({ id }) => id === 'silent' || id === STORE_FAILED);
+
+/** The findings that may become causes. The other warnings about our agent have their own buttons and pages. */
+export function listCandidates({ assessment: { allFindings, findings }, kind }: ClusterEvidence): readonly Finding[] {
+  if (kind !== 'agent') return findings;
+  return [
+    ...new Set([
+      ...allFindings.filter(isOutage),
+      ...findings.filter(({ fix }) => fix === 'repair' || fix === 'diagnosis'),
+    ]),
+  ];
+}
 
 export function withAssessedCauses(
   plan: RepairPlan,
@@ -20,14 +36,15 @@ export function withAssessedCauses(
     plan.steps.length > 0 || kinds.some((kind) => kind !== 'unknown' && kind !== 'unreachable' && kind !== 'finding');
   const causes = findings.flatMap((finding): RepairCause | [] => {
     const { id, remedy, severity, subjects = [] } = finding;
-    const isRoot = ROOT_CAUSES.has(id);
+    const isRoot = ROOT_CAUSES.has(id) || isOutage(finding);
     if (severity === 'info' || remedy?.steps?.length || (isExplained && !isRoot)) return [];
     // Resources wait for the fencing of a missing node.
     if (id === 'ha-not-running' && kinds.includes('unreachable')) return [];
     // While the nodes have different data, the copy that must stop depends on the data that the plan keeps.
     const commands = id === 'running-twice' ? listSecondCopyStops(subjects, evidence, plan) : [];
     const cause = { ...toCause(finding), commands: commands ?? [] };
-    if (id === 'running-twice' ? commands === null : hasOwnSteps) return { ...cause, advice: null };
+    if (id === 'running-twice' ? commands === null : hasOwnSteps && !isOutage(finding))
+      return { ...cause, advice: null };
     const advice = cause.advice?.replace(USE_REPAIR, '').replace(/ +/g, ' ').trim();
     return { ...cause, advice: advice || 'The repair has no steps for this.' };
   });

@@ -1,8 +1,8 @@
 /** Adds the steps of the findings to a plan. The rule that finds a fault builds them; this file only selects and orders them. */
 import { entryOf } from '../health/faults/catalogue.ts';
-import { findingKey, isFixedByDefault, type CheckId, type Finding } from '../health/finding.ts';
+import { findingKey, isFixedByDefault, withEffects, type CheckId, type Finding } from '../health/finding.ts';
 import type { ClusterEvidence, HostLogin } from './evidence.ts';
-import type { RepairCause, RepairPlan, RepairRequest, RepairStep } from './plan-types.ts';
+import type { CauseKind, RepairCause, RepairPlan, RepairRequest, RepairStep } from './plan-types.ts';
 import { formatScript } from './script.ts';
 
 interface FixSources {
@@ -26,6 +26,9 @@ const ORDER: readonly (CheckId | undefined)[] = [
 
 const comesFirst = (found: Finding): boolean => entryOf(found).precedesRepair === true;
 const rankOf = (found: Finding): number => (comesFirst(found) ? -1 : ORDER.indexOf(found.check));
+
+/** The planner reports these on a node whose process hangs or cannot start. */
+const SYMPTOMS: readonly CauseKind[] = ['service-stopped', 'service-hung', 'network', 'unknown'];
 
 const stepsOf = ({ remedy }: Finding) => remedy?.steps ?? [];
 
@@ -51,11 +54,16 @@ export function toCause(finding: Finding, isSelected?: boolean): RepairCause {
 }
 
 export function withFixes(
-  plan: RepairPlan,
+  planned: RepairPlan,
   { findings, logins, news }: FixSources,
   request: RepairRequest,
   evidence: ClusterEvidence,
 ): RepairPlan {
+  const silent = findings
+    .flatMap(withEffects)
+    .flatMap(({ id, nodes }) => (id === 'silent' && evidence.kind === 'agent' ? nodes : []));
+  // A process that hangs hides the facts that the planner needs.
+  const plan = silent.length === 0 ? planned : { ...planned, steps: [], script: '', confirmations: [] };
   const choiceOf = (found: Finding): boolean | undefined => request.fixes?.[findingKey(found)];
   const isRunnable = (found: Finding): boolean =>
     found.fix === 'steps' &&
@@ -76,10 +84,10 @@ export function withFixes(
   const shown = all.filter((found) => choiceOf(found) !== undefined || (isNotable(found) && !mustWait(found)));
   const selected = shown.filter((found) => isRunnable(found) && (choiceOf(found) ?? isFixedByDefault(found)));
   const causes = shown.map((found) => toCause(found, isRunnable(found) ? selected.includes(found) : undefined));
-  const hung = shown.flatMap((found) => (comesFirst(found) ? found.nodes : []));
-  // The planner has its own command for a process that hangs, and one fault must not get two.
+  const hung = [...silent, ...(hasOwnSteps ? selected : shown).filter(comesFirst).flatMap(({ nodes }) => nodes)];
+  // One fault must not get two causes with different commands.
   const others = plan.causes.filter(
-    ({ kind, nodes }) => kind !== 'service-hung' || !nodes.every((name) => hung.includes(name)),
+    ({ kind, nodes }) => !SYMPTOMS.includes(kind) || nodes.length === 0 || !nodes.every((name) => hung.includes(name)),
   );
   if (selected.length === 0) return { ...plan, causes: [...causes, ...others] };
 
@@ -96,7 +104,7 @@ export function withFixes(
     return text === undefined ? [] : { id: `fix-${index + 1}`, text };
   });
   const isPartial =
-    !keepsPlan && (hasOwnSteps || plan.blockers.length > 0 || others.some(({ advice }) => advice === null));
+    !keepsPlan && (hasOwnSteps || plan.blockers.length > 0 || plan.causes.some(({ advice }) => advice === null));
   const postpone = (cause: RepairCause): RepairCause =>
     isPartial && cause.advice === null ? { ...cause, advice: 'Run Repair again after these steps.' } : cause;
   const fixed: RepairPlan = {

@@ -1,9 +1,11 @@
 /** The repair of our agent's config.db: an /etc/pve that has lost its files, and a damaged database. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fault } from '../../../agent/core/health/node/fault.ts';
+import { fault, type NodeFinding } from '../../../agent/core/health/node/fault.ts';
 import { storeFinding } from '../../../agent/core/health/node/store-fault.ts';
-import { withNodeOutages } from '../../../agent/core/repair/node-outages.ts';
+import { listCandidates, withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
+import { withFixes } from '../../../agent/core/repair/fixes.ts';
+import { ownFindings } from '../../../agent/core/health/faults/reported-by-nodes.ts';
 import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import { CLOCK_S, type HostState } from './simulated-host.ts';
@@ -66,11 +68,23 @@ test('a full disk and a suspended pmxcfs are causes, and only the latter holds b
   const cluster = new SimulatedCluster('agent', 3);
   cluster.stop(cluster.node(2));
   const plan = cluster.plan();
-  const full = storeFinding({ cause: 'the disk is full', step: 'free up space on that disk' });
-  const withFull = withNodeOutages(plan, [{ name: 'n1', findings: [full] }]);
-  assert.deepEqual([withFull.causes[0]?.title, withFull.steps], ['n1 cannot store changes to /etc/pve', plan.steps]);
-  const silent = fault('files', 'silent', 'the program pmxcfs is not responding', 'resume it with "kill -CONT 77"');
-  const { causes, steps } = withNodeOutages(plan, [{ name: 'n1', findings: [silent] }]);
-  assert.deepEqual(causes[0]?.commands, [{ where: 'n1', command: 'kill -CONT 77' }]);
+  const evidence = cluster.evidence();
+  const review = (own: NodeFinding) => {
+    const findings = ownFindings({ name: 'n1', findings: [own] });
+    const candidates = listCandidates({ ...evidence, assessment: { ...evidence.assessment, allFindings: findings } });
+    return withAssessedCauses(
+      withFixes(plan, { findings, news: [], logins: new Map() }, {}, evidence),
+      candidates,
+      evidence,
+    );
+  };
+  const full = review(storeFinding({ cause: 'the disk is full', step: 'free up space on that disk' }));
+  assert.match(`${full.causes[0]?.title}. ${full.causes[0]?.advice}`, /^n1 cannot store changes.*free up space/i);
+  assert.deepEqual(full.steps, plan.steps);
+  // An older agent gives its command only in words.
+  const { causes, steps } = review(
+    fault('files', 'silent', 'the program pmxcfs is not responding', 'resume it with "kill -CONT 77"'),
+  );
+  assert.match(causes[0]?.advice ?? '', /kill -CONT 77/);
   assert.deepEqual([plan.steps.length > 0, steps], [true, []]);
 });

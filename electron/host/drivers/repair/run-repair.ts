@@ -4,9 +4,8 @@ import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { refuseWhileAlive } from '../../../../agent/core/repair/signs-of-life.ts';
 import { within } from '../../../../agent/os/wait.ts';
 import { Procedure, type Say } from '../../../../agent/core/procedure.ts';
-import { withAssessedCauses } from '../../../../agent/core/repair/assessed-causes.ts';
+import { listCandidates, withAssessedCauses } from '../../../../agent/core/repair/assessed-causes.ts';
 import { withFixes } from '../../../../agent/core/repair/fixes.ts';
-import { withNodeOutages } from '../../../../agent/core/repair/node-outages.ts';
 import { findRemainingFaults } from '../../../../agent/core/repair/outcome.ts';
 import { planRepair } from '../../../../agent/core/repair/plan.ts';
 import type { ClusterEvidence } from '../../../../agent/core/repair/evidence.ts';
@@ -35,16 +34,11 @@ async function review({ checkups, fleet }: DriverContext, clusterId: string, req
   const evidence = await collectEvidence(fleet, clusterId, request.text);
   const logins = listLogins(fleet, clusterId, evidence);
   const allFindings = refuseWhileAlive(evidence.assessment.allFindings, evidence, logins);
-  const findings = refuseWhileAlive(evidence.assessment.findings, evidence, logins);
+  const findings = refuseWhileAlive(listCandidates(evidence), evidence, logins);
   const cluster = fleet.cluster(clusterId);
-  const { adopted, members } = cluster;
   const planned = planRepair(evidence, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
   const sources = { findings: allFindings, news: checkups.stateOf(cluster).last?.news ?? [], logins };
-  const plan = withAssessedCauses(
-    withFixes(adopted === null ? withNodeOutages(planned, members) : planned, sources, request, evidence),
-    adopted === null ? findings.filter(({ fix }) => fix === 'repair' || fix === 'diagnosis') : findings,
-    evidence,
-  );
+  const plan = withAssessedCauses(withFixes(planned, sources, request, evidence), findings, evidence);
   const digest = hash('sha256', JSON.stringify([plan.steps, plan.confirmations]));
   return { evidence, plan: { ...plan, id: `${stamp}-${digest.slice(0, 16)}` } };
 }
