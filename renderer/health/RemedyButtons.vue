@@ -73,6 +73,7 @@ const offers = computed((): Offer[] => {
     canFix(cluster, finding) ? offerRepair() : null,
     finding.fix === 'diagnosis' ? offerRepair('Diagnose…') : null,
     action === undefined ? null : offerFor(action),
+    action?.kind === 'separate-node' && action.canRejoin ? offerRepair(`Add ${action.name} again…`) : null,
   ].filter((offer) => offer !== null);
 });
 /** Advice in words may quote its commands. */

@@ -50,4 +50,4 @@ export function needsRepair(cluster: ClusterView): boolean {
 
 /** The plan includes the steps of this finding, also where Repair would leave them out by default. */
 export const openRepair = (clusterId: string, found?: Finding): void =>
-  useDialogs().open({ kind: 'repair', clusterId, ...(found?.fix === 'steps' && { findingKey: findingKey(found) }) });
+  useDialogs().open({ kind: 'repair', clusterId, ...(found !== undefined && { findingKey: findingKey(found) }) });

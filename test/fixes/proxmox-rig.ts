@@ -32,14 +32,18 @@ export class ProxmoxRig {
 
   async prepare(): Promise<void> {
     const { on, pve } = this;
-    await on.run('hp3', `systemctl stop pve-ha-crm\n${USE_SMALL_DISK}`);
+    // hp1 becomes the manager.
+    await Promise.all([
+      on.run('hp2', 'systemctl stop pve-ha-crm'),
+      on.run('hp3', `systemctl stop pve-ha-crm\n${USE_SMALL_DISK}`),
+    ]);
     await pve.waitUntilWritable();
     await on.run('hp1', `echo 'name: spare' > ${SPARE_GUEST}`);
     await pve.addGuests([
       { vmid: 101, node: on.hosts.get('hp1'), isHa: true },
       { vmid: 102, node: on.hosts.get('hp2'), isHa: true },
     ]);
-    await on.run('hp3', 'systemctl start pve-ha-crm');
+    await Promise.all(['hp2', 'hp3'].map((name) => on.run(name, 'systemctl start pve-ha-crm')));
     await on.addHosts(NODES);
   }
 
@@ -78,8 +82,12 @@ export class ProxmoxRig {
   /** Another node must see the write. */
   async assertReplicates(name: string): Promise<void> {
     const word = `${Date.now()}`;
-    await this.run(name, `timeout -k 1 5 sh -c 'echo ${word} > /etc/pve/probe'`);
-    await this.run(name === 'hp1' ? 'hp2' : 'hp1', `sleep 1; timeout -k 1 5 grep -x ${word} /etc/pve/probe`);
+    // A request that a hung pmxcfs has accepted ignores all signals, so the writer must not hold the console.
+    await this.run(name, `(echo ${word} > /etc/pve/probe) <&- >/dev/null 2>&1 &`);
+    await this.run(
+      name === 'hp1' ? 'hp2' : 'hp1',
+      `timeout 4 sh -c 'until grep -sx ${word} /etc/pve/probe; do sleep 0.2; done'`,
+    );
   }
 
   async assertMigratesTo(name: string): Promise<void> {
@@ -103,6 +111,11 @@ export class ProxmoxRig {
     const { checks, headline } = this.on.cluster.health;
     const open = checks.flatMap(({ results }) => results.filter(({ answer }) => answer === 'unknown'));
     assert.fail(JSON.stringify([headline, this.listFaults(), open], null, 1));
+  }
+
+  /** A reset comes after a minute, which leaves no time for the runner's complete reading of the nodes. */
+  waitForResetAlarm(): Promise<void> {
+    return this.waitForStatus(() => this.on.cluster.health.reset !== null, 30_000);
   }
 
   waitUntilHealthy(): Promise<void> {

@@ -13,11 +13,9 @@ export interface Evidence {
 
 /** A remedy that the app can carry out with one click. */
 export type Action =
-  | {
-      readonly kind: 'install-agent' | 'recover-guests' | 'separate-node';
-      readonly nodeId: number;
-      readonly name: string;
-    }
+  | { readonly kind: 'install-agent' | 'recover-guests'; readonly nodeId: number; readonly name: string }
+  /** `canRejoin`: Repair can add the node again instead. */
+  | { readonly kind: 'separate-node'; readonly nodeId: number; readonly name: string; readonly canRejoin: boolean }
   | { readonly kind: 'review-set-aside'; readonly id: string }
   /** These open the dialog or the page for it. */
   | { readonly kind: 'add-link' | 'add-witness' | 'edit-conf' };

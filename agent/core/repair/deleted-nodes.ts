@@ -1,13 +1,23 @@
 /** Adds a node of Proxmox VE that was deleted by mistake to the nodelist again. The planner then treats it as a node with an old file. */
 import { addNode } from '../conf/edits.ts';
-import { listDeletedNodes } from '../health/faults/deleted-node.ts';
+import { listDeletedNodes, NODE_DELETED } from '../health/faults/deleted-node.ts';
+import { findingKey } from '../health/finding.ts';
 import type { ClusterEvidence } from './evidence.ts';
+import type { RepairRequest } from './plan-types.ts';
 import type { Draft } from './step.ts';
 
-/** A deletion is usually intended, so it is undone only when nothing else needs a repair. `planWith` plans for another file. */
-export function withDeletedNodes(plan: Draft, all: ClusterEvidence, planWith: (text: string) => Draft): Draft {
-  const [node] = listDeletedNodes(all.assessment.facts).filter(({ canRejoin }) => canRejoin);
-  if (node === undefined || plan.steps.length > 0 || plan.blockers.length > 0) return plan;
+/** A deletion is usually intended, so it is undone only when the request selects its finding. `planWith` plans for another file. */
+export function withDeletedNodes(
+  plan: Draft,
+  { assessment }: ClusterEvidence,
+  request: RepairRequest,
+  planWith: (text: string) => Draft,
+): Draft {
+  const selected = assessment.allFindings.flatMap((found) =>
+    found.fault === NODE_DELETED.id && request.fixes?.[findingKey(found)] === true ? found.nodes : [],
+  );
+  const node = listDeletedNodes(assessment.facts).find(({ canRejoin, name }) => canRejoin && selected.includes(name));
+  if (node === undefined) return plan;
   const { addresses, name, nodeId, votes } = node;
   const cause = {
     kind: 'not-a-member',

@@ -61,7 +61,7 @@ function planCluster(all: ClusterEvidence, request: RepairRequest, backupDirecto
   const survey = surveyCluster(all, request.strayNodes ?? 'rejoin');
   const proposed = planWith(survey, { ...request, text: undefined }, backupDirectory);
   if (request.text === undefined)
-    return withDeletedNodes(proposed, all, (text) => planWith(survey, { ...request, text }, backupDirectory));
+    return withDeletedNodes(proposed, all, request, (text) => planWith(survey, { ...request, text }, backupDirectory));
   if (request.text === proposed.conf.text) return proposed;
   const planned = planWith(survey, request, backupDirectory);
   const regainsMajority = planned.missingNodes === null && planned.steps.length > 0;

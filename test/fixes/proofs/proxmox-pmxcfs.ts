@@ -1,5 +1,6 @@
 /** The faults of pmxcfs and of the membership on Proxmox VE. */
 import assert from 'node:assert/strict';
+import { findingKey } from '../../../agent/core/health/finding.ts';
 import { listFailures } from '../../hosts/adopted/proxmox/procedures-on-pve.ts';
 import { NODES } from '../../hosts/proxmox/pve-hosts.ts';
 import type { Proof } from '../proof.ts';
@@ -13,12 +14,12 @@ export const GAVE_UP: PveProof = {
   faults: ['pmxcfs-gave-up'],
   async provoke(rig) {
     await rig.run('hp3', 'head -c 33M /dev/zero > /var/lib/pve-cluster/filler 2>/dev/null; :');
-    // SQLite first uses up the space that its log already has.
-    await rig.waitOn(
+    // SQLite first uses up the space that its log already has. The write that fails never returns, and no signal ends it.
+    await rig.run(
       'hp3',
-      `for _ in 1 2 3 4; do timeout -k 1 2 head -c 500K /dev/urandom > /etc/pve/large; done
-journalctl -u pve-cluster | grep -q 'disk is full'`,
+      `systemd-run --quiet sh -c 'seq 60 | while read -r _; do head -c 100K /dev/urandom > /etc/pve/large || exit; done'`,
     );
+    await rig.waitOn('hp3', "journalctl -u pve-cluster | grep -q 'disk is full'");
   },
   async byHand(rig, { remedy }) {
     assert.match(await rig.run('hp1', 'cat /etc/pve/.members'), /"hp3": \{ "id": 3, "online": 1/);
@@ -55,7 +56,10 @@ export const STOPPED: PveProof = {
 /** A minute is short, so the administrator types the command that the alarm shows. */
 export const STOPPED_WITH_GUEST: PveProof = {
   faults: ['no-tree', 'watchdog-stalled'],
-  provoke: async (rig) => void (await rig.run('hp2', 'systemctl stop pve-cluster')),
+  async provoke(rig) {
+    await rig.run('hp2', 'systemctl stop pve-cluster');
+    await rig.waitForResetAlarm();
+  },
   async byHand(rig, finding) {
     assert.equal(rig.on.cluster.health.reset, 'hp2 has no /etc/pve, so its watchdog will reset it.');
     await rig.runSteps(finding);
@@ -71,7 +75,10 @@ export const LOCAL_MODE: PveProof = {
 
 export const LOST_QUORUM: PveProof = {
   faults: ['reset-coming'],
-  provoke: (rig) => rig.pve.blockCorosync(rig.on.hosts.get('hp2'), true),
+  async provoke(rig) {
+    await rig.pve.blockCorosync(rig.on.hosts.get('hp2'), true);
+    await rig.waitForResetAlarm();
+  },
   byHand: (rig) => rig.pve.blockCorosync(rig.on.hosts.get('hp2'), false),
   verify: async (rig) => assert.match(await rig.run('hp2', 'corosync-quorumtool -s'), /Quorate: +Yes/),
 };
@@ -79,11 +86,14 @@ export const LOST_QUORUM: PveProof = {
 export const DELETED: PveProof = {
   faults: ['node-deleted'],
   provoke: async (rig) => void (await rig.run('hp1', 'pvecm delnode hp3')),
-  async byHand({ app, on }, { remedy }) {
-    assert.deepEqual(remedy?.action, { kind: 'separate-node', nodeId: 3, name: 'hp3' });
+  async byHand({ app, on }, finding) {
+    assert.deepEqual(finding.remedy?.action, { kind: 'separate-node', nodeId: 3, name: 'hp3', canRejoin: true });
     assert.equal(listFailures(await app.api.planSeparation(on.cluster.id, 3)), '');
+    const request = { fixes: { [findingKey(finding)]: true } };
+    const { confirmations, id: planId } = await app.api.planRepair(on.cluster.id, request);
+    const confirmed = confirmations.map(({ id }) => id);
+    await on.finish(app.api.repair(on.cluster.id, request, { planId, confirmed }), 'done');
   },
-  request: {},
   verify: (rig) => rig.on.assertCluster(NODES),
 };
 

@@ -82,12 +82,14 @@ describe('the fixes for Proxmox VE', { skip: whyNoHosts() }, () => {
     const { on, pve } = rig;
     expectedResets = ['hp2'];
     await on.run('hp2', 'systemctl stop pve-cluster');
-    await rig.waitForStatus(() => on.cluster.health.reset !== null, 30_000);
+    await rig.waitForResetAlarm();
     const { resetsAtMs = 0 } = on.cluster.members.find(({ name }) => name === 'hp2') ?? {};
     await rig.waitForStatus(() => /Stopped pve-cluster\.service/.test(JSON.stringify(rig.listFaults())), 30_000);
     assert.ok(await until(() => pve.resets.length > 0, 120_000, 200));
     const offS = (Date.now() - resetsAtMs) / 1000;
     assert.ok(offS > -12 && offS < 25, `the reset came ${offS} s after its forecast`);
     await rig.waitForStatus(() => /should be running, but (is|are) down/.test(on.cluster.health.headline), 45_000);
+    // sshd starts before pmxcfs, so the first login after the reset may be refused.
+    await rig.waitForStatus(() => on.hostOf('hp2').connection.kind === 'connected', 180_000);
   });
 });

@@ -165,7 +165,8 @@ test('a node that was deleted while running can be separated, and added again wh
       'node-deleted',
     );
   };
-  const { fix, remedy } = seeDeleted({});
-  assert.deepEqual([fix, remedy?.action], ['repair', { kind: 'separate-node', nodeId: 3, name: 'db3' }]);
-  assert.equal(seeDeleted({ 'ha-files': haFiles().replace(/.*db3.*/, '') }).fix, 'remedy');
+  const action = { kind: 'separate-node', nodeId: 3, name: 'db3' };
+  assert.deepEqual(seeDeleted({}).remedy?.action, { ...action, canRejoin: true });
+  const cleanedUp = seeDeleted({ 'ha-files': haFiles().replace(/.*db3.*/, '') });
+  assert.deepEqual(cleanedUp.remedy?.action, { ...action, canRejoin: false });
 });

@@ -15,16 +15,9 @@ function deleteLastNode(): SimulatedCluster {
 
 test('a node that was deleted while running is added again after a confirmation, and the others keep running', () => {
   const cluster = deleteLastNode();
-  const plan = cluster.plan();
+  const plan = cluster.plan({ fixes: { 'node-deleted n3': true } });
   assert.deepEqual([plan.causes.map(({ kind }) => kind), plan.confirmations[0]?.id], [['not-a-member'], 'rejoin:n3']);
   assert.ok(!plan.steps.some(({ action, where }) => action.kind === 'stop' && where !== 'n3'));
   for (const step of plan.steps) assert.ok(cluster.apply(step, plan), step.title);
   assert.equal(cluster.membersOf(cluster.node(0)).length, 3);
-});
-
-test('the repair of another fault does not undo the deletion', () => {
-  const cluster = deleteLastNode();
-  cluster.node(1).masked.add('corosync');
-  const { conf, steps } = cluster.plan();
-  assert.ok(steps.length > 0 && !conf.text.includes('n3'));
 });

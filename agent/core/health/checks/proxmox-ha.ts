@@ -41,7 +41,7 @@ function findFrozenGuests(facts: Facts, ha: HaScene, live: readonly LiveNode[]):
     const isWanted = ha.services.some(({ sid, wanted }) => guests.includes(sid) && wanted === 'started');
     if (isWanted && !isDisarmed && own?.runsLrm !== false && manager.maintained?.includes(name) === true) {
       const message = `${frozen}, because ${name} is in maintenance mode.`;
-      return reportFault(HA_FROZEN, { message, nodes: [name], evidence, remedy: endMaintenance(ha, name) });
+      return reportFault(HA_FROZEN, { message, nodes: [name], evidence, remedy: endMaintenance(facts, ha, name) });
     }
     // A change on Proxmox VE 8 stops the LRM on purpose, and its timer starts it again.
     if (host === undefined || own?.runsLrm !== false || own.hasTimer || isDisarmed) return [];

@@ -1,5 +1,4 @@
 /** A node of Proxmox VE that was deleted from the nodelist without being reinstalled or separated. Pure. */
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listProxmoxNodes } from '../cluster/live-nodes.ts';
 import { haOf, quorateOf } from '../cluster/proxmox-ha.ts';
@@ -38,7 +37,7 @@ function adviseOn({ canRejoin, isVacant, name }: DeletedNode): string {
   if (!isVacant) return `Another node has its name or ID now. Power off the former ${name}, and reinstall it.`;
   const separate = `To use ${name} as a standalone host, separate it.`;
   return canRejoin
-    ? `${separate} If it was deleted by mistake, the repair adds it again. ${USE_REPAIR}`
+    ? `${separate} If it was deleted by mistake, the app can add it again.`
     : `${separate} It can then join the cluster again.`;
 }
 
@@ -59,8 +58,10 @@ export const NODE_DELETED: Fault = {
         message: `${name} was deleted from the cluster, but still has its configuration. It has no quorum, so it cannot start guests${reset}.`,
         nodes: [name],
         evidence: [{ node: name, text: `Its corosync.conf lists it as node ${nodeId}, and the cluster's does not.` }],
-        remedy: { text: adviseOn(node), ...(isVacant && { action: { kind: 'separate-node', nodeId, name } }) },
-        ...(canRejoin && { fix: 'repair' }),
+        remedy: {
+          text: adviseOn(node),
+          ...(isVacant && { action: { kind: 'separate-node', nodeId, name, canRejoin } }),
+        },
       };
     }),
 };

@@ -34,16 +34,19 @@ const escapeDots = (word: string): string => word.replaceAll('.', String.raw`\.`
 export function listHostsSteps(node: string, name: string, address: string, wrong: readonly string[]): FixStep[] {
   const line = `^(${wrong.map(escapeDots).join('|')})`;
   const word = escapeDots(name);
+  // shellcheck skip: This is a sed program.
   const script = String.raw`/${line}\s+${word}(\.|\s|$)/s/^\S+/${address}/; /${line}\s/s/\s+${word}(\s|$)/\1/`;
   const replace = {
     node,
     title: `Correct the address of ${name} in /etc/hosts`,
     command: `sed -i.bak -E ${quote(script)} /etc/hosts`,
   };
+  // shellcheck skip: This is a sed program.
+  const append = `$a ${address} ${name}`;
   const add = {
     node,
     title: `Add ${name} to /etc/hosts if it is missing`,
-    command: `getent ahosts ${quote(name)} | grep -qwF ${quote(address)} || sed -i ${quote(`$a ${address} ${name}`)} /etc/hosts`,
+    command: `getent ahosts ${quote(name)} | grep -qwF ${quote(address)} || sed -i ${quote(append)} /etc/hosts`,
   };
   return wrong.length === 0 ? [add] : [replace, add];
 }

@@ -6,8 +6,10 @@ import type { Facts } from '../cluster/facts.ts';
 import type { PlacedService } from '../cluster/ha-placement.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
-import { haOf } from '../cluster/proxmox-ha.ts';
+import { haOf, quorateOf } from '../cluster/proxmox-ha.ts';
+import { listGivenUp } from '../cluster/proxmox-node.ts';
 import type { FixStep, Remedy } from '../finding.ts';
+import { hasHungMount } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { listUnmaskSteps } from './pmxcfs-fixes.ts';
 
@@ -18,6 +20,13 @@ const listWorking = (facts: Facts): LiveNode[] =>
   listProxmoxNodes(facts).filter(
     ({ observation, state }) => state === 'member' && observation.pmxcfs.state === 'known',
   );
+
+/** Any working node can run ha-manager. The source of the HA status changes with each reading, and a plan must stay the same. */
+function chooseRunner(facts: Facts, { source }: HaScene): string {
+  const isWriting = ({ nodeId, observation }: LiveNode): boolean =>
+    !hasHungMount(observation) && !listGivenUp(observation).includes(nodeId);
+  return (quorateOf(listWorking(facts)).find(isWriting) ?? source).name;
+}
 
 /** Enabling a unit that is enabled changes nothing, and a plain start would not last beyond the next boot. */
 const listStartSteps = (node: LiveNode): FixStep[] => [
@@ -62,7 +71,8 @@ export function startManager(facts: Facts, { crms }: HaScene): Remedy {
  * A node that loses quorum while HA is disarmed is not reset. After "disarm-ha ignore" its guests are not frozen either, so the armed
  * manager would start them a second time.
  */
-export function armHa(facts: Facts, { manager, source }: HaScene): Remedy {
+export function armHa(facts: Facts, ha: HaScene): Remedy {
+  const { manager } = ha;
   const exposed = facts.cluster.nodes.filter(
     ({ name, state }) =>
       state !== 'member' && manager.services.some((service) => service.node === name && service.state !== 'freeze'),
@@ -76,7 +86,7 @@ export function armHa(facts: Facts, { manager, source }: HaScene): Remedy {
   const stopped = working.filter(
     (node) => haOf(node)?.runsLrm === false || valueOf(node.observation.units)?.['pve-ha-crm']?.state === 'inactive',
   );
-  const arm = { node: source.name, title: 'Arm HA', command: 'ha-manager crm-command arm-ha' };
+  const arm = { node: chooseRunner(facts, ha), title: 'Arm HA', command: 'ha-manager crm-command arm-ha' };
   const poweredOff = names.length === 0 ? '' : ` ${listed(names)} ${isOrAre(names)} powered off.`;
   return {
     text: 'Arm HA when maintenance is finished.',
@@ -86,11 +96,11 @@ export function armHa(facts: Facts, { manager, source }: HaScene): Remedy {
 }
 
 /** The manager thaws a guest only when the LRM of its node reports the mode "active" (manage in src/PVE/HA/Manager.pm). */
-export const endMaintenance = ({ source }: HaScene, name: string): Remedy => ({
+export const endMaintenance = (facts: Facts, ha: HaScene, name: string): Remedy => ({
   text: `HA neither starts nor recovers these guests until ${name} leaves maintenance mode.`,
   steps: [
     {
-      node: source.name,
+      node: chooseRunner(facts, ha),
       title: `End the maintenance mode of ${name}`,
       command: `ha-manager crm-command node-maintenance disable ${quote(name)}`,
     },
@@ -109,17 +119,17 @@ function listRetrySteps(node: string, { sid, wanted }: PlacedService): FixStep[]
 }
 
 /** Without a manager the guests would stay disabled. On a node that is only cut off they may still run, with the watchdog closed. */
-export function retryGuests({ nodes }: Facts, ha: HaScene, services: readonly PlacedService[]): Remedy {
+export function retryGuests(facts: Facts, ha: HaScene, services: readonly PlacedService[]): Remedy {
   const text = 'Find the cause in the task log, and correct it. HA does not try again by itself.';
   const away = services.flatMap(({ node }) =>
-    node === null || nodes.some(({ name, state }) => name === node && state === 'member') ? [] : node,
+    node === null || facts.nodes.some(({ name, state }) => name === node && state === 'member') ? [] : node,
   );
   if (away.length > 0) return { text: `${text} First bring ${listed([...new Set(away)])} back into the cluster.` };
   if (ha.isDisarmed || !ha.hasManager)
     return { text: `${text} HA must be armed and have a manager to clear the error.` };
   return {
     text,
-    steps: services.flatMap((service) => listRetrySteps(ha.source.name, service)),
+    steps: services.flatMap((service) => listRetrySteps(chooseRunner(facts, ha), service)),
     confirmation: `The cause of the error is corrected, and HA may shut down ${listed(services.map(({ sid }) => sid))} if still running.`,
   };
 }

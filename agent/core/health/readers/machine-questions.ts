@@ -5,11 +5,15 @@ import { quoteAll } from '../../shell-word.ts';
 /**
  * pmxcfs reads from memory, but a write waits for all members, and may hang while reads work. The kernel counts the requests that
  * wait (Documentation/filesystems/fuse.rst), so nothing is written to find out. Says "yes" when some wait for two seconds on end.
+ * Where fusectl is not mounted, only a read that does not return tells.
  */
 export const hangScript = (mount: string): string =>
   `device=$(awk '$5 == "${mount}" { sub(/.*:/, "", $3); found = $3 } END { print found }' /proc/self/mountinfo)
+[ -n "$device" ] || exit 0
+counter=/sys/fs/fuse/connections/$device/waiting reader=
+[ -e "$counter" ] || { timeout -s KILL 10 cat ${mount}/.members </dev/null >/dev/null 2>&1 & reader=$!; }
 for _ in $(seq 20); do
-  read -r waiting < "/sys/fs/fuse/connections/$device/waiting" && [ "$waiting" -gt 0 ] || exit 0
+  if [ -n "$reader" ]; then kill -0 "$reader"; else read -r waiting < "$counter" && [ "$waiting" -gt 0 ]; fi || exit 0
   sleep 0.1
 done 2>/dev/null
 echo yes`;

@@ -8,7 +8,7 @@ const UNITS = 'corosync corosync-qdevice pacemaker pve-cluster pve-ha-crm pve-ha
 const PACEMAKER_PROGRAMS = '-t systemd -t pacemakerd';
 const SECRETS = 'passw|passphrase|pwd|secret|credential|token=|key *[=:]|://[^ ]*@| -p |[A-Za-z0-9+/]{38}';
 
-/** systemd keeps the link while a unit is active. corosync-quorumtool exits with 2 without quorum. */
+/** systemd keeps the link while a unit is active. corosync-quorumtool exits with 2 without quorum. Of equal lines, the newest stays. */
 export const UNIT_LOGS_SHELL = String.raw`[ -d /run/systemd/system ] || exit ${NO_FILE}
 troubled=
 timeout -k 1 2 corosync-quorumtool -s >/dev/null 2>&1
@@ -21,7 +21,7 @@ for unit in ${UNITS}; do
   [ -e "/usr/lib/systemd/system/$unit.service" ] || [ -e "/etc/systemd/system/$unit.service" ] || continue
   case " $troubled " in *" $unit "*) ;; *) [ ! -L "/run/systemd/units/invocation:$unit.service" ] || continue ;; esac
   if [ "$unit" = pacemaker ]; then set -- ${PACEMAKER_PROGRAMS}; else set --; fi
-  timeout -k 1 2 journalctl -q -b -u "$unit" "$@" -n 40 -o cat | grep -aviE '${SECRETS}' | awk '!seen[$0]++' | tail -n 8 | cut -c 1-240 | sed "s/^/$unit /"
+  timeout -k 1 2 journalctl -q -b -u "$unit" "$@" -n 40 -o cat | grep -aviE '${SECRETS}' | tac | awk '!seen[$0]++ && ++n <= 8' | tac | cut -c 1-240 | sed "s/^/$unit /"
 done 2>/dev/null
 exit 0`;
 
