@@ -326,7 +326,8 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
 
     // Repair cannot verify /etc/pve on these hosts, so hosts/adopted/proxmox/repair-files has the call that succeeds.
     await setWrites(1);
-    await hosts.run('pve3', `printf %s ${quote(next)} > ${LOCAL_CONF} && service corosync start`);
+    writeFileSync(hosts.path('pve3', LOCAL_CONF), next);
+    await hosts.run('pve3', 'service corosync start');
     await until('a whole ring', 20_000, () => on.ringOf(3) && !findings().some(({ id }) => id === 'stranded'));
   });
 
