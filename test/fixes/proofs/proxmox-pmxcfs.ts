@@ -39,11 +39,17 @@ export const HANGS: PveProof = {
   verify: (rig) => rig.assertReplicates('hp3'),
 };
 
-/** Without free file descriptors, pmxcfs cannot connect to the restarted Corosync. */
+/** A resource limit keeps pmxcfs from connecting to Corosync again. The stand-in opens a file for each read, so it gets another limit. */
 export const STALE: PveProof = {
   faults: ['tree-stale'],
-  provoke: async (rig) =>
-    void (await rig.run('hp3', `prlimit --pid ${PMXCFS} --nofile=3: && systemctl restart corosync`)),
+  async provoke(rig) {
+    const size = `$(awk '/^VmSize/ { print ($2 + 1024) * 1024 }' /proc/${PMXCFS}/status)`;
+    const limit = rig.pve.isReal ? '--nofile=3:' : `--as=${size}:`;
+    await rig.run(
+      'hp3',
+      `systemctl stop corosync && sleep 2 && prlimit --pid ${PMXCFS} ${limit} && systemctl start corosync`,
+    );
+  },
   verify: (rig) => rig.assertReplicates('hp3'),
 };
 
