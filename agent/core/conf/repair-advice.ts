@@ -1,6 +1,7 @@
 /** The manual procedures that findings and refusals name beside the app's repair, for clusters without our agent. */
 
 export const USE_REPAIR = 'Choose "Repair…" in the app.';
+export const USE_DIAGNOSIS = '"Diagnose…" in the app checks the interfaces, routes and firewalls.';
 
 /** Separates the manual procedure from the rest of a remedy. The advice to use the repair is left out, because the page has its button. */
 export function splitManualSteps(remedy: string): { readonly advice: string; readonly manualSteps: string | null } {

@@ -1,5 +1,5 @@
 /** Adds the findings that have no steps to the causes of a plan, so that the repair never contradicts the alarm. */
-import { USE_REPAIR } from '../conf/repair-advice.ts';
+import { USE_DIAGNOSIS, USE_REPAIR } from '../conf/repair-advice.ts';
 import { withEffects, type Finding } from '../health/finding.ts';
 import { STORE_FAILED } from '../health/node/store-fault.ts';
 import type { ClusterEvidence } from './evidence.ts';
@@ -45,7 +45,11 @@ export function withAssessedCauses(
     const cause = { ...toCause(finding), commands: commands ?? [] };
     if (id === 'running-twice' ? commands === null : hasOwnSteps && !isOutage(finding))
       return { ...cause, advice: null };
-    const advice = cause.advice?.replace(USE_REPAIR, '').replace(/ +/g, ' ').trim();
+    const advice = cause.advice
+      ?.replace(USE_REPAIR, '')
+      .replace(USE_DIAGNOSIS, 'No known cause was found on the nodes.')
+      .replace(/ +/g, ' ')
+      .trim();
     return { ...cause, advice: advice || 'The repair has no steps for this.' };
   });
   const hasRootCause = findings.some(({ id }) => id === 'no-quorum-provider' || id === 'forked-nodelist');

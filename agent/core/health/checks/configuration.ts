@@ -197,5 +197,4 @@ export const READ_ONLY: Fault = {
   impact: 'service',
   isInHeadline: true,
   explanation: 'The cluster has quorum, but too few nodes can store changes to /etc/pve.',
-  fix: 'remedy',
 };

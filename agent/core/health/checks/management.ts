@@ -19,7 +19,6 @@ const MANAGEMENT = {
   severity: 'warning',
   impact: 'redundancy',
   during: ['membership', 'restart', 'host'],
-  fix: 'remedy',
 } as const;
 
 const WRONG_ADDRESS: Fault = {

@@ -31,7 +31,6 @@ const RESET_COMING: Fault = {
   impact: 'reset',
   explanation:
     'A node with an armed watchdog has lost quorum. The watchdog resets it, so that HA can recover its workloads.',
-  fix: 'remedy',
 };
 
 const NODE_ABSENT: Fault = {
@@ -40,7 +39,6 @@ const NODE_ABSENT: Fault = {
   severity: 'warning',
   impact: 'redundancy',
   explanation: 'A node of the nodelist is not a member of the cluster.',
-  fix: 'remedy',
 };
 
 const QDEVICE_NO_VOTE: Fault = {

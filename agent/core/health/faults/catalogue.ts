@@ -86,7 +86,6 @@ const UNKNOWN_FAULT: Fault = {
   impact: 'advice',
   isLasting: true,
   explanation: 'Another release has reported this fault.',
-  fix: 'remedy',
 };
 
 /** A stored finding of a health check has only its released id, which stands for the first entry that has it. */

@@ -49,7 +49,6 @@ export const NODE_DELETED: Fault = {
   impact: 'advice',
   during: ['membership', 'host'],
   explanation: 'A node of Proxmox VE was deleted from the cluster, but is running and still has its configuration.',
-  fix: 'remedy',
   find: (_hosts, facts) =>
     listDeletedNodes(facts).map((node) => {
       const { canRejoin, isVacant, name, nodeId, observation } = node;

@@ -2,7 +2,12 @@
 import { familyOf, plainAddress } from '../../conf/address.ts';
 import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
-import { CHANGE_ADDRESS_ON_PROXMOX, REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
+import {
+  CHANGE_ADDRESS_ON_PROXMOX,
+  REPLACE_CONF_ON_PROXMOX,
+  USE_REPAIR,
+  USE_DIAGNOSIS,
+} from '../../conf/repair-advice.ts';
 import { listAnswering, isAgentCluster } from '../cluster/hosts.ts';
 import {
   addressesOf,
@@ -22,8 +27,6 @@ import type { Occurrence, Fault } from './fault.ts';
 
 /** A link of a large cluster joins thousands of pairs. */
 const MAX_EVIDENCE = 6;
-
-const USE_DIAGNOSIS = '"Diagnose…" in the app checks the interfaces, routes and firewalls.';
 
 export const linkSubject = (link: number): string => `link ${link}`;
 

@@ -18,7 +18,6 @@ const NAME = {
   during: ['host'],
   isLasting: true,
   healthCheck: 'too',
-  fix: 'remedy',
 } as const;
 
 export const HOST_RENAMED: Fault = {

@@ -10,7 +10,6 @@ const ON_DEMAND = {
   isLasting: true,
   severity: 'warning',
   impact: 'advice',
-  fix: 'remedy',
 } as const;
 
 export type Entry = Partial<Fault> & Pick<Fault, 'explanation'>;

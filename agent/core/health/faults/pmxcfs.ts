@@ -32,7 +32,6 @@ const OUTAGE = {
   severity: 'error',
   impact: 'redundancy',
   during: ['restart'],
-  fix: 'remedy',
 } as const;
 
 /** pmxcfs has no nodelist until it has reached Corosync, which it tries every six seconds. */

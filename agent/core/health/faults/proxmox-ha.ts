@@ -7,8 +7,8 @@ import { runsDaemon } from '../observation/host-state.ts';
 import { onNodes, type Fault } from './fault.ts';
 import { startWatchdogMux } from './proxmox-ha-fixes.ts';
 
-const OUTAGE = { check: 'workloads', needs: [], severity: 'error', impact: 'service', fix: 'remedy' } as const;
-const GAP = { check: 'recovery', needs: [], severity: 'warning', impact: 'redundancy', fix: 'remedy' } as const;
+const OUTAGE = { check: 'workloads', needs: [], severity: 'error', impact: 'service' } as const;
+const GAP = { check: 'recovery', needs: [], severity: 'warning', impact: 'redundancy' } as const;
 
 export const GUEST_FAILED: Fault = {
   ...OUTAGE,

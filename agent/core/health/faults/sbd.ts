@@ -196,7 +196,6 @@ const NOT_CLEARED: Fault = {
   impact: 'redundancy',
   explains: ['stopped', 'node-absent'],
   explanation: 'A fenced node cannot start, because SBD_STARTMODE is clean and its sbd slot still holds the message.',
-  fix: 'remedy',
   find: (hosts) => hosts.filter(({ observation }) => !hasAgent(observation)).flatMap(findUncleared),
 };
 
