@@ -1,7 +1,7 @@
 /** Finds a node's watchdog, and gives a node without a card the kernel's softdog, to which Proxmox VE falls back too. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { LOAD_SOFTDOG, LOADS_SOFTDOG, SOFTDOG_DROP_IN } from '../../core/pacemaker/fencing/sbd.ts';
+import { LOAD_SOFTDOG, LOADS_SOFTDOG, SOFTDOG_DROP_IN } from '../../core/conf/watchdogs/softdog.ts';
 import { replaceFile } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
 

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
 import { FAULT_OF_RULE } from '../../../agent/core/health/network/rules.ts';
-import { LOADS_SOFTDOG } from '../../../agent/core/pacemaker/fencing/sbd.ts';
+import { LOADS_SOFTDOG } from '../../../agent/core/conf/watchdogs/softdog.ts';
 import { checked, type Answers } from './checked-cluster.ts';
 
 const remedyOf = (id: string, answers: Answers) =>

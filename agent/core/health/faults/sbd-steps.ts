@@ -1,6 +1,6 @@
 /** The commands that change the settings of sbd and its timers, and that restart it in a safe order. */
 import { describeSteps, SBD_DROP_IN, type TimerEdit, type TimerStep } from '../../conf/watchdogs/timer-advice.ts';
-import { LOAD_SOFTDOG, SBD_FILE, SOFTDOG_DROP_IN } from '../../pacemaker/fencing/sbd.ts';
+import { LOAD_SOFTDOG, SOFTDOG_DROP_IN } from '../../conf/watchdogs/softdog.ts';
 import { quoteAll } from '../../shell-word.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import type { FixStep, Remedy } from '../finding.ts';
@@ -17,7 +17,7 @@ export const setProperty = (node: string, name: string, value: string | number |
 
 /** Undefined deletes a variable. The variables that already have their value are left alone. */
 export function editSettings(host: HostFacts, wanted: Readonly<Record<string, string | undefined>>): FixStep[] {
-  const { file = SBD_FILE, settings = {} } = valueOf(host.observation.sbdDetails) ?? {};
+  const { file = '/etc/default/sbd', settings = {} } = valueOf(host.observation.sbdDetails) ?? {};
   const changed = Object.entries(wanted).filter(([name, value]) => settings[name] !== value);
   const scripts = changed.flatMap(([name, value]) => {
     // shellcheck skip: This is an address of sed.

@@ -2,7 +2,8 @@
 import type { HostSettings, SbdDetails } from '../../health/observation/settings.ts';
 import { NO_FILE } from '../../health/readers/sections.ts';
 import { secondsOf, systemdSecondsOf } from '../../conf/watchdogs/pacemaker-values.ts';
-import { LOADS_SOFTDOG, SBD_FILES, settingsIn } from '../../pacemaker/fencing/sbd.ts';
+import { LOADS_SOFTDOG } from '../../conf/watchdogs/softdog.ts';
+import { SBD_FILES, settingsIn } from '../../pacemaker/fencing/sbd.ts';
 
 const TIME_SERVICES = 'chrony chronyd ntpsec ntp ntpd openntpd systemd-timesyncd';
 
