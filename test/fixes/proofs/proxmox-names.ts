@@ -81,10 +81,12 @@ export const NO_SSHD: PveProof = {
   },
 };
 
-/** The node has an HA guest. Its services restart under the new name, as they would at a reboot. */
+/** The node has an HA guest. Its services restart under the new name, as they would at a reboot, and a guest follows the name. */
 export const RENAMED: PveProof = {
   faults: ['host-renamed', 'lrm-dead'],
   async provoke(rig) {
+    const folder = '/etc/pve/nodes/renamed/qemu-server';
+    await rig.run('hp2', `mkdir -p ${folder} && echo 'name: moved' > ${folder}/107.conf`);
     const rename = "hostnamectl set-hostname renamed && sed -i 's/hp2/renamed/g' /etc/hosts";
     await rig.run(
       'hp2',
@@ -98,10 +100,15 @@ export const RENAMED: PveProof = {
     );
   },
   async verify(rig) {
-    assert.equal(await rig.run('hp2', 'cat /etc/hostname; qm status 102'), 'hp2\nstatus: running');
+    assert.equal(
+      await rig.run('hp2', 'cat /etc/hostname; qm status 102; qm status 107'),
+      'hp2\nstatus: running\nstatus: stopped',
+    );
     await assertResolves(rig, 'hp2');
     await rig.assertHaStatus(/^lrm hp2 \(active/m, /^service vm:102 \(hp2, started\)/m);
   },
+  restore: async (rig) =>
+    void (await rig.run('hp1', 'rm -rf /etc/pve/nodes/*/qemu-server/107.conf /etc/pve/nodes/renamed')),
 };
 
 export const PROOFS = [LOOPBACK, UNRESOLVABLE, FOREIGN, OLD_ADDRESS, NEW_HOST_KEY, NEW_ROOT_KEY, NO_SSHD, RENAMED];

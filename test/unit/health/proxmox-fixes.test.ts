@@ -95,6 +95,11 @@ test('a renamed host gets its name back before any service restarts, and no rest
     stepsOf(see(on('db1', renamed)), 'host-renamed'),
     /10\.243\.114\.1 db1.*set-hostname db1.*restart pve-cluster.*restart pve-ha-crm.*restart pve-ha-lrm$/s,
   );
+  const moved = { 'guest-owners': '"200": { "node": "new", "type": "lxc", "version": 1 }' };
+  assert.match(
+    stepsOf(see(on('db1', renamed, moved)), 'host-renamed'),
+    /^db1: mv \/etc\/pve\/nodes\/new\/lxc\/200.conf \/etc\/pve\/nodes\/db1\/lxc\/200.conf$/m,
+  );
   const later = on('db1', { 'host-names': '/etc/hostname new\ndb1 10.243.114.1' });
   assert.equal(stepsOf(see(later), 'host-renamed'), 'db1: hostnamectl set-hostname db1');
 });
@@ -146,6 +151,9 @@ test('of a guest that runs twice, the copy without the configuration stops, unle
     ).remedy?.steps?.map(({ node }) => node),
     ['db1', 'db3'],
   );
+  const outdated = { 'guest-owners': twice['guest-owners'].replace('db2', 'db1') };
+  const gaveUp = on('db1', outdated, { ...twice, 'process-groups': groups([2, 3]) });
+  assert.match(stepsOf(see(gaveUp), 'running-twice'), /^db1: .*\ndb3: /);
   const local = on('db3', { 'tree-members': '{"nodename": "db3", "version": 0}' }, twice);
   assert.equal(stepsOf(see(local), 'running-twice'), '');
 });

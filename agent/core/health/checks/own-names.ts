@@ -1,7 +1,9 @@
 /** A part of the sixth check: each node has the host name that the cluster knows, and on Proxmox VE that name resolves to the node. */
 import { familyOf } from '../../conf/address.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { quoteAll } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
+import { listReplicating, findCurrentOwners } from '../cluster/guest-owners.ts';
 import { listLiveNodes, listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { reportFault } from '../faults/fault.ts';
 import { setHostNameStep } from '../faults/name-fixes.ts';
@@ -23,7 +25,7 @@ import {
   listRenameSteps,
   listRestartSteps,
 } from '../faults/pmxcfs-fixes.ts';
-import type { Finding, Remedy } from '../finding.ts';
+import type { Finding, Remedy, FixStep } from '../finding.ts';
 import { shortName } from '../observation/configured-cluster.ts';
 import { hasAgent, hasSystemd, isProxmox } from '../observation/host-state.ts';
 import { hostnameOf, valueOf } from '../observation/observation.ts';
@@ -40,15 +42,32 @@ function findRequiredName({ nodeId, observation: host }: LiveNode): string | nul
 
 const CORRECT_HOSTS = "Map the name to the node's network address in /etc/hosts there.";
 
-/** `isActive`: the wrong name is in use, so any service that has started since may have read it. */
-function restoreName(facts: Facts, node: LiveNode, required: string, isActive: boolean): Remedy {
+/** Administrators often move the guests to the directory of the new name, where the node would no longer find them. */
+function listMoveSteps(facts: Facts, name: string, wrong: readonly string[]): FixStep[] {
+  const [runner] = listReplicating(facts);
+  if (runner === undefined) return [];
+  return Object.entries(findCurrentOwners(facts) ?? {}).flatMap(([id, owner]) => {
+    if (!wrong.includes(owner) || facts.nodes.some((node) => node.name === owner)) return [];
+    const file = `${id.startsWith('ct:') ? 'lxc' : 'qemu-server'}/${id.slice('vm:'.length)}.conf`;
+    const paths = [owner, name].map((node) => `/etc/pve/nodes/${node}/${file}`);
+    return {
+      node: runner.name,
+      title: `Move the configuration of ${id} back to ${name}`,
+      command: `mv ${quoteAll(paths)}`,
+    };
+  });
+}
+
+/** `inUse`: the wrong names that a service may have read at its start. */
+function restoreName(facts: Facts, node: LiveNode, required: string, inUse: readonly string[]): Remedy {
   const text =
     'A node cannot be renamed while it is in a cluster. If cloud-init sets the name, it needs "preserve_hostname: true".';
   if (!isProxmox(node.observation)) return { text, steps: [setHostNameStep(node, required)] };
-  const steps = isActive ? listRestartSteps(facts, node.name) : listNameSteps(facts, node);
+  const steps = inUse.length > 0 ? listRestartSteps(facts, node.name) : listNameSteps(facts, node);
   if (steps === null)
     return { text: `${text} First map ${required} to the node's network address in /etc/hosts there.` };
-  return { text, steps: isActive ? [...steps, ...listRenameSteps(node.name)] : steps };
+  if (inUse.length === 0) return { text, steps };
+  return { text, steps: [...listMoveSteps(facts, node.name, inUse), ...steps, ...listRenameSteps(node.name)] };
 }
 
 function checkHostName(facts: Facts, node: LiveNode): Finding[] {
@@ -68,7 +87,7 @@ function checkHostName(facts: Facts, node: LiveNode): Finding[] {
     .filter(([, other]) => differs(other))
     .map(([source, other]) => ({ node: name, text: `${source} ${other}.` }));
   if (evidence.length === 0) return [];
-  const isActive = differs(current) || differs(atStart);
+  const inUse = [current, atStart].filter(differs).map(shortName);
   const harm = hasAgent(host) || isProxmox(host) ? 'find its guests' : 'be the same node for Pacemaker';
   return [
     reportFault(HOST_RENAMED, {
@@ -77,10 +96,10 @@ function checkHostName(facts: Facts, node: LiveNode): Finding[] {
         : differs(atStart)
           ? `The services on ${name} still run under the name ${atStart}, so it cannot ${harm}.`
           : `${name} would boot with the host name ${atBoot}, and could not ${harm}.`,
-      severity: isActive ? 'error' : 'warning',
+      severity: inUse.length > 0 ? 'error' : 'warning',
       nodes: [name],
       evidence,
-      remedy: restoreName(facts, node, required, isActive),
+      remedy: restoreName(facts, node, required, inUse),
     }),
   ];
 }

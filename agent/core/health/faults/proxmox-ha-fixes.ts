@@ -3,13 +3,12 @@ import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import { quote } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
+import { listReplicating } from '../cluster/guest-owners.ts';
 import type { PlacedService } from '../cluster/ha-placement.ts';
 import type { HaScene } from '../cluster/ha-scene.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
-import { haOf, quorateOf } from '../cluster/proxmox-ha.ts';
-import { listGivenUp } from '../cluster/proxmox-node.ts';
+import { haOf } from '../cluster/proxmox-ha.ts';
 import type { FixStep, Remedy } from '../finding.ts';
-import { hasHungMount } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { listUnmaskSteps } from './pmxcfs-fixes.ts';
 
@@ -22,11 +21,7 @@ const listWorking = (facts: Facts): LiveNode[] =>
   );
 
 /** Any working node can run ha-manager. The source of the HA status changes with each reading, and a plan must stay the same. */
-function chooseRunner(facts: Facts, { source }: HaScene): string {
-  const isWriting = ({ nodeId, observation }: LiveNode): boolean =>
-    !hasHungMount(observation) && !listGivenUp(observation).includes(nodeId);
-  return (quorateOf(listWorking(facts)).find(isWriting) ?? source).name;
-}
+const chooseRunner = (facts: Facts, { source }: HaScene): string => (listReplicating(facts)[0] ?? source).name;
 
 /** Enabling a unit that is enabled changes nothing, and a plain start would not last beyond the next boot. */
 const listStartSteps = (node: LiveNode): FixStep[] => [

@@ -1,9 +1,9 @@
 /** Decides which copy of a Proxmox VE guest must stop when it runs twice. Pure. */
 import { listed } from '../../conf/named-node.ts';
 import type { Facts } from '../cluster/facts.ts';
+import { findCurrentOwners } from '../cluster/guest-owners.ts';
 import { listProxmoxNodes } from '../cluster/live-nodes.ts';
 import type { Remedy } from '../finding.ts';
-import { isQuorateHost } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { formatGuestStop } from '../readers/proxmox-guests.ts';
 
@@ -16,19 +16,14 @@ export function stopSecondGuests(
   starts: readonly { readonly id: string; readonly nodes: readonly string[] }[],
 ): Remedy | null {
   const live = listProxmoxNodes(facts);
-  const members = live.filter(({ observation, state }) => state === 'member' && isQuorateHost(observation));
   const isDivided =
     facts.partitions.filter(({ quorate }) => quorate).length !== 1 ||
     facts.nodes.some(({ stray }) => stray !== undefined) ||
     live.some(({ observation }) => valueOf(observation.pmxcfsView)?.cluster === null);
-  const [newest] = members
-    .flatMap(({ observation: { guestOwners } }) => (guestOwners?.state === 'known' ? guestOwners : []))
-    .sort((a, b) => b.atMs - a.atMs);
-  if (isDivided || newest === undefined) return null;
-  if (starts.some(({ id, nodes }) => !nodes.includes(newest.value[id] ?? ''))) return null;
-  const copies = starts.flatMap(({ id, nodes }) =>
-    nodes.flatMap((node) => (node === newest.value[id] ? [] : { id, node })),
-  );
+  const owners = findCurrentOwners(facts);
+  if (isDivided || owners === null) return null;
+  if (starts.some(({ id, nodes }) => !nodes.includes(owners[id] ?? ''))) return null;
+  const copies = starts.flatMap(({ id, nodes }) => nodes.flatMap((node) => (node === owners[id] ? [] : { id, node })));
   return {
     text: 'Two copies can corrupt shared data. Keep the copy on the node that has the configuration, and then check its disks.',
     steps: copies.map(({ id, node }) => ({ node, title: `Stop ${id}`, command: formatGuestStop(id) })),
