@@ -74,6 +74,19 @@ test('pcs gets a token without a password where it can, and keeps the address at
     ]);
 });
 
+test('an old answer does not make a stopped pcsd look like a firewall', () => {
+  const advise = (othersReadMs: number): string | undefined => {
+    const hosts = NAMES.map((id) => {
+      const pcsd = said(`  db2: ${id === 'db1' ? 'Offline' : 'Online'}\n`);
+      const { observation } = facts(id, { pcsd }, undefined, id === 'db1' ? 200_000 : othersReadMs);
+      return { id, isLive: true, observation };
+    });
+    return assessCluster({ hosts })?.findings.find(({ fault }) => fault === 'pcsd-unreachable')?.remedy?.text;
+  };
+  assert.match(advise(0) ?? '', /^pcsd must run/);
+  assert.match(advise(200_000) ?? '', /^pcsd is running, but/);
+});
+
 test('what an administrator has switched off is a note at most', () => {
   const cluster = assessAnswers(load('deliberately-off'));
   assert.deepEqual(listFaults(cluster), [

@@ -34,6 +34,12 @@ const refresh = (cluster: PacemakerCluster, id: string): FixStep =>
     `crm_resource --refresh --resource ${quote(id)}`,
   );
 
+const waitForIdle = ({ runner }: PacemakerCluster): FixStep => ({
+  node: runner,
+  title: 'Wait until Pacemaker has finished',
+  command: 'crm_resource --wait --timeout 120s',
+});
+
 export const retryResource = (cluster: PacemakerCluster, id: string): Remedy => ({
   text: 'Fix the cause of the failure. Pacemaker tries again when the failures are cleared.',
   command: SHOW_STATUS,
@@ -86,13 +92,12 @@ export function manageResources(cluster: PacemakerCluster, workloads: readonly W
   const stale = switches.flatMap(({ name, owner, scope }) =>
     name === 'maintenance' && scope !== 'defaults' ? owner : [],
   );
-  const wait = 'crm_resource --wait --timeout 120s';
   return {
     text: 'When the maintenance is finished, let Pacemaker manage the resources again.',
     confirmation: mayActOn(listSome(workloads.map(({ id }) => id))),
     steps: [
       ...stale.map((id) => refresh(cluster, id)),
-      ...(stale.length === 0 ? [] : [clusterStep(cluster, 'Wait for the probes', wait, wait)]),
+      ...(stale.length === 0 ? [] : [waitForIdle(cluster)]),
       ...switches.map((found) => removeSwitch(cluster, found)),
     ],
   };
@@ -186,16 +191,14 @@ export function removeObstacles(cluster: PacemakerCluster, obstacles: readonly O
 /** The app cannot tell which copy has the newest data, so it sets no promotion score. */
 export function restartClone(cluster: PacemakerCluster, { cibId, id, parents = [] }: Workload): Remedy {
   const clone = quote(parents.at(-1) ?? cibId);
+  const setRole = `crm_resource --resource ${clone} --meta --set-parameter target-role --parameter-value`;
   return {
     text: `The resource agent sets a promotion score only for an instance whose data is current. Check the replication of ${id}. If it is in sync, a restart makes the agent set the scores again.`,
     command: SHOW_SCORES,
     steps: [
-      clusterStep(
-        cluster,
-        `Restart ${id}`,
-        `pcs resource restart ${clone}`,
-        `crm_resource --restart --resource ${clone}`,
-      ),
+      clusterStep(cluster, `Stop ${id}`, `pcs resource disable ${clone}`, `${setRole} Stopped`),
+      waitForIdle(cluster),
+      clusterStep(cluster, `Start ${id}`, `pcs resource enable ${clone}`, `${setRole} Started`),
     ],
     isManual: true,
   };

@@ -14,6 +14,8 @@ import { answerFor, type Probe } from './check.ts';
 
 /** pcsd may start this long after Corosync, in seconds. */
 const START_S = 30;
+/** The nodes answer the same round of questions within this time. */
+const SAME_ROUND_MS = 10_000;
 const AUTHKEY = '/etc/corosync/authkey';
 const MIN_KEY_BYTES = 128;
 
@@ -28,7 +30,8 @@ function listAnswers({ nodes }: Facts) {
       const upS = host?.isLive === true ? engineAgeOf(host.observation) : null;
       // Ignore "offline" if the node has started since pcs was asked: it may really have been down then.
       const isOutdated = said === 'offline' && upS !== null && upS < ageS + START_S;
-      return said === undefined || state !== 'member' || isOutdated ? [] : { asker, name, said, respondsAt };
+      const times = { readMs: pcsd.atMs, sinceMs: pcsd.sinceMs };
+      return said === undefined || state !== 'member' || isOutdated ? [] : { asker, name, said, respondsAt, ...times };
     });
   });
 }
@@ -71,22 +74,25 @@ function authenticate(facts: Facts, answers: readonly Answer[], reason: string):
   };
 }
 
-/** A pcsd that responds to some node is running. */
-function reach(facts: Facts, offline: readonly Answer[], all: readonly Answer[]): Remedy {
-  const stopped = [...new Set(offline.map(({ name }) => name))].filter((target) =>
-    all.every(({ name, respondsAt, said }) => name !== target || (said === 'offline' && respondsAt === undefined)),
-  );
+/** An answer from before the fault does not show that pcsd is still running, and a node without a fault is asked rarely. */
+function findCause({ name, respondsAt, sinceMs }: Answer, all: readonly Answer[]): 'blocked' | 'moved' | 'stopped' {
+  if (respondsAt !== undefined) return 'moved';
+  const responds = (other: Answer): boolean => other.said !== 'offline' || other.respondsAt !== undefined;
+  const recent = all.filter((other) => other.name === name && other.readMs >= sinceMs - SAME_ROUND_MS);
+  return recent.some(responds) ? 'blocked' : 'stopped';
+}
+
+function reach(facts: Facts, cause: ReturnType<typeof findCause>, offline: readonly Answer[]): Remedy {
+  if (cause === 'moved')
+    return authenticate(facts, offline, 'pcs has stored an address at which pcsd no longer responds.');
   const open = 'The firewall must allow TCP port 2224 between the nodes.';
+  if (cause === 'blocked') return { text: `pcsd is running, but not all nodes can reach it. ${open}` };
   const command = 'systemctl enable --now pcsd';
-  if (stopped.length > 0)
-    return {
-      text: `pcsd must run on each node. ${open}`,
-      steps: stopped.map((node) => ({ node, title: 'Start pcsd, and enable it at boot', command })),
-    };
-  const moved = offline.filter(({ respondsAt }) => respondsAt !== undefined);
-  return moved.length > 0
-    ? authenticate(facts, moved, 'pcs has stored an address at which pcsd no longer responds.')
-    : { text: `pcsd is running, but not all nodes can reach it. ${open}` };
+  const stopped = [...new Set(offline.map(({ name }) => name))];
+  return {
+    text: `pcsd must run on each node. ${open}`,
+    steps: stopped.map((node) => ({ node, title: 'Start pcsd, and enable it at boot', command })),
+  };
 }
 
 export const probePcsd: Probe = (facts) => {
@@ -96,16 +102,24 @@ export const probePcsd: Probe = (facts) => {
   const quote = (some: typeof answers, words: string) =>
     some.map(({ asker, name }) => ({ node: asker, text: `pcsd on ${name} ${words}.` }));
   const offline = saying('offline');
+  const causeOf = (target: string) => {
+    const causes = offline.flatMap((answer) => (answer.name === target ? findCause(answer, answers) : []));
+    return (['moved', 'stopped'] as const).find((cause) => causes.includes(cause)) ?? 'blocked';
+  };
   const refused = saying('unauthenticated');
   const askers = listed([...new Set(refused.map(({ asker }) => asker))]);
   return [
     ...answerFor('management', 'yes', namesOf(nodesOf(saying('online')))),
-    ...onNodes(nodesOf(offline), (names) => ({
-      message: `pcs cannot reach pcsd on ${names}, so it cannot change the cluster.`,
-      summary: `pcsd is unreachable on ${names}`,
-      evidence: quote(offline, 'does not respond'),
-      remedy: reach(facts, offline, answers),
-    })).map((found) => reportFault(pacemakerFault('pcsd-unreachable'), found)),
+    ...[...Map.groupBy(offline, ({ name }) => causeOf(name))]
+      .flatMap(([cause, some]) =>
+        onNodes(nodesOf(some), (names) => ({
+          message: `pcs cannot reach pcsd on ${names}, so it cannot change the cluster.`,
+          summary: `pcsd is unreachable on ${names}`,
+          evidence: quote(some, 'does not respond'),
+          remedy: reach(facts, cause, some),
+        })),
+      )
+      .map((found) => reportFault(pacemakerFault('pcsd-unreachable'), found)),
     ...onNodes(nodesOf(refused), (names) => ({
       message: `pcs on ${askers} is not authenticated to ${names}, so it cannot change the cluster.`,
       summary: `pcs is not authenticated to ${names}`,
