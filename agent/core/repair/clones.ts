@@ -39,7 +39,7 @@ export const findClones = (members: readonly Member[], { hosts }: ClusterEvidenc
 export function withClones(plan: Draft, { agentProgram, assessment, hosts }: ClusterEvidence): Draft {
   const clones = listClones(assessment.facts).flatMap((clone) => {
     const node = hosts.find(({ observation }) => observation === clone.observation);
-    return node === undefined ? [] : { ...clone, node };
+    return node === undefined || clone.isAmbiguous === true ? [] : { ...clone, node };
   });
   const action = { kind: 'separate-clone' } as const;
   const steps = clones.flatMap(({ name, node, original }) => {

@@ -291,7 +291,10 @@ test('a clone with other addresses is not taken for a node whose address has cha
     ...hosts,
   ];
   const { causes, steps } = cluster.plan({}, cluster.evidence(undefined, withClone));
-  assert.deepEqual([causes.map(({ title }) => title), steps.length], [[], 0]);
+  assert.deepEqual(
+    [causes.map(({ kind }) => kind), steps.map(({ action, hostId }) => `${hostId} ${action.kind}`)],
+    [['not-a-member'], ['clone separate-clone', 'clone separate-clone']],
+  );
 });
 
 test('a node with changes of its own is stopped before the network is fixed', () => {

@@ -11,12 +11,14 @@ interface Clone {
   /** The node whose name it still has; null if it was renamed. */
   readonly original: string | null;
   readonly message: string;
+  /** It has a cluster address of the node too, so nothing tells which of the two hosts is the copy. */
+  readonly isAmbiguous?: boolean;
 }
 
 export const listClones = ({ nodes, unlisted }: Pick<Facts, 'nodes' | 'unlisted'>): Clone[] =>
   unlisted.filter(hasAgent).flatMap((observation): Clone | [] => {
     const name = shortName(hostnameOf(observation));
-    const { host, nodeId } = nodes.find((node) => node.name === name) ?? {};
+    const { addresses = [], host, nodeId } = nodes.find((node) => node.name === name) ?? {};
     if (nodeId === undefined) {
       const isUnlisted = valueOf(observation.agent)?.findings.some(({ id }) => id === 'not-listed') === true;
       // A node that has lost both its name and its address looks the same, so every node must be accounted for.
@@ -30,5 +32,8 @@ export const listClones = ({ nodes, unlisted }: Pick<Facts, 'nodes' | 'unlisted'
     // One machine may have been added as two hosts.
     if (at === undefined) return [];
     const message = `A second host at ${at} has the name and the cluster files of ${name}, so it is probably a clone.`;
-    return { observation, name: `the clone of ${name}`, original: name, message };
+    const isAmbiguous = addresses.some(({ address }) =>
+      addressesOf(observation).some((other) => other.address === address),
+    );
+    return { observation, name: `the clone of ${name}`, original: name, message, isAmbiguous };
   });

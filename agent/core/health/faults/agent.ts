@@ -105,11 +105,13 @@ export const AGENT_FAULTS: readonly Fault[] = [
     explanation: 'A host was copied from the disk of a node, and still has the identity of that node.',
     fix: 'repair',
     find: (_hosts, facts) =>
-      listClones(facts).map(({ message, name, original }) => ({
+      listClones(facts).map(({ isAmbiguous, message, name, original }) => ({
+        ...(isAmbiguous === true && { fix: 'diagnosis' }),
         message,
         summary: original === null ? `${name} is a clone` : `${original} has a clone`,
-        remedy:
-          original === null
+        remedy: isAmbiguous
+          ? 'Both hosts have its cluster address. Find out which one is the copy, and shut that one down.'
+          : original === null
             ? `${USE_REPAIR} By hand: run "pvecm leave" there. It can then join as a new node.`
             : `The clone can start the guests of ${original} a second time. ${USE_REPAIR} By hand: ${SEPARATE_CLONE.replace('Give', 'give')}`,
       })),
