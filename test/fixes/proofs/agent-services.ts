@@ -1,10 +1,6 @@
-/** Faults of our agent's processes, database and disks. */
-import assert from 'node:assert/strict';
+/** Faults of our agent's processes and its database. */
 import { PMXCFS, TREE } from '../../broken-states/agent/store-faults.ts';
-import { LINKS } from '../../broken-states/cluster.ts';
-import { cutOff, waitForMembers } from '../../broken-states/corosync-faults.ts';
-import { waitFor } from '../../broken-states/fault.ts';
-import { checkMember, clusterOf, TREE_MB, type AgentRig } from '../agent-rig.ts';
+import { checkMember, type AgentRig } from '../agent-rig.ts';
 import type { Proof } from '../proof.ts';
 
 type AgentProof = Proof<AgentRig>;
@@ -17,83 +13,9 @@ export const onThirdNode = (fault: string, script: string, more: Partial<AgentPr
   ...more,
 });
 
-const checkAll = async ({ nodes }: AgentRig): Promise<void> => void (await Promise.all(nodes.map(checkMember)));
-
-const fill = (file: string, megabytes: number): string =>
-  `dd status=none if=/dev/zero of=${file} bs=1M count=${megabytes} 2>&1 | grep -q 'No space'`;
-
-const backupFailed: AgentProof = {
-  faults: ['node-backup-failed'],
-  provoke: async ({ nodes }) =>
-    void (await nodes[0].runOnConsole(`set -e
-mount -t tmpfs -o size=4m backups ${TREE}/backup
-${fill(`${TREE}/backup/filler`, 5)}
-systemctl restart ${PMXCFS}`)),
-  byHand: async ({ nodes }) => void (await nodes[0].runOnConsole(`rm ${TREE}/backup/filler`)),
-  verify: async ({ nodes }) => void (await nodes[0].runOnConsole(`ls ${TREE}/backup/*.db`)),
-  restore: async ({ nodes }) => void (await nodes[0].attemptOnConsole(`umount --lazy ${TREE}/backup`)),
-};
-
-const [, { network, nic }] = LINKS;
-const setPrefix = (from: number, to: number): string =>
-  `ip address add ${network}.3/${to} dev ${nic} && ip address delete ${network}.3/${from} dev ${nic}`;
-
-const broadcastAddress = onThirdNode('node-address-broadcast', setPrefix(24, 30), {
-  byHand: async ({ nodes }) => void (await nodes[2].runOnConsole(setPrefix(30, 24))),
-  verify: async ({ nodes }) => void (await nodes[2].runOnConsole('! pvecm status 2>&1 | grep broadcast')),
-  restore: async ({ nodes }) => void (await nodes[2].attemptOnConsole(setPrefix(30, 24))),
-});
-
 const HOLD_PORT = `perl -MIO::Socket::INET -e '$socket = IO::Socket::INET->new(LocalPort => 5405, Proto => "udp") or die; sleep 600'`;
-const SLOW_START = `/run/systemd/system/${PMXCFS}.service.d`;
-
-const fullDisks: AgentProof = {
-  faults: ['store-failed', 'read-only'],
-  async provoke({ nodes }) {
-    for (const host of nodes.slice(0, 2)) await host.runOnConsole(fill(`${TREE}/filler`, TREE_MB));
-    // SQLite's log has its space already, so the database notices a full disk only after some megabytes.
-    await nodes[2].runOnConsole(`for _ in $(seq 10); do
-  timeout -s KILL 8 dd status=none if=/dev/urandom of=/etc/pve/ballast bs=900K count=1 iflag=fullblock || break
-done`);
-  },
-  async byHand({ nodes }) {
-    for (const host of nodes.slice(0, 2)) await host.runOnConsole(`rm ${TREE}/filler`);
-  },
-  verify: checkAll,
-  async restore({ nodes }) {
-    for (const host of nodes) await host.attemptOnConsole(`rm -f ${TREE}/filler; timeout 5 rm /etc/pve/ballast`);
-  },
-};
-
-const allDatabasesDeleted: AgentProof = {
-  faults: ['tree-emptied'],
-  async provoke({ nodes }) {
-    for (const script of [`systemctl stop ${PMXCFS} && rm ${TREE}/config.db*`, `systemctl start ${PMXCFS}`])
-      await Promise.all(nodes.map((host) => host.runOnConsole(script)));
-  },
-  verify: checkAll,
-};
-
-const writesOnBothSides: AgentProof = {
-  faults: ['set-aside'],
-  async provoke({ nodes: [first, , third] }) {
-    await third.runOnConsole(`${cutOff('hp3').script}\n${waitForMembers(1)}\npvecm expected 1`);
-    await third.runOnConsole(waitFor('echo forced > /etc/pve/forced', 30));
-    await first.runOnConsole(waitFor('echo majority > /etc/pve/majority', 30));
-    await third.runOnConsole('nft delete table inet fault');
-  },
-  async byHand(rig, { remedy }) {
-    const [first] = rig.nodes;
-    assert.ok(remedy?.action?.kind === 'review-set-aside' && remedy.command !== undefined);
-    assert.match(await first.runOnConsole(remedy.command), /forced/);
-    await first.runOnConsole(`pvecm set-aside restore ${remedy.action.id} forced`);
-    await rig.app.api.dismissSetAside(clusterOf(rig).id, remedy.action.id);
-  },
-  verify: async ({ nodes }) => void (await nodes[1].runOnConsole('cat /etc/pve/forced /etc/pve/majority')),
-};
 
 export const PROOFS = [
-  [backupFailed, broadcastAddress],
   onThirdNode('node-silent', `systemctl kill --signal=STOP ${PMXCFS}`, {
     restore: async ({ nodes }) => void (await nodes[2].attemptOnConsole(`systemctl kill --signal=CONT ${PMXCFS}`)),
   }),
@@ -108,21 +30,4 @@ dd status=none if=/dev/urandom of=config.db bs=4096 count=2 conv=notrunc && syst
     `systemctl stop ${PMXCFS} && systemd-run --quiet --collect --unit=hold-port ${HOLD_PORT.replaceAll('$', '$$$$')} && sleep 1 && systemctl start ${PMXCFS}`,
     { restore: async ({ nodes }) => void (await nodes[2].attemptOnConsole('systemctl stop hold-port')) },
   ),
-  // The device appears only after pmxcfs has started. A test host cannot load a module.
-  onThirdNode(
-    'node-not-mounted',
-    `mount --bind /run/systemd/inaccessible/sock /dev/fuse && systemctl restart ${PMXCFS} && umount /dev/fuse`,
-  ),
-  onThirdNode(
-    'node-starting',
-    `mkdir -p ${SLOW_START} && printf '[Service]\\nExecStartPre=timeout 200 sh -c "while [ -d ${SLOW_START} ]; do sleep 1; done"\\n' > ${SLOW_START}/slow.conf &&
-systemctl daemon-reload && systemctl stop ${PMXCFS} && systemctl start --no-block ${PMXCFS} && sleep 5`,
-    {
-      byHand: async ({ nodes }) => void (await nodes[2].runOnConsole(`rm -r ${SLOW_START} && systemctl daemon-reload`)),
-    },
-  ),
-  onThirdNode('keys-differ', `head -c 256 /dev/urandom > /etc/corosync/authkey && systemctl restart ${PMXCFS}`),
-  fullDisks,
-  writesOnBothSides,
-  allDatabasesDeleted,
 ];

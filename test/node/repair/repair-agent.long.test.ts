@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { configVersionOf, setNodeKey, setValue } from '../../../agent/core/conf/index.ts';
+import { BUNDLED } from '../../../agent/core/quorum/engine-kind.ts';
 import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import type { RepairPlan } from '../../../agent/core/repair/plan-types.ts';
@@ -88,6 +89,17 @@ for (const [engine, skip] of [
       backend?.close();
       lab.remove();
       rmSync(settings, { recursive: true, force: true });
+    });
+
+    test('another authkey on one node, and a stopped engine with a damaged file on another', async () => {
+      assert.deepEqual((await app.plan([])).steps, []);
+      lab.run('pve3', `head -c 256 /dev/urandom > /etc/corosync/authkey && ${AGENT_PROGRAM} service restart engine`);
+      lab.run('pve2', `${AGENT_PROGRAM} service stop engine && echo '}' >> ${CONF}`);
+      // The bundled engine's agent restores its last good file within seconds, and a plan from before that is refused as outdated.
+      const causes = engine === BUNDLED ? (['authkey'] as const) : (['authkey', 'invalid-file'] as const);
+      const { backupDirectory } = await app.repair(causes);
+      assert.match(lab.run('pve2', `ls ${backupDirectory}`), /^config\.db$/m);
+      await checkWithReboot(NODES);
     });
 
     test('a changed address of one node, while the others keep writing', async () => {
