@@ -3,7 +3,6 @@
  * answer in time, or is not installed, is one section that says so; the others stand. Pure.
  */
 import { quote } from '../../shell-word.ts';
-import { NOT_COLLECTED } from '../observation/observation.ts';
 
 export interface Question {
   readonly name: string;
@@ -103,13 +102,4 @@ export function textOf(answers: Answers, name: string): string | null {
 export function outputOf(answers: Answers, name: string): string {
   const answer = answers.get(name);
   return answer?.kind === 'said' ? answer.text : '';
-}
-
-/** The reason why an answer is of no use, as a clause. */
-export function whyFailed(answer: Answer | undefined): string {
-  if (answer === undefined) return NOT_COLLECTED;
-  if (answer.kind === 'late') return 'timed out';
-  if (answer.kind === 'cut') return 'the connection was lost';
-  if (answer.kind === 'missing') return 'the command is not installed';
-  return answer.text.trim().split('\n').at(-1)?.slice(0, 200) || `exit code ${answer.code}`;
 }

@@ -24,7 +24,7 @@ import {
 import { readProxmoxHa } from '../../health/readers/proxmox-ha.ts';
 import { readCabling } from '../../health/readers/read-cabling.ts';
 import { knetLinks, missedSchedules, readCmap, readObjects, ringStatistics } from '../../health/readers/read-cmap.ts';
-import { NO_FILE, textOf, whyFailed, outputOf, type Answer } from '../../health/readers/sections.ts';
+import { NO_FILE, textOf, outputOf, type Answer } from '../../health/readers/sections.ts';
 import { readSbd } from '../../pacemaker/fencing/sbd.ts';
 import { summarizeCib } from '../../pacemaker/read-cib.ts';
 import { readSchedulerForecast } from '../../pacemaker/scheduler.ts';
@@ -42,6 +42,15 @@ import { readHostSettings, readSbdDetails } from './settings.ts';
 
 /** An answer without a time is from now. */
 export type TimedAnswers = ReadonlyMap<string, Answer & { readonly atMs?: number }>;
+
+/** The reason why an answer is of no use, as a clause. */
+export function whyFailed(answer: Answer | undefined): string {
+  if (answer === undefined) return NOT_COLLECTED;
+  if (answer.kind === 'late') return 'timed out';
+  if (answer.kind === 'cut') return 'the connection was lost';
+  if (answer.kind === 'missing') return 'the command is not installed';
+  return answer.text.trim().split('\n').at(-1)?.slice(0, 200) || `exit code ${answer.code}`;
+}
 
 /** Most answers stay the same for many contacts. */
 const parsed = new WeakMap<Answer, Map<string, unknown>>();

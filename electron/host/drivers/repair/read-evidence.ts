@@ -4,8 +4,8 @@ import { withAgentFacts } from '../../../../agent/core/health/observation/from-a
 import { runsPacemaker, usesPacemaker } from '../../../../agent/core/health/observation/host-state.ts';
 import { valueOf, known, type Observation } from '../../../../agent/core/health/observation/observation.ts';
 import { readAddresses, readLookups } from '../../../../agent/core/health/readers/machine-questions.ts';
-import { NO_FILE, outputOf, textOf, whyFailed, type Answers } from '../../../../agent/core/health/readers/sections.ts';
-import { readObservation } from '../../../../agent/core/inspect/observation/read-observation.ts';
+import { NO_FILE, outputOf, textOf, type Answers } from '../../../../agent/core/health/readers/sections.ts';
+import { readObservation, whyFailed } from '../../../../agent/core/inspect/observation/read-observation.ts';
 import type { RepairFacts } from '../../../../agent/core/repair/evidence.ts';
 import { UNITS } from '../../../../agent/core/repair/host.ts';
 import { visibleText } from '../../../../agent/core/visible-text.ts';
