@@ -37,7 +37,7 @@ function describeSign(name: string, evidence: ClusterEvidence, reached: Readonly
     ...hosts.flatMap((host) =>
       host.respondingAddresses
         .filter((address) => addresses.includes(plainAddress(address)))
-        .map((address) => `${address} responds to ${nameOf(host)}`),
+        .map((address) => `${nameOf(host)} can reach it at ${address}`),
     ),
     ...(respondingNodes.includes(nodeId) || (nodeId === 0 && reached.has(name)) ? ['the app can reach its host'] : []),
     ...(qnetd?.clients.includes(nodeId) === true ? ['it is connected to the QDevice server'] : []),

@@ -38,7 +38,7 @@ test('a node without a sign of life can be confirmed, and each sign is named', (
   for (const address of addresses)
     assert.equal(
       offer(withUnfenced('n3', { respondingAddresses: [address] })),
-      `n3 is still running: ${address} responds to n2`,
+      `n3 is still running: n2 can reach it at ${address}`,
     );
   assert.equal(offer({ ...silent, respondingNodes: [3] }), 'n3 is still running: the app can reach its host');
   assert.equal(offer(withUnfenced('n2')), 'n2 is still running Corosync');
