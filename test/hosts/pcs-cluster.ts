@@ -11,6 +11,8 @@
  * the fence agent, but is not in the fence device's `pcmk_host_list`.
  */
 import assert from 'node:assert/strict';
+import { readdirSync, readlinkSync, symlinkSync, unlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
 import { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
@@ -64,6 +66,17 @@ systemctl enable --quiet --now corosync pacemaker`;
 const START_PCSD = `echo hacluster:${PASSWORD} | chpasswd
 systemctl start pcsd || systemctl start pcsd || { journalctl -n 30 -u pcsd -u pcsd-ruby; exit 1; }
 timeout 60 bash -c 'until (: > /dev/tcp/127.0.0.1/2224) 2> /dev/null; do sleep 0.5; done'`;
+
+/** pcsd and Debian's example cluster would take most of the time that a host has for its first boot. They stay enabled. */
+async function bootWithoutServices(host: Host): Promise<void> {
+  const wanted = host.path('/etc/systemd/system/multi-user.target.wants');
+  const links = readdirSync(wanted)
+    .filter((name) => /^(pcsd|pacemaker|corosync\.)/.test(name))
+    .map((name) => ({ path: join(wanted, name), target: readlinkSync(join(wanted, name)) }));
+  for (const { path } of links) unlinkSync(path);
+  await host.start();
+  for (const { path, target } of links) symlinkSync(target, path);
+}
 
 /** The CIB is written before the first start, so that the first DC is elected after 2 s instead of 20 s. */
 const setUp = (nodes: readonly Host[]): string => `set -e
@@ -119,8 +132,9 @@ export class PcsCluster {
 
   /** Resolves when all resources run. */
   static async up({ hasSpare = false } = {}): Promise<PcsCluster> {
-    const lab = await HostLab.up(hasSpare ? 5 : 4, PACKAGES);
+    const lab = await HostLab.install(hasSpare ? 5 : 4, PACKAGES);
     try {
+      await Promise.all(lab.hosts.map((host) => (host.number > 4 ? host.start() : bootWithoutServices(host))));
       const [hp1, hp2, hp3, hp4, ...spares] = lab.hosts;
       assert.ok(hp1 && hp2 && hp3 && hp4);
       const nodes = [hp1, hp2, hp3] as const;

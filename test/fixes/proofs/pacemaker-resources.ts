@@ -1,0 +1,161 @@
+/** The fixes for resources that do not run, or would not fail over. Each proof has its own resources, so most can run at once. */
+import type { Proof } from '../proof.ts';
+import {
+  avoid,
+  check,
+  create,
+  failsOver,
+  hasFailed,
+  location,
+  meta,
+  remove,
+  run,
+  runsOn,
+  service,
+  waitUntil,
+  whileFailing,
+  type PcsRig,
+} from '../pcs-rig.ts';
+
+type PcsProof = Proof<PcsRig>;
+
+const ban = (id: string, ...nodes: string[]): string =>
+  nodes.map((node) => `crm_resource --ban --resource ${id} --node ${node} >/dev/null 2>&1`).join('\n');
+const setFailCount = (id: string, node: string): string =>
+  `attrd_updater --node ${node} --name 'fail-count-${id}#start_0' --update INFINITY`;
+const isManaged = (id: string): string =>
+  `crm_mon -1 --output-as=xml | grep '<resource id="${id}"' | grep -q ' managed="true"'`;
+
+/** The group and one of its members each have bans, which one "clear" does not remove. */
+const BANNED: PcsProof = {
+  faults: ['resource-banned', 'dependency-down'],
+  async provoke(rig) {
+    await create(rig, `<group id="shop">${service('shop-fs')}${service('shop-web')}</group>`);
+    await run(rig, `${ban('shop', 'hp1')}\n${ban('shop-fs', 'hp1', 'hp2', 'hp3')}`);
+    await waitUntil(rig, `! ${runsOn('shop-fs')}`);
+  },
+  verify: (rig) => check(rig, `${runsOn('shop-web')} && ! cibadmin --query --scope constraints | grep cli-ban-shop`),
+  restore: (rig) => remove(rig, 'shop-fs', 'shop'),
+};
+
+/** Two of the nodes are ruled out for good, and the third has both a fail count and a ban. */
+const FAIL_COUNT: PcsProof = {
+  faults: ['fail-count'],
+  async provoke(rig) {
+    await whileFailing(rig, 'mail-start', 1, async () => {
+      await create(rig, service('mail'), avoid('mail', 'hp1', 'hp3'));
+      await waitUntil(rig, hasFailed('mail', 'hp2'));
+    });
+    await run(rig, ban('mail', 'hp2'));
+  },
+  verify: (rig) => check(rig, runsOn('mail', 'hp2')),
+  restore: (rig) => remove(rig, 'mail'),
+};
+
+const STOP_FAILED: PcsProof = {
+  faults: ['stop-failed'],
+  async provoke(rig) {
+    const blocks = '<operations><op id="nfs-stop" name="stop" interval="0" on-fail="block"/></operations>';
+    await create(rig, service('nfs', blocks), location('nfs', 'hp2', 100));
+    await waitUntil(rig, runsOn('nfs', 'hp2'));
+    await whileFailing(rig, 'nfs-stop', 1, async () => {
+      await run(rig, ban('nfs', 'hp2'));
+      await waitUntil(rig, hasFailed('nfs', 'hp2'));
+    });
+  },
+  byHand: async ({ cluster }) => void (await cluster.nodes[1].runOnConsole('rm /run/Service-nfs')),
+  verify: (rig) => check(rig, runsOn('nfs', 'hp[13]')),
+  restore: (rig) => remove(rig, 'nfs'),
+};
+
+/** "Not configured" is fatal, so Pacemaker tries no other node. */
+const FATAL_ERROR: PcsProof = {
+  faults: ['ha-failed'],
+  provoke: (rig) =>
+    whileFailing(rig, 'ldap-start', 6, async () => {
+      await create(rig, service('ldap'), location('ldap', 'hp3', 100));
+      await waitUntil(rig, hasFailed('ldap', 'hp3'));
+    }),
+  verify: (rig) => check(rig, `${runsOn('ldap')} && ! ${hasFailed('ldap', 'hp3')}`),
+  restore: (rig) => remove(rig, 'ldap'),
+};
+
+const CLONE_INSTANCE: PcsProof = {
+  faults: ['clone-instance-failed'],
+  async provoke(rig) {
+    const [, , hp3] = rig.cluster.nodes;
+    await hp3.runOnConsole('echo 1 > /run/fail-cache-start');
+    await create(rig, `<clone id="cache-clone">${service('cache')}</clone>`);
+    await waitUntil(rig, hasFailed('cache', 'hp3'));
+    await hp3.runOnConsole('rm /run/fail-cache-start');
+  },
+  verify: (rig) => check(rig, `${runsOn('cache-clone', 'hp3')} && ! ${hasFailed('cache', 'hp3')}`),
+  restore: (rig) => remove(rig, 'cache-clone'),
+};
+
+const FAILOVER_BANNED: PcsProof = {
+  faults: ['failover-banned'],
+  async provoke(rig) {
+    await create(
+      rig,
+      `<group id="wiki">${service('wiki-db')}${service('wiki-web')}</group>`,
+      location('wiki', 'hp1', 100),
+    );
+    await run(rig, ban('wiki-web', 'hp2', 'hp3'));
+  },
+  verify: (rig) => check(rig, failsOver('wiki-web', 'hp1')),
+  restore: (rig) => remove(rig, 'wiki-web', 'wiki'),
+};
+
+const FAILOVER_FAIL_COUNT: PcsProof = {
+  faults: ['failover-fail-count'],
+  async provoke(rig) {
+    await create(rig, service('dns'), location('dns', 'hp1', 100));
+    await waitUntil(rig, `${runsOn('dns', 'hp1')} && crm_resource --wait --timeout 10s`);
+    await run(rig, `${setFailCount('dns', 'hp2')}\n${setFailCount('dns', 'hp3')}`);
+  },
+  verify: (rig) => check(rig, failsOver('dns', 'hp1')),
+  restore: (rig) => remove(rig, 'dns'),
+};
+
+/** The procedure for SAP HANA puts the clone into maintenance mode. The group and its member each have is-managed. */
+const UNMANAGED: PcsProof = {
+  faults: ['resource-unmanaged'],
+  async provoke(rig) {
+    const off = (): string => meta({ 'is-managed': 'false' });
+    await create(rig, `<group id="batch">${off()}${service('batch-job', off())}</group>`);
+    await run(rig, 'crm_resource --resource db-clone --meta --set-parameter maintenance --parameter-value true');
+  },
+  verify: (rig) => check(rig, `${isManaged('db')} && ${runsOn('batch-job')} && ${runsOn('db-clone', 'hp. Promoted')}`),
+  restore: (rig) => remove(rig, 'batch'),
+};
+
+/** One node is in standby for good, and one until its next start. */
+const STANDBY: PcsProof = {
+  faults: ['no-eligible-node', 'no-spare-node'],
+  async provoke(rig) {
+    await run(rig, 'crm_standby --node hp2 --update on; crm_standby --node hp3 --update on --lifetime reboot');
+    await create(rig, service('print'), avoid('print', 'hp1'));
+  },
+  verify: (rig) => check(rig, `${runsOn('print')} && crm_mon -1 | grep -q 'Online: . hp1 hp2 hp3 '`),
+  restore: (rig) => remove(rig, 'print'),
+};
+
+const setProperty = (fault: string, name: string): PcsProof => ({
+  faults: [fault],
+  provoke: async (rig) => void (await run(rig, `crm_attribute --name ${name} --update true`)),
+  verify: (rig) => check(rig, `crm_mon -1 --output-as=xml | grep -q ' ${name}="false"' && ${runsOn('app')}`),
+});
+
+const NODE_MAINTENANCE: PcsProof = {
+  faults: ['ha-paused'],
+  provoke: async (rig) => void (await run(rig, 'crm_attribute --node hp3 --name maintenance --update on')),
+  verify: (rig) => check(rig, `crm_mon -1 | grep -q 'Online: . hp1 hp2 hp3 '`),
+};
+
+export const PROOFS: readonly (readonly PcsProof[])[] = [
+  [BANNED, FAIL_COUNT, STOP_FAILED, FATAL_ERROR, CLONE_INSTANCE, FAILOVER_BANNED, FAILOVER_FAIL_COUNT, UNMANAGED],
+  [STANDBY],
+  [setProperty('ha-paused', 'maintenance-mode')],
+  [setProperty('all-resources-stopped', 'stop-all-resources'), NODE_MAINTENANCE],
+];

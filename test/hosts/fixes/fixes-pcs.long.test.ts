@@ -1,0 +1,44 @@
+/** Proves the fixes of the catalogue on one cluster that the real pcs created. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, afterEach, before, describe } from 'node:test';
+import { INSTALL_AGENT, run, runOnAll, type PcsRig } from '../../fixes/pcs-rig.ts';
+import { PROOFS as RESOURCE_PROOFS } from '../../fixes/proofs/pacemaker-resources.ts';
+import { testProofs } from '../../fixes/prove.ts';
+import { appOn } from '../app-on-host.ts';
+import { whyNoHosts } from '../lab/host-lab.ts';
+import { PcsCluster } from '../pcs-cluster.ts';
+
+/** Pacemaker sees the load of this machine, and would run one action at a time. */
+const NO_THROTTLING = 'crm_attribute --name load-threshold --update 10000%';
+
+describe('the fixes on a pcs cluster', { skip: whyNoHosts() }, () => {
+  const settings = mkdtempSync(join(tmpdir(), 'ringmaster-fixes-'));
+  let rig: PcsRig;
+  let conf: string;
+
+  before(async () => {
+    const cluster = await PcsCluster.up();
+    rig = { cluster, nodes: cluster.lab.hosts, app: await appOn(cluster.lab, settings) };
+    conf = await run(rig, 'cat /etc/corosync/corosync.conf');
+    await runOnAll(rig, INSTALL_AGENT);
+    await run(rig, NO_THROTTLING);
+  });
+  // A proof that has failed leaves its fault behind.
+  afterEach(async (context) => {
+    if (!('passed' in context) || context.passed) return;
+    if ('error' in context) console.log(context.error);
+    await rig.cluster.restart(conf);
+    await runOnAll(rig, 'rm -f /run/Service-* /run/fail-*; systemctl enable --quiet --now --no-block pcsd');
+    await rig.cluster.waitForResources();
+    await run(rig, NO_THROTTLING);
+  });
+  after(async () => {
+    rig?.app.close();
+    await rig?.cluster.down();
+    rmSync(settings, { recursive: true, force: true });
+  });
+
+  testProofs(() => rig, RESOURCE_PROOFS);
+});
