@@ -6,7 +6,7 @@ import { counted } from '../counted.ts';
 import { buildChecks, listFindings, type Check } from './checks/check.ts';
 import { rateMembership, isWorse, type Membership } from './checks/membership.ts';
 import type { ReportedFacts } from './cluster/facts.ts';
-import { withEntry, entryOf } from './faults/catalogue.ts';
+import { withEntry, entryOf, isInHeadline } from './faults/catalogue.ts';
 import { HARMS, worstFirst, firstSentence, type Finding, type CheckId } from './finding.ts';
 
 export interface Verdict extends Omit<Membership, 'fault'> {
@@ -124,11 +124,11 @@ export function verdictOf(cluster: ReportedFacts, known: readonly Check[], findi
 
 /** The membership already weighs a node that is out, and so the faults that only say why it is out. */
 function isInMembership(found: Finding, { nodes }: ReportedFacts): boolean {
-  const { isInHeadline = false, isLasting = false } = entryOf(found);
+  const { isLasting = false } = entryOf(found);
   const isOut = (name: string): boolean =>
     nodes.some((node) => node.name === name && (node.state === 'absent' || node.fault === 'files'));
   const isHarmless = rankOf(found) >= HARMS.indexOf('redundancy');
-  return isInHeadline || (isHarmless && !isLasting && found.nodes.length > 0 && found.nodes.every(isOut));
+  return isInHeadline(found) || (isHarmless && !isLasting && found.nodes.length > 0 && found.nodes.every(isOut));
 }
 
 const isBelow = (found: Finding, { effects = [] }: Finding): boolean =>

@@ -7,6 +7,7 @@ import { newConf, removeNode, setConfigVersion } from '../../../agent/core/conf/
 import { splitManualSteps } from '../../../agent/core/conf/repair-advice.ts';
 import { refusalErrors } from '../../../agent/core/conf/refusals/refusals.ts';
 import { checkUp } from '../../../agent/core/health/checkup/checkup.ts';
+import { assessCluster } from '../../../agent/core/health/cluster/assess.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import { statusOf } from '../../../agent/core/health/observation/observation.ts';
 import { printedFindings } from '../../../agent/cli/health/printed-findings.ts';
@@ -61,6 +62,8 @@ interface NodeState {
   readonly key?: string;
   /** More keys of its running Corosync. */
   readonly keys?: string;
+  /** Changes the output of corosync-quorumtool. */
+  readonly quorum?: (text: string) => string;
   /** More words of its answer to TOOL_SIGNS. With any, even none, its QDevice client starts at boot. */
   readonly signs?: string;
 }
@@ -68,7 +71,7 @@ interface NodeState {
 function inspect(
   type: ClusterType,
   id: number,
-  { members, conf = CONF, address, key, keys = '', signs }: NodeState,
+  { members, conf = CONF, address, key, keys = '', signs, quorum: edit = String }: NodeState,
 ): HostReading {
   const isRunning = members.length > 0;
   const quorum = recorded('knet.quorum-s')
@@ -89,7 +92,7 @@ function inspect(
     key: (key ?? 'a').repeat(16),
     conf,
     ...(type === 'proxmox' && { 'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0\n', 'tree-conf': conf }),
-    ...(isRunning && { cmap: recorded('knet.cmap') + keys, quorum }),
+    ...(isRunning && { cmap: recorded('knet.cmap') + keys, quorum: edit(quorum) }),
   };
   return observe(texts);
 }
@@ -255,6 +258,23 @@ test('the rest of a QDevice is reported with its certificates, and not for the p
   const isReported = (signs: string): boolean =>
     assess('pcs', () => ({ members: IDS, signs })).some(({ id }) => id === 'qdevice-leftover');
   assert.deepEqual([isReported(''), isReported(' qdevice-certificates')], [false, true]);
+});
+
+test('a QDevice that does not vote for one node keeps the cluster from being healthy', () => {
+  const quorum = (text: string): string =>
+    text
+      .replace(/(?<=Total votes: +)3/, '4')
+      .replace(/(?<=Flags: +)Quorate/, 'Quorate Qdevice')
+      .replace(/Votes +Name/, 'Votes Qdevice Name')
+      .replace(/^( +(\d) +1) /gm, (_row, start: string, id: string) => `${start} ${id === '3' ? 'NR' : 'A,V,NMW'} `);
+  const hosts = IDS.map((id) => ({
+    id: `db${id}`,
+    isLive: true,
+    observation: inspect('corosync', id, { members: IDS, keys: QDEVICE_KEYS, quorum }).observation,
+  }));
+  const { findings, verdict } = assessCluster({ hosts }) ?? assert.fail();
+  assert.deepEqual([verdict.isSound, verdict.headline.includes('The QDevice q is not voting for db3.')], [false, true]);
+  assert.ok(findings.some(({ fix, id }) => id === 'witness-no-vote' && fix === 'repair'));
 });
 
 test('a QDevice without a client is not blamed on the network', () => {

@@ -44,6 +44,8 @@ const NODE_ABSENT: Fault = {
 const QDEVICE_NO_VOTE: Fault = {
   ...SYMPTOM,
   id: 'witness-no-vote',
+  // The votes of the cluster are complete as long as the QDevice votes for one node.
+  isInHeadline: 'unless-on-nodes',
   severity: 'warning',
   impact: 'redundancy',
   explanation: 'The QDevice is configured, but does not vote.',

@@ -4,7 +4,7 @@ import { CHANGING } from '../faults/changes.ts';
 import { reportFault } from '../faults/fault.ts';
 import { isExpected } from '../cluster/running-changes.ts';
 import { ownFindings } from '../faults/reported-by-nodes.ts';
-import { withEntry, findFaults, CATALOGUE, entryOf } from '../faults/catalogue.ts';
+import { withEntry, findFaults, CATALOGUE, entryOf, isInHeadline } from '../faults/catalogue.ts';
 import { worstFirst, type Finding } from '../finding.ts';
 import { probeReboot } from './reboot.ts';
 import { probeManagement } from './management.ts';
@@ -47,7 +47,7 @@ export function runChecks(facts: Facts): CheckedCluster {
   );
   const explained = nestEffects([...found, ...ofNodes]);
   const isListed = (candidate: Finding): boolean =>
-    !candidate.isFromNode && (!entryOf(candidate).isInHeadline || candidate.effects !== undefined);
+    !candidate.isFromNode && (!isInHeadline(candidate) || candidate.effects !== undefined);
   return {
     checks: buildChecks(answers, explained),
     findings: worstFirst(explained.filter(isListed)),
@@ -71,10 +71,10 @@ function withoutExpected(findings: readonly Finding[], facts: Facts): Finding[] 
 }
 
 function canExplain(cause: Finding, effect: Finding): boolean {
-  const { explains = [], id, isInHeadline } = entryOf(cause);
+  const { explains = [], id } = entryOf(cause);
   if (cause.isFromNode) return cause.check === 'quorum' && entryOf(effect).id === 'node-absent';
   // A node sees from inside what the rule of the same entry sees from outside.
-  if (effect.isFromNode && effect.fault === id) return !isInHeadline;
+  if (effect.isFromNode && effect.fault === id) return !isInHeadline(cause);
   return explains.includes(entryOf(effect).id);
 }
 

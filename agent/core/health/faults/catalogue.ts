@@ -105,6 +105,11 @@ export function isCausedBy(found: Finding, effect: ChangeEffect): boolean {
   return during !== 'never' && during.includes(effect);
 }
 
+export function isInHeadline(found: Finding): boolean {
+  const rule = entryOf(found).isInHeadline;
+  return rule === true || (rule === 'unless-on-nodes' && found.nodes.length === 0);
+}
+
 /** Completes a finding that was stored, or made without its entry. */
 export const withEntry = (found: Finding): Finding =>
   found.check === undefined ? annotate(found, entryOf(found)) : found;

@@ -35,8 +35,8 @@ export interface Fault {
   readonly allowsChanges?: true;
   /** It stays when its node returns, so it counts also while that node is offline. */
   readonly isLasting?: true;
-  /** The state of the nodes and their votes already says this. It is listed only with its effects. */
-  readonly isInHeadline?: true;
+  /** The state of the nodes and their votes already says this. It is listed only with its effects. `unless-on-nodes`: only when it is about the whole cluster. */
+  readonly isInHeadline?: true | 'unless-on-nodes';
   /** The description of this fault in the manual. */
   readonly explanation: string;
   /** `repair` where the planner of Repair fixes it. Otherwise the fix of a finding follows from its remedy. */
