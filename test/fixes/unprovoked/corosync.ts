@@ -1,0 +1,29 @@
+/** The entries about Corosync and its hosts that need programs or devices which the test hosts lack. */
+import type { Unprovoked } from '../proof.ts';
+
+const NO_COROSYNC_2 = 'Debian 12 and 13 have only Corosync 3.';
+
+const onBond = (fault: string): Unprovoked => ({
+  fault,
+  reason: 'The test hosts share the kernel of this machine, which may have no bonding driver.',
+  source: 'Proxmox VE 9 administration guide, section 5.7.2, "Corosync Over Bonds"',
+});
+
+export const UNPROVOKED: readonly Unprovoked[] = [
+  {
+    fault: 'ring-faulty',
+    reason: NO_COROSYNC_2,
+    source: 'Corosync 2.4.6, man/corosync-cfgtool.8 and ring_reenable in exec/totemrrp.c',
+  },
+  {
+    fault: 'mixed-majors',
+    reason: NO_COROSYNC_2,
+    source: 'Corosync 3.1, check_message_header_validity in exec/totemsrp.c, which rejects the packets of Corosync 2',
+  },
+  {
+    fault: 'mixed-proxmox',
+    reason: 'The test hosts have no pve-manager package that could be upgraded.',
+    source: 'Proxmox VE 9 administration guide, the requirements of online migration',
+  },
+  ...['bond-mode', 'bond-lacp-slow', 'bond-members', 'bond-only-link'].map(onBond),
+];

@@ -1,0 +1,113 @@
+/** Starts the clusters on which the fixes for Corosync are proved, and connects the app to one. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { until } from '../../../agent/os/wait.ts';
+import { waitFor } from '../../broken-states/fault.ts';
+import { CONF, runOn, type CorosyncCluster, type CorosyncRig } from '../../fixes/corosync-rig.ts';
+import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
+import { appOn, hasReported } from '../app-on-host.ts';
+import { CrmCluster } from '../crm-cluster.ts';
+import { FIRST_CIB, PcsCluster } from '../pcs-cluster.ts';
+import { PveCluster } from '../proxmox/pve-cluster.ts';
+
+const pacemakerWorks = (names: string): string =>
+  `crm_mon -1 | grep 'Online: . ${names} ' && crm_resource --locate -r app | grep -c running | grep -x 1`;
+
+/** Pacemaker sees the load of this machine, and would run one action at a time. */
+const PREPARE_PCS = `CIB_file=${FIRST_CIB} crm_attribute --name load-threshold --update 10000%
+SYSTEMCTL_SKIP_SYSV=1 systemctl enable corosync pacemaker`;
+
+const WIPE_PCS = `systemctl stop pacemaker corosync-qdevice corosync
+rm -rf /etc/corosync/{corosync.conf,authkey,qdevice/net/nssdb} /etc/pacemaker/authkey /var/lib/pacemaker/cib/* /var/lib/pcsd/{known-hosts,pcs_users.conf}`;
+
+async function startPcs(): Promise<CorosyncCluster> {
+  const pcs = await PcsCluster.up();
+  const { lab, nodes, power, qnetd } = pcs;
+  const conf = await nodes[0].run(`cat ${CONF}`);
+  await runOn(nodes, PREPARE_PCS);
+  await pcs.restart(conf.replace(/^( *)ring0_addr: .*\.(\d+)$/gm, '$&\n$1ring1_addr: 10.10.10.$2'));
+  await pcs.waitForResources();
+  return {
+    type: 'pcs',
+    name: 'web',
+    lab,
+    nodes,
+    qnetd,
+    fenced: () => power.fenced,
+    works: pacemakerWorks('hp1 hp2 hp3'),
+    wipe: (host) => host.runOnConsole(WIPE_PCS),
+    down: () => pcs.down(),
+  };
+}
+
+/** "Separate a Node Without Reinstalling" of the administration guide. */
+const SEPARATE = `systemctl stop pve-cluster corosync
+pmxcfs -l < /dev/null > /dev/null 2>&1
+rm -f /etc/pve/corosync.conf /etc/corosync/corosync.conf /etc/corosync/authkey
+kill $(cat /run/pve-cluster.pid)
+${waitFor('! pidof pmxcfs', 20)}
+systemctl start pve-cluster`;
+
+async function startProxmox(): Promise<CorosyncCluster> {
+  const pve = await PveCluster.up({ hasSecondLink: true, hasQnetd: true });
+  const { lab, nodes, qnetd } = pve;
+  return {
+    type: 'proxmox',
+    name: 'virt',
+    lab,
+    nodes,
+    qnetd,
+    fenced: () => pve.resets.map(({ node }) => node),
+    works: `grep -c '"online": 1' /etc/pve/.members | grep -x 3 && cmp /etc/pve/corosync.conf ${CONF} && touch /etc/pve/local/writable`,
+    wipe: (host) => host.runOnConsole(SEPARATE),
+    async addHaGuest(vmid, node) {
+      await pve.addGuests([{ vmid, node, isHa: true }]);
+      return () => pve.nodesRunning(vmid);
+    },
+    down: () => pve.down(),
+  };
+}
+
+const WIPE_CRMSH = `systemctl stop pacemaker corosync
+rm -f /etc/corosync/{corosync.conf,authkey} /etc/pacemaker/authkey /var/lib/pacemaker/cib/*`;
+
+async function startCrmsh(): Promise<CorosyncCluster> {
+  const crm = await CrmCluster.up();
+  return {
+    type: 'crmsh',
+    name: 'sap',
+    lab: crm.lab,
+    nodes: crm.lab.hosts.slice(0, 2),
+    fenced: () => crm.power.fenced,
+    works: pacemakerWorks('hp1 hp2'),
+    wipe: (host) => host.runOnConsole(WIPE_CRMSH),
+    down: () => crm.down(),
+  };
+}
+
+export const START_CLUSTER = { pcs: startPcs, proxmox: startProxmox, crmsh: startCrmsh } as const;
+
+/** Resolves when the app has the report of each node. `close` leaves the cluster running. */
+export async function connectApp(cluster: CorosyncCluster): Promise<CorosyncRig & { close(): Promise<void> }> {
+  const { lab, name, nodes } = cluster;
+  const [first] = nodes;
+  const last = nodes.at(-1);
+  assert.ok(first && last);
+  const settings = mkdtempSync(join(tmpdir(), 'ringmaster-fixes-'));
+  const app = await appOn(lab, settings);
+  const repair = new RepairThroughApp(app, name);
+  const countReports = (): number =>
+    app
+      .snapshot()
+      .clusters.find((shown) => shown.name === name)
+      ?.members.filter(({ hostId }) => hasReported(app, hostId)).length ?? 0;
+  await until(() => countReports() === nodes.length, 120_000, 250);
+  async function close(): Promise<void> {
+    await repair.close();
+    app.close();
+    rmSync(settings, { recursive: true, force: true });
+  }
+  return { ...cluster, app, repair, first, last, close };
+}
