@@ -1,4 +1,4 @@
-/** The conditions under which a fix for Proxmox VE gets other steps, or none. hosts/fixes/fixes-proxmox runs the usual ones. */
+/** The conditions under which a fix for Proxmox VE gets other steps, or none. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { describe, test } from 'node:test';
