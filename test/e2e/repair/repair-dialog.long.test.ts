@@ -223,10 +223,9 @@ test('"Check again" under printed commands says that the check still fails, or t
   assert.deepEqual(await accessibilityProblems(view.page), []);
   outcome = { state: 'fixed' };
   await shown.getByRole('button', { name: 'Check again' }).click();
-  await view.page.getByText(`No longer found: ${wrongMtu.message}`).waitFor();
+  await view.page.getByText(`No longer found: ${wrongMtu.message}`, { exact: true }).waitFor();
   await shown.waitFor({ state: 'detached' });
   assert.deepEqual(targets, [toFixTarget(wrongMtu), toFixTarget(wrongMtu)]);
-  await at('fix-commands').getByText('Commands').click();
   await inAllLooks(view, 'fix-fixed');
 });
 
