@@ -24,10 +24,6 @@ export interface CorosyncCluster {
   readonly fenced: () => readonly string[];
   /** Succeeds on every node of the healthy cluster. It uses the cluster's own tools. */
   readonly works: string;
-  /** Makes the node a host on which the packages were just installed. */
-  wipe(host: Host): Promise<unknown>;
-  /** Only on Proxmox VE: starts an HA guest, and returns a function that tells where it runs. */
-  addHaGuest?(vmid: number, node: Host): Promise<() => Promise<string[]>>;
   down(): Promise<void>;
 }
 

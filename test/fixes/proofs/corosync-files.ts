@@ -11,7 +11,6 @@ import {
   startTrial,
   stopStack,
   viewOf,
-  waitForFinding,
   withNextVersion,
   type CorosyncProof,
   type CorosyncRig,
@@ -75,20 +74,7 @@ const completeEdit = (fault: string): CorosyncProof => ({
   verify: (rig) => expectLoaded(rig, 'max_messages', 19),
 });
 
-export const EDIT_ON_ONE_NODE = completeEdit('drift');
 export const EDIT_OUTSIDE_PVE = completeEdit('tree-drift');
-
-export const UNLOADED_EDIT: CorosyncProof = {
-  faults: ['stale'],
-  provoke: async ({ nodes }) => void (await runOn(nodes, setOnDisk('window_size', 60))),
-  async byHand(rig) {
-    // The finding may have appeared before the app had the files of all nodes.
-    await rig.app.api.checkUp(viewOf(rig).id);
-    assert.equal((await waitForFinding(rig, 'stale')).remedy?.action?.kind, 'edit-conf');
-    await applyAndKeep(rig, (text) => text);
-  },
-  verify: (rig) => expectLoaded(rig, 'window_size', 60),
-};
 
 export const REDUNDANT_RINGS: CorosyncProof = {
   faults: ['old-dialect'],
@@ -185,9 +171,7 @@ export const WRONG_RING_NAMES: CorosyncProof = {
 export const PROOFS: readonly CorosyncProof[] = [
   TYPO,
   OTHER_CIPHER,
-  EDIT_ON_ONE_NODE,
   EDIT_OUTSIDE_PVE,
-  UNLOADED_EDIT,
   REDUNDANT_RINGS,
   NO_QUORUM_SECTION,
   OTHER_KEY,

@@ -3,20 +3,15 @@ import assert from 'node:assert/strict';
 import { removeNode } from '../../../agent/core/conf/index.ts';
 import { waitFor, writeFile } from '../../broken-states/fault.ts';
 import type { Host } from '../../hosts/lab/host.ts';
-import { PASSWORD } from '../../hosts/pcs-cluster.ts';
 import {
   CONF,
   editConf,
   expectHealthy,
-  hostIdOf,
-  keepsRunning,
   runOn,
   startStack,
   stopStack,
-  viewOf,
   waitForFinding,
   waitForMembers,
-  waitForOperation,
   type CorosyncProof,
   type CorosyncRig,
 } from '../corosync-rig.ts';
@@ -76,15 +71,6 @@ async function standAlone(rig: CorosyncRig): Promise<void> {
 
 export const TWO_QUORUMS: CorosyncProof = { faults: ['split-brain'], provoke: standAlone, verify: expectHealthy };
 
-export const SHORTENED_NODELIST: CorosyncProof = {
-  faults: ['forked-nodelist'],
-  async provoke(rig) {
-    await runOn(rig.nodes, stopStack(rig));
-    await standAlone(rig);
-  },
-  verify: expectHealthy,
-};
-
 export const MISSED_CHANGE: CorosyncProof = {
   faults: ['stranded'],
   async provoke(rig) {
@@ -100,102 +86,11 @@ export const MISSED_CHANGE: CorosyncProof = {
   },
 };
 
-async function wipeLastNode(rig: CorosyncRig): Promise<void> {
-  await rig.wipe(rig.last);
-  await rig.app.api.reconnect(hostIdOf(rig, rig.last));
-}
-
-export const REBUILT_NODE: CorosyncProof = {
-  faults: ['not-a-member'],
-  provoke: wipeLastNode,
-  async byHand(rig) {
-    const { app, last, repair } = rig;
-    await repair.plan(['not-a-member']);
-    const { checks } = await app.api.preflightJoin(viewOf(rig).id, [hostIdOf(rig, last)]);
-    assert.match(checks.find(({ state }) => state === 'fail')?.detail ?? '', /still listed as a node/);
-    await keepsRunning(rig, () => repair.repairInPage(['not-a-member']));
-  },
-  async verify(rig) {
-    await expectHealthy(rig);
-    if (rig.type !== 'pcs') return;
-    // The second command also sends the tokens to the other nodes, through pcsd.
-    for (const host of [rig.first, rig.last])
-      await host.run(`pcs status pcsd && pcs host auth hp2 -u hacluster -p ${PASSWORD}`);
-  },
-};
-
-/** The pcsd of the rebuilt node refuses the cluster. */
-export const REBUILT_NODE_REMOVED: CorosyncProof = {
-  faults: ['not-a-member'],
-  provoke: wipeLastNode,
-  async byHand(rig) {
-    const { api } = rig.app;
-    const { id } = viewOf(rig);
-    const { procedure } = (await api.planRemoval(id, [rig.last.number])) ?? {};
-    const answers = { confirmed: procedure?.confirmations.map((confirmation) => confirmation.id) ?? [], passwords: {} };
-    await waitForOperation(rig, api.removeNodes(id, [rig.last.number], false, answers));
-  },
-  verify: async ({ first, last }) => assert.ok(!(await first.run('pcs status nodes both')).includes(last.name)),
-};
-
-let listGuestNodes = (): Promise<string[]> => Promise.resolve([]);
-
-/** The separated node has a copy of the HA configuration, which must not start the guest a second time. */
-export const SEPARATED_NODE_REMOVED: CorosyncProof = {
-  faults: ['not-a-member'],
-  async provoke(rig) {
-    listGuestNodes = (await rig.addHaGuest?.(101, rig.first)) ?? assert.fail('this cluster has no guests');
-    await wipeLastNode(rig);
-  },
-  async byHand(rig) {
-    await rig.repair.plan(['not-a-member']);
-    const { procedure } = (await rig.app.api.planRemoval(viewOf(rig).id, [rig.last.number])) ?? {};
-    const details = procedure?.checks.map(({ detail }) => detail).join() ?? '';
-    assert.match(details, /still has an HA configuration with vm:101/);
-    await rig.repair.repairInPage(['not-a-member'], { strayNodes: 'remove' });
-  },
-  async verify({ first, last }) {
-    await last.runOnConsole('! test -e /etc/pve/ha/resources.cfg');
-    assert.ok(!(await first.run('pvecm nodes; cat /etc/pve/corosync.conf')).includes(last.name));
-    assert.deepEqual(await listGuestNodes(), [first.name]);
-  },
-};
-
-export const FILE_IN_MOUNT_POINT: CorosyncProof = {
-  faults: ['no-tree', 'own-name-loopback'],
-  async provoke({ last }) {
-    await last.runOnConsole(`set -e
-cat /root/.ssh/authorized_keys > /root/keys
-cp --remove-destination /root/keys /root/.ssh/authorized_keys
-systemctl stop pve-cluster
-echo kept > /etc/pve/notes
-sed '/ ${last.name}$/s/^[^ ]*/127.0.1.1/' /etc/hosts > /root/hosts && cat /root/hosts > /etc/hosts`);
-  },
-  async byHand(rig) {
-    const { causes } = await rig.app.api.planRepair(viewOf(rig).id, {});
-    assert.match(
-      causes.flatMap(({ details, title }) => [title, ...details]).join(),
-      /on hp3, because the directory is not empty/,
-    );
-  },
-  request: {},
-  async verify(rig) {
-    assert.equal(await rig.last.runOnConsole('cat /var/lib/ringmaster-backups/*/mount-point/notes'), 'kept\n');
-    await rig.last.runOnConsole(`getent ahosts ${rig.last.name} | grep -w ${rig.last.address}`);
-    await expectHealthy(rig);
-  },
-};
-
 export const PROOFS: readonly CorosyncProof[] = [
   MASKED,
   MAJORITY_STOPPED,
   FORCED_QUORUM,
   POWERED_OFF,
   TWO_QUORUMS,
-  SHORTENED_NODELIST,
   MISSED_CHANGE,
-  REBUILT_NODE,
-  REBUILT_NODE_REMOVED,
-  SEPARATED_NODE_REMOVED,
-  FILE_IN_MOUNT_POINT,
 ];

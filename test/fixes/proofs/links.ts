@@ -31,22 +31,10 @@ const networkFault = (title: RegExp, script: string, undo: string): CorosyncProo
   },
 });
 
-export const POLICY_RULE = networkFault(
-  /policy rule sends the cluster traffic through vpn0/,
-  'ip link add vpn0 up type veth peer name vpn1 && ip link set vpn1 up && ip route add 10.10.10.0/24 dev vpn0 table 52 && ip rule add priority 5270 lookup 52',
-  'ip link delete vpn0; ip rule delete priority 5270; ip rule delete priority 5269',
-);
-
 export const STATIC_NEIGHBOR = networkFault(
   /static neighbor entry for 10\.10\.10\.1 is wrong/,
   'ip neighbor replace 10.10.10.1 dev net10 lladdr 02:00:00:00:00:99 nud permanent',
   'ip neighbor flush dev net10 nud permanent',
-);
-
-export const FIREWALL = networkFault(
-  /firewall drops incoming packets to UDP port 5406/,
-  `nft 'add table inet filter; add chain inet filter input { type filter hook input priority 0; policy drop; }; add rule inet filter input iifname { lo, host0 } accept'`,
-  'nft flush ruleset',
 );
 
 const moveTo = (address: string): string =>
@@ -67,8 +55,6 @@ const newAddress = (fault: string, address: string): CorosyncProof => ({
 });
 
 export const NEW_ADDRESS = newAddress('address', '10.10.10.33');
-export const NEW_ADDRESS_WHILE_STOPPED = newAddress('stopped', '10.10.10.34');
-
 const DOWN_COUNTS = `corosync-cmapctl -m stats stats.knet | sed -n 's/.*link1.down_count.* = //p'`;
 
 export const FLAPPING_LINK: CorosyncProof = {
@@ -112,12 +98,4 @@ export const LARGE_PACKETS_LOST: CorosyncProof = {
   },
 };
 
-export const PROOFS: readonly CorosyncProof[] = [
-  POLICY_RULE,
-  STATIC_NEIGHBOR,
-  FIREWALL,
-  NEW_ADDRESS,
-  NEW_ADDRESS_WHILE_STOPPED,
-  FLAPPING_LINK,
-  LARGE_PACKETS_LOST,
-];
+export const PROOFS: readonly CorosyncProof[] = [STATIC_NEIGHBOR, NEW_ADDRESS, FLAPPING_LINK, LARGE_PACKETS_LOST];

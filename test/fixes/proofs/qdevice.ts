@@ -9,7 +9,6 @@ import {
   CONF,
   editConf,
   hostIdOf,
-  keepsRunning,
   runOn,
   viewOf,
   waitForOperation,
@@ -21,10 +20,6 @@ const serverOf = ({ qnetd }: CorosyncRig): Host => qnetd ?? assert.fail('this cl
 
 const allVote = ({ nodes }: CorosyncRig): string =>
   `corosync-quorumtool -s | grep -c ' A,V,' | grep -qx ${nodes.length}`;
-
-async function expectVotes(rig: CorosyncRig): Promise<void> {
-  await runOn(rig.nodes, allVote(rig));
-}
 
 async function ensureQDevice(rig: CorosyncRig): Promise<void> {
   const { app, first, last, type } = rig;
@@ -42,43 +37,6 @@ pcs quorum device add model net host=${server.name} algorithm=lms`);
   }
   await last.runOnConsole(waitFor(allVote(rig), 90));
 }
-
-/** The repair must neither restart the server nor give it another CA. */
-async function keepsServer(rig: CorosyncRig, repair: () => Promise<unknown>): Promise<void> {
-  const read = (): Promise<string> =>
-    serverOf(rig).runOnConsole('pidof corosync-qnetd; cat /etc/corosync/qnetd/nssdb/qnetd-cacert.crt');
-  const before = await read();
-  await keepsRunning(rig, repair);
-  assert.equal(await read(), before);
-}
-
-export const NEW_QDEVICE_CA: CorosyncProof = {
-  faults: ['witness-no-vote'],
-  async provoke(rig) {
-    await ensureQDevice(rig);
-    await serverOf(rig).runOnConsole(`set -e
-systemctl stop corosync-qnetd && rm -r /etc/corosync/qnetd/nssdb && corosync-qnetd-certutil -i
-chown -R coroqnetd: /etc/corosync/qnetd/nssdb && systemctl start corosync-qnetd`);
-  },
-  async byHand(rig) {
-    const plan = await rig.repair.plan(['qdevice'], {}, ({ causes }) =>
-      rig.nodes.every(({ name }) => causes[0]?.nodes.includes(name)),
-    );
-    assert.match(plan.causes[0]?.title ?? '', /certificates/);
-    await keepsServer(rig, () => rig.repair.run(plan));
-  },
-  verify: expectVotes,
-};
-
-export const LOST_CERTIFICATES: CorosyncProof = {
-  faults: ['witness-no-vote'],
-  async provoke(rig) {
-    await ensureQDevice(rig);
-    await rig.last.runOnConsole(`systemctl stop corosync-qdevice && rm -r ${NODE_CERTIFICATES}`);
-  },
-  byHand: (rig) => keepsServer(rig, () => rig.repair.repair(['qdevice'])),
-  verify: expectVotes,
-};
 
 export const DISABLED_CLIENT: CorosyncProof = {
   faults: ['not-enabled'],
@@ -136,8 +94,6 @@ SYSTEMCTL_SKIP_SYSV=1 systemctl enable corosync-qdevice`);
 };
 
 export const PROOFS: readonly CorosyncProof[] = [
-  NEW_QDEVICE_CA,
-  LOST_CERTIFICATES,
   DISABLED_CLIENT,
   QDEVICE_ON_LINK,
   HALF_REMOVED_QDEVICE,

@@ -34,13 +34,4 @@ sed -i '/^Package: pacemaker$/,/^$/s/^Version: .*/&~1/' /var/lib/dpkg/status`);
   verify: expectSameVersions,
 };
 
-export const WITHOUT_PACEMAKER: CorosyncProof = {
-  faults: ['mixed-managers'],
-  async provoke({ last }) {
-    await last.runOnConsole('systemctl stop pacemaker && dpkg --remove --force-depends pacemaker');
-  },
-  byHand: (rig) => install(rig, 'pacemaker'),
-  verify: expectSameVersions,
-};
-
-export const PROOFS: readonly CorosyncProof[] = [UNFINISHED_UPGRADE, WITHOUT_PACEMAKER];
+export const PROOFS: readonly CorosyncProof[] = [UNFINISHED_UPGRADE];

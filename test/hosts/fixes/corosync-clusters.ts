@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '../../../agent/os/wait.ts';
-import { waitFor } from '../../broken-states/fault.ts';
 import { CONF, runOn, type CorosyncCluster, type CorosyncRig } from '../../fixes/corosync-rig.ts';
 import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
 import { appOn, hasReported } from '../app-on-host.ts';
@@ -18,9 +17,6 @@ const pacemakerWorks = (names: string): string =>
 /** Pacemaker sees the load of this machine, and would run one action at a time. */
 const PREPARE_PCS = `CIB_file=${FIRST_CIB} crm_attribute --name load-threshold --update 10000%
 SYSTEMCTL_SKIP_SYSV=1 systemctl enable corosync pacemaker`;
-
-const WIPE_PCS = `systemctl stop pacemaker corosync-qdevice corosync
-rm -rf /etc/corosync/{corosync.conf,authkey,qdevice/net/nssdb} /etc/pacemaker/authkey /var/lib/pacemaker/cib/* /var/lib/pcsd/{known-hosts,pcs_users.conf}`;
 
 async function startPcs(): Promise<CorosyncCluster> {
   const pcs = await PcsCluster.up();
@@ -37,18 +33,9 @@ async function startPcs(): Promise<CorosyncCluster> {
     qnetd,
     fenced: () => power.fenced,
     works: pacemakerWorks('hp1 hp2 hp3'),
-    wipe: (host) => host.runOnConsole(WIPE_PCS),
     down: () => pcs.down(),
   };
 }
-
-/** "Separate a Node Without Reinstalling" of the administration guide. */
-const SEPARATE = `systemctl stop pve-cluster corosync
-pmxcfs -l < /dev/null > /dev/null 2>&1
-rm -f /etc/pve/corosync.conf /etc/corosync/corosync.conf /etc/corosync/authkey
-kill $(cat /run/pve-cluster.pid)
-${waitFor('! pidof pmxcfs', 20)}
-systemctl start pve-cluster`;
 
 async function startProxmox(): Promise<CorosyncCluster> {
   const pve = await PveCluster.up({ hasSecondLink: true, hasQnetd: true });
@@ -61,17 +48,9 @@ async function startProxmox(): Promise<CorosyncCluster> {
     qnetd,
     fenced: () => pve.resets.map(({ node }) => node),
     works: `grep -c '"online": 1' /etc/pve/.members | grep -x 3 && cmp /etc/pve/corosync.conf ${CONF} && touch /etc/pve/local/writable`,
-    wipe: (host) => host.runOnConsole(SEPARATE),
-    async addHaGuest(vmid, node) {
-      await pve.addGuests([{ vmid, node, isHa: true }]);
-      return () => pve.nodesRunning(vmid);
-    },
     down: () => pve.down(),
   };
 }
-
-const WIPE_CRMSH = `systemctl stop pacemaker corosync
-rm -f /etc/corosync/{corosync.conf,authkey} /etc/pacemaker/authkey /var/lib/pacemaker/cib/*`;
 
 async function startCrmsh(): Promise<CorosyncCluster> {
   const crm = await CrmCluster.up();
@@ -82,7 +61,6 @@ async function startCrmsh(): Promise<CorosyncCluster> {
     nodes: crm.lab.hosts.slice(0, 2),
     fenced: () => crm.power.fenced,
     works: pacemakerWorks('hp1 hp2'),
-    wipe: (host) => host.runOnConsole(WIPE_CRMSH),
     down: () => crm.down(),
   };
 }

@@ -1,0 +1,5 @@
+/** Proves the fixes for Corosync, its files and its links on the clusters that pcs and crmsh have created. */
+import { testCorosyncFixes } from './corosync-suite.ts';
+
+testCorosyncFixes('pcs');
+testCorosyncFixes('crmsh');
