@@ -21,13 +21,6 @@ const ROUNDS = 30;
 const TRIAL_FILES = '/var/lib/ringmaster-trial /etc/systemd/system/ringmaster-trial.service';
 const withToken = (ms: number) => (text: string) => setValue(text, 'totem', 'token', String(ms));
 
-/** Joins the group of the real pmxcfs for a minute. The stand-in has a group of its own. */
-const JOIN_GROUP = `import ctypes as c, time
-cpg, handle = c.CDLL('libcpg.so.4'), c.c_uint64()
-cpg.cpg_initialize(c.byref(handle), None)
-cpg.cpg_join(handle, (12).to_bytes(4, 'little') + b'pve_dcdb_v1'.ljust(128, bytes(1)))
-time.sleep(60)`;
-
 describe('the shared file', { skip: whyNoHosts(), timeout: 1_400_000 }, () => {
   let hosts: PveHosts;
 
@@ -120,13 +113,15 @@ done`);
 
   test('that a pmxcfs has given up refuses a change, although it can still be read there', async (t) => {
     const on = await openApp(t, ['hp1']);
-    const rest = ['hp1', 'hp2'];
-    t.after(() => Promise.all(rest.map((name) => hosts.attempt(name, 'systemctl stop dcdb-member'))));
-    for (const name of rest) await hosts.run(name, `systemd-run --unit=dcdb-member python3 -c ${quote(JOIN_GROUP)}`);
-    await hosts.run(
-      'hp1',
-      "timeout 30 sh -c 'until [ $(corosync-cpgtool | grep -A2 dcdb | grep -cF .) = 2 ]; do sleep 1; done'",
-    );
+    t.after(async () => {
+      await hosts.run('hp3', 'systemctl restart pve-cluster');
+      await hosts.waitUntilWritable();
+    });
+    // The limit fails the next write of its database, as a full disk does.
+    await hosts.run('hp3', 'prlimit --pid "$(cat /run/pve-cluster.pid)" --fsize=1');
+    await hosts.run('hp1', 'echo change > /etc/pve/given-up');
+    const isOut = `! corosync-cpgtool | sed -n '/^pve_dcdb_v1/,/^pve_kv/p' | grep -q ' 3 ('`;
+    await hosts.run('hp1', `timeout 30 sh -c ${quote(`until ${isOut}; do sleep 1; done`)}`);
     await assert.rejects(on.plan(withToken(4100)), /is not working on hp3\. Its pmxcfs has left the cluster/);
   });
 
