@@ -54,3 +54,19 @@ test('only Proxmox VE 9 is told to install the Corosync that fixes the ghost mem
   const { steps, text } = onRelease('8.4.1', '3.1.10-pve2~bpo12+1');
   assert.deepEqual([steps, text.startsWith('Proxmox VE 8 has no package')], [undefined, true]);
 });
+
+test('a fenced node that SBD_STARTMODE=clean keeps out is told to clear its slot, although Corosync has started', () => {
+  const settings = 'SBD_DEVICE=/dev/sdb\nSBD_STARTMODE=clean\n';
+  // The slots are as sbd 1.5.2 lists them.
+  const listSteps = (message: string) =>
+    checked((id) => ({
+      running: id === 3 ? 'corosync\n' : 'corosync\nsbd\n',
+      sbd: `${id === 3 ? '' : 'sbd-runs\n'}sbd-enabled\nsbd-file\n${settings}`,
+      'sbd-details': `${settings}disk /dev/sdb\nTimeout (watchdog) : 15\nTimeout (msgwait)  : 30\n0\tdb1\tclear\t\n1\tdb3\t${message}\tdb1\n`,
+    })).findings.flatMap(({ id, remedy }) => (id === 'sbd-not-cleared' ? (remedy?.steps ?? []) : []));
+  assert.deepEqual(
+    listSteps('reset').map(({ command, node }) => `${node}: ${command}`),
+    ['db3: sbd -d /dev/sdb message db3 clear', 'db3: systemctl start corosync pacemaker'],
+  );
+  assert.deepEqual(listSteps('clear'), []);
+});

@@ -166,10 +166,10 @@ function findUncleared({ name: node, observation }: HostFacts): Occurrence | [] 
     messages.flatMap((own) => (own.node.toLowerCase() === slot.toLowerCase() ? { ...own, device } : [])),
   );
   const sbd = valueOf(observation.sbd);
-  if (held[0] === undefined || sbd?.isEnabled !== true || sbd.runs || runsCorosync(observation)) return [];
+  if (held[0] === undefined || sbd?.isEnabled !== true || sbd.runs) return [];
   const clear = `sbd ${toOptions(held.map(({ device }) => device))} message ${quote(held[0].node)} clear`;
   return {
-    message: `The cluster cannot start on ${node}: the node was fenced, and with SBD_STARTMODE=clean sbd waits until its slot is cleared.`,
+    message: `Pacemaker cannot start on ${node}: the node was fenced, and with SBD_STARTMODE=clean sbd waits until its slot is cleared.`,
     summary: `sbd keeps ${node} out after its fencing`,
     nodes: [node],
     evidence: held.map(({ device, message }) => ({
@@ -187,14 +187,14 @@ function findUncleared({ name: node, observation }: HostFacts): Occurrence | [] 
   };
 }
 
-/** This entry runs live, because a start of Corosync fails until the slot is cleared. */
+/** This entry runs live, because a start of Pacemaker fails until the slot is cleared. Corosync does not wait for sbd, so it may run. */
 const NOT_CLEARED: Fault = {
   id: 'sbd-not-cleared',
   check: 'quorum',
   needs: ['sbd'],
   severity: 'error',
   impact: 'redundancy',
-  explains: ['stopped', 'node-absent'],
+  explains: ['stopped', 'node-absent', 'pacemaker-stopped', 'ha-stopped', 'sbd-inactive'],
   explanation: 'A fenced node cannot start, because SBD_STARTMODE is clean and its sbd slot still holds the message.',
   find: (hosts) => hosts.filter(({ observation }) => !hasAgent(observation)).flatMap(findUncleared),
 };
