@@ -23,8 +23,8 @@ export interface AgentRig {
 }
 
 /** The size of the disk that holds config.db. */
-const TREE_MB = 48;
-const OPERATION_MS = 300_000;
+export const TREE_MB = 48;
+export const OPERATION_MS = 300_000;
 
 export const clusterOf = ({ app }: AgentRig): ClusterView =>
   app.snapshot().clusters.toSorted((a, b) => b.members.length - a.members.length)[0] ?? assert.fail('no cluster');

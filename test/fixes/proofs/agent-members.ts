@@ -1,11 +1,12 @@
-/** Nodes of our agent that were wiped, separated or cloned, or that have lost the agent. */
+/** Nodes of our agent that were wiped, separated, reinstalled or cloned, or that have lost the agent. */
 import assert from 'node:assert/strict';
 import type { Finding } from '../../../agent/core/health/finding.ts';
+import { until } from '../../../agent/os/wait.ts';
 import { HOME, PMXCFS, TREE } from '../../broken-states/agent/store-faults.ts';
 import { cutOff } from '../../broken-states/corosync-faults.ts';
 import { waitFor } from '../../broken-states/fault.ts';
 import type { Host } from '../../hosts/lab/host.ts';
-import { checkMember, clusterOf, finishOperation, type AgentRig } from '../agent-rig.ts';
+import { checkMember, clusterOf, finishOperation, OPERATION_MS, type AgentRig } from '../agent-rig.ts';
 import type { Proof } from '../proof.ts';
 import { onThirdNode } from './agent-services.ts';
 
@@ -56,6 +57,25 @@ const corosyncFilesDeleted: AgentProof = {
   verify: checkCluster,
 };
 
+export const reinstalled: AgentProof = {
+  faults: ['agent-missing', 'not-a-member'],
+  async provoke({ lab, nodes }) {
+    await lab.reinstall(nodes[2]);
+    await nodes[2].start();
+    await nodes[2].run(
+      'systemctl disable --quiet --now corosync corosync-qdevice corosync-qnetd; rm /etc/corosync/corosync.conf',
+    );
+  },
+  async byHand(rig, finding) {
+    const { causes } = await rig.app.api.planRepair(clusterOf(rig).id, {});
+    assert.doesNotMatch(JSON.stringify(causes), /cannot log in|is unreachable/);
+    await installAgentAgain(rig, finding);
+    assert.ok(await until(() => clusterOf(rig).findings.some(({ id }) => id === 'not-a-member'), OPERATION_MS, 200));
+  },
+  request: {},
+  verify: checkCluster,
+};
+
 /** The spare host starts from a copy of the second node's files, with addresses of its own. */
 const cloned = (hostname: string): AgentProof => ({
   faults: ['clone'],
@@ -86,7 +106,7 @@ const damagedProgram = onThirdNode(
 );
 
 /** Without its program, the node does not rejoin after a reboot. */
-const deletedAgent = (...effects: string[]): AgentProof => ({
+export const deletedAgent = (...effects: string[]): AgentProof => ({
   faults: ['agent-missing', ...effects],
   async provoke({ nodes }) {
     await nodes[2].runOnConsole(`rm -rf ${HOME}`);

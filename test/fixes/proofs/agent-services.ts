@@ -1,6 +1,9 @@
-/** Faults of our agent's processes and its database. */
+/** Faults of our agent's processes, database and disks. */
+import assert from 'node:assert/strict';
 import { PMXCFS, TREE } from '../../broken-states/agent/store-faults.ts';
-import { checkMember, type AgentRig } from '../agent-rig.ts';
+import { cutOff, waitForMembers } from '../../broken-states/corosync-faults.ts';
+import { waitFor } from '../../broken-states/fault.ts';
+import { checkMember, clusterOf, TREE_MB, type AgentRig } from '../agent-rig.ts';
 import type { Proof } from '../proof.ts';
 
 type AgentProof = Proof<AgentRig>;
@@ -13,7 +16,57 @@ export const onThirdNode = (fault: string, script: string, more: Partial<AgentPr
   ...more,
 });
 
+const checkAll = async ({ nodes }: AgentRig): Promise<void> => void (await Promise.all(nodes.map(checkMember)));
+
+const fill = (file: string, megabytes: number): string =>
+  `dd status=none if=/dev/zero of=${file} bs=1M count=${megabytes} 2>&1 | grep -q 'No space'`;
+
 const HOLD_PORT = `perl -MIO::Socket::INET -e '$socket = IO::Socket::INET->new(LocalPort => 5405, Proto => "udp") or die; sleep 600'`;
+
+const fullDisks: AgentProof = {
+  faults: ['store-failed', 'read-only'],
+  async provoke({ nodes }) {
+    for (const host of nodes.slice(0, 2)) await host.runOnConsole(fill(`${TREE}/filler`, TREE_MB));
+    // SQLite's log has its space already, so the database notices a full disk only after some megabytes.
+    await nodes[2].runOnConsole(`for _ in $(seq 10); do
+  timeout -s KILL 8 dd status=none if=/dev/urandom of=/etc/pve/ballast bs=900K count=1 iflag=fullblock || break
+done`);
+  },
+  async byHand({ nodes }) {
+    for (const host of nodes.slice(0, 2)) await host.runOnConsole(`rm ${TREE}/filler`);
+  },
+  verify: checkAll,
+  async restore({ nodes }) {
+    for (const host of nodes) await host.attemptOnConsole(`rm -f ${TREE}/filler; timeout 5 rm /etc/pve/ballast`);
+  },
+};
+
+const allDatabasesDeleted: AgentProof = {
+  faults: ['tree-emptied'],
+  async provoke({ nodes }) {
+    for (const script of [`systemctl stop ${PMXCFS} && rm ${TREE}/config.db*`, `systemctl start ${PMXCFS}`])
+      await Promise.all(nodes.map((host) => host.runOnConsole(script)));
+  },
+  verify: checkAll,
+};
+
+const writesOnBothSides: AgentProof = {
+  faults: ['set-aside'],
+  async provoke({ nodes: [first, , third] }) {
+    await third.runOnConsole(`${cutOff('hp3').script}\n${waitForMembers(1)}\npvecm expected 1`);
+    await third.runOnConsole(waitFor('echo forced > /etc/pve/forced', 30));
+    await first.runOnConsole(waitFor('echo majority > /etc/pve/majority', 30));
+    await third.runOnConsole('nft delete table inet fault');
+  },
+  async byHand(rig, { remedy }) {
+    const [first] = rig.nodes;
+    assert.ok(remedy?.action?.kind === 'review-set-aside' && remedy.command !== undefined);
+    assert.match(await first.runOnConsole(remedy.command), /forced/);
+    await first.runOnConsole(`pvecm set-aside restore ${remedy.action.id} forced`);
+    await rig.app.api.dismissSetAside(clusterOf(rig).id, remedy.action.id);
+  },
+  verify: async ({ nodes }) => void (await nodes[1].runOnConsole('cat /etc/pve/forced /etc/pve/majority')),
+};
 
 export const PROOFS = [
   onThirdNode('node-silent', `systemctl kill --signal=STOP ${PMXCFS}`, {
@@ -30,4 +83,7 @@ dd status=none if=/dev/urandom of=config.db bs=4096 count=2 conv=notrunc && syst
     `systemctl stop ${PMXCFS} && systemd-run --quiet --collect --unit=hold-port ${HOLD_PORT.replaceAll('$', '$$$$')} && sleep 1 && systemctl start ${PMXCFS}`,
     { restore: async ({ nodes }) => void (await nodes[2].attemptOnConsole('systemctl stop hold-port')) },
   ),
+  fullDisks,
+  writesOnBothSides,
+  allDatabasesDeleted,
 ];

@@ -1,6 +1,7 @@
-/** Runs the fixes for the faults of our agent. One cluster on the bundled engine serves all of them. */
+/** Runs the fixes for the faults of our agent. One cluster serves all of them, and moves to Corosync for those in which the engine matters. */
 import { after, before, describe } from 'node:test';
 import { openAgentRig, type AgentRig } from '../../fixes/agent-rig.ts';
+import { PROOFS as ON_COROSYNC } from '../../fixes/proofs/agent-corosync.ts';
 import { PROOFS as MEMBERS } from '../../fixes/proofs/agent-members.ts';
 import { PROOFS as SERVICES } from '../../fixes/proofs/agent-services.ts';
 import { testProofs } from '../../fixes/prove.ts';
@@ -13,4 +14,8 @@ describe('the fixes on our agent', { skip: whyNoHosts() }, () => {
 
   describe('members', () => testProofs(() => rig, MEMBERS));
   describe('services', () => testProofs(() => rig, SERVICES));
+  describe('on Corosync', () => {
+    before(() => rig.nodes[0].run('pvecm move-engine corosync'));
+    testProofs(() => rig, ON_COROSYNC);
+  });
 });

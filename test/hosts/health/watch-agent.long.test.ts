@@ -178,20 +178,4 @@ dd status=none if=/dev/urandom of=config.db bs=4096 count=2 conv=notrunc && syst
       for (const [, command = ''] of remedy?.text.matchAll(/"([^"]+)"/g) ?? []) await last.run(command);
       await waitForHealthy();
     });
-
-    test('an agent that was deleted by hand is named, and its installation brings the node back', async () => {
-      await last.run('rm -rf /var/lib/ringmaster');
-      assert.equal((await waitForFinding('agent-missing')).remedy?.action?.kind, 'install-agent');
-      await last.reboot();
-      const isOffered = (): boolean => {
-        const { adopted, agent, connection } = app.snapshot().hosts[2] ?? assert.fail();
-        return connection.kind === 'connected' && agent.kind === 'absent' && adopted === null;
-      };
-      assert.ok(await until(isOffered, 2 * SHOWN_MS, 200), JSON.stringify(app.snapshot().hosts[2]));
-      await waitForFinding('agent-missing');
-      assert.doesNotMatch(JSON.stringify(listFindings(view())), /systemctl start corosync|pve-cluster/);
-      await finish(app.api.installAgent(hostIds[2] ?? ''));
-      await waitForHealthy();
-      await last.run('touch /etc/pve/back');
-    });
   });
