@@ -23,48 +23,6 @@ describe('the repair of the membership of a Proxmox VE cluster', { skip: whyNoHo
     return conf;
   }
 
-  test('the printed commands stop exactly the second copies, also those that hang, and while /etc/pve hangs', async () => {
-    const { cluster } = rig.hosts;
-    const [hp1, hp2] = cluster.nodes;
-    const vmids = [100, 101, 102];
-    await cluster.addGuests([
-      ...vmids.map((vmid) => ({ vmid, node: hp1, isHa: false })),
-      { vmid: 1000, node: hp2, isHa: false },
-    ]);
-    // The administrator takes the guests for dead, and starts them on hp2. The container is only a process in its cgroup.
-    await hp1.runOnConsole(`mv /etc/pve/nodes/hp1/qemu-server/*.conf /etc/pve/nodes/hp2/qemu-server/
-echo 'hostname: web' > /etc/pve/nodes/hp2/lxc/200.conf`);
-    await hp2.runOnConsole(vmids.map((vmid) => `qm start ${vmid}`).join(' && '));
-    const container = `$(findmnt -nt cgroup2 -o TARGET | tail -n 1)/lxc/200`;
-    for (const host of [hp1, hp2])
-      await host.runOnConsole(
-        `mkdir -p ${container}; setsid sleep 900 <&- >&- 2>&- & echo $! > ${container}/cgroup.procs`,
-      );
-    await hp1.runOnConsole('touch /run/hung-101; kill -STOP $(cat /run/qemu-server/102.pid)');
-    // Earlier releases advised this command, which leaves the process in a scope that is no longer active.
-    await hp1.runOnConsole('systemctl stop 100.scope && kill -0 $(cat /run/qemu-server/100.pid)');
-    await rig.connect();
-    const { steps: commands } = await rig.app.plan(['finding'], {}, ({ steps }) => steps.length === 4);
-    assert.deepEqual([...new Set(commands.map(({ where }) => where))], ['hp1']);
-
-    await hp1.runOnConsole('kill -STOP $(cat /run/pve-cluster.pid)');
-    for (const { command } of commands) await hp1.runOnConsole(command);
-    await hp1.runOnConsole(`! pgrep -x kvm && grep -x 'populated 0' ${container}/cgroup.events`);
-    await hp1.runOnConsole('kill -CONT $(cat /run/pve-cluster.pid)');
-    for (const vmid of [...vmids, 1000]) assert.deepEqual(await cluster.nodesRunning(vmid), ['hp2']);
-    await hp2.runOnConsole(`grep -x 'populated 1' ${container}/cgroup.events`);
-
-    // The pid file of a killed VM stays, and here its pid goes to another VM.
-    await hp1.runOnConsole(`set -e
-echo 'name: other' > /etc/pve/local/qemu-server/300.conf && qm start 300
-cp /run/qemu-server/300.pid /run/qemu-server/101.pid`);
-    for (const { command } of commands) await hp1.runOnConsole(command);
-    assert.deepEqual(await cluster.nodesRunning(300), ['hp1']);
-    await rig.app.plan([]);
-    for (const host of [hp1, hp2]) await host.runOnConsole(`qm stopall && echo 1 > ${container}/cgroup.kill`);
-    await hp2.runOnConsole('rm /etc/pve/nodes/*/qemu-server/*.conf /etc/pve/nodes/*/lxc/*.conf');
-  });
-
   test('a changed address, with repairs that are cancelled, fail and are interrupted, and then run again', async () => {
     await rig.connect();
     await rig.moveTo('hp3', '10.10.10.33');

@@ -1,0 +1,156 @@
+/** The faults of the HA services and of the guests on Proxmox VE. */
+import assert from 'node:assert/strict';
+import { NODES } from '../../hosts/proxmox/pve-hosts.ts';
+import type { Proof } from '../proof.ts';
+import type { ProxmoxRig } from '../proxmox-rig.ts';
+
+type PveProof = Proof<ProxmoxRig>;
+
+async function assertManaged(rig: ProxmoxRig, vmid: number, node: string): Promise<void> {
+  await rig.assertHaStatus(new RegExp(`^service vm:${vmid} \\(${node}, started\\)`, 'm'));
+  assert.deepEqual(await rig.pve.nodesRunning(vmid), [node]);
+  assert.ok(await rig.pve.isWatchdogActive(rig.on.hosts.get(node)));
+}
+
+async function assertServicesRun(rig: ProxmoxRig, node: string): Promise<void> {
+  const states = await rig.run(
+    node,
+    'for verb in is-active is-enabled; do systemctl $verb pve-ha-crm pve-ha-lrm; done',
+  );
+  assert.equal(states, 'active\nactive\nenabled\nenabled');
+  await rig.assertHaStatus(new RegExp(`^lrm ${node} \\((idle|active)`, 'm'));
+}
+
+const whatIfHp2Failed = async ({ app, on }: ProxmoxRig) =>
+  (await app.api.forecastFailure(on.cluster.id, [2], true)).effects[0];
+
+export const DISABLED_SERVICES: PveProof = {
+  faults: ['lrm-dead', 'no-recovery', 'not-enabled'],
+  provoke: async (rig) => void (await rig.run('hp3', 'systemctl disable --now pve-ha-lrm pve-ha-crm 2>&1')),
+  async byHand(rig) {
+    assert.match((await whatIfHp2Failed(rig))?.reason ?? '', /assign it to hp3/);
+    assert.equal(rig.answerOf('recovery'), 'no');
+  },
+  verify: (rig) => assertServicesRun(rig, 'hp3'),
+};
+
+export const MASKED_WATCHDOG_MUX: PveProof = {
+  faults: ['no-watchdog-mux'],
+  provoke: async (rig) => void (await rig.run('hp3', 'systemctl mask --now watchdog-mux 2>&1')),
+  verify: async (rig) =>
+    void (await rig.run('hp3', 'systemctl is-active watchdog-mux && systemctl is-enabled watchdog-mux')),
+};
+
+export const FROZEN: PveProof = {
+  faults: ['ha-frozen', 'guest-down'],
+  async provoke(rig) {
+    await rig.run('hp2', 'systemctl disable --now pve-ha-lrm 2>&1 && kill $(cat /run/qemu-server/102.pid)');
+  },
+  async verify(rig) {
+    await assertServicesRun(rig, 'hp2');
+    await assertManaged(rig, 102, 'hp2');
+  },
+};
+
+/** The app's own disarming leaves the stopped guest frozen, and must not wait for it when it arms HA. */
+export const FROZEN_IN_MAINTENANCE: PveProof = {
+  faults: ['ha-frozen', 'guest-down'],
+  async provoke(rig) {
+    await rig.run('hp1', 'ha-manager set vm:102 --state stopped');
+    await rig.waitForHaStatus('vm:102 .hp2, stopped');
+    await rig.run('hp1', 'ha-manager crm-command node-maintenance enable hp2');
+    await rig.waitForHaStatus('^lrm hp2 .maintenance');
+    for (const isPaused of [true, false]) await rig.app.api.pauseHa(rig.on.cluster.id, isPaused);
+    await rig.run('hp1', 'ha-manager set vm:102 --state started');
+  },
+  verify: (rig) => assertManaged(rig, 102, 'hp2'),
+};
+
+export const NO_MANAGER: PveProof = {
+  faults: ['no-ha-manager'],
+  async provoke(rig) {
+    for (const name of NODES.toReversed()) await rig.run(name, 'systemctl disable --now pve-ha-crm 2>&1');
+  },
+  async verify(rig) {
+    for (const name of NODES) await assertServicesRun(rig, name);
+    await rig.assertHaStatus(/^master hp\d \(active/m);
+  },
+};
+
+export const DISARMED: PveProof = {
+  faults: ['ha-disarmed'],
+  async provoke(rig) {
+    await rig.run('hp1', 'ha-manager crm-command disarm-ha freeze');
+    await rig.waitOn('hp1', `grep '"state": *"disarmed"' /etc/pve/ha/manager_status`);
+  },
+  async verify(rig) {
+    await assertManaged(rig, 101, 'hp1');
+    await assertManaged(rig, 102, 'hp2');
+  },
+};
+
+const CONF_101 = '/etc/pve/nodes/hp1/qemu-server/101.conf';
+
+/** A backup has left its lock, so the guest cannot start. */
+export const GUEST_IN_ERROR: PveProof = {
+  faults: ['guest-failed'],
+  async provoke(rig) {
+    await rig.run(
+      'hp1',
+      `ha-manager set vm:101 --max_restart 0 --max_relocate 0 && echo 'lock: backup' >> ${CONF_101} && kill $(cat /run/qemu-server/101.pid)`,
+    );
+  },
+  byHand: async (rig) =>
+    void (await rig.run('hp1', `conf=$(grep -v ^lock: ${CONF_101}) && echo "$conf" > ${CONF_101}`)),
+  verify: (rig) => assertManaged(rig, 101, 'hp1'),
+};
+
+export const STRICT_RULE: PveProof = {
+  faults: ['no-recovery'],
+  async provoke(rig) {
+    const rule = String.raw`node-affinity: near\n\tnodes hp2\n\tresources vm:102\n\tstrict 1\n`;
+    await rig.run('hp1', `printf '${rule}' > /etc/pve/ha/rules.cfg`);
+  },
+  async byHand(rig, { message }) {
+    assert.match(message, /"near" allows none/);
+    assert.equal((await whatIfHp2Failed(rig))?.fate, 'stops');
+    await rig.run('hp1', 'ha-manager rules set node-affinity near --nodes hp2:2,hp1:1');
+  },
+  verify: async (rig) => assert.match(await rig.run('hp1', 'pvesh get /cluster/ha/rules'), /hp1:1/),
+  restore: async (rig) => void (await rig.run('hp1', 'rm -f /etc/pve/ha/rules.cfg')),
+};
+
+export const TWICE = [104, 105, 106];
+
+/** The administrator takes hp3 for dead, and starts its guests on hp1. One of the old copies ignores SIGTERM. */
+export const RUNNING_TWICE: PveProof = {
+  faults: ['running-twice'],
+  async provoke(rig) {
+    await rig.pve.addGuests(TWICE.map((vmid) => ({ vmid, node: rig.on.hosts.get('hp3'), isHa: false })));
+    await rig.run(
+      'hp3',
+      'touch /run/hung-105; mv /etc/pve/nodes/hp3/qemu-server/*.conf /etc/pve/nodes/hp1/qemu-server/',
+    );
+    await rig.run('hp1', TWICE.map((vmid) => `qm start ${vmid}`).join(' && '));
+  },
+  byHand: (rig) =>
+    rig.waitForStatus(() => /vm:104, vm:105 and vm:106 are running twice/.test(rig.on.cluster.health.headline), 60_000),
+  async verify(rig) {
+    for (const vmid of TWICE) assert.deepEqual(await rig.pve.nodesRunning(vmid), ['hp1']);
+  },
+  async restore(rig) {
+    await rig.run('hp1', TWICE.map((vmid) => `qm stop ${vmid}; rm /etc/pve/local/qemu-server/${vmid}.conf`).join('\n'));
+  },
+};
+
+export const PROOFS = [
+  DISABLED_SERVICES,
+  MASKED_WATCHDOG_MUX,
+  FROZEN,
+  FROZEN_IN_MAINTENANCE,
+  NO_MANAGER,
+  DISARMED,
+  GUEST_IN_ERROR,
+  STRICT_RULE,
+  RUNNING_TWICE,
+];

@@ -1,0 +1,86 @@
+/** The faults of pmxcfs and of the membership on Proxmox VE. */
+import assert from 'node:assert/strict';
+import { findingKey } from '../../../agent/core/health/finding.ts';
+import { listFailures } from '../../hosts/adopted/proxmox/procedures-on-pve.ts';
+import { NODES } from '../../hosts/proxmox/pve-hosts.ts';
+import type { Proof } from '../proof.ts';
+import type { ProxmoxRig } from '../proxmox-rig.ts';
+
+type PveProof = Proof<ProxmoxRig>;
+
+const PMXCFS = '$(cat /run/pve-cluster.pid)';
+
+export const GAVE_UP: PveProof = {
+  faults: ['pmxcfs-gave-up'],
+  async provoke(rig) {
+    await rig.run('hp3', 'head -c 33M /dev/zero > /var/lib/pve-cluster/filler 2>/dev/null; :');
+    // SQLite first uses up the space that its log already has. The write that fails never returns, and no signal ends it.
+    await rig.run(
+      'hp3',
+      `systemd-run --quiet sh -c 'seq 60 | while read -r _; do head -c 100K /dev/urandom > /etc/pve/large || exit; done'`,
+    );
+    await rig.waitOn('hp3', "journalctl -u pve-cluster | grep -q 'disk is full'");
+  },
+  async byHand(rig, { remedy }) {
+    assert.match(await rig.run('hp1', 'cat /etc/pve/.members'), /"hp3": \{ "id": 3, "online": 1/);
+    assert.equal(rig.answerOf('configuration'), 'no');
+    await rig.waitForStatus(() => /disk is full/.test(JSON.stringify(rig.listFaults())), 40_000);
+    const { code, stderr } = await rig.on.hosts.attempt('hp3', remedy?.steps?.[0]?.command ?? assert.fail());
+    assert.ok(code !== 0 && stderr.includes('No space left'), 'the fix stops before a restart that would fail');
+    await rig.run('hp3', 'rm /var/lib/pve-cluster/filler');
+  },
+  verify: (rig) => rig.assertReplicates('hp3'),
+  restore: async (rig) => void (await rig.run('hp1', 'rm -f /etc/pve/large')),
+};
+
+export const HANGS: PveProof = {
+  faults: ['pmxcfs-hangs'],
+  provoke: async (rig) => void (await rig.run('hp3', `kill -STOP ${PMXCFS}`)),
+  verify: (rig) => rig.assertReplicates('hp3'),
+};
+
+/** A minute is short, so the administrator types the command that the alarm shows. */
+export const STOPPED_WITH_GUEST: PveProof = {
+  faults: ['no-tree', 'watchdog-stalled'],
+  async provoke(rig) {
+    await rig.run('hp2', 'systemctl stop pve-cluster');
+    await rig.waitForResetAlarm();
+  },
+  async byHand(rig, finding) {
+    assert.equal(rig.on.cluster.health.reset, 'hp2 has no /etc/pve, so its watchdog will reset it.');
+    await rig.runSteps(finding);
+  },
+  verify: (rig) => rig.assertReplicates('hp2'),
+};
+
+export const LOCAL_MODE: PveProof = {
+  faults: ['pmxcfs-local'],
+  provoke: async (rig) => void (await rig.run('hp3', 'systemctl stop pve-cluster && pmxcfs -l <&- >/dev/null 2>&1')),
+  verify: (rig) => rig.assertReplicates('hp3'),
+};
+
+export const LOST_QUORUM: PveProof = {
+  faults: ['reset-coming'],
+  async provoke(rig) {
+    await rig.pve.blockCorosync(rig.on.hosts.get('hp2'), true);
+    await rig.waitForResetAlarm();
+  },
+  byHand: (rig) => rig.pve.blockCorosync(rig.on.hosts.get('hp2'), false),
+  verify: async (rig) => assert.match(await rig.run('hp2', 'corosync-quorumtool -s'), /Quorate: +Yes/),
+};
+
+export const DELETED: PveProof = {
+  faults: ['node-deleted'],
+  provoke: async (rig) => void (await rig.run('hp1', 'pvecm delnode hp3')),
+  async byHand({ app, on }, finding) {
+    assert.deepEqual(finding.remedy?.action, { kind: 'separate-node', nodeId: 3, name: 'hp3', canRejoin: true });
+    assert.equal(listFailures(await app.api.planSeparation(on.cluster.id, 3)), '');
+    const request = { fixes: { [findingKey(finding)]: true } };
+    const { confirmations, id: planId } = await app.api.planRepair(on.cluster.id, request);
+    const confirmed = confirmations.map(({ id }) => id);
+    await on.finish(app.api.repair(on.cluster.id, request, { planId, confirmed }), 'done');
+  },
+  verify: (rig) => rig.on.assertCluster(NODES),
+};
+
+export const PROOFS = [GAVE_UP, HANGS, STOPPED_WITH_GUEST, LOCAL_MODE, LOST_QUORUM, DELETED];

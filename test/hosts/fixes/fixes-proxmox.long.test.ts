@@ -1,0 +1,44 @@
+/** Proves the fixes for Proxmox VE on one cluster with HA armed. No fix may cause a reset or a double start. */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe } from 'node:test';
+import * as ha from '../../fixes/proofs/proxmox-ha.ts';
+import * as names from '../../fixes/proofs/proxmox-names.ts';
+import * as pmxcfs from '../../fixes/proofs/proxmox-pmxcfs.ts';
+import { testProofs } from '../../fixes/prove.ts';
+import { ProxmoxRig } from '../../fixes/proxmox-rig.ts';
+import { whyNoHosts } from '../lab/host-lab.ts';
+import { findDoubleStarts } from '../run-log.ts';
+
+describe('the fixes for Proxmox VE', { skip: whyNoHosts() }, () => {
+  let rig: ProxmoxRig;
+
+  before(async () => {
+    rig = await ProxmoxRig.up();
+    await rig.prepare();
+  });
+  afterEach(async () => {
+    const twice = findDoubleStarts(await rig.pve.lab.readRuns()).filter(([{ id }]) => !ha.TWICE.includes(Number(id)));
+    assert.deepEqual([rig.pve.resets.map(({ node }) => node), twice], [[], []]);
+  });
+  after(() => rig?.on.remove());
+
+  // The first ones need a closed watchdog on hp3. It may become the manager in the last ones.
+  testProofs(
+    () => rig,
+    [
+      [pmxcfs.GAVE_UP, ha.GUEST_IN_ERROR, names.LOOPBACK, names.UNRESOLVABLE],
+      [names.NEW_HOST_KEY, ha.DISABLED_SERVICES],
+      names.RENAMED,
+      [names.OLD_ADDRESS, ha.MASKED_WATCHDOG_MUX, ha.STRICT_RULE],
+      pmxcfs.HANGS,
+      pmxcfs.DELETED,
+      [names.FOREIGN, ha.FROZEN, ha.RUNNING_TWICE],
+      pmxcfs.STOPPED_WITH_GUEST,
+      pmxcfs.LOST_QUORUM,
+      pmxcfs.LOCAL_MODE,
+      ha.NO_MANAGER,
+      ha.DISARMED,
+      ha.FROZEN_IN_MAINTENANCE,
+    ],
+  );
+});
