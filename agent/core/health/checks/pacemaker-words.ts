@@ -8,7 +8,7 @@ import type { Evidence } from '../finding.ts';
 import type { FailedAction } from '../observation/observation.ts';
 
 export const SHOW_STATUS = 'crm_mon --one-shot --inactive --failcounts';
-export const SHOW_SCORES = 'crm_simulate --live-check --show-scores';
+export const SHOW_SCORES = 'crm_simulate --live-check --show-scores --show-utilization';
 
 const MAX_NAMES = 4;
 
