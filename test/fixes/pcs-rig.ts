@@ -28,7 +28,7 @@ END`;
 let lastId = 0;
 type Values = Readonly<Record<string, string | number>>;
 
-const pairs = (set: string, values: Values): string =>
+export const pairs = (set: string, values: Values): string =>
   `<${set} id="n${++lastId}">${Object.entries(values)
     .map(([name, value]) => `<nvpair id="n${++lastId}" name="${name}" value="${value}"/>`)
     .join('')}</${set}>`;

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe } from 'node:test';
 import { INSTALL_AGENT, run, runOnAll, type PcsRig } from '../../fixes/pcs-rig.ts';
+import { PROOFS as NODE_PROOFS } from '../../fixes/proofs/pacemaker-nodes.ts';
 import { PROOFS as RESOURCE_PROOFS } from '../../fixes/proofs/pacemaker-resources.ts';
 import { testProofs } from '../../fixes/prove.ts';
 import { appOn } from '../app-on-host.ts';
@@ -40,5 +41,5 @@ describe('the fixes on a pcs cluster', { skip: whyNoHosts() }, () => {
     rmSync(settings, { recursive: true, force: true });
   });
 
-  testProofs(() => rig, RESOURCE_PROOFS);
+  testProofs(() => rig, [...RESOURCE_PROOFS, ...NODE_PROOFS]);
 });
