@@ -50,28 +50,19 @@ test('pcs must be authenticated, unless crmsh manages the cluster', () => {
   assert.doesNotMatch(listFaults(assessAnswers({ ...answers, 'tool-signs': 'crm\ncrm-key\n' })).join(), /pcsd/);
 });
 
-test('pcs gets a token without a password where it can, and keeps the address at which pcsd responds', () => {
-  const fixWith = (state: string, more: Record<string, string> = {}): string[] => {
+test('pcs is authenticated again at the address at which pcsd responds', () => {
+  const fixWith = (state: string): string[] => {
     const pcsd = `  db1: Online\n  db2: ${state}\n  db3: Online\n`;
-    const key = `${'a'.repeat(64)}  -\nbytes 256\n`;
-    const packages = 'pcs 0.11.5-1 install ok installed\n';
-    const { findings } = assessAnswers({ ...load('deliberately-off'), pcsd, key, packages, ...more });
+    const { findings } = assessAnswers({ ...load('deliberately-off'), pcsd });
     const { fix, remedy } = findings.find(({ check }) => check === 'management') ?? assert.fail();
-    const steps = (remedy?.steps ?? []).filter(({ node }) => node !== 'db3');
-    return [`${fix}`, ...steps.map(({ command, node }) => `${node}: ${command.replace(/^test -s .* \| /, '')}`)];
+    return [`${fix}`, ...(remedy?.steps ?? []).map(({ command, node }) => `${node}: ${command}`)].slice(0, 2);
   };
   assert.deepEqual(fixWith('Offline'), ['steps', 'db2: systemctl enable --now pcsd']);
-  assert.deepEqual(fixWith('Offline (responds at db2:2224)').slice(0, 3), [
-    'steps',
-    'db2: pcs pcsd accept_token /dev/stdin',
-    'db1: pcs host auth db2 --token /dev/stdin',
+  assert.deepEqual(fixWith('Offline (responds at db2:2224)'), ['commands', 'db1: pcs host auth db2 -u hacluster']);
+  assert.deepEqual(fixWith('Unable to authenticate (responds at [fd00::2]:2300)'), [
+    'commands',
+    "db1: pcs host auth db2 'addr=[fd00::2]:2300' -u hacluster",
   ]);
-  const refused = 'Unable to authenticate (responds at [fd00::2]:2300)';
-  for (const lack of [{ packages: 'pcs 0.10.4-3 install ok installed\n' }, { key: `${'a'.repeat(64)}  -\nbytes 0\n` }])
-    assert.deepEqual(fixWith(refused, lack).slice(0, 2), [
-      'commands',
-      "db1: pcs host auth db2 'addr=[fd00::2]:2300' -u hacluster",
-    ]);
 });
 
 test('an old answer does not make a stopped pcsd look like a firewall', () => {

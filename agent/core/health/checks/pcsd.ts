@@ -7,8 +7,8 @@ import { onNodes, reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import { quoteAll } from '../../shell-word.ts';
 import type { FixStep, Remedy } from '../finding.ts';
-import { engineAgeOf, packageOf } from '../observation/host-state.ts';
-import { valueOf, type Observation } from '../observation/observation.ts';
+import { engineAgeOf } from '../observation/host-state.ts';
+import { valueOf } from '../observation/observation.ts';
 import type { PcsdState } from '../observation/pacemaker-settings.ts';
 import { answerFor, type Probe } from './check.ts';
 
@@ -16,8 +16,6 @@ import { answerFor, type Probe } from './check.ts';
 const START_S = 30;
 /** The nodes answer the same round of questions within this time. */
 const SAME_ROUND_MS = 10_000;
-const AUTHKEY = '/etc/corosync/authkey';
-const MIN_KEY_BYTES = 128;
 
 function listAnswers({ nodes }: Facts) {
   return listLiveNodes({ nodes }).flatMap(({ name: asker, observation: { atMs, pcsd, software } }) => {
@@ -38,40 +36,17 @@ function listAnswers({ nodes }: Facts) {
 
 type Answer = ReturnType<typeof listAnswers>[number];
 
-/**
- * Each node computes the same token from the cluster key, which only root can read. So no secret is typed, shown or sent. The test
- * keeps a missing key from giving a token that anybody could compute.
- */
-const TOKEN = `test -s ${AUTHKEY} && { echo pcsd token; cat ${AUTHKEY}; } | sha256sum`;
-
-/** pcs accepts a token from root since 0.10.8. */
-function canUseToken(facts: Facts, names: readonly string[]): boolean {
-  const hosts = listLiveNodes(facts).flatMap(({ name, observation }) => (names.includes(name) ? observation : []));
-  const isAble = (host: Observation): boolean =>
-    (valueOf(host.keyBytes) ?? 0) >= MIN_KEY_BYTES &&
-    !/^\s*key(file)?\s*:/m.test(valueOf(host.diskConf) ?? '') &&
-    (packageOf(host, 'pcs') ?? '').localeCompare('0.10.8', 'en', { numeric: true }) >= 0;
-  const keys = new Set(hosts.map(({ keyDigest }) => valueOf(keyDigest)));
-  return hosts.length === new Set(names).size && hosts.every(isAble) && keys.size === 1;
-}
-
-function authenticate(facts: Facts, answers: readonly Answer[], reason: string): Remedy {
-  const targets = [...new Set(answers.map(({ name }) => name))];
-  const usesToken = canUseToken(facts, [...targets, ...answers.map(({ asker }) => asker)]);
-  const logins = [...Map.groupBy(answers, ({ asker }) => asker)].map(([node, some]): FixStep => {
+/** pcs asks for a password, so Repair cannot run these steps. */
+function authenticate(answers: readonly Answer[], reason: string): Remedy {
+  const steps = [...Map.groupBy(answers, ({ asker }) => asker)].map(([node, some]): FixStep => {
     const words = some.flatMap(({ name, respondsAt }) =>
       respondsAt === undefined || respondsAt === `${name}:2224` ? name : [name, `addr=${respondsAt}`],
     );
-    const auth = `pcs host auth ${quoteAll(words)}`;
     const title = `Authenticate pcs to ${listed(some.map(({ name }) => name))}`;
-    return { node, title, command: usesToken ? `${TOKEN} | ${auth} --token /dev/stdin` : `${auth} -u hacluster` };
+    return { node, title, command: `pcs host auth ${quoteAll(words)} -u hacluster` };
   });
-  if (!usesToken) return { text: `${reason} pcs asks for the password of hacluster.`, steps: logins, isManual: true };
-  const command = `${TOKEN} | pcs pcsd accept_token /dev/stdin`;
-  return {
-    text: `${reason} The new token is derived from the cluster key, so no password is needed.`,
-    steps: [...targets.map((node) => ({ node, title: 'Register a token with pcsd', command })), ...logins],
-  };
+  const text = `${reason} pcs asks for the password of hacluster, which "passwd hacluster" sets on each node.`;
+  return { text, steps, isManual: true };
 }
 
 /** An answer from before the fault does not show that pcsd is still running, and a node without a fault is asked rarely. */
@@ -82,9 +57,8 @@ function findCause({ name, respondsAt, sinceMs }: Answer, all: readonly Answer[]
   return recent.some(responds) ? 'blocked' : 'stopped';
 }
 
-function reach(facts: Facts, cause: ReturnType<typeof findCause>, offline: readonly Answer[]): Remedy {
-  if (cause === 'moved')
-    return authenticate(facts, offline, 'pcs has stored an address at which pcsd no longer responds.');
+function reach(cause: ReturnType<typeof findCause>, offline: readonly Answer[]): Remedy {
+  if (cause === 'moved') return authenticate(offline, 'pcs has stored an address at which pcsd no longer responds.');
   const open = 'The firewall must allow TCP port 2224 between the nodes.';
   if (cause === 'blocked') return { text: `pcsd is running, but not all nodes can reach it. ${open}` };
   const command = 'systemctl enable --now pcsd';
@@ -116,7 +90,7 @@ export const probePcsd: Probe = (facts) => {
           message: `pcs cannot reach pcsd on ${names}, so it cannot change the cluster.`,
           summary: `pcsd is unreachable on ${names}`,
           evidence: quote(some, 'does not respond'),
-          remedy: reach(facts, cause, some),
+          remedy: reach(cause, some),
         })),
       )
       .map((found) => reportFault(pacemakerFault('pcsd-unreachable'), found)),
@@ -124,7 +98,7 @@ export const probePcsd: Probe = (facts) => {
       message: `pcs on ${askers} is not authenticated to ${names}, so it cannot change the cluster.`,
       summary: `pcs is not authenticated to ${names}`,
       evidence: quote(refused, 'answers 401 Unauthorized'),
-      remedy: authenticate(facts, refused, 'Authenticate pcs again.'),
+      remedy: authenticate(refused, 'Authenticate pcs again.'),
     })).map((found) => reportFault(pacemakerFault('pcsd-unauthenticated'), found)),
   ];
 };
