@@ -25,7 +25,12 @@ const ORDER: readonly (CheckId | undefined)[] = [
 ];
 
 const comesFirst = (found: Finding): boolean => entryOf(found).precedesRepair === true;
-const rankOf = (found: Finding): number => (comesFirst(found) ? -1 : ORDER.indexOf(found.check));
+
+/** A second copy of a workload damages its data for as long as it runs, so only a hung process is fixed before it. */
+function rankOf(found: Finding): number {
+  if (comesFirst(found)) return -2;
+  return found.impact === 'data' ? -1 : ORDER.indexOf(found.check);
+}
 
 /** The planner reports these on a node whose process hangs or cannot start. */
 const SYMPTOMS: readonly CauseKind[] = ['service-stopped', 'service-hung', 'network', 'unknown'];

@@ -58,6 +58,14 @@ test('Repair runs the steps of the findings, causes first, on every type of clus
   }
 });
 
+test('a second copy of a workload is stopped before other fixes', () => {
+  const findings = [
+    createFinding('files', 'configuration'),
+    createFinding('twice', 'workloads', {}, { impact: 'data' }),
+  ];
+  assert.deepEqual(listFixes(plan(new SimulatedCluster('proxmox', 3), findings)), ['n2 fix-twice', 'n2 fix-files']);
+});
+
 test('what is switched off on purpose, and advice, is fixed only on request', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
   const ban = createFinding('ban', 'workloads');
