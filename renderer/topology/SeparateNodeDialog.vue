@@ -4,14 +4,18 @@ import ProcedureDialog from '../operation/ProcedureDialog.vue';
 import { useFleet } from '../stores/fleet.ts';
 
 /** `nodeName`: of a node that the cluster no longer lists. */
-const { clusterId, nodeId, nodeName } = defineProps<{
+const {
+  clusterId,
+  nodeId,
+  nodeName = '',
+} = defineProps<{
   clusterId: string;
   nodeId: number;
   nodeName?: string | undefined;
 }>();
 const emit = defineEmits<{ close: [] }>();
 const cluster = useFleet().clusters.find(({ id }) => id === clusterId);
-const name = nodeName ?? cluster?.members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
+const name = nodeName || (cluster?.members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`);
 </script>
 
 <template>
