@@ -4,15 +4,19 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Proof, Unprovoked } from './proof.ts';
 
-async function loadAll<T>(folder: string, name: string): Promise<T[]> {
+async function loadExports(folder: string): Promise<unknown[]> {
   const files = globSync(join(import.meta.dirname, folder, '*.ts')).sort();
   const modules = await Promise.all(
-    files.map((file) => import(pathToFileURL(file).href) as Promise<Record<string, (T | T[])[] | undefined>>),
+    files.map((file) => import(pathToFileURL(file).href) as Promise<Record<string, unknown>>),
   );
-  return modules.flatMap((exported) => (exported[name] ?? []).flatMap((item) => item));
+  return modules.flatMap((exported) => Object.values(exported).flat(2));
 }
 
-export const listProvedFaults = async (): Promise<string[]> =>
-  (await loadAll<Proof<never>>('proofs', 'PROOFS')).flatMap(({ faults }) => faults);
+const isProof = (value: unknown): value is Proof<never> =>
+  typeof value === 'object' && value !== null && 'faults' in value;
 
-export const listUnprovoked = (): Promise<Unprovoked[]> => loadAll('unprovoked', 'UNPROVOKED');
+/** Every exported proof counts, because `npm run check:unused` fails on one that no test imports. */
+export const listProvedFaults = async (): Promise<string[]> =>
+  (await loadExports('proofs')).filter(isProof).flatMap(({ faults }) => faults);
+
+export const listUnprovoked = async (): Promise<Unprovoked[]> => (await loadExports('unprovoked')) as Unprovoked[];

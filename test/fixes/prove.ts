@@ -177,7 +177,7 @@ async function applyFixes<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof
 }
 
 /** Proves these at once, so they must be independent. Throws at the first failure. */
-export async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>[]): Promise<void> {
+async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>[]): Promise<void> {
   const faults = proofs.flatMap((proof) => proof.faults);
   const listReported = (): string[] => {
     const shown = listShown(rig);

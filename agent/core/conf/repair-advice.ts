@@ -19,11 +19,5 @@ export const REPLACE_CONF_ON_PROXMOX =
 export const CHANGE_ADDRESS_ON_PROXMOX =
   'if HA is in use, disarm it first. Correct /etc/pve/corosync.conf on a node with quorum and raise its config_version. Copy the file to /etc/corosync/corosync.conf on the moved node. Run "systemctl restart corosync" on that node, and then on every other node.';
 
-/** pmxcfs resolves the host name only at its start. The certificate has that address, and pve-firewall caches its network. */
-export const ADOPT_NODE_ADDRESS_COMMAND =
-  'systemctl restart pve-cluster && pvecm updatecerts --force && systemctl try-reload-or-restart pvedaemon pveproxy pve-firewall';
-
-export const ADOPT_NODE_ADDRESS = `run "${ADOPT_NODE_ADDRESS_COMMAND}" on each affected node, one at a time.`;
-
 export const describeQuorumRecovery = (hasPvecm: boolean): string =>
   `Bring the offline nodes back, or choose "Repair…" in the app. If you are sure that they are powered off, you can restore quorum with "${hasPvecm ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes.`;

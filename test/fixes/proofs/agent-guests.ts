@@ -78,5 +78,3 @@ export const LOGIN: GuestProof = {
   verify: async ({ nodes: [old] }) => void (await old.run('qm migrate 303 hp2')),
   restore: ({ nodes }) => destroy(nodes[1], 303),
 };
-
-export const PROOFS = [...VMS, ...MIGRATION, LOGIN];

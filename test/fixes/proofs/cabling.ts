@@ -76,5 +76,3 @@ export const LEASED_ADDRESS: CorosyncProof = {
   byHand: async ({ first }) => void (await first.runOnConsole('networkctl reconfigure net10')),
   verify: async ({ first }) => void (await first.runOnConsole('ip -4 address show net10 permanent | grep 10.10.10.1/')),
 };
-
-export const PROOFS: readonly CorosyncProof[] = [WRONG_CABLES, LEASED_ADDRESS];

@@ -77,5 +77,3 @@ export const UNVERIFIED_ROLLBACK: CorosyncProof = {
     await resetLinkCounters(rig);
   },
 };
-
-export const PROOFS: readonly CorosyncProof[] = [STOPPED_TIMER, HARMFUL_TRIAL, UNVERIFIED_ROLLBACK];

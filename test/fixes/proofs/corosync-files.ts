@@ -167,15 +167,3 @@ export const WRONG_RING_NAMES: CorosyncProof = {
   },
   verify: expectRingNames,
 };
-
-export const PROOFS: readonly CorosyncProof[] = [
-  TYPO,
-  OTHER_CIPHER,
-  EDIT_OUTSIDE_PVE,
-  REDUNDANT_RINGS,
-  NO_QUORUM_SECTION,
-  OTHER_KEY,
-  SHORT_KEY,
-  UNKNOWN_RING_NAME,
-  WRONG_RING_NAMES,
-];

@@ -85,12 +85,3 @@ export const MISSED_CHANGE: CorosyncProof = {
     await expectHealthy(rig);
   },
 };
-
-export const PROOFS: readonly CorosyncProof[] = [
-  MASKED,
-  MAJORITY_STOPPED,
-  FORCED_QUORUM,
-  POWERED_OFF,
-  TWO_QUORUMS,
-  MISSED_CHANGE,
-];

@@ -97,5 +97,3 @@ export const LARGE_PACKETS_LOST: CorosyncProof = {
     await first.attemptOnConsole('systemctl stop messages');
   },
 };
-
-export const PROOFS: readonly CorosyncProof[] = [STATIC_NEIGHBOR, NEW_ADDRESS, FLAPPING_LINK, LARGE_PACKETS_LOST];

@@ -63,5 +63,3 @@ export const PACKAGES = [
   outdated(['unsupported-version', 'mixed-sbd'], 'sbd', '1.3.1-1'),
   outdated(['mixed-knet'], 'libknet1t64', '1.29-1'),
 ];
-
-export const PROOFS = [...MACHINES, ...PACKAGES];

@@ -66,5 +66,3 @@ export const BROKEN_TOOL: CorosyncProof = {
   verify: expectHealthy,
   restore: async ({ nodes }) => void (await runOn(nodes, MAKE_EXECUTABLE)),
 };
-
-export const PROOFS: readonly CorosyncProof[] = [NODE_NOT_ADDED, ONLY_STOPPED_NODE_ADDED, BROKEN_TOOL];

@@ -97,5 +97,3 @@ export const HEURISTICS: NetworkProof = {
   byHand: async (rig) => void (await rig.onAll(`install /usr/bin/true ${HEURISTIC}`)),
   verify: async (rig) => void (await rig.onAll('corosync-qdevice-tool -sv | grep "Heuristics result:.Pass"')),
 };
-
-export const PROOFS = [MTU, LINKS, NIC_NAMES, TOKEN, TWO_QUORUMS, HEURISTICS];

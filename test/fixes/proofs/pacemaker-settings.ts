@@ -48,5 +48,3 @@ export const FENCE_RACE: Proof<SbdCluster> = {
   provoke: (rig) => rig.start({ count: 2, sbd: 'none', quorum: 'two_node: 1' }),
   verify: (rig) => run(rig, 'crm_resource --resource power --get-parameter pcmk_delay_max | grep -x 30s'),
 };
-
-export const PROOFS = [...PROPERTIES, DLM, FENCE_RACE];

@@ -142,15 +142,3 @@ export const RUNNING_TWICE: PveProof = {
     await rig.run('hp1', TWICE.map((vmid) => `qm stop ${vmid}; rm /etc/pve/local/qemu-server/${vmid}.conf`).join('\n'));
   },
 };
-
-export const PROOFS = [
-  DISABLED_SERVICES,
-  MASKED_WATCHDOG_MUX,
-  FROZEN,
-  FROZEN_IN_MAINTENANCE,
-  NO_MANAGER,
-  DISARMED,
-  GUEST_IN_ERROR,
-  STRICT_RULE,
-  RUNNING_TWICE,
-];

@@ -94,5 +94,3 @@ export const RENAMED: PveProof = {
   restore: async (rig) =>
     void (await rig.run('hp1', 'rm -rf /etc/pve/nodes/*/qemu-server/107.conf /etc/pve/nodes/renamed')),
 };
-
-export const PROOFS = [LOOPBACK, UNRESOLVABLE, FOREIGN, OLD_ADDRESS, NEW_HOST_KEY, RENAMED];

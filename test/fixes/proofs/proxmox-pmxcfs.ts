@@ -82,5 +82,3 @@ export const DELETED: PveProof = {
   },
   verify: (rig) => rig.on.assertCluster(NODES),
 };
-
-export const PROOFS = [GAVE_UP, HANGS, STOPPED_WITH_GUEST, LOCAL_MODE, LOST_QUORUM, DELETED];

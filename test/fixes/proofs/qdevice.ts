@@ -92,10 +92,3 @@ SYSTEMCTL_SKIP_SYSV=1 systemctl enable corosync-qdevice`);
     await last.runOnConsole(`! systemctl is-enabled corosync-qdevice && ! test -e ${NODE_CERTIFICATES}`);
   },
 };
-
-export const PROOFS: readonly CorosyncProof[] = [
-  DISABLED_CLIENT,
-  QDEVICE_ON_LINK,
-  HALF_REMOVED_QDEVICE,
-  LEFTOVER_CERTIFICATES,
-];

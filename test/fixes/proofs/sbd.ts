@@ -148,5 +148,3 @@ export const QDEVICE_TIMEOUT: SbdProof = {
     await rig.onAll('systemctl is-active corosync-qdevice');
   },
 };
-
-export const PROOFS = [...WITHOUT_RESTART, ...TIMERS, ...SETTINGS, ...RESTARTS, TIE_BREAKER, QDEVICE_TIMEOUT];

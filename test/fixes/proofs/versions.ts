@@ -33,5 +33,3 @@ sed -i '/^Package: pacemaker$/,/^$/s/^Version: .*/&~1/' /var/lib/dpkg/status`);
   byHand: (rig) => install(rig, 'corosync pacemaker'),
   verify: expectSameVersions,
 };
-
-export const PROOFS: readonly CorosyncProof[] = [UNFINISHED_UPGRADE];

@@ -144,7 +144,7 @@ describe('the shared configuration', () => {
     const hung = on('db2', { 'tree-hangs': 'yes', 'tree-conf': { kind: 'late' } });
     assert.equal(see(hung).health.reset, null);
     assert.deepEqual(faultsOf(assess(read(hung, read(hung), 12_000))).slice(0, 1), [
-      'pmxcfs-hangs(watchdog-stalled node-tree-hangs)',
+      'pmxcfs-hangs(watchdog-stalled tree-hangs)',
     ]);
     const silent: Scene = () => ({ 'ha-files': haFiles({ db1: 40 }) });
     assert.deepEqual(faultsOf(see(silent)), [], 'the node may just have regained quorum');

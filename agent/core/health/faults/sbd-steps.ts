@@ -24,6 +24,7 @@ export function editSettings(host: HostFacts, wanted: Readonly<Record<string, st
     const present = `^\\s*${name}\\s*=`;
     if (value === undefined) return ['-e', `/${present}/d`];
     const line = `${name}=${/^[\w/.,:-]*$/.test(value) ? value : `"${value}"`}`.replaceAll(/[\\&|]/g, '\\$&');
+    // shellcheck skip: These are programs of sed.
     return ['-e', name in settings ? `s|${present}.*|${line}|` : `$a ${line}`];
   });
   const title = `Change ${changed.map(([name]) => name).join(', ')}`;

@@ -12,7 +12,7 @@ const listCandidates = (vmid: string): string =>
 const matchPidFile = (vmid: string): string => String.raw`'-pidfile\x00[/a-z]*/qemu-server/\K${vmid}(?=\.pid\x00)'`;
 
 /** Prints the pid of a VM, if it runs on this node. */
-export const formatVmPid = (vmid: number): string =>
+const formatVmPid = (vmid: number): string =>
   `${listCandidates(`${vmid}`)} | xargs -r grep -salP -e ${matchPidFile(`${vmid}`)} | cut -d/ -f3 | sort -u`;
 
 /** Prints the ID of each VM that runs on this node. */

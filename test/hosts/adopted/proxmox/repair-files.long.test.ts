@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { setValue } from '../../../../agent/core/conf/index.ts';
-import { ADOPT_NODE_ADDRESS_COMMAND } from '../../../../agent/core/conf/repair-advice.ts';
+import { listAddressSteps } from '../../../../agent/core/health/faults/pmxcfs-fixes.ts';
 import { must } from '../../../../electron/lab/run.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';
 import { LOCAL_CONF, NODES, SHARED_CONF } from '../../proxmox/pve-hosts.ts';
@@ -117,7 +117,8 @@ describe('the repair of the files of a Proxmox VE cluster', { skip: whyNoHosts()
     const [hp1, hp2] = cluster.nodes;
     const guide = readFileSync(join(import.meta.dirname, '../../../../agent/manual/guides/move-network.md'), 'utf8');
     const commands: string[] = guide.match(/(?<=^ {4})\S.*/gm) ?? [];
-    assert.ok(commands.includes(ADOPT_NODE_ADDRESS_COMMAND), 'the app advises what the guide does');
+    const advised = ['systemctl restart pve-cluster', ...listAddressSteps('hp1').map(({ command }) => command)];
+    assert.ok(commands.includes(advised.join(' && ')), 'the app advises what the guide does');
     await cluster.addGuests([
       { vmid: 100, node: hp1, isHa: false },
       { vmid: 101, node: hp2, isHa: true },
