@@ -3,6 +3,7 @@ import { generatedParts, type Parts } from '../agent/cli/manual/generated.ts';
 import { allPrograms } from '../agent/cli/manual/programs.ts';
 import { entryOf } from '../agent/core/health/faults/catalogue.ts';
 import { listUnprovoked } from '../test/fixes/coverage.ts';
+import { WITHOUT_PROOF } from '../test/fixes/without-proof.ts';
 import { PROCEDURE_TABLE, procedureTable } from './procedure-table.ts';
 
 const escapeCell = (text: string): string => text.replace(/[\\*<`~|_[]/g, '\\$&');
@@ -11,7 +12,16 @@ const untestedFixes = (await listUnprovoked()).map(({ fault, reason, source }) =
   const cells = [entryOf({ id: fault }).explanation, reason, source].map(escapeCell);
   return `| \`${fault}\`: ${cells.join(' | ')} |\n`;
 });
-const UNTESTED_FIXES = `\n\n| Fault | Why it is untested | Checked against |\n|---|---|---|\n${untestedFixes.join('')}\n`;
+const withoutProof = WITHOUT_PROOF.map((id) => `- \`${id}\`: ${escapeCell(entryOf({ id }).explanation)}\n`);
+const UNTESTED_FIXES = `
+
+| Fault | Why it is untested | Checked against |
+|---|---|---|
+${untestedFixes.join('')}
+No test runs the fixes of these faults either:
+
+${withoutProof.join('')}
+`;
 
 export const manualParts = (): Parts =>
   new Map([...generatedParts(allPrograms()), [PROCEDURE_TABLE, procedureTable()], ['untested fixes', UNTESTED_FIXES]]);

@@ -3,27 +3,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
 import { listProvedFaults, listUnprovoked } from '../../fixes/coverage.ts';
+import { WITHOUT_PROOF } from '../../fixes/without-proof.ts';
 
 const ids = CATALOGUE.map(({ id }) => id);
 const proved = new Set(await listProvedFaults());
 const unprovoked = await listUnprovoked();
 
-test('each proof and each unprovoked entry names a fault of the catalogue', (context) => {
-  const named = [...proved, ...unprovoked.map(({ fault }) => fault)];
-  const missing = ids.filter((id) => !named.includes(id));
+test('each entry of the catalogue has a proof, or is listed once as untested', (context) => {
   context.diagnostic(
-    `${ids.length} entries: ${proved.size} proved, ${unprovoked.length} unprovoked, ${missing.length} neither`,
+    `${ids.length} entries: ${proved.size} proved, ${unprovoked.length} unprovoked, ${WITHOUT_PROOF.length} without a proof`,
   );
-  if (missing.length > 0) context.diagnostic(`neither: ${missing.join(' ')}`);
-  assert.deepEqual(
-    named.filter((id) => !ids.includes(id)),
-    [],
-  );
-  assert.deepEqual(
-    named.filter((id, index) => named.indexOf(id) !== index),
-    [],
-    'listed as unprovoked twice, or also proved',
-  );
+  const named = [...proved, ...unprovoked.map(({ fault }) => fault), ...WITHOUT_PROOF];
+  assert.deepEqual(named.toSorted(), ids.toSorted());
 });
 
 test('an entry that cannot be provoked says why, and names its source', () => {
