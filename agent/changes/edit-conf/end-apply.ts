@@ -81,12 +81,18 @@ async function readTrialRecord({ tree }: Pick<Node, 'tree'>) {
 
 /** Rolls the open apply back. Resolves when the cluster is as healthy as before, or has had the time for that. */
 export async function rollBackApply(node: Node, author: string, reason = `${author} rolled it back`): Promise<Ending> {
+  const wasOnTrial = node.onTrial() !== null;
   const ended = await restartStoppedTimer(node, author);
   if (ended !== null) return { words: ended, health: null };
   const rollout = await lastRollout(node.tree);
   const baseline = rollout === null ? null : await readBaseline(node.tree, rollout);
-  if (!isOfConf(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, { by: author, reason })))
+  if (!isOfConf(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, { by: author, reason }))) {
+    // The app asks all nodes whose timers have stopped at once, so another one may have finished the rollback meanwhile.
+    const last = wasOnTrial ? await lastRollout(node.tree) : null;
+    if (isOfConf(last) && last.outcome?.kind === 'reverted')
+      return { words: await untilRolledBack(node, last.id), health: null };
     throw new Error('no change is in progress; there is nothing to roll back');
+  }
   node.log('notice', `${author} is rolling back corosync.conf version ${rollout.change.version}`);
   const words = await untilRolledBack(node, rollout.id);
   return baseline === null ? { words, health: null } : verifyRollback(node, { rollout, baseline }, words);
