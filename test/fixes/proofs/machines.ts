@@ -1,6 +1,6 @@
 /** The fixes of disks, names, time zones and packages that a health check advises. */
 import assert from 'node:assert/strict';
-import type { SbdCluster } from '../../hosts/fixes/sbd-cluster.ts';
+import type { SbdCluster } from '../../hosts/repair/sbd-cluster.ts';
 import type { Proof } from '../proof.ts';
 
 type MachineProof = Proof<SbdCluster>;

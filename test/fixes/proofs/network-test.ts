@@ -1,7 +1,7 @@
 /** The fixes that only the network test advises. They run on a cluster with two links. */
 import assert from 'node:assert/strict';
 import type { Finding } from '../../../agent/core/health/finding.ts';
-import type { SbdCluster } from '../../hosts/fixes/sbd-cluster.ts';
+import type { SbdCluster } from '../../hosts/repair/sbd-cluster.ts';
 import { dropping } from '../../node/provoked-faults.ts';
 import type { Proof } from '../proof.ts';
 import { clusterIdOf, finish } from '../through-app.ts';

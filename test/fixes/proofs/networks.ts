@@ -1,7 +1,7 @@
 /** The fixes of the links, votes and token timeout that a health check advises. Most are edits of corosync.conf in the app. */
 import assert from 'node:assert/strict';
 import { addLink, removeKey, setValue } from '../../../agent/core/conf/index.ts';
-import type { SbdCluster } from '../../hosts/fixes/sbd-cluster.ts';
+import type { SbdCluster } from '../../hosts/repair/sbd-cluster.ts';
 import type { Proof } from '../proof.ts';
 import { editConf } from '../through-app.ts';
 

@@ -1,6 +1,6 @@
 /** The fixes of Pacemaker's properties and fence devices that a health check advises. */
 import assert from 'node:assert/strict';
-import type { SbdCluster } from '../../hosts/fixes/sbd-cluster.ts';
+import type { SbdCluster } from '../../hosts/repair/sbd-cluster.ts';
 import type { Proof } from '../proof.ts';
 
 const run = async ({ nodes: [hp1] }: SbdCluster, script: string): Promise<void> => void (await hp1.run(script));

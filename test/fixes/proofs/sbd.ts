@@ -1,6 +1,6 @@
-/** The fixes of sbd and its timers. hosts/fixes/sbd-cluster.ts says which parts of sbd are real. */
+/** The fixes of sbd and its timers. hosts/repair/sbd-cluster.ts says which parts of sbd are real. */
 import assert from 'node:assert/strict';
-import { DISKS, type SbdCluster } from '../../hosts/fixes/sbd-cluster.ts';
+import { DISKS, type SbdCluster } from '../../hosts/repair/sbd-cluster.ts';
 import type { Proof } from '../proof.ts';
 
 type SbdProof = Proof<SbdCluster>;

@@ -1,4 +1,4 @@
-/** Shows on Proxmox VE with HA that normal work raises no alarm, and that a reset comes as announced. hosts/fixes has the other faults. */
+/** Shows on Proxmox VE with HA that normal work raises no alarm, and that a reset comes as announced. hosts/repair has the other faults. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';

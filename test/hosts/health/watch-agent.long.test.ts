@@ -158,7 +158,7 @@ for (const engine of [BUNDLED, 'corosync'] as const)
       await waitForHealthy();
     });
 
-    // hosts/fixes/fixes-agent has the remaining faults on the bundled engine.
+    // hosts/repair/fixes-agent has the remaining faults on the bundled engine.
     if (engine === BUNDLED) return;
 
     test('a frozen pmxcfs is named with the command that resumes it', async () => {
