@@ -1,5 +1,6 @@
 /** Rules that say why the engine of a node does not meet the others. */
 import { plannedChanges } from '../../conf/index.ts';
+import { quote } from '../../shell-word.ts';
 import type { EndpointFacts, PeerAnswer, PeerFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
 
@@ -17,13 +18,12 @@ export function endpointFault(facts: EndpointFacts): NodeFinding | null {
   const restarting = { title: 'Restart the cluster engine', command: restart };
   if (portOwner !== null) {
     const cause = `the program ${portOwner.program} (process ${portOwner.pid}) is using UDP port ${port}, which the cluster needs`;
+    // The command may be run much later, when the process ID belongs to another program.
+    const stop = `start-stop-daemon --stop --retry 30 --pid ${portOwner.pid} --name ${quote(portOwner.program)}`;
     return fault('ring', 'port-taken', cause, `stop it, then run "${restart}"`, {
       localFix: {
         text: `If ${portOwner.program} is a service, also give it another port or disable it, so that it does not take this one again.`,
-        steps: [
-          { title: `Stop ${portOwner.program}`, command: `start-stop-daemon --stop --retry 30 --pid ${portOwner.pid}` },
-          restarting,
-        ],
+        steps: [{ title: `Stop ${portOwner.program}`, command: stop }, restarting],
         confirmation: `The program ${portOwner.program} (process ${portOwner.pid}) may be stopped.`,
       },
     });
