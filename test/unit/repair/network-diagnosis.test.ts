@@ -216,9 +216,7 @@ test('the firewall of Proxmox VE gets a rule in its own configuration, because i
   const add = (node: string): string =>
     `pvesh create /nodes/${node}/firewall/rules --type in --source 192.0.2.0/24 --proto udp --dport 5405 --action ACCEPT --enable 1`;
   assert.deepEqual(summarize(planWith({ nftables })).slice(1), [
-    'n3: systemctl stop proxmox-firewall',
-    `n3: timeout 120 sh -c 'until ${add('n3')}; do sleep 3; done'`,
-    'n3: systemctl start proxmox-firewall',
+    `n3: (trap 'systemctl start proxmox-firewall' EXIT; systemctl stop proxmox-firewall && timeout 120 sh -c 'until ${add('n3')}; do sleep 3; done')`,
   ]);
   assert.deepEqual(summarize(planWith({}, { iptables })).slice(1), [`n1: ${add('n1')}`, `n2: ${add('n2')}`]);
 });

@@ -234,10 +234,9 @@ function findFirewallFault(own: LinkEnd, peer: LinkEnd, hook: Packet['hook']): L
     if (engineOf(own.node)?.quorum.quorate === true) return describe(service, reason, add, '');
     const advice = 'The firewall of the node and its guests is off until the node has quorum and can store the rule.';
     const retry = `timeout 120 sh -c ${quote(`until ${add}; do sleep 3; done`)}`;
-    return {
-      ...describe(service, reason, add, advice),
-      commands: [`systemctl stop ${service}`, retry, `systemctl start ${service}`],
-    };
+    // The firewall must start again even if the rule cannot be stored.
+    const command = `(trap 'systemctl start ${service}' EXIT; systemctl stop ${service} && ${retry})`;
+    return describe(service, reason, command, advice);
   };
   const iptables = isIpv6 ? 'ip6tables' : 'iptables';
   const reason = findIptablesDrop(network.firewall[iptables] ?? '', packet);
