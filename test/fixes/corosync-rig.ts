@@ -1,4 +1,4 @@
-/** What the proofs about Corosync and its hosts need from a cluster of any type, and the scripts that several of them share. */
+/** Defines the cluster interface and the shared scripts that the proofs for Corosync use. */
 import assert from 'node:assert/strict';
 import { configVersionOf, setConfigVersion } from '../../agent/core/conf/index.ts';
 import type { Finding } from '../../agent/core/health/finding.ts';

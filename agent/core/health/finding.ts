@@ -40,7 +40,7 @@ export interface Remedy {
   readonly steps?: readonly FixStep[];
   /** A statement that the administrator must confirm before Repair runs the steps. */
   readonly confirmation?: string;
-  /** Repair must not run the steps, because that is unsafe or the app cannot. It prints them instead. */
+  /** Repair only prints the steps, because running them is unsafe or needs input from the administrator. */
   readonly isManual?: true;
   /** The fix does not last across a reboot. */
   readonly isTemporary?: true;

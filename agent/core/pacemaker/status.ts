@@ -37,7 +37,7 @@ export function readSummary(text: string) {
   };
 }
 
-/** A clone has an entry for each instance, with the same id, or with the number of the instance behind a colon. */
+/** Returns one entry for each instance of a clone. The instances share an id, or are numbered as in "web:0". */
 export function readResources(
   status: Element,
   unmonitored: readonly string[] = [],

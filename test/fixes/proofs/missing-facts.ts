@@ -1,4 +1,4 @@
-/** Proofs for the entries that say what the app does not know. Each appears while that is true, and goes when it knows. */
+/** Proves the findings that report missing information. Each must disappear once the app has that information. */
 import assert from 'node:assert/strict';
 import type { Host } from '../../hosts/lab/host.ts';
 import {

@@ -74,7 +74,7 @@ export function findCoverage(
   };
 }
 
-/** Null unless a change of the fence devices covers all of these nodes. */
+/** Returns the change of the fence devices that lets them fence all these nodes, or null if there is none. */
 function coverByDevices(cluster: PacemakerCluster, nodes: readonly string[]): Remedy | null {
   const uncovered = nodes.flatMap((name) => {
     const coverage = findCoverage(cluster, name);

@@ -1,4 +1,4 @@
-/** Answers What if and may-stop for Proxmox VE from the observations of its nodes, as the status does. */
+/** Predicts where Proxmox VE recovers its HA guests, for "What if" and `pvecm may-stop`. The status uses the same prediction. */
 import { predictRecovery } from '../../../../agent/core/health/cluster/ha-recovery.ts';
 import { describeHa, type HaScene } from '../../../../agent/core/health/cluster/ha-scene.ts';
 import type { FailureForecast, NodeLoss } from '../../../../agent/core/health/failure-forecast.ts';
