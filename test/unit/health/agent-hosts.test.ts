@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setValue } from '../../../agent/core/conf/edits.ts';
 import { setConfigVersion } from '../../../agent/core/conf/index.ts';
+import { fault } from '../../../agent/core/health/node/fault.ts';
 import { isProxmox } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import type { Answer } from '../../../agent/core/health/readers/sections.ts';
@@ -83,6 +84,24 @@ test('the rules for keys and units fire on a host with our agent', () => {
   assert.deepEqual(idsOf(hostOf(1), hostOf(2), hostOf(3, masked('ringmaster-pmxcfs'))), ['masked']);
   // The bundled engine does not need Corosync.
   assert.deepEqual(idsOf(hostOf(1), hostOf(2), hostOf(3, masked('corosync'))), []);
+});
+
+test('reboot safety is unknown for a node whose pmxcfs does not start, and passes for one that was only stopped', () => {
+  const answersWith = (id: string): string[] | undefined => {
+    const told = { ...reportOf(3, [3]), findings: [fault('engine', id, 'pmxcfs is not running')] };
+    const files = {
+      'host-names': '',
+      units: 'Id=ringmaster-pmxcfs.service\nLoadState=loaded\nUnitFileState=enabled\n',
+    };
+    const others = [1, 2].map((local) => hostOf(local, files, reportOf(local, [1, 2])));
+    const { checks } = view(...others, hostOf(3, { ...files, ...UNMOUNTED }, told)).health;
+    return checks
+      .find((check) => check.id === 'reboot')
+      ?.results.map(({ answer, subjects }) => `${answer} ${subjects.join()}`);
+  };
+  for (const id of ['database-damaged', 'failed', 'starting'])
+    assert.deepEqual(answersWith(id), ['unknown db3', 'yes db1,db2']);
+  assert.deepEqual(answersWith('stopped'), ['yes db1,db2,db3']);
 });
 
 test('files that were read before the agent reported a change are unknown until they are read again', () => {

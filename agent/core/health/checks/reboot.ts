@@ -104,20 +104,33 @@ function checkUnits(live: readonly LiveNode[], main: string | null): Finding[] {
 const isVerified = ({ observation: { diskConf, hostNames, keyDigest, units } }: LiveNode): boolean =>
   [diskConf, hostNames, keyDigest, units].every((fact) => fact !== undefined && fact.state !== 'unreadable');
 
+/** The faults that a node reports while one of its programs exits at each start, or has yet to start. */
+const FAILED_STARTS = ['database-damaged', 'failed', 'starting', 'not-mounted', 'port-taken'];
+
+/** A reboot may end such a failure or repeat it. A service that was only stopped starts again. */
+function hasFailedService({ faults, observation }: LiveNode): boolean {
+  if (hasAgent(observation)) return faults.some(({ id }) => FAILED_STARTS.includes(id));
+  return ['corosync', 'pve-cluster', 'pacemaker'].some(
+    (unit) => valueOf(observation.units)?.[unit]?.state === 'failed',
+  );
+}
+
 export const probeReboot: Probe = (facts) => {
   const live = listLiveNodes(facts);
   const main = findMainUnit(live);
-  const verified = namesOf(live.filter(isVerified));
+  const failed = namesOf(live.filter(hasFailedService));
+  const verified = namesOf(live.filter(isVerified)).filter((name) => !failed.includes(name));
   const isManual = isStartedByHand(live, main);
   return [
     ...checkNames(facts, live),
     ...(isManual ? [] : checkUnits(live, main)),
     ...answerFor('reboot', 'yes', isManual ? [] : verified),
     ...answerFor('reboot', 'off', isManual && main === 'corosync' ? verified : [], 'No node starts Corosync at boot.'),
+    ...answerFor('reboot', 'unknown', failed, 'A cluster service has failed, or has not started.'),
     ...answerFor(
       'reboot',
       'unknown',
-      namesOf(facts.nodes).filter((name) => !verified.includes(name)),
+      namesOf(facts.nodes).filter((name) => !verified.includes(name) && !failed.includes(name)),
     ),
   ];
 };
