@@ -3,7 +3,7 @@ import { USE_DIAGNOSIS, USE_REPAIR } from '../conf/repair-advice.ts';
 import { withEffects, type Finding } from '../health/finding.ts';
 import { STORE_FAILED } from '../health/node/store-fault.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import { toCause } from './fixes.ts';
+import { dependsOnKeptData, toCause } from './fixes.ts';
 import type { RepairCause, RepairPlan } from './plan-types.ts';
 import { listSecondCopyStops } from './second-copies.ts';
 
@@ -37,7 +37,8 @@ export function withAssessedCauses(
   const causes = findings.flatMap((finding): RepairCause | [] => {
     const { id, remedy, severity, subjects = [] } = finding;
     const isRoot = ROOT_CAUSES.has(id) || isOutage(finding);
-    if (severity === 'info' || remedy?.steps?.length || (isExplained && !isRoot)) return [];
+    const isSplit = dependsOnKeptData(finding);
+    if (severity === 'info' || (remedy?.steps?.length && !isSplit) || (isExplained && !isRoot)) return [];
     // Resources wait for the fencing of a missing node.
     if (id === 'ha-not-running' && kinds.includes('unreachable')) return [];
     // While the nodes have different data, the copy that must stop depends on the data that the plan keeps.
@@ -45,6 +46,11 @@ export function withAssessedCauses(
     const cause = { ...toCause(finding), commands: commands ?? [] };
     if (id === 'running-twice' ? commands === null : hasOwnSteps && !isOutage(finding))
       return { ...cause, advice: null };
+    if (isSplit)
+      return {
+        ...cause,
+        advice: 'Two copies can corrupt shared data. The data that you keep decides which copy stays.',
+      };
     const advice = cause.advice
       ?.replace(USE_REPAIR, '')
       .replace(USE_DIAGNOSIS, 'No known cause was found on the nodes.')

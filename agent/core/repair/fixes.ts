@@ -37,6 +37,9 @@ const SYMPTOMS: readonly CauseKind[] = ['service-stopped', 'service-hung', 'netw
 
 const stepsOf = ({ remedy }: Finding) => remedy?.steps ?? [];
 
+/** In a split cluster, the copy that must stop follows the choice in the dialog. assessed-causes.ts adds that cause. */
+export const dependsOnKeptData = ({ fix, id }: Finding): boolean => id === 'running-twice' && fix === 'commands';
+
 const isEffect = ({ check }: Finding): boolean => check === 'recovery' || check === 'workloads';
 
 /** The plan would be outdated after this fix, or would overtake what the administrator has confirmed. */
@@ -77,7 +80,7 @@ export function withFixes(
     stepsOf(found).every(({ node }) => logins.has(node));
   const liveKeys = findings.map(findingKey);
   const all = [...findings, ...news.filter((found) => !liveKeys.includes(findingKey(found)))]
-    .filter((found) => stepsOf(found).length > 0)
+    .filter((found) => stepsOf(found).length > 0 && !dependsOnKeptData(found))
     .sort((a, b) => rankOf(a) - rankOf(b));
   const hasOwnSteps = plan.steps.length > 0;
   const isDisturbed = plan.causes.some(({ kind }) => kind === 'network' || kind === 'service-hung');

@@ -1,21 +1,24 @@
 /** Guests and resources that run twice: which copy must stop. */
-import { valueOf, type PacemakerResource } from '../health/observation/observation.ts';
+import { listReporters } from '../health/cluster/identify.ts';
+import { rankPartitions } from '../health/cluster/partitions.ts';
+import { formatForceStop, listResourceStops, listUnmanaged } from '../health/faults/split-copies.ts';
 import { formatGuestStop } from '../health/readers/proxmox-guests.ts';
-import { quote } from '../shell-word.ts';
 import { isStray, type ClusterEvidence, type RepairHost } from './evidence.ts';
 import { findGuestOwners, listOwnGuests } from './guests.ts';
-import { isRunning, isQuorate, memberIdsOf, guestsOf, nameOf, hasMember, engineOf } from './host.ts';
+import { isIn, isRunning, isQuorate, memberIdsOf, guestsOf, nameOf, hasMember, engineOf } from './host.ts';
 import type { ManualCommand, RepairPlan } from './plan-types.ts';
 
 /** The node whose config.db or CIB stays in effect. A database in local mode has quorum of its own, and no authority. */
 function findKeeper(evidence: ClusterEvidence, plan: RepairPlan): RepairHost | undefined {
   const kept = plan.nodes.find(({ name }) => name === plan.keepData?.selected)?.hostId;
+  const [best] = rankPartitions(listReporters(evidence.hosts.filter((node) => !isStray(node, evidence))));
   const rank = (node: RepairHost): number[] =>
     [
       node.id === kept,
       evidence.kind !== 'proxmox' || node.store !== null,
       !node.isLocalMode,
       isQuorate(node),
+      best?.quorate === true && isIn(best, node),
       memberIdsOf(node).length,
       node.store?.counter ?? 0,
     ].map(Number);
@@ -36,32 +39,22 @@ function stopGuestCopies(ids: readonly string[], keeper: RepairHost, evidence: C
   );
 }
 
-/** Pacemaker does not stop these, neither at its own shutdown nor after a refresh. */
-function listUnmanaged({ observation }: RepairHost, ids: readonly string[]): PacemakerResource[] {
-  const { isPaused = false, resources = [] } = valueOf(observation.pacemaker) ?? {};
-  return resources.filter(
-    ({ id, isManaged, state }) => ids.includes(id) && (isPaused || !isManaged || state === 'blocked'),
-  );
-}
-
-const forceStop = ({ id }: PacemakerResource): string => `crm_resource --resource ${quote(id)} --force-stop`;
-
 function stopResourceCopies(ids: readonly string[], keeper: RepairHost, { hosts }: ClusterEvidence): ManualCommand[] {
   const others = hosts.filter(
     (node) => isRunning(node, 'pacemaker') && !hasMember(keeper, engineOf(node)?.localNode ?? 0),
   );
   if (others.length > 0)
     return others.flatMap((node) =>
-      [...listUnmanaged(node, ids).map(forceStop), 'systemctl stop pacemaker'].map((command) => ({
+      listResourceStops({ name: nameOf(node), observation: node.observation }, ids).map(({ command }) => ({
         where: nameOf(node),
         command,
       })),
     );
   // Within one partition no copy has precedence, so the administrator chooses the node.
   return [
-    ...listUnmanaged(keeper, ids).map((resource) => ({
+    ...listUnmanaged(keeper.observation, ids).map((resource) => ({
       where: resource.nodes.join(' or '),
-      command: forceStop(resource),
+      command: formatForceStop(resource),
     })),
     { where: nameOf(keeper), command: 'crm_resource --refresh' },
   ];
@@ -81,6 +74,6 @@ export function listSecondCopyStops(
     return stops.length > 0 && manual.length === 0 ? null : manual;
   }
   const joinsNodes = plan.steps.some(({ action }) => action.kind === 'wait-for-members');
-  const isManaged = evidence.hosts.every((node) => listUnmanaged(node, ids).length === 0);
+  const isManaged = evidence.hosts.every(({ observation }) => listUnmanaged(observation, ids).length === 0);
   return joinsNodes && isManaged ? null : stopResourceCopies(ids, keeper, evidence);
 }

@@ -40,7 +40,7 @@ export async function checkCluster(fleet: Fleet, clusterId: string, ignoresOpera
 
 async function examine(
   fleet: Fleet,
-  { engine, facts, members }: ClusterView,
+  { engine, facts, islands, members }: ClusterView,
   node: ClusterMember,
 ): Promise<Result<ExaminedNode, string>> {
   if (node.hostId === null) return err('it is not in the list of hosts');
@@ -63,20 +63,29 @@ async function examine(
     members,
     hasAgent: hasAgent(observation),
     usesCorosync: engine === 'corosync',
-    mayHaveLinkDown: facts.linksDown.length > 0,
+    mayHaveLinkDown: facts.linksDown.length > 0 || islands.length > 1,
   };
   const questions = [...(isUnwatched ? OF_SIMULATED : []), ...questionsFor(subject)];
   // A script that hangs in /etc/pve must not block the session that watches the host.
   const watcher = hasHungMount(observation) || subject.hasAgent ? null : host.watcher;
   const told =
     capture !== null
-      ? ok({ answers: capture.answers('check', questions), clock: null, whyNoClock: 'a capture cannot compare clocks' })
+      ? ok({ answers: readCaptured(capture, questions), clock: null, whyNoClock: 'a capture cannot compare clocks' })
       : await (watcher === null ? askNode((script) => open(ssh, script), questions) : askWatched(watcher, questions));
   if (!told.ok) return told;
   const whole = isUnwatched
     ? withAgentFacts(readObservation(told.value.answers, Date.now()), observation, true)
     : observation;
   return ok({ id: host.id, name: node.name, observation: withOnDemandFacts(whole, subject, told.value) });
+}
+
+/** A capture has the routes and the firewall only once, among the answers for the repair. */
+function readCaptured(
+  capture: NonNullable<RemoteHost['capture']>,
+  questions: readonly Question[],
+): NodeAnswers['answers'] {
+  const ofNetwork = questions.filter(({ name }) => name.startsWith('network-'));
+  return new Map([...capture.answers('check', questions), ...capture.answers('repair', ofNetwork)]);
 }
 
 /** With env, the long-lived shell does not use a path that it has remembered. */

@@ -28,6 +28,21 @@ describe('a capture', () => {
     assert.deepEqual([app.snapshot().hosts, app.snapshot().clusters, readdirSync(directory)], [[], [], []]);
   });
 
+  test('with a link that is down has the same network commands in its health check and in its repair', async (context) => {
+    const { app, open } = openApp(context);
+    const drop = '*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp -m udp --dport 5406 -j DROP\nCOMMIT';
+    const id = await open(
+      readSample('proxmox')
+        .replace(/(?<=node2\.link1\.connected \(u8\) = )1/, '0')
+        .replace(/(?<=begin repair\/network-iptables\n)/, drop),
+    );
+    const found = clustersOf(app)[0]?.checkup.last?.findings.find((finding) => finding.id === 'link-down');
+    const printed = found?.remedy?.steps?.map(({ command, node }) => ({ where: node, command }));
+    const { causes } = await app.api.planRepair(id, {});
+    assert.match(printed?.[0]?.command ?? '', /^iptables -I INPUT .*5406/);
+    assert.deepEqual(printed, causes.find(({ kind }) => kind === 'network')?.commands);
+  });
+
   test('of a broken Pacemaker cluster has the commands of its repair, and runs none', async (context) => {
     const { app, open } = openApp(context);
     const id = await open(readSample('pacemaker'));

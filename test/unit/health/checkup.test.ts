@@ -12,9 +12,11 @@ import { leftFlagsScript } from '../../../agent/core/ceph/noout.ts';
 import { newConf, setValue } from '../../../agent/core/conf/index.ts';
 import { uncheckedWords, verdictWords, type Checkup } from '../../../agent/core/health/checkup/checkup.ts';
 import { flappingLinks, type LinkEnd } from '../../../agent/core/health/cluster/flaps.ts';
+import { withEffects } from '../../../agent/core/health/finding.ts';
 import { questionsFor } from '../../../agent/core/inspect/checkup/questions.ts';
 import { foundIn } from '../../node/provoked-faults.ts';
 import { CephNode, osdDump } from '../ceph/ceph-node.ts';
+import { partition } from '../adopted/recorded-cluster.ts';
 import { checked, CMAP, CONF, ids, listed, NOW_MS, recorded, STATS, type Answers } from './checked-cluster.ts';
 
 const listIds = (length: number): number[] => Array.from({ length }, (_, index) => 100 + index);
@@ -426,6 +428,29 @@ test('a link that is down has the cause and the command that Repair shows', () =
     [fix, remedy?.steps?.map(({ command, node }) => `${node}: ${command}`)],
     ['commands', ['db1: iptables -I INPUT -p udp -s 10.243.114.0/24 --dport 5405 -j ACCEPT']],
   );
+});
+
+test('a node that is cut off has the cause and the command that Repair shows, unless its quorum is forced', () => {
+  const DROP = '*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp -m udp --dport 5405 -j DROP\nCOMMIT';
+  const adviseWith = (expectedVotes: number) =>
+    checked((id) => ({
+      quorum: id === 1 ? partition([1], expectedVotes) : partition([2, 3], 3, id),
+      stats: id === 1 ? STATS.replace(/(node[23]\.link0\.connected \(u8\) = )1/g, '$10') : STATS,
+      'network-nics': '4: vmbr0: <UP,LOWER_UP> mtu 1500',
+      'network-sockets': `UNCONN 0 0 10.243.114.${id}:5405 0.0.0.0:* users:(("corosync",pid=9,fd=27))`,
+      ...(id === 1 && { 'network-iptables': DROP }),
+    }))
+      .findings.flatMap(withEffects)
+      .find(({ id }) => id === 'node-absent')?.remedy ?? assert.fail();
+  const { steps, text } = adviseWith(3);
+  assert.match(text, /^The firewall drops incoming packets to UDP port 5405 on db1\. /);
+  assert.deepEqual(
+    steps?.map(({ command, node }) => `${node}: ${command}`),
+    ['db1: iptables -I INPUT -p udp -s 10.243.114.0/24 --dport 5405 -j ACCEPT'],
+  );
+  const forced = adviseWith(1);
+  assert.match(forced.text, /^The firewall drops .* on db1\. Do not fix the network yet/);
+  assert.equal(forced.steps, undefined);
 });
 
 test('the advice to add a QDevice has a button only where the app can add one', () => {

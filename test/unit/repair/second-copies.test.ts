@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { finding } from '../../../agent/core/health/finding.ts';
 import type { PacemakerResource, PacemakerStatus } from '../../../agent/core/health/observation/observation.ts';
+import { known } from '../../../agent/core/health/observation/observation.ts';
 import { formatGuestStop } from '../../../agent/core/health/readers/proxmox-guests.ts';
 import { withAssessedCauses } from '../../../agent/core/repair/assessed-causes.ts';
 import type { StoreEvidence } from '../../../agent/core/repair/evidence.ts';
+import { withFixes } from '../../../agent/core/repair/fixes.ts';
 import type { RepairRequest } from '../../../agent/core/repair/plan-types.ts';
 import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 import type { HostChange } from './simulated-host.ts';
@@ -110,4 +112,52 @@ test('a resource that Pacemaker does not manage is stopped through its agent', (
     );
   const paused = splitOff(() => ({ pacemaker: statusWith({ nodes }, true) }));
   assert.deepEqual(listCommands(cluster, 'web', paused), [`n3: ${forceStop}`, 'n3: systemctl stop pacemaker']);
+});
+
+/** The commands of the finding, and those of each cause that Repair makes of it. */
+function compareCommands(cluster: SimulatedCluster, change: HostChange, request: RepairRequest = {}): string[][] {
+  const evidence = cluster.evidence(change);
+  const { allFindings, findings } = evidence.assessment;
+  const sources = { findings: allFindings, news: [], logins: new Map() };
+  const fixed = withFixes(cluster.plan(request, evidence), sources, request, evidence);
+  const causes = withAssessedCauses(fixed, findings, evidence).causes.filter(
+    (cause) => cause.finding?.id === 'running-twice',
+  );
+  const { steps = [] } = findings.find(({ id }) => id === 'running-twice')?.remedy ?? assert.fail();
+  return [
+    steps.map(({ command, node }) => `${node}: ${command}`),
+    ...causes.map(({ commands = [] }) => commands.map(({ command, where }) => `${where}: ${command}`)),
+  ];
+}
+
+test('in a split Pacemaker cluster the finding has the commands of Repair, also when the partitions are equal', () => {
+  for (const size of [2, 3]) {
+    const cluster = new SimulatedCluster('pacemaker', size);
+    const last = `n${size}`;
+    cluster.node(size - 1).network = 1;
+    cluster.node(size - 1).store.counter = 900;
+    const change: HostChange = ({ hostname, ring }) => ({
+      ring: ring && { ...ring, isQuorate: true },
+      pacemaker: statusWith({ nodes: [hostname === last ? last : 'n1'] }, true),
+    });
+    const stops = [`${last}: crm_resource --resource web --force-stop`, `${last}: systemctl stop pacemaker`];
+    assert.deepEqual(compareCommands(cluster, change), [stops, stops]);
+  }
+});
+
+test('in a split Proxmox VE cluster the finding has the commands of Repair, until another config.db is chosen', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  cluster.node(2).network = 1;
+  const change: HostChange = (node) => {
+    const owner = node.hostname === 'n3' ? 'n3' : 'n1';
+    const pmxcfsView = known({ nodeName: node.hostname, changes: 1, cluster: { isQuorate: true }, nodes: [] }, 0);
+    return {
+      guests: node.hostname === owner ? ['vm:100'] : [],
+      ring: node.ring && { ...node.ring, isQuorate: true },
+      store: storeOf(owner, owner === 'n3' ? 900 : 1),
+      observation: { guestOwners: known({ 'vm:100': owner }, 0), pmxcfsView },
+    };
+  };
+  assert.deepEqual(compareCommands(cluster, change), [[`n3: ${STOP}`], [`n3: ${STOP}`]]);
+  assert.deepEqual(compareCommands(cluster, change, { keepDataOf: 'n3' }).slice(1), [[`n1: ${STOP}`]]);
 });

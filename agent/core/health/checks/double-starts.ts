@@ -4,6 +4,7 @@ import { isOrAre } from '../../counted.ts';
 import { reportFault } from '../faults/fault.ts';
 import { findDoubleStarts, listPlacements, listAgentGuests } from '../cluster/workloads.ts';
 import { stopSecondGuests } from '../faults/second-guests.ts';
+import { stopCopiesOutside } from '../faults/split-copies.ts';
 import { RUNNING_TWICE } from './ha-faults.ts';
 import { stopSecondCopies } from './pacemaker-fixes.ts';
 import { answerFor, type Probe } from './check.ts';
@@ -29,6 +30,7 @@ const reportDoubleStarts: Probe = (facts) =>
       remedy:
         stopSecondGuests(facts, all) ??
         stopSecondCopies(facts, all) ??
+        stopCopiesOutside(facts, all) ??
         'Two copies can corrupt shared data. Decide which copy to keep, and stop the other one or power off its node.',
     });
   });

@@ -7,6 +7,7 @@ import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { findWatchdogStall } from '../cluster/proxmox-node.ts';
 import { quoteOutage } from '../cluster/tool-output.ts';
 import { linkSubject } from '../faults/links.ts';
+import { explainSplit } from '../link-causes/explain-link.ts';
 import { answerFor, type Probe } from './check.ts';
 import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
 import { isQuorumUnknown } from '../faults/missing-facts.ts';
@@ -136,19 +137,23 @@ function checkNodes(facts: Facts): ReturnType<Probe> {
       ({ name, nodeId }) =>
         name === wanted && facts.partitions.slice(1).some(({ nodeIds }) => nodeIds.includes(nodeId)),
     );
-  const report = (names: readonly string[], severity: Severity): Finding =>
-    reportFault(NODE_ABSENT, {
+  const report = (names: readonly string[], severity: Severity): Finding => {
+    const cause = names.every(isCutOff) ? explainSplit(facts, names) : null;
+    return reportFault(NODE_ABSENT, {
       message: `${listed(names)} ${isOrAre(names)} ${names.every(isCutOff) ? 'cut off from the other nodes' : 'offline'}.`,
       severity,
       nodes: names,
       evidence: [
         ...showVotes(cluster),
+        ...(cause?.evidence ?? []),
         ...listLiveNodes(facts)
           .filter(({ name }) => names.includes(name))
           .flatMap(quoteOutage),
       ],
       ...(names.every(isCutOff) ? CUT_OFF : { remedy }),
+      ...(cause && { remedy: cause.remedy }),
     });
+  };
   return [
     ...answerFor('quorum', 'yes', namesOf(member)),
     ...answerFor('quorum', 'off', namesOf(planned), 'The node is in standby, or is being changed.'),

@@ -1,21 +1,28 @@
-/** Gives the finding of a link that is down the cause and the commands that Repair shows, once a health check has read the networks. Pure. */
+/** Gives the finding of a broken link or a node that is cut off the cause and the commands that Repair shows, once a health check has read the networks. Pure. */
+import { USE_DIAGNOSIS } from '../../conf/repair-advice.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listAnswering } from '../cluster/hosts.ts';
+import { rankPartitions } from '../cluster/partitions.ts';
 import type { Evidence, Remedy } from '../finding.ts';
 import { addressesOf, clusterConfOf, runningKeysOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { CHECKS, GUESSES } from './checks.ts';
 import type { LinkNode } from './evidence.ts';
-import { findLinkCauses } from './find-causes.ts';
+import { findLinkCauses, type LinkCause } from './find-causes.ts';
 
-/** Null without these facts, or without a known cause. */
-export function explainLink(facts: Facts, link: number): { evidence: Evidence[]; remedy: Remedy } | null {
+interface Explanation {
+  readonly evidence: Evidence[];
+  readonly remedy: Remedy;
+}
+
+/** Empty without the facts of a health check. `nodeIds`: the nodes whose links are examined. */
+function listCauses(facts: Facts, nodeIds: readonly number[], isWanted: (cause: LinkCause) => boolean): LinkCause[] {
   const hosts = listAnswering(facts).filter(({ observation }) => observation.network?.state === 'known');
   const text = hosts[0] && clusterConfOf(hosts[0].observation);
-  if (!text) return null;
+  if (!text) return [];
   const nodes = hosts.flatMap(({ nodeId, observation }): LinkNode | [] => {
     const node = facts.nodes.find((listed) => listed.nodeId === nodeId);
-    if (node?.state !== 'member') return [];
+    if (node === undefined || !nodeIds.includes(node.nodeId)) return [];
     const lookups = valueOf(observation.lookups) ?? [];
     return {
       nodeId: node.nodeId,
@@ -28,18 +35,43 @@ export function explainLink(facts: Facts, link: number): { evidence: Evidence[];
       network: valueOf(observation.network),
     };
   });
-  const causes = [CHECKS, GUESSES]
-    .map((checks) => findLinkCauses(text, nodes, checks).causes.filter((cause) => cause.link === link))
-    .find(({ length }) => length > 0);
-  if (causes === undefined) return null;
-  const steps = causes.flatMap(({ commands }) =>
+  const found = [CHECKS, GUESSES].map((checks) => findLinkCauses(text, nodes, checks).causes.filter(isWanted));
+  return found.find(({ length }) => length > 0) ?? [];
+}
+
+/** When such partitions meet, the wrong data may win, or a second quorum may form. Only Repair reads enough to prevent that. */
+const isContested = ({ partitions }: Facts): boolean =>
+  partitions.length > 1 &&
+  rankPartitions(partitions.flatMap(({ reporters }) => reporters)).some(
+    ({ hasMajority, quorate }, index) => quorate && (index > 0 || !hasMajority),
+  );
+
+function explain(facts: Facts, causes: readonly LinkCause[]): Explanation | null {
+  if (causes.length === 0) return null;
+  const evidence = causes.flatMap((cause) => cause.evidence);
+  if (isContested(facts)) {
+    const warning = `Do not fix the network yet: quorum is forced, or two partitions have it, so some nodes may have to stop first. ${USE_DIAGNOSIS} It lists all commands in a safe order.`;
+    return { evidence, remedy: { text: [...causes.map(({ title }) => `${title}.`), warning].join(' ') } };
+  }
+  const steps = causes.flatMap(({ commands, link }) =>
     commands.map(({ command, where }) => ({ node: where, title: `Restore link ${link}`, command })),
   );
-  return {
-    evidence: causes.flatMap(({ evidence }) => evidence),
-    remedy: {
-      text: causes.map(({ advice, title }) => `${title}. ${advice}`).join(' '),
-      ...(steps.length > 0 && { steps, isManual: true }),
-    },
-  };
+  const text = [...new Set(causes.map(({ advice, title }) => `${title}. ${advice}`))].join(' ');
+  return { evidence, remedy: { text, ...(steps.length > 0 && { steps, isManual: true }) } };
+}
+
+/** Null without a known cause. */
+export function explainLink(facts: Facts, link: number): Explanation | null {
+  const members = facts.nodes.flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : []));
+  return explain(
+    facts,
+    listCauses(facts, members, (cause) => cause.link === link),
+  );
+}
+
+/** For nodes that run in another partition than the main one. Null without a known cause. */
+export function explainSplit(facts: Facts, names: readonly string[]): Explanation | null {
+  const running = facts.partitions.flatMap(({ nodeIds }) => nodeIds);
+  const isOwn = ({ pairs }: LinkCause): boolean => pairs.flat().some((name) => names.includes(name));
+  return explain(facts, listCauses(facts, running, isOwn));
 }

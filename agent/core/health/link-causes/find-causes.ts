@@ -9,9 +9,12 @@ import type { LinkNode } from './evidence.ts';
 
 const DEFAULT_PORT = 5405;
 
-interface LinkCause {
+export interface LinkCause {
   readonly link: number;
+  /** The nodes that have the fault. */
   readonly nodes: readonly string[];
+  /** The two ends of each connection that it breaks. */
+  readonly pairs: readonly (readonly string[])[];
   /** A sentence without its full stop. */
   readonly title: string;
   readonly evidence: readonly Evidence[];
@@ -101,7 +104,9 @@ export function findLinkCauses(text: string, members: readonly LinkNode[], check
         .map((b) => ({ link, ends: [a, b], faults: findFirstFaults(a, b, ends, checks) })),
     );
   });
-  const faults = pairs.flatMap(({ faults: found, link }) => found.map((item) => ({ ...item, link })));
+  const faults = pairs.flatMap(({ ends, faults: found, link }) =>
+    found.map((item) => ({ ...item, link, pair: ends.map(({ name }) => name) })),
+  );
   const causes = [...Map.groupBy(faults, ({ fault, link }) => `${link} ${fault.title}`).values()].flatMap(
     ([first, ...others]): LinkCause | [] => {
       if (first === undefined) return [];
@@ -112,6 +117,7 @@ export function findLinkCauses(text: string, members: readonly LinkNode[], check
       return {
         link: first.link,
         nodes,
+        pairs: [first, ...others].map(({ pair }) => pair),
         title: `${first.fault.title} on ${listed(nodes)}`,
         evidence: perNode.map(({ end, fault }) => ({ node: end.name, text: fault.evidence })),
         advice: first.fault.advice,
