@@ -1,6 +1,6 @@
 /** The faults of our agent in which Corosync takes part. */
 import { deletedAgent, reinstalled } from './agent-members.ts';
-import { onThirdNode } from './agent-services.ts';
+import { damagedDatabase, frozenPmxcfs, onThirdNode } from './agent-services.ts';
 
 export const PROOFS = [
   onThirdNode(
@@ -14,6 +14,8 @@ pvecm conf apply --yes /root/next.conf && rm -r /var/log/cluster`,
         void (await nodes[0].runOnConsole("sed '/logfile: /d' /etc/pve/corosync.conf | pvecm conf apply --yes -")),
     },
   ),
+  frozenPmxcfs,
+  damagedDatabase,
   deletedAgent('node-trouble'),
   reinstalled,
 ];

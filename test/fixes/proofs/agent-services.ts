@@ -92,17 +92,21 @@ const writesOnBothSides: AgentProof = {
   verify: async ({ nodes }) => void (await nodes[1].runOnConsole('cat /etc/pve/forced /etc/pve/majority')),
 };
 
+export const frozenPmxcfs = onThirdNode('node-silent', `systemctl kill --signal=STOP ${PMXCFS}`, {
+  restore: async ({ nodes }) => void (await nodes[2].attemptOnConsole(`systemctl kill --signal=CONT ${PMXCFS}`)),
+});
+
+export const damagedDatabase = onThirdNode(
+  'node-database-damaged',
+  `systemctl stop ${PMXCFS} && cd ${TREE} && rm -f config.db-wal &&
+dd status=none if=/dev/urandom of=config.db bs=4096 count=2 conv=notrunc && systemctl start --no-block ${PMXCFS}`,
+);
+
 export const PROOFS = [
   [backupFailed, broadcastAddress],
-  onThirdNode('node-silent', `systemctl kill --signal=STOP ${PMXCFS}`, {
-    restore: async ({ nodes }) => void (await nodes[2].attemptOnConsole(`systemctl kill --signal=CONT ${PMXCFS}`)),
-  }),
+  frozenPmxcfs,
   onThirdNode('node-failed', `systemctl stop ${PMXCFS}`),
-  onThirdNode(
-    'node-database-damaged',
-    `systemctl stop ${PMXCFS} && cd ${TREE} && rm -f config.db-wal &&
-dd status=none if=/dev/urandom of=config.db bs=4096 count=2 conv=notrunc && systemctl start --no-block ${PMXCFS}`,
-  ),
+  damagedDatabase,
   onThirdNode(
     'node-port-taken',
     `systemctl stop ${PMXCFS} && systemd-run --quiet --collect --unit=hold-port ${HOLD_PORT.replaceAll('$', '$$$$')} && sleep 1 && systemctl start ${PMXCFS}`,

@@ -26,7 +26,7 @@ async function expectVotes(rig: CorosyncRig): Promise<void> {
   await runOn(rig.nodes, allVote(rig));
 }
 
-async function ensureQDevice(rig: CorosyncRig): Promise<void> {
+export async function ensureQDevice(rig: CorosyncRig): Promise<void> {
   const { app, first, last, type } = rig;
   const server = serverOf(rig);
   if ((await first.runOnConsole(`cat ${CONF}`)).includes('device {')) return;

@@ -33,19 +33,24 @@ export interface Session {
   readonly last: Host;
 }
 
+/** A cluster of another test file can provide this much. */
+type BorrowedSession = Pick<Session, 'app' | 'first' | 'last'> & {
+  readonly cluster: Pick<RepairedCluster, 'nodes' | 'works'>;
+};
+
 const NODE_CERTIFICATES = '/etc/corosync/qdevice/net/nssdb';
 const LINKS_UP = '! corosync-cfgtool -s | grep -q disconnected';
 
 const runOn = (hosts: readonly Host[], script: string): Promise<string[]> =>
   Promise.all(hosts.map((host) => host.runOnConsole(script)));
 
-async function expectHealthy({ nodes, works }: RepairedCluster): Promise<void> {
+async function expectHealthy({ nodes, works }: BorrowedSession['cluster']): Promise<void> {
   const hasAll = `corosync-quorumtool -s | grep -q '^Nodes: *${nodes.length}$'`;
   await runOn(nodes, waitFor(`{ ${hasAll} && ${LINKS_UP} && ${works}; } > /dev/null 2>&1`, 180));
 }
 
 /** The Corosync of the first node runs through the whole repair. */
-async function keepsRunning({ cluster, first }: Session, repair: () => Promise<unknown>): Promise<void> {
+async function keepsRunning({ cluster, first }: BorrowedSession, repair: () => Promise<unknown>): Promise<void> {
   const pid = await first.runOnConsole('pidof corosync');
   await repair();
   await expectHealthy(cluster);
@@ -114,7 +119,7 @@ export async function breakNetwork({ app, cluster, last }: Session): Promise<voi
 }
 
 /** The cluster has a QDevice on `server`, which is in the app's host list. */
-export async function replaceQnetdCa(session: Session, server: Host): Promise<void> {
+export async function replaceQnetdCa(session: BorrowedSession, server: Host): Promise<void> {
   const { app, cluster, last } = session;
   const allVote = waitFor(`corosync-quorumtool -s | grep -c ' A,V,' | grep -qx ${cluster.nodes.length}`, 90);
   await last.runOnConsole(allVote);

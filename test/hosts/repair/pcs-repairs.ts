@@ -12,6 +12,8 @@ import {
   waitUntilHealthy,
   type CorosyncRig,
 } from '../../fixes/corosync-rig.ts';
+import { ensureQDevice } from '../../fixes/proofs/qdevice.ts';
+import { replaceQnetdCa } from '../adopted/repair-causes.ts';
 import type { Host } from '../lab/host.ts';
 import { PASSWORD } from '../pcs-cluster.ts';
 
@@ -38,11 +40,23 @@ export function testPcsRepairs(getRig: () => CorosyncRig): void {
     await runOn(nodes, 'corosync-cmapctl -g runtime.config.totem.max_messages | grep -w 19');
   });
 
-  test('a rebuilt node comes back, and pcs reaches it in both directions', async () => {
+  test('the QDevice server has a new CA, and then one node loses its certificates', async () => {
+    const rig = getRig();
+    const { first, last, qnetd = assert.fail(), repair } = rig;
+    await ensureQDevice(rig);
+    try {
+      await replaceQnetdCa({ app: repair, cluster: rig, first, last }, qnetd);
+    } finally {
+      await first.runOnConsole('pcs quorum device remove');
+    }
+    await waitUntilHealthy(rig);
+  });
+
+  test('a rebuilt node comes back by clicks in the page, and pcs reaches it in both directions', async () => {
     const rig = getRig();
     const { first, last, repair } = rig;
     await last.runOnConsole(WIPE);
-    await keepsRunning(rig, () => repair.repair(['not-a-member']));
+    await keepsRunning(rig, () => repair.repairInPage(['not-a-member']));
     // The second command also sends the tokens to the other nodes, through pcsd.
     for (const host of [first, last])
       await host.runOnConsole(`pcs status pcsd && pcs host auth hp2 -u hacluster -p ${PASSWORD}`);
