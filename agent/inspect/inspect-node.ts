@@ -52,7 +52,9 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
   const keepLong = keeper(MACHINE_CACHE_MS);
   const find = async ({ status, services, fileSystem }: Look): Promise<NodeFinding | null> => {
     if (status === null) return null;
-    const unlisted = status.state.kind === 'down' ? notListed(node) : null;
+    // node.hostname keeps the last name that the cluster knew, but pmxcfs starts with the name of the machine.
+    const machine = { files: node.files, paths: node.paths, hostname: layout.hostname };
+    const unlisted = status.state.kind === 'down' ? notListed(machine) : null;
     if (unlisted !== null) return unlisted;
     const isBundled = status.engine === BUNDLED;
     const engine = services.find(({ name }) => name === 'engine') ?? null;
