@@ -3,7 +3,7 @@ import { hasAgent } from '../../../agent/core/health/observation/host-state.ts';
 import type { Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { Answers, Question } from '../../../agent/core/health/readers/sections.ts';
 import { mayTestLogins, hasRefusedLogin } from '../../../agent/core/inspect/observation/outcomes.ts';
-import { pickQuestions, type Change } from '../../../agent/core/inspect/observation/questions.ts';
+import { pickQuestions, QUESTIONS, type Change } from '../../../agent/core/inspect/observation/questions.ts';
 import {
   readObservation,
   readSecrets,
@@ -157,7 +157,7 @@ export class HostWatcher {
       isComplete && !retriesLogins
         ? this.#refusedAtMs.length === 0
         : mayTestLogins(this.#refusedAtMs, contact.nowMs, retriesLogins);
-    const due = listDueQuestions(isComplete ? { ...contact, last: null } : contact, changes, isThorough).filter(
+    const due = (isComplete ? QUESTIONS : listDueQuestions(contact, changes, isThorough)).filter(
       ({ name }) => name !== 'peer-logins' || testsLogins,
     );
     const blocked = due.filter((question) => isBlocked(question, signs, answers));

@@ -250,6 +250,15 @@ test('a refused login is tried at most four times in ten minutes, and a check of
   assert.equal(countLogins(), 5);
 });
 
+test('"Check again" asks pcsd, which the first contact leaves out', async (t) => {
+  const { host, watcher } = watchedHost(member());
+  t.after(() => watcher.close());
+  await watcher.poll();
+  assert.ok(!host.asked.includes('pcsd'));
+  await watcher.inspectAll();
+  assert.ok(host.asked.includes('pcsd'));
+});
+
 test('a frozen pmxcfs of our agent is asked only for its sign', async (t) => {
   const answers = { ...member(), 'pve-version': 'pve-manager/9.0.3/abc', 'pmxcfs-signs': TIMED_OUT };
   const { host, watcher } = watchedHost(answers, () => true);
