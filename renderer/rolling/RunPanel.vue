@@ -17,6 +17,7 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import { momentWords } from '../words/time.ts';
+import { standbyWords } from '../words/standby-words.ts';
 import { closeRun, listOffline } from './run-state.ts';
 import MendGuest from './MendGuest.vue';
 import MendLost from './MendLost.vue';
@@ -179,7 +180,8 @@ function choose(choice: Choice): void {
       @close="asksToAbort = false"
     >
       <p v-if="run.abort === null">
-        A migration or update in progress is completed first. Then the guests are migrated back, and the standby
+        A migration or update in progress is completed first. Then the guests are migrated back, and the
+        {{ standbyWords(cluster).name }}
         {{ (run.turn?.noout ?? 'none') === 'none' ? 'is' : 'and the Ceph noout flag are' }} cleared. The remaining nodes
         are skipped.
       </p>

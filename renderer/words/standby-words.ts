@@ -1,8 +1,10 @@
 /** Proxmox VE drains a node in "maintenance mode", which Pacemaker and our agent call "standby". */
+import { nameStandby } from '../../agent/core/health/cluster/facts.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 
-const STANDBY = { name: 'standby', label: 'Standby' };
-const MAINTENANCE: typeof STANDBY = { name: 'maintenance mode', label: 'Maintenance' };
-
-export const standbyWords = (cluster: Pick<ClusterView, 'capabilities'> | null | undefined): typeof STANDBY =>
-  cluster?.capabilities.standbyBy === 'Proxmox VE' ? MAINTENANCE : STANDBY;
+export const standbyWords = (
+  cluster: Pick<ClusterView, 'facts'> | null | undefined,
+): Record<'label' | 'name', string> => ({
+  name: nameStandby(cluster?.facts ?? {}),
+  label: cluster?.facts.hasMaintenanceMode ? 'Maintenance' : 'Standby',
+});

@@ -1,5 +1,6 @@
 /** Empties the node in turn. Each function returns null when its part is done. Pure. */
 import { listed } from '../conf/named-node.ts';
+import { nameStandby } from '../health/cluster/facts.ts';
 import { guestName, nodeIn, type SeenCluster } from './facts.ts';
 import { whyHaIsBusy } from './gates.ts';
 import { waitForGates, waitForGuest, whyLockIsStale } from './pass-gates.ts';
@@ -87,7 +88,8 @@ export function emptyNode(moment: TurnFacts): Step | null {
     const guests = placeAnew(moment);
     return Array.isArray(guests)
       ? // The standby stops Pacemaker's copy of DRBD, and the moves may have taken hours.
-        (waitForGates(moment) ?? act(moment, { kind: 'standby', node, isOn: true }, `Put ${node} into standby`))
+        (waitForGates(moment) ??
+          act(moment, { kind: 'standby', node, isOn: true }, `Put ${node} into ${nameStandby(seen.cluster)}`))
       : guests;
   }
   return waitForEmpty(moment);

@@ -1,4 +1,5 @@
 /** Takes back all that a turn has changed: Ceph's flag, the standby, and the moves and stops of guests. Pure. */
+import { nameStandby } from '../health/cluster/facts.ts';
 import { guestName, nodeIn, type SeenGuest } from './facts.ts';
 import { whyAbsent, whyHaIsBusy } from './gates.ts';
 import { inStartOrder, standbyOf } from './guests-away.ts';
@@ -99,7 +100,7 @@ function bringHome(moment: TurnFacts, place: Placement): Step {
   if (node === home) return start();
   const stays = (note: string): Step => (isToBeStarted ? start() : done(note));
   if (ha !== null && standbyOf(moment).isInForce)
-    return stays(`${name} stays on ${node}, because ${home} is in standby.`);
+    return stays(`${name} stays on ${node}, because ${home} is in ${nameStandby(moment.seen.cluster)}.`);
   if (ha?.prefers === home && state === 'running')
     return waitForGate(moment, `HA has not moved ${name} back to ${home}.`, about);
   if (ha !== null && ha.prefers !== null && ha.prefers !== home)
@@ -152,7 +153,7 @@ export function restore(moment: TurnFacts): Step {
     () => (absence === null ? stopSelfStarted(moment) : null),
     () =>
       isMember && !turn.wasStandby && (isInForce || isNoted)
-        ? act(moment, { kind: 'standby', node, isOn: false }, `Take ${node} out of standby`)
+        ? act(moment, { kind: 'standby', node, isOn: false }, `Take ${node} out of ${nameStandby(moment.seen.cluster)}`)
         : null,
     () => giveBackToHa(moment),
     ...(absence === null ? homeOrder(moment) : []).map((place) => () => bringHome(moment, place)),

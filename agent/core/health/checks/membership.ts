@@ -2,7 +2,7 @@
 import { BUNDLED } from '../../conf/engines.ts';
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
-import type { NodeFacts, ReportedFacts } from '../cluster/facts.ts';
+import { nameStandby, type NodeFacts, type ReportedFacts } from '../cluster/facts.ts';
 import { countTolerated } from '../cluster/node-loss.ts';
 import { listStoreFaults } from '../cluster/store-faults.ts';
 import { explainStoreFaults } from '../node/store-fault.ts';
@@ -124,7 +124,7 @@ function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesM
   const nameOf = (id: number): string => nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   const [detour] = detours;
   if (changing > 0) return `${counted(changing, 'node')} being changed`;
-  if (absent.length > 0) return `${counted(absent.length, 'node')} in standby`;
+  if (absent.length > 0) return `${counted(absent.length, 'node')} in ${nameStandby(cluster)}`;
   if (faulty('files') > 0) return `/etc/pve is not working on ${counted(faulty('files'), 'node')}`;
   if (detours.length > 1) return `${detours.length} pairs of nodes can reach each other only through other nodes`;
   if (detour !== undefined)

@@ -138,6 +138,7 @@ function clusterFacts(
     ...withStoreFaults(votes, nodes, primary),
     deciding: decidingOn(engine, hasAgent(primary.observation)),
     hasFiles: reporters.some(({ observation }) => hasAgent(observation) || isProxmox(observation)),
+    ...(reporters.some(({ observation }) => isProxmox(observation)) && { hasMaintenanceMode: true }),
     apart: pairsApart(detours, members, linksDown),
     linksDown,
     witnessAway: isQDeviceAway(quorum),

@@ -49,6 +49,8 @@ export interface ClusterFacts {
   readonly writeFault?: { readonly scope: 'cluster' | 'reporter'; readonly text: string };
   /** The nodes share /etc/pve, which needs quorum. Other clusters pause their services without it. */
   readonly hasFiles: boolean;
+  /** A drained node is in "maintenance mode", as Proxmox VE calls it, and not in "standby". */
+  readonly hasMaintenanceMode?: true;
   /** Pairs of members that reach each other only through a third one. */
   readonly apart: readonly (readonly [number, number])[];
   /** The links between members that are down. */
@@ -58,6 +60,9 @@ export interface ClusterFacts {
   /** A sentence for each change of the cluster that is under way. */
   readonly underWay: readonly string[];
 }
+
+export const nameStandby = ({ hasMaintenanceMode }: Pick<ClusterFacts, 'hasMaintenanceMode'>): string =>
+  hasMaintenanceMode ? 'maintenance mode' : 'standby';
 
 export type { ArmedWatchdog } from '../../conf/facts.ts';
 
