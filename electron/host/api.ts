@@ -546,6 +546,8 @@ export interface BackendApi
   dependents(clusterId: string, change: PlainChange): Promise<readonly DependentAnswer[]>;
   /** Examines every member that is connected. Changes nothing. */
   checkUp(clusterId: string): Promise<ClusterCheckup>;
+  /** Turns the warning about past pauses of the engine into a note, until a new pause or the next start of the app. */
+  dismissPauses(clusterId: string): Promise<void>;
   /** A second of packets between the host and all free hosts; nothing when there is no other. */
   checkNetwork(hostId: string): Promise<Check[]>;
   testNetwork(request: NetworkTestRequest): Promise<{ operation: string }>;

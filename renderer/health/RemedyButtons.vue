@@ -1,14 +1,16 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import { type Action, type Finding } from '../../agent/core/health/finding.ts';
+import { isDismissible, type Action, type Finding } from '../../agent/core/health/finding.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
+import { backend } from '../connection/backend.ts';
 import { reviewSetAside } from '../routing/set-aside-link.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { installAgent } from '../stores/install-agent.ts';
 import { canFix, canRepair, openRepair } from '../stores/repair-offer.ts';
+import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import CopyButton from '../ui/CopyButton.vue';
 import FixCommands from './FixCommands.vue';
@@ -17,6 +19,7 @@ import FixCommands from './FixCommands.vue';
 const { cluster, finding } = defineProps<{ cluster: ClusterView; finding: Finding }>();
 const fleet = useFleet();
 const dialogs = useDialogs();
+const toasts = useToasts();
 
 interface Offer {
   readonly text: string;
@@ -65,6 +68,9 @@ function offerFor(action: Action): Offer | null {
   }
 }
 
+const dismiss = (): Promise<boolean> =>
+  toasts.attempt('Could not dismiss the warning', () => backend.dismissPauses(cluster.id));
+
 const runsSteps = computed(() => finding.fix === 'steps' && canFix(cluster, finding));
 const offers = computed((): Offer[] => {
   const action = finding.remedy?.action;
@@ -73,6 +79,7 @@ const offers = computed((): Offer[] => {
     finding.fix === 'diagnosis' ? offerRepair('Diagnose…') : null,
     action === undefined ? null : offerFor(action),
     action?.kind === 'separate-node' && action.canRejoin ? offerRepair(`Add ${action.name} again…`) : null,
+    isDismissible(finding) && cluster.capabilities.isLive ? { text: 'Dismiss', changes: false, run: dismiss } : null,
   ].flatMap((offer) => (offer === null || (offer.changes && !cluster.capabilities.isLive) ? [] : offer));
 });
 /** Advice in words may quote its commands. */
@@ -95,14 +102,10 @@ const mayChange = computed(
 
 <template>
   <p v-if="command" class="command row-1 small-text">
-    <code class="mono breaks">{{ command }}</code>
+    <code class="mono breaks fills">{{ command }}</code>
     <CopyButton :text="command" label="Copy the command" />
   </p>
-  <details v-if="runsSteps" class="fold small-text" data-testid="fix-commands">
-    <summary>Commands</summary>
-    <FixCommands class="commands" :cluster-id="cluster.id" :finding="finding" />
-  </details>
-  <FixCommands v-else-if="hasCommands" class="commands" :cluster-id="cluster.id" :finding="finding" />
+  <FixCommands v-if="hasCommands && !runsSteps" class="commands" :cluster-id="cluster.id" :finding="finding" />
   <div v-if="offers.length > 0" class="buttons row-2">
     <Button
       v-for="offer in offers"
@@ -115,11 +118,22 @@ const mayChange = computed(
       {{ offer.text }}
     </Button>
   </div>
+  <details v-if="runsSteps" class="fold small-text" data-testid="fix-commands">
+    <summary>Commands</summary>
+    <FixCommands class="commands" :cluster-id="cluster.id" :finding="finding" />
+  </details>
 </template>
 
 <style scoped>
-.fold + .buttons {
-  margin-top: var(--gap-1);
+.command {
+  margin-top: var(--gap-2);
+  padding-left: var(--gap-2);
+  border: 1px solid var(--line);
+  border-radius: var(--radius-2);
+}
+
+code {
+  padding-block: var(--gap-1);
 }
 
 .buttons,
@@ -132,7 +146,8 @@ const mayChange = computed(
 }
 
 .fold {
-  margin-top: var(--gap-1);
+  margin-top: var(--gap-2);
+  color: var(--text-muted);
 }
 
 summary {

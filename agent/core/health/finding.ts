@@ -97,6 +97,9 @@ export const isRepairable = ({ fix }: Finding): boolean => fix === 'repair' || f
 export const isFixedByDefault = (found: Finding): boolean =>
   isRepairable(found) && (found.fix !== 'steps' || (found.impact !== 'off' && found.impact !== 'advice'));
 
+/** A warning about a past event, which nothing can fix. */
+export const isDismissible = ({ id, severity }: Finding): boolean => id === 'token-short' && severity === 'warning';
+
 /** Identifies a finding while its wording changes. */
 export const findingKey = ({ fault, id, nodes, subjects = [] }: Finding): string =>
   [fault ?? id, nodes.join(), subjects.join()].join(' ').trim();

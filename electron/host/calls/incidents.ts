@@ -46,11 +46,16 @@ export const incidentCalls = {
   },
 } satisfies Partial<Calls>;
 
-/** The call for the check-up of a cluster. */
+/** The calls for the health check of a cluster. */
 export const checkupCalls = {
   checkUp: {
     input: z.tuple([id]),
     permission: 'always',
     run: ({ checkups }, clusterId) => checkups.run(clusterId),
+  },
+  dismissPauses: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: async ({ checkups }, clusterId) => checkups.dismissPauses(clusterId),
   },
 } satisfies Partial<Calls>;

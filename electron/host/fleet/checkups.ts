@@ -5,6 +5,7 @@ import { worstFirst, type Finding } from '../../../agent/core/health/finding.ts'
 import { messageOf } from '../../../agent/core/result.ts';
 import type { CheckupState, ClusterCheckup, ClusterState, HaView, OperationView } from '../api.ts';
 import { changesNodes } from '../operations.ts';
+import { listDismissibleEvents, withoutDismissed } from './dismissed-warnings.ts';
 
 /** One change of the cluster brings several reports, so the check-up waits until they have ceased. */
 const SETTLE_MS = 2_000;
@@ -58,6 +59,8 @@ const listHaActivity = ({ adopted, topology: { nodes, pause, stopped } }: Cluste
 export class Checkups {
   readonly #ports: CheckupPorts;
   readonly #entries = new Map<string, Entry>();
+  /** It outlasts the entries, which end when the app loses sight of a cluster. */
+  readonly #dismissed = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
   #dueMs = Infinity;
   #isClosed = false;
@@ -90,6 +93,14 @@ export class Checkups {
     const entry = this.#entryOf(clusterId);
     await entry.running?.catch(() => null);
     return entry.running ?? this.#start(this.#cluster(clusterId), entry, true, ignoresOperation);
+  }
+
+  dismissPauses(clusterId: string): void {
+    const entry = this.#entryOf(this.#cluster(clusterId).id);
+    if (entry.last === null) return;
+    for (const event of listDismissibleEvents(entry.last)) this.#dismissed.add(event);
+    entry.last = withoutDismissed(entry.last, this.#dismissed);
+    this.#ports.changed();
   }
 
   close(): void {
@@ -177,7 +188,7 @@ export class Checkups {
     };
     const work = async (): Promise<ClusterCheckup> => {
       try {
-        const checkup = await this.#examine(cluster.id, ignoresOperation);
+        const checkup = withoutDismissed(await this.#examine(cluster.id, ignoresOperation), this.#dismissed);
         const after = this.#cluster(cluster.id);
         // It may have seen a change on some nodes and not yet on others.
         if (!isAsked && (this.#isChanging(after) || after.configVersion !== cluster.configVersion)) return checkup;

@@ -69,6 +69,26 @@ test('it runs again within seconds when Pacemaker has started or stopped a resou
   assert.equal(world.runs, 2);
 });
 
+test('a dismissed warning about a pause stays a note, until the engine pauses again', async (context) => {
+  const { checkups, pass, state, world } = open(context);
+  const reportPauses = (...times: string[]): Finding[] => [
+    finding('token-short', 'warning', 'The engine was paused.', {
+      evidence: times.map((text) => ({ node: 'pve1', text })),
+    }),
+  ];
+  const rate = (): unknown[] => [state().last?.verdict, state().last?.news[0]?.severity];
+  world.news = reportPauses('10:00');
+  await pass(10);
+  assert.deepEqual(rate(), ['warning', 'warning']);
+  checkups.dismissPauses(world.cluster.id);
+  assert.deepEqual(rate(), ['healthy', 'info']);
+  await checkups.run(world.cluster.id);
+  assert.deepEqual(rate(), ['healthy', 'info']);
+  world.news = reportPauses('10:00', '11:00');
+  await checkups.run(world.cluster.id);
+  assert.deepEqual(rate(), ['warning', 'warning']);
+});
+
 test('it waits while nobody looks, and for the end of a change', async (context) => {
   const { pass, world } = open(context);
   world.isShown = false;
