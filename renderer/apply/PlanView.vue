@@ -51,7 +51,7 @@ const usual = computed(() => {
 });
 const exceptions = computed(() => plan.nodes.filter((node) => !usual.value.includes(node)));
 const METHODS = {
-  reload: { tone: 'good', name: 'No restart', words: 'All nodes reload the configuration.' },
+  reload: { tone: 'quiet', name: 'No restart', words: 'All nodes reload the configuration.' },
   'rolling-restart': {
     tone: 'warn',
     name: 'Rolling restart',

@@ -6,7 +6,7 @@ import { monaco } from './monaco.ts';
 type Decoration = monaco.editor.IModelDeltaDecoration;
 
 /** Monaco paints its scrollbar on a canvas, which takes no CSS variable. These show on both themes. */
-const IN_SCROLLBAR: Readonly<Record<ChangeMark, string>> = { added: '#2f9e6e', changed: '#b264c4', removed: '#d9554c' };
+const IN_SCROLLBAR: Readonly<Record<ChangeMark, string>> = { added: '#5b7bff', changed: '#b264c4', removed: '#b264c4' };
 const MAX_QUOTED_LINES = 16;
 
 const isBlank = (lines: readonly string[]): boolean => lines.every((line) => line.trim() === '');

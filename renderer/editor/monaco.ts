@@ -125,7 +125,7 @@ function defineThemes(): void {
     ],
   });
   monaco.editor.defineTheme('ringmaster-dark', {
-    ...theme('vs-dark', { key: 'a6aebb', section: '8ea6ff', value: 'e7eaef', number: '62d3a4', comment: '8a93a1' }),
+    ...theme('vs-dark', { key: 'a6aebb', section: '8ea6ff', value: 'e7eaef', number: '5fd0f0', comment: '8a93a1' }),
     colors: {
       ...brackets('#8a93a1'),
       'editor.background': '#0f1115',
@@ -140,15 +140,15 @@ function defineThemes(): void {
       'editorWidget.border': '#363d49',
       'editorHoverWidget.background': '#1b1f26',
       'editorSuggestWidget.background': '#1b1f26',
-      'diffEditor.insertedTextBackground': '#62d3a430',
-      'diffEditor.insertedLineBackground': '#62d3a418',
-      'diffEditor.removedTextBackground': '#ff938d30',
-      'diffEditor.removedLineBackground': '#ff938d16',
+      'diffEditor.insertedTextBackground': '#8ea6ff30',
+      'diffEditor.insertedLineBackground': '#8ea6ff18',
+      'diffEditor.removedTextBackground': '#dd9bec30',
+      'diffEditor.removedLineBackground': '#dd9bec16',
       focusBorder: '#8ea6ff',
     },
   });
   monaco.editor.defineTheme('ringmaster-light', {
-    ...theme('vs', { key: '4d5765', section: '3451d1', value: '161a21', number: '0b6e47', comment: '626c7a' }),
+    ...theme('vs', { key: '4d5765', section: '3451d1', value: '161a21', number: '006c96', comment: '626c7a' }),
     colors: {
       ...brackets('#626c7a'),
       'editor.background': '#ffffff',
@@ -160,10 +160,10 @@ function defineThemes(): void {
       'editorLineNumber.activeForeground': '#4d5765',
       'editorWidget.background': '#ffffff',
       'editorWidget.border': '#c9cfd9',
-      'diffEditor.insertedTextBackground': '#0b6e4720',
-      'diffEditor.insertedLineBackground': '#0b6e4710',
-      'diffEditor.removedTextBackground': '#b3261c20',
-      'diffEditor.removedLineBackground': '#b3261c12',
+      'diffEditor.insertedTextBackground': '#3451d120',
+      'diffEditor.insertedLineBackground': '#3451d110',
+      'diffEditor.removedTextBackground': '#b5179e20',
+      'diffEditor.removedLineBackground': '#b5179e12',
       focusBorder: '#3451d1',
     },
   });

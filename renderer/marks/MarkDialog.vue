@@ -16,11 +16,12 @@ const name = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.n
 const mark = ref({ ...(fleet.snapshot?.marks[clusterId] ?? UNMARKED) });
 const saving = useCall();
 
+/** design/base.css gives the stored names their colors. */
 const COLOURS: readonly { readonly colour: ClusterColour | null; readonly text: string }[] = [
   { colour: null, text: 'None' },
-  { colour: 'red', text: 'Red' },
-  { colour: 'orange', text: 'Orange' },
-  { colour: 'green', text: 'Green' },
+  { colour: 'red', text: 'Magenta' },
+  { colour: 'orange', text: 'Gray' },
+  { colour: 'green', text: 'Cyan' },
   { colour: 'blue', text: 'Blue' },
   { colour: 'purple', text: 'Purple' },
 ];

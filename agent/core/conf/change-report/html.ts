@@ -7,10 +7,10 @@ import { outlineReport, type Item, type Section } from './outline.ts';
 
 const STYLE = `
 :root { color-scheme: light dark; --page: #fff; --text: #1b1f27; --muted: #555e6e; --line: #c9ced8; --panel: #f5f6f9;
-  --good: #14692f; --warn: #855600; --bad: #b3261e }
+  --good: #14692f; --warn: #855600; --bad: #b3261e; --added: #3451d1; --changed: #8a2d9c }
 @media screen and (prefers-color-scheme: dark) {
   :root { --page: #14171d; --text: #e4e7ee; --muted: #a3abba; --line: #414958; --panel: #1d212a;
-    --good: #6fd58e; --warn: #e9b955; --bad: #ff8c84 }
+    --good: #6fd58e; --warn: #e9b955; --bad: #ff8c84; --added: #8ea6ff; --changed: #dd9bec }
 }
 body { max-width: 860px; margin: 40px auto; padding: 0 24px; background: var(--page); color: var(--text);
   font: 15px/1.5 system-ui, sans-serif; overflow-wrap: anywhere }
@@ -39,9 +39,11 @@ ${LINK_COLORS.map(([light], link) => `.link-${link} { color: ${light} }`).join('
 .grid { white-space: pre; width: max-content }
 svg rect.added, svg rect.removed, svg rect.changed { stroke: currentColor }
 svg .removed { stroke-dasharray: 4 3 }
-.good, .added, svg .added { color: var(--good) }
-.warn, svg .changed { color: var(--warn) }
-.bad, .removed, svg .removed { color: var(--bad) }
+.added, svg .added { color: var(--added) }
+.removed, svg .removed, svg .changed { color: var(--changed) }
+.good { color: var(--good) }
+.warn { color: var(--warn) }
+.bad { color: var(--bad) }
 .quiet { color: var(--muted) }
 `;
 

@@ -28,7 +28,7 @@ export interface Outline {
 }
 
 const EFFECT_TAGS: Readonly<Record<Effect, { readonly text: string; readonly tone: Tone }>> = {
-  live: { text: 'applies live', tone: 'good' },
+  live: { text: 'applies live', tone: 'quiet' },
   'rolling-restart': { text: 'rolling restart', tone: 'warn' },
   'whole-restart': { text: 'restart of all nodes', tone: 'bad' },
   none: { text: 'no effect', tone: 'quiet' },
