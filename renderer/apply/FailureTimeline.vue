@@ -67,13 +67,13 @@ const rows = computed(() =>
 
 <style scoped>
 li + li {
-  margin-top: 2px;
+  margin-top: var(--gap-1);
 }
 
 .track {
   position: relative;
   display: block;
-  height: 8px;
+  height: 14px;
   border-right: 1px solid var(--line-strong);
   background: linear-gradient(90deg, var(--line-strong) 1px, transparent 0) 0 0 / var(--interval) 100%
     var(--surface-hover);
@@ -89,12 +89,12 @@ li + li {
 
 /* The old and the new range may overlap, so each gets a part of the height. */
 .old {
-  bottom: 5px;
+  bottom: 8px;
   background: var(--line-control);
 }
 
 .old + .bar {
-  top: 3px;
+  top: 6px;
 }
 
 .late {

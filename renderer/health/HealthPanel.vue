@@ -103,7 +103,7 @@ onAsked('check-up', checkAgain);
           <span class="status small-text"
             ><span v-if="state === 'passed'" class="unseen">Passed </span>{{ status }}</span
           >
-          <FoldMark :open="id === open" />
+          <FoldMark :open="id === open" class="arrow" />
           <span v-if="summary !== null && id !== open" class="summary small-text breaks">{{ summary }}</span>
         </button>
         <div v-if="id === open" class="body stack-3">
@@ -129,7 +129,10 @@ onAsked('check-up', checkAgain);
             </div>
             <slot v-if="id === 'quorum'" name="quorum" />
           </template>
-          <details v-else-if="id === 'quorum' && cluster.quorum.quorate && cluster.health.level !== 'split-brain'">
+          <details
+            class="tolerance"
+            v-else-if="id === 'quorum' && cluster.quorum.quorate && cluster.health.level !== 'split-brain'"
+          >
             <summary class="muted small-text">Failure tolerance</summary>
             <slot name="quorum" />
           </details>
@@ -148,6 +151,7 @@ onAsked('check-up', checkAgain);
 
 <style scoped>
 .health {
+  container-type: inline-size;
   border-bottom: 1px solid var(--line);
 }
 
@@ -230,6 +234,10 @@ onAsked('check-up', checkAgain);
   border-top: 1px solid var(--line);
 }
 
+.tolerance {
+  margin-top: calc(-1 * var(--gap-3));
+}
+
 .foot {
   padding: var(--gap-2) var(--gap-4) var(--gap-3);
 }
@@ -237,5 +245,24 @@ onAsked('check-up', checkAgain);
 summary {
   padding-block: var(--gap-1);
   cursor: pointer;
+}
+
+/* The title of a check must not be cut off. */
+@container (max-width: 300px) {
+  .row {
+    grid-template-columns: auto minmax(0, 1fr) auto;
+    column-gap: 6px;
+    padding-inline: var(--gap-3);
+  }
+
+  .head,
+  .body,
+  .foot {
+    padding-inline: var(--gap-3);
+  }
+
+  .arrow {
+    display: none;
+  }
 }
 </style>

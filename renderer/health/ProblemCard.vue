@@ -2,12 +2,15 @@
 import { computed } from 'vue';
 import { splitManualSteps, USE_DIAGNOSIS, USE_REPAIR } from '../../agent/core/conf/repair-advice.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { canRepair } from '../stores/repair-offer.ts';
+import { canFix, canRepair } from '../stores/repair-offer.ts';
+import { omitAlarmWords } from './harm-headline.ts';
 import type { Problem } from './problems.ts';
 import RemedyButtons from './RemedyButtons.vue';
+import { useHealth } from './store.ts';
 
 /** One problem of a check: its cause, its effect, and what to do. */
 const { cluster, problem } = defineProps<{ cluster: ClusterView; problem: Problem }>();
+const health = useHealth();
 
 /** Longer manual steps are folded. In characters. */
 const MAX_OPEN_STEPS = 160;
@@ -15,9 +18,15 @@ const MAX_OPEN_STEPS = 160;
 /** The buttons take the place of the sentences that name them. */
 const remedy = computed(() => {
   const { advice, manualSteps } = splitManualSteps(problem.finding.remedy?.text ?? '');
-  const rest = advice.replace(USE_REPAIR, '').replace(USE_DIAGNOSIS, '').trim();
+  const rest = advice
+    .replace(USE_REPAIR, '')
+    .replace(USE_DIAGNOSIS, '')
+    .replace('"Repair…" in the app', 'Repair')
+    .trim();
   const isShort = rest === '' && (manualSteps?.length ?? 0) <= MAX_OPEN_STEPS;
-  if (canRepair(cluster) && !isShort) return { advice: rest, manualSteps };
+  const isRepairAlone = rest === '' && canFix(cluster, problem.finding);
+  if (canRepair(cluster) && !isShort)
+    return { advice: isRepairAlone ? 'Repair can fix this, and shows its steps first.' : rest, manualSteps };
   return { advice: `${rest} ${manualSteps ?? ''}`.trim(), manualSteps: null };
 });
 /** Repair runs these, so their commands are folded. */
@@ -34,7 +43,7 @@ const label = computed(() =>
   <article class="stack-2 breaks" :data-testid="`finding-${problem.finding.id}`">
     <div>
       <h3>{{ label }}</h3>
-      <p>{{ problem.cause }}</p>
+      <p>{{ omitAlarmWords(problem.cause, health.shownAlarm) }}</p>
     </div>
     <div v-if="problem.effects.length > 0" data-testid="effects">
       <h3>Effect</h3>
@@ -43,7 +52,7 @@ const label = computed(() =>
     <div v-if="hasAction">
       <h3>Action</h3>
       <p v-if="remedy.advice !== ''">{{ remedy.advice }}</p>
-      <p v-if="steps.length > 0" class="muted small-text">Steps: {{ steps.join('; ') }}.</p>
+      <p v-if="steps.length > 0" class="steps muted small-text">Steps: {{ steps.join('; ') }}.</p>
       <RemedyButtons :cluster="cluster" :finding="problem.finding" />
     </div>
     <div v-if="remedy.manualSteps !== null || problem.finding.evidence.length > 0" class="muted small-text">
@@ -64,6 +73,10 @@ h3 {
   color: var(--text-faint);
   font: var(--type-xs);
   font-weight: 600;
+}
+
+.steps {
+  margin-top: var(--gap-1);
 }
 
 b {

@@ -1,18 +1,21 @@
 /** The one sentence of the alarm: the worst harm, and what is down. The panel of the checks has the rest. Pure. */
 import { isOrAre } from '../../agent/core/counted.ts';
 import { rateMembership } from '../../agent/core/health/checks/membership.ts';
-import { firstSentence, type Finding } from '../../agent/core/health/finding.ts';
+import type { Finding } from '../../agent/core/health/finding.ts';
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import { nameGuests } from '../words/guest-facts.ts';
 import { isCutOff, listNames, nameList } from '../words/health-words.ts';
-import { listProblems, type Problem, type Surroundings } from './problems.ts';
+import type { Surroundings } from './effects.ts';
+import { nameHarm } from './harm-headline.ts';
+import { listProblems, type Problem } from './problems.ts';
 import { listResets } from './workload-faults.ts';
 
 const toClause = (text: string): string => (text.split(/(?<=\.) /)[0] ?? '').replace(/\.$/, '');
 /** Names keep their case. */
 const lowerFirst = (clause: string): string =>
-  clause.replace(/^(The|An?|After|No|Link|Quorum|Services|Fencing|Read-only|Too|Only)\b(?!-)/, (word) =>
-    word.toLowerCase(),
+  clause.replace(
+    /^(The|An?|After|Failover|Node management|No|Link|Quorum|Services|Fencing|Read-only|Too|Only)\b(?!-)/,
+    (word) => word.toLowerCase(),
   );
 
 /** Null when no watchdog is about to reset a node. */
@@ -42,17 +45,24 @@ function describeOut({ members }: ClusterView, told = ''): string | null {
   );
   if (out.length === 0) return null;
   const isDown = out.every((member) => !isCutOff(member) && member.down?.role === undefined);
-  const state = out.every(isCutOff) ? 'cut off' : isDown ? 'down' : 'out of the cluster';
+  const state = out.every(isCutOff)
+    ? 'cut off'
+    : isDown
+      ? told.endsWith(' down')
+        ? 'offline'
+        : 'down'
+      : 'out of the cluster';
   return `${nameList(out)} ${isOrAre(out.map(({ name }) => name))} ${state}`;
 }
 
-function describeDataRisk(found: Finding, { islands, members }: ClusterView): string {
+function describeDataRisk(found: Finding, { islands, members }: ClusterView, tell: (found: Finding) => string): string {
   if (found.fault === 'running-twice') return toClause(found.message).replace(/ twice: .*/, ' twice');
   const [main, ...others] = islands
     .filter(({ quorate }) => quorate)
     .map(({ nodeIds }) => members.filter(({ nodeId }) => nodeIds.includes(nodeId)));
   const apart = others.flat();
-  if (found.fault !== 'split-brain' || !main?.length || apart.length === 0) return toClause(found.message);
+  if (found.fault !== 'split-brain' || !main?.length || apart.length === 0) return tell(found);
+  if (!tell(found).includes(': ')) return tell(found);
   return `Split brain: ${nameList(apart)} ${apart.length === 1 ? 'has' : 'have'} quorum separately from ${nameList(main)}`;
 }
 
@@ -62,7 +72,13 @@ const join = (first: string, second: string | null | undefined): string =>
     ? `${first}${/: |, (but|or|so|because|which) /.test(first) || / and /.test(second) ? ';' : ', and'} ${lowerFirst(second)}`
     : first;
 
-function compose(cluster: ClusterView, problems: readonly Problem[], reset: string | null): string {
+/** `tell` words a finding as a clause. */
+function compose(
+  cluster: ClusterView,
+  problems: readonly Problem[],
+  reset: string | null,
+  tell: (found: Finding) => string,
+): string {
   const { facts, health } = cluster;
   const findings = problems.flatMap((problem) => problem.findings).filter(({ severity }) => severity !== 'info');
   const has = (id: string): Finding | undefined => findings.find((found) => found.id === id);
@@ -77,7 +93,7 @@ function compose(cluster: ClusterView, problems: readonly Problem[], reset: stri
   const outage = outages.find(({ fault }) => fault === 'frozen-offline') ?? outages[0];
 
   const [risk, secondRisk] = findings.flatMap((found) =>
-    found.impact === 'data' ? describeDataRisk(found, cluster) : [],
+    found.impact === 'data' ? describeDataRisk(found, cluster, tell) : [],
   );
   const halt = isHalted ? `the cluster ${facts.hasFiles ? 'is read-only' : 'has no quorum'}` : null;
   if (risk !== undefined) {
@@ -85,18 +101,18 @@ function compose(cluster: ClusterView, problems: readonly Problem[], reset: stri
     return second === null ? `${risk}, which can corrupt data` : join(risk, second);
   }
   if (reset !== null) return join(reset, halt ?? (outage && (outage.summary ?? toClause(outage.message))));
-  if (unknown !== undefined) return toClause(unknown.message);
+  if (unknown !== undefined) return tell(unknown);
   const out = describeOut(cluster);
   if (isHalted) return out === null || /[:,]/.test(state) ? state : `${state}: ${out}`;
 
   const error = health.risks[0] ?? has('forced-quorum');
   const lead = outage ?? (out === null ? undefined : error);
   if (lead !== undefined) {
-    const told = join(toClause(lead.message), describeOut(cluster, toClause(lead.message)));
+    const told = join(tell(lead), describeOut(cluster, tell(lead)));
     return outage === undefined && membership.level === 'degraded' ? `Degraded: ${lowerFirst(told)}` : told;
   }
   const [worst] = problems.filter(({ tone }) => tone !== 'quiet');
-  const cause = out ?? (worst && toClause(error?.message ?? firstSentence(worst.finding)));
+  const cause = out ?? (worst && tell(error ?? worst.finding));
   // The findings of the links do not tell that nodes have lost all contact.
   if (cause === undefined || (out === null && error === undefined && facts.apart.length > 0)) return state;
   const outlook = state.split(': ').at(-1);
@@ -108,13 +124,17 @@ function compose(cluster: ClusterView, problems: readonly Problem[], reset: stri
   return worst?.findings[0]?.impact === 'advice' ? state : cause;
 }
 
+/** `isBrief`: the panel of the checks is in sight and has the cause, so the alarm names only the harm. */
 export function describeAlarm(
   cluster: ClusterView,
   surroundings: Surroundings,
   nowMs: number,
   problems: readonly Problem[] = listProblems(cluster, surroundings),
+  isBrief = false,
 ): string {
   if (cluster.health.level === 'unreachable') return cluster.health.headline;
   const reset = describeReset(cluster, surroundings.hosts, nowMs);
-  return nameGuests(`${compose(cluster, problems, reset)}.`, surroundings.guests);
+  const tell = (found: Finding): string =>
+    (isBrief ? nameHarm(found, cluster, surroundings.guests) : null) ?? toClause(found.message);
+  return nameGuests(`${compose(cluster, problems, reset, tell)}.`, surroundings.guests);
 }

@@ -1,5 +1,4 @@
 /** Turns the findings of a cluster into problems: one for each cause, with its effects and its action. Pure. */
-import { isOrAre } from '../../agent/core/counted.ts';
 import { isCausedBy, withEntry } from '../../agent/core/health/faults/catalogue.ts';
 import {
   CHECK_IDS,
@@ -11,11 +10,13 @@ import {
   type CheckId,
   type Finding,
 } from '../../agent/core/health/finding.ts';
-import type { ClusterView, GuestView, HostView } from '../../electron/host/api.ts';
-import { isInHa, nameGuests, nameOf } from '../words/guest-facts.ts';
+import type { ClusterView, HostView } from '../../electron/host/api.ts';
+import { nameGuests } from '../words/guest-facts.ts';
 import { describeAbsence, listNames, sentence, verdictTone } from '../words/health-words.ts';
+import { describeHarm, describeLoss, type Surroundings } from './effects.ts';
+import { listLinksOf } from './lost-links.ts';
 import { listPageFindings } from './page-findings.ts';
-import { isPlaced, listWorkloadsOf } from './workload-faults.ts';
+import { findCopies, listWorkloadsOf } from './workload-faults.ts';
 
 export interface Problem {
   readonly key: string;
@@ -37,12 +38,6 @@ export interface Problem {
   readonly nodes: readonly string[];
   readonly links: readonly number[];
   readonly workloads: readonly string[];
-}
-
-/** The page knows these beside the cluster. */
-export interface Surroundings {
-  readonly hosts: readonly HostView[];
-  readonly guests: readonly GuestView[];
 }
 
 const IMPACTS = [...HARMS, 'unknown', 'off', 'advice'];
@@ -103,80 +98,26 @@ function joinAbsences(causes: readonly Finding[], cluster: ClusterView): Finding
   return [joined, ...rest.filter((found) => found !== lost)];
 }
 
-/** The finding of an outage begins with its effect: `app is down: its start has failed.` */
-function splitOutage({
-  check,
-  impact,
-  message,
-  subjects = [],
-  summary,
-}: Finding): { cause: string; effect: string } | null {
+/** The finding of an outage begins with its effect: `app is down: its start has failed.` This returns the rest. */
+function findOutageCause({ check, impact, message, subjects = [], summary }: Finding): string | null {
   if (check !== 'workloads' || impact !== 'service') return null;
-  if (summary !== undefined && message.startsWith(`${summary}: `))
-    return { cause: message.slice(summary.length + 2), effect: `${summary}.` };
+  if (summary !== undefined && message.startsWith(`${summary}: `)) return message.slice(summary.length + 2);
   const [, down, unfenced, failure, rest = ''] =
-    /^([^.]* (?:is|are) down)(?: until (.+? (?:is|are)) fenced|, because (.+?))\.( .*)?$/.exec(message) ?? [];
-  if (down !== undefined)
-    return {
-      cause: (failure === undefined ? `${unfenced} not fenced yet.` : sentence(failure)) + rest,
-      effect: `${down}.`,
-    };
-  const [, effect, cause] = /^([^.]* (?:is|are) down\.) (.+)/.exec(message) ?? [];
-  return effect === undefined || cause === undefined
-    ? null
-    : { cause: cause.replace(/^It\b/, listNames(subjects)), effect };
+    /^([^.]* (?:is|are) (?:down|not promoted))(?: until (.+? (?:is|are)) fenced|, because (.+?))\.( .*)?$/.exec(
+      message,
+    ) ?? [];
+  if (down !== undefined) return (failure === undefined ? `${unfenced} not fenced yet.` : sentence(failure)) + rest;
+  return /^[^.]* (?:is|are) down\. (.+)/.exec(message)?.[1]?.replace(/^It\b/, listNames(subjects)) ?? null;
 }
 
-/** Says what a failure of its check means, for a finding that has no effects of its own. */
-function describeHarm(found: Finding, cluster: ClusterView, guests: readonly GuestView[]): string | null {
-  const { check = 'quorum', impact, nodes } = found;
-  const workloads = listWorkloadsOf(found, cluster);
-  if (found.fault === 'running-twice') return 'Both copies can write to the same data.';
-  if (impact === 'data') return 'Data can be corrupted or lost.';
-  if (impact === 'reset') return `Everything that runs on ${listNames(nodes)} will stop without a shutdown.`;
-  if (impact === 'service' && workloads.length > 0)
-    return workloads.some((id) => isPlaced(id, cluster, guests))
-      ? `${listNames(workloads)} may be unavailable.`
-      : `${listNames(workloads)} ${workloads.length === 1 ? 'stays' : 'stay'} down until this is fixed.`;
-  if (impact !== 'redundancy' && impact !== 'service') return null;
-  return {
-    quorum:
-      listLinksOf(found).length > 0 && cluster.facts.apart.length === 0
-        ? 'A failure of another link can cut off a node.'
-        : 'The cluster is more likely to split or to lose quorum.',
-    configuration: 'Changes to the shared configuration may fail.',
-    workloads: 'A workload has lost its redundancy.',
-    recovery: 'A workload may stay down if its node fails.',
-    management: 'Migrations and other operations between the nodes may fail.',
-    reboot: `${nodes.length === 0 ? 'A node' : listNames(nodes)} may not come back correctly after a reboot.`,
-  }[check];
+/** The alarm names the harm, so the cause leaves that out. */
+function describeCause(found: Finding, cluster: ClusterView): string {
+  const copies = Object.entries(findCopies(cluster)).filter(([id]) => found.subjects?.includes(id));
+  if (found.fault === 'running-twice' && copies.length > 0)
+    return copies.map(([id, nodes]) => `${listNames(nodes)} each run a copy of ${id}.`).join(' ');
+  if (found.fault === 'frozen-offline') return 'HA does not recover a guest that was frozen when its node left.';
+  return findOutageCause(found) ?? found.message;
 }
-
-/** The alarm says how many more nodes may fail, so these sentences name what is lost now. */
-function describeLoss(names: readonly string[], cluster: ClusterView, { guests, hosts }: Surroundings): string[] {
-  const { facts, health, id } = cluster;
-  const stranded = guests.filter(
-    (guest) => names.includes(guest.node) && guest.state === 'unknown' && !guest.isTemplate && !isInHa(guest),
-  );
-  const waiting = hosts.flatMap(({ clusterId, connection, report }) =>
-    clusterId === id && connection.kind === 'connected' && report?.guestsWaiting ? sentence(report.guestsWaiting) : [],
-  );
-  const halt = facts.hasFiles ? 'No guest can be started, migrated or changed.' : 'Services that need quorum stop.';
-  return [
-    health.level !== 'read-only' && names.length > 0
-      ? `The cluster lacks the ${names.length === 1 ? 'vote' : 'votes'} of ${listNames(names)}.`
-      : halt,
-    ...(stranded.length === 0
-      ? []
-      : [
-          `${listNames(stranded.map(nameOf))} ${isOrAre(stranded.map(nameOf))} not managed by HA, and will not start on another node.`,
-        ]),
-    ...waiting,
-  ];
-}
-
-const listLinksOf = ({ subjects = [] }: Finding): number[] =>
-  subjects.flatMap((subject) => (/^link \d+$/.test(subject) ? Number(subject.slice('link '.length)) : []));
 
 /** An effect may begin with its cause: `Pacemaker is not running on n1, so HA cannot…` */
 function sentenceAfter(cause: string, effect: string): string {
@@ -189,18 +130,17 @@ function toProblem(finding: Finding, cluster: ClusterView, surroundings: Surroun
   const findings = withEffects(finding).map(withEntry).sort(byHarm);
   const [worst = finding] = findings;
   const absent = distinct(findings.filter(isAbsence).flatMap(({ nodes }) => nodes));
-  const outage = splitOutage(finding);
-  // A node's own report, its absence and the lost quorum only repeat the cause or the alarm.
+  // A node's own report, its absence, its reset and the lost quorum only repeat the cause or the alarm.
   const told = withEffects(finding)
     .slice(1)
-    .filter((found) => !found.isFromNode && !isAbsence(found) && found.fault !== 'no-quorum')
+    .filter(
+      (found) => !found.isFromNode && !isAbsence(found) && found.fault !== 'no-quorum' && found.impact !== 'reset',
+    )
     .map((found) => sentenceAfter(firstSentence(finding), firstSentence(found)));
   const isLoss = (absent.length > 0 || finding.fault === 'no-quorum') && worst.impact !== 'data';
-  const isExplained =
-    outage !== null || ((told.length > 0 || isLoss) && worst.impact !== 'data' && worst.impact !== 'reset');
+  const isExplained = (told.length > 0 || isLoss) && worst.impact !== 'data' && worst.impact !== 'reset';
   const harm = isExplained ? null : describeHarm(worst, cluster, guests);
   const effects = [
-    ...(outage === null ? [] : [outage.effect]),
     ...told,
     ...(harm === null ? [] : [harm]),
     ...(isLoss && worst.impact !== 'reset' ? describeLoss(absent, cluster, surroundings) : []),
@@ -219,7 +159,7 @@ function toProblem(finding: Finding, cluster: ClusterView, surroundings: Surroun
     tone: isError && !isTolerated ? 'bad' : worst.severity === 'info' ? 'quiet' : 'warn',
     isFailure: worst.severity !== 'info' && HARMS.some((known) => known === worst.impact),
     brief: nameGuests(firstSentence(finding), guests),
-    cause: nameGuests(outage?.cause ?? finding.message, guests),
+    cause: nameGuests(describeCause(finding, cluster), guests),
     effects: distinct(effects).map((effect) => nameGuests(effect, guests)),
     nodes: distinct(
       findings.flatMap(({ evidence, fault, nodes }) =>

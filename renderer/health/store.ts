@@ -2,7 +2,8 @@
 import { defineStore } from 'pinia';
 import { computed, shallowRef, watch } from 'vue';
 import type { CheckId } from '../../agent/core/health/finding.ts';
-import { listProblems, type Surroundings } from './problems.ts';
+import type { Surroundings } from './effects.ts';
+import { listProblems } from './problems.ts';
 import { findWorkloadFaults } from './workload-faults.ts';
 import { steady } from '../ui/steady.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -24,6 +25,9 @@ export const useHealth = defineStore('health', () => {
   /** The panel sets it, so that nothing is marked while the panel is not shown. */
   const shownCheck = shallowRef<CheckId | null>(null);
 
+  /** The alarm sets it, so that the panel does not repeat its words. */
+  const shownAlarm = shallowRef('');
+
   /** The parts of the diagram that the open check is about. */
   const marks = steady(() => {
     const shown = problems.value.filter(
@@ -36,5 +40,5 @@ export const useHealth = defineStore('health', () => {
     };
   });
 
-  return { surroundings, problems, workloads, worst, chosen, shownCheck, marks };
+  return { surroundings, problems, workloads, worst, chosen, shownCheck, shownAlarm, marks };
 });

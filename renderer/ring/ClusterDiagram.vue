@@ -19,6 +19,7 @@ const {
   nodes,
   links,
   lit,
+  markedLinks = [],
   summaryHeight,
   linkTestId = 'link',
   maxLines = 0,
@@ -34,6 +35,8 @@ const {
   summaryHeight: number;
   /** The keys of the highlighted parts. */
   lit: readonly string[];
+  /** The numbers of the links that the open health check is about. */
+  markedLinks?: readonly number[];
   /** The number of a link follows it in the test id of its bar. */
   linkTestId?: string;
   /** The lines that the slot `state` can fill on each card. */
@@ -192,6 +195,7 @@ defineExpose({
           :style="barStyles[index]"
           :state="state"
           :selected="lit.includes(state.key)"
+          :is-marked="markedLinks.includes(state.link)"
           :data-testid="`${linkTestId}-${state.link}`"
           @click="emit('pick', state.key, $event)"
         />
@@ -219,6 +223,7 @@ defineExpose({
           :key="state.key"
           :state="state"
           :selected="lit.includes(state.key)"
+          :is-marked="markedLinks.includes(state.link)"
           :data-testid="`${linkTestId}-${state.link}`"
           @click="emit('pick', state.key, $event)"
         />

@@ -7,7 +7,7 @@ import LinkNumber from './LinkNumber.vue';
 import { isActive, type LinkState } from './parts.ts';
 
 /** Draws one link as a bar that its nodes attach to, and shows its subnet, priority and state. */
-const { state } = defineProps<{ state: LinkState; selected: boolean }>();
+const { state } = defineProps<{ state: LinkState; selected: boolean; isMarked: boolean }>();
 
 const isDown = computed(() => state.fault !== null && state.fault !== 'partly down');
 const look = computed(() => {
@@ -21,7 +21,7 @@ const look = computed(() => {
   <button
     type="button"
     class="link-bar"
-    :class="look"
+    :class="[look, { marked: isMarked }]"
     :style="linkColor(state.link)"
     :aria-pressed="selected || state.fault === 'failed'"
     :title="`${state.subnet.detail} ${explainRole(state)}`.trim()"
@@ -79,6 +79,15 @@ const look = computed(() => {
 .link-bar.down {
   border: 1px dashed var(--bad);
   background: var(--bad-soft);
+}
+
+.link-bar.marked {
+  box-shadow: 0 0 0 4px color-mix(in oklab, var(--bad) 28%, transparent);
+}
+
+.link-bar.marked:not(.down) {
+  border-color: var(--warn);
+  box-shadow: 0 0 0 4px color-mix(in oklab, var(--warn) 28%, transparent);
 }
 
 .link-bar[aria-pressed='true']:not(.down) {

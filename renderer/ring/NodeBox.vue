@@ -30,6 +30,8 @@ defineSlots<{ default?(): unknown; corner?(): unknown }>();
 
 const isChip = computed(() => rows === null);
 const isDown = computed(() => node.status === 'offline' || node.status === 'failed');
+/** It runs, but in a partition without quorum or in a split brain. */
+const isApart = computed(() => node.partition?.isSound === false);
 const isDegraded = computed(() => node.linksDown.length > 0 || node.problem !== null);
 /** Most nodes have one vote, so a chip shows only the exceptions. */
 const badge = computed(() => {
@@ -47,7 +49,7 @@ const badge = computed(() => {
 <template>
   <li
     class="node-box"
-    :class="{ chip: isChip, alarmed: node.alarm !== undefined, marked: node.isMarked }"
+    :class="{ chip: isChip, alarmed: node.alarm !== undefined, marked: node.isMarked, apart: isApart }"
     :data-part="node.key"
     :data-status="node.status"
     v-bind="node.attributes"
@@ -155,6 +157,10 @@ const badge = computed(() => {
   background: var(--good);
 }
 
+.apart .dot {
+  background: var(--bad);
+}
+
 .address {
   color: var(--text-muted);
   font: 11px/16px var(--font-mono);
@@ -193,7 +199,7 @@ const badge = computed(() => {
   text-decoration: line-through;
 }
 
-.chip .online {
+.chip:where(:not(.apart)) .online {
   border-color: var(--good-line);
   background: var(--good-soft);
 }
@@ -225,14 +231,16 @@ const badge = computed(() => {
   box-shadow: 0 0 0 1px var(--accent);
 }
 
-.node-box .face:is(.offline, .failed, .removed) {
+.node-box .face:is(.offline, .failed) {
   border: 1px dashed var(--bad);
   background: var(--bad-soft);
   box-shadow: none;
 }
 
 .node-box .face.removed {
+  border: 1px dashed var(--changed);
   background: var(--ground);
+  box-shadow: none;
 }
 
 .node-box.alarmed .face {
@@ -240,7 +248,13 @@ const badge = computed(() => {
   box-shadow: 0 0 0 1px var(--bad-fill);
 }
 
-.node-box.marked .face:not([aria-pressed='true']) {
+/* The area of its partition is a halo already. */
+.node-box.marked.apart .face:not([aria-pressed='true']) {
+  border-color: var(--bad);
+  box-shadow: 0 0 0 1px var(--bad);
+}
+
+.node-box.marked:not(.apart) .face:not([aria-pressed='true']) {
   box-shadow: 0 0 0 5px color-mix(in oklab, var(--halo, var(--bad)) 28%, transparent);
 }
 

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { CircleAlert, TriangleAlert } from '@lucide/vue';
-import { computed } from 'vue';
+import { computed, watchEffect } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { connectionState, retryNow } from '../connection/backend.ts';
@@ -41,10 +41,16 @@ const health = useHealth();
 const dialogs = useDialogs();
 const now = useNow();
 
+const showsPanel = computed(
+  () => route.value.screen === 'topology' && route.value.rest === '' && whatIf.value === null,
+);
+
 const alarm = computed((): Alarm | null => {
   if (silentSince.value !== null) return describeSilence(silentSince.value);
   return fleet.cluster && (describeTrouble(fleet.cluster) ?? describeRejection(fleet.cluster));
 });
+
+watchEffect(() => (health.shownAlarm = alarm.value?.sentence ?? ''));
 
 function describeSilence(sinceMs: number): Alarm {
   const state = connectionState.value;
@@ -100,7 +106,7 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
     isBad: isUrgent || verdictTone(cluster.health) === 'bad',
     sentence: isSlow
       ? 'The nodes are responding slowly.'
-      : describeAlarm(cluster, health.surroundings, now.value, health.problems),
+      : describeAlarm(cluster, health.surroundings, now.value, health.problems, showsPanel.value),
     ...(asOfMs !== null && { note: `State as of ${clockTime(asOfMs)}` }),
     isCounting,
     action: isSlow ? null : chooseAction(cluster),
@@ -110,7 +116,6 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
 /** The button fixes the fault if the app can do that. Otherwise it leads to the cause. */
 function chooseAction(cluster: ClusterView): Action {
   const { id: clusterId, members } = cluster;
-  const { rest, screen } = route.value;
   const [worst] = health.problems;
   const frozen = cluster.findings.find(({ remedy }) => remedy?.action?.kind === 'recover-guests');
   const action = frozen?.remedy?.action;
@@ -122,7 +127,7 @@ function chooseAction(cluster: ClusterView): Action {
   if (needsRepair(cluster)) return { text: 'Repair…', isPrimary: true, run: () => openRepair(clusterId) };
   if (worst?.finding.fix === 'diagnosis' && canRepair(cluster))
     return { text: 'Diagnose…', isPrimary: true, run: () => openRepair(clusterId, worst.finding) };
-  const showsCause = screen === 'topology' && rest === '' && health.shownCheck === health.worst;
+  const showsCause = showsPanel.value && health.shownCheck === health.worst;
   if (showsCause && cluster.capabilities.isLive && members.some(({ down }) => down !== null))
     return { text: 'What happened?', run: () => goTo({ screen: 'timeline', rest: '' }) };
   return { text: 'Show the cause', run: showCause };

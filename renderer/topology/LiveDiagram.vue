@@ -68,11 +68,7 @@ const listContents = ({ key }: NodeState) => {
 const listGhosts = ({ key }: NodeState): Ghost[] => ghosts.filter((ghost) => ghostKey(ghost) === key);
 
 const lit = steady(() =>
-  selected !== null
-    ? [nodeKey(selected)]
-    : selectedLink === null
-      ? health.marks.links.map(linkKey)
-      : [linkKey(selectedLink)],
+  selected !== null ? [nodeKey(selected)] : selectedLink === null ? [] : [linkKey(selectedLink)],
 );
 const summaryHeight = computed(() => (cluster.quorum.witness === undefined ? 100 : 146));
 const mayJoin = computed(() => ghosts.every(({ state }) => state !== 'refused' && state !== 'failed'));
@@ -104,6 +100,7 @@ function press(key: string, event: PointerEvent): void {
       :ports="ports"
       :summary-height="summaryHeight"
       :lit="lit"
+      :marked-links="health.marks.links"
       link-test-id="legend-link"
       :max-lines="cluster.capabilities.runsWorkloads ? 3 : 1"
       :headroom="ALARM_HEIGHT"

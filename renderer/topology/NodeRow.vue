@@ -128,6 +128,7 @@ const BADGE: Readonly<Record<Tone, string>> = {
 @media (max-width: 1150px) {
   .row {
     grid-template-rows: 20px 16px;
+    align-content: center;
     height: 44px;
     contain-intrinsic-height: 44px;
   }

@@ -137,6 +137,7 @@ const deviceState = computed(() =>
 
 .needed {
   display: block;
+  margin-top: 2px;
 }
 
 .flat {

@@ -41,6 +41,7 @@ defineProps<{ title: string; subtitle?: string }>();
 
 .subtitle {
   color: var(--text-muted);
+  text-wrap: balance;
 }
 
 @media (max-width: 900px) {

@@ -13,6 +13,10 @@ export function verdictTone({ level, reset, risks }: ClusterHealth): Tone {
 export const isCutOff = ({ down, trouble }: ClusterMember): boolean =>
   down?.ssh === true && down.role === undefined && trouble?.part !== 'engine';
 
+/** False without names. */
+export const areOut = (names: readonly string[], { members }: ClusterView): boolean =>
+  names.length > 0 && names.every((wanted) => members.some(({ name, state }) => name === wanted && state === 'absent'));
+
 /** More events are not told one by one. */
 const MAX_EVENTS = 2;
 
@@ -35,7 +39,8 @@ function downWords(members: readonly ClusterMember[]): string {
   const { down = null } = members[0] ?? {};
   if (down === null) return '';
   const when = down.sinceMs === null ? '' : ` ${momentWords(down.sinceMs)}`;
-  return `${nameList(members)} ${down.ssh ? 'left the cluster' : 'went down'}${when}. ${sentence(down.why)}`;
+  const why = members.length === 1 ? down.why : down.why.replace(/\breach it\b/, 'reach them');
+  return `${nameList(members)} ${down.ssh ? 'left the cluster' : 'went down'}${when}. ${sentence(why)}`;
 }
 
 /** `pve1, pve2 and 3 more`. */

@@ -205,10 +205,11 @@ describe('on the demo', () => {
     await demo.api.labKill('demo3');
     await page.getByTestId('trial-harm').getByText('demo3 has left the cluster.').waitFor();
     await page.getByTestId('trial-back').click();
-    await page
-      .getByTestId('cluster-trouble')
-      .getByText('The rollback of version 7 is incomplete: demo3 has left the cluster.')
-      .waitFor();
+    const alarm = page.getByTestId('cluster-trouble');
+    await show('guests');
+    await alarm.getByText('The rollback of version 7 is incomplete: demo3 has left the cluster.').waitFor();
+    await show('topology');
+    await alarm.getByText('The rollback of version 7 is incomplete').waitFor();
     await page
       .getByTestId('ended-line')
       .getByText('Version 7 was not confirmed, and its rollback is incomplete')

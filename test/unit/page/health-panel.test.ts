@@ -4,19 +4,22 @@ import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { newConf } from '../../../agent/core/conf/index.ts';
 import { listFindings } from '../../../agent/core/health/checks/check.ts';
+import { rateMembership } from '../../../agent/core/health/checks/membership.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { listNodeStates } from '../../../renderer/configuration/picture/diagram-state.ts';
 import { draftRing } from '../../../renderer/configuration/picture/draft-ring.ts';
 import { findLiveParts } from '../../../renderer/configuration/picture/live-nodes.ts';
 import { describeAlarm } from '../../../renderer/health/alarm-sentence.ts';
 import { listCheckRows } from '../../../renderer/health/check-rows.ts';
+import { omitAlarmWords } from '../../../renderer/health/harm-headline.ts';
 import { listProblems } from '../../../renderer/health/problems.ts';
 import { findWorkloadFaults } from '../../../renderer/health/workload-faults.ts';
 import { nodeFacts } from '../../../renderer/ring/node-facts.ts';
 import type { NodeState } from '../../../renderer/ring/parts.ts';
 import { listLiveNodes } from '../../../renderer/topology/live-parts.ts';
 import { listChips } from '../../../renderer/topology/workload-chips.ts';
-import { findBrokenView, listBrokenViews } from '../../broken-states/recorded-views.ts';
+import { standbyWords } from '../../../renderer/words/standby-words.ts';
+import { findBrokenView, findHealthyView, listBrokenViews } from '../../broken-states/recorded-views.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 
@@ -56,6 +59,46 @@ test('each failed check shows as failed, and each finding belongs to exactly one
     for (const [index, { answer, id }] of cluster.health.checks.entries())
       if (answer === 'no') assert.match(rows[index]?.state ?? '', /error|warning/, id);
   }
+});
+
+test('beside the panel, the alarm has no sentence of a cause or an effect', () => {
+  for (const cluster of [...listTroubled(), invent({ brokenLink: [2] }), invent({ withoutFiles: [2] })]) {
+    const problems = listProblems(cluster, NOTHING);
+    const alarm = describeAlarm(cluster, NOTHING, Date.now(), problems, true);
+    const sentences = problems.flatMap(({ cause, effects }) => [
+      ...omitAlarmWords(cause, alarm).split('. '),
+      ...effects,
+    ]);
+    const repeated = sentences.filter((told) => alarm.toLowerCase().includes(told.toLowerCase().replace(/\.$/, '')));
+    assert.deepEqual(repeated, [], alarm);
+  }
+});
+
+test('an effect names the workloads, or the tolerance that is lost', () => {
+  const describe = (cluster: ClusterView, ...guests: ReturnType<typeof inventedGuest>[]): string | undefined =>
+    listProblems(cluster, { hosts: [], guests })[0]?.effects.join(' ');
+  const web = inventedGuest(100, { name: 'web', node: 'pve2', state: 'running' });
+  assert.equal(describe(invent({ brokenLink: [2] }), web), 'If link 0 fails too, pve2 is cut off, with web (vm:100).');
+  assert.match(describe(invent({ withoutFiles: [2] }), web) ?? '', /on pve2, .* migration of web \(vm:100\)\.$/);
+  assert.equal(describe(invent({ off: [2] })), 'Quorum is lost if pve1 or pve3 fails.');
+  assert.match(
+    describe(invent({ off: [2] }), { ...web, state: 'unknown' }) ?? '',
+    /^web \(vm:100\) is not managed by HA/,
+  );
+  const split = describe(findBrokenView('pcs', 'split-brain')) ?? '';
+  assert.match(split, /^Each partition can start its own copy of .*\bdb\b/);
+  assert.doesNotMatch(split, /power/, 'a fence device is no workload');
+});
+
+test('a drained node of Proxmox VE is in maintenance mode, and any other is in standby', () => {
+  const describe = (cluster: ClusterView): string[] => {
+    const nodes = cluster.facts.nodes.map((node, index) =>
+      index === 0 ? { ...node, state: 'absent' as const, inStandby: true } : node,
+    );
+    return [rateMembership({ ...cluster.facts, nodes }, false, false).label, standbyWords(cluster).label];
+  };
+  assert.deepEqual(describe(findHealthyView('proxmox')), ['1 node in maintenance mode', 'Maintenance']);
+  assert.deepEqual(describe(findHealthyView('pcs')), ['1 node in standby', 'Standby']);
 });
 
 test('the alarm names the worst harm and the nodes', () => {

@@ -31,7 +31,7 @@ const reportDoubleStarts: Probe = (facts) =>
         stopSecondGuests(facts, all) ??
         stopSecondCopies(facts, all) ??
         stopCopiesOutside(facts, all) ??
-        'Two copies can corrupt shared data. Decide which copy to keep, and stop the other one or power off its node.',
+        'Decide which copy to keep, and stop the other one or power off its node at once.',
     });
   });
 

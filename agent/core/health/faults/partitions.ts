@@ -51,7 +51,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
           node: reporterOf(partition),
           text: `Quorate with ${partition.votes.total} of ${partition.votes.expected} expected votes. Members: ${namesIn(partition).join(', ')}.`,
         })),
-        remedy: `Each partition may start the same guests or resources. ${USE_REPAIR} If the app cannot reach all nodes, decide which partition keeps its data${prefer}, and power off the nodes of the others.`,
+        remedy: `Only one partition may keep running. ${USE_REPAIR} If the app cannot reach all nodes, decide which partition keeps its data${prefer}, and power off the nodes of the others.`,
       };
     },
   },

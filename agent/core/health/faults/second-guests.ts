@@ -33,7 +33,7 @@ export function stopSecondGuests(facts: Facts, starts: Starts): Remedy | null {
   const copies = listSecondGuests(owners, starts);
   if (copies.length === 0) return null;
   return {
-    text: 'Two copies can corrupt shared data. Keep the copy on the node that has the configuration, and then check its disks.',
+    text: 'Keep the copy on the node that has the configuration, and then check its disks.',
     steps: listGuestStops(owners, starts),
     confirmation: `Stop ${listed(copies.map(({ id, node }) => `${id} on ${node}`))} without a shutdown.`,
   };
