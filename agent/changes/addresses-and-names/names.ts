@@ -1,14 +1,13 @@
 /** Plans another name for a node or for the cluster. Pure. */
+import { planRename } from '../../core/changes/rename/plan-rename.ts';
 import { dialectOfEngine } from '../../core/conf/engines.ts';
-import { counted } from '../../core/counted.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
-import { findEngineErrors, model, parse, setNodeKey, setValue } from '../../core/conf/index.ts';
+import { findEngineErrors, model, parse, setValue } from '../../core/conf/index.ts';
 import { err, ok, type Result } from '../../core/result.ts';
 import { confStages } from '../edit-conf/apply.ts';
 import { whyNoReload } from '../../core/changes/edit-conf/waiting-edits.ts';
 import { pauseMs } from '../move-engine/express.ts';
-import { nodeNamed } from '../../core/conf/named-node.ts';
-import { checkClusterName, checkNodeName } from '../../core/conf/valid-names.ts';
+import { checkClusterName } from '../../core/conf/valid-names.ts';
 import { quote, quoteAll } from '../../core/shell-word.ts';
 import { NODE_LISTS } from './node-lists.ts';
 import { joinMemberNames, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
@@ -42,30 +41,11 @@ function planNode(
   { from, to }: Extract<NameRequest, { kind: 'rename-node' }>,
 ): Result<NamePlan, string> {
   const { filesOf, mentions, present, status } = known;
-  const { nodelist } = model(parse(present));
-  const valid = checkNodeName(to);
-  if (!valid.ok) return valid;
-  const node = nodeNamed(nodelist, from);
-  if (!node.ok) return node;
-  const { addresses, name, nodeId } = node.value;
-  if (nodeId === null || name === null)
-    return err(`${from} has no name or no nodeid in corosync.conf: add it there first`);
-  if (name === to) return err(`the node is already named ${name}`);
-  if (nodelist.some((one) => one.name === to)) return err(`a node named ${to} already exists`);
-  const member = status.members.find((one) => one.nodeId === nodeId);
-  if (member?.state !== 'member')
-    return err(`${name} is offline, but its host name must be changed too. Start it first.`);
-  const left = filesOf(to);
-  if (left.length > 0) {
-    return err(
-      `/etc/pve/nodes/${to} contains ${counted(left.length, 'file')} from a former node (${left.slice(0, 3).join(', ')}). If that node is permanently off, move the files you still need to the directory of a current member, and delete the rest.`,
-    );
-  }
-  const renamed = setNodeKey(present, nodeId, 'name', to);
-  if (!renamed.ok) return renamed;
-  const usesName = addresses.filter(({ address }) => address === name).map(({ link }) => `ring${link}_addr`);
+  const rename = planRename({ present, members: status.members, filesOf }, from, to);
+  if (!rename.ok) return rename;
+  const { addressKeys: usesName, after, from: name, nodeId } = rename.value;
   const others = mentions(name).filter((path) => !NODE_LISTS.some((list) => list.path === path));
-  return planned(known, renamed.value, {
+  return planned(known, after, {
     kind: 'rename-node',
     from: name,
     to,

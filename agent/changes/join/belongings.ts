@@ -2,11 +2,11 @@
  * Takes the guests and files of a new node into the cluster. A join replaces the node's tree by that of the cluster; afterwards
  * the node writes its own files back where their paths are free. A guest whose number is taken gets a free one.
  */
+import { listSharedDisks, describeDiskInUse } from '../../core/changes/join/guest-import.ts';
 import { guestOfPath, nextNumber, type GuestNumbers } from '../../core/conf/guest-numbers.ts';
 import { guestFile, guestOfFile } from '../../core/firewall/conf/paths.ts';
 import { noteOfNumber, recordOfNumber } from '../../guests/backup/whose-backup.ts';
-import { readGuest, type GuestConf } from '../../core/guests/conf/guest-conf.ts';
-import { namedVolumes } from '../../core/guests/conf/named-volumes.ts';
+import { readGuest } from '../../core/guests/conf/guest-conf.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { numbersOfVolumes, takenNumbers } from '../../guests/create/taken-numbers.ts';
@@ -118,13 +118,9 @@ async function diskInUse(tree: TreeAccess, { contents, path }: OwnFile): Promise
   const vmid = guestOfPath(path);
   const other = vmid === null ? null : await findGuest(tree, vmid);
   if (other === null) return null;
-  const shared = (await storagesOf(tree)).filter(({ isShared }) => isShared);
-  const sharedDisks = (conf: GuestConf): string[] =>
-    namedVolumes(conf, other.kind)
-      .filter(({ isCdrom, volume }) => !isCdrom && shared.some(({ id }) => volume.startsWith(`${id}:`)))
-      .map(({ volume }) => volume);
-  const own = sharedDisks(readGuest(fromBase64(contents)));
-  return sharedDisks(other.conf).find((volume) => own.includes(volume)) ?? null;
+  const storages = await storagesOf(tree);
+  const own = listSharedDisks(readGuest(fromBase64(contents)), other.kind, storages);
+  return listSharedDisks(other.conf, other.kind, storages).find((volume) => own.includes(volume)) ?? null;
 }
 
 /** A joining node sends this description of its guests to a member. */
@@ -141,10 +137,7 @@ async function arrivalIn(self: Node, paths: readonly string[], guests: NewcomerG
   for (const file of guests.files) {
     const disk = await diskInUse(tree, file);
     if (disk !== null)
-      staying.set(
-        file.path,
-        `${file.path} remains in the backup of the previous /etc/pve: a guest in the cluster uses its disk ${disk}`,
-      );
+      staying.set(file.path, `${file.path} remains in the backup of the previous /etc/pve: ${describeDiskInUse(disk)}`);
   }
   const coming = paths.filter((path) => !staying.has(path));
   const all = new Set(await filePaths(tree));

@@ -1,4 +1,5 @@
 /** The checks before a join, on the new node and on a member. They change nothing. */
+import { describeImport, describeGuests } from '../../core/changes/join/guest-import.ts';
 import { modelOf } from '../../core/conf/read-model.ts';
 import { counted } from '../../core/counted.ts';
 import { messageOf } from '../../core/result.ts';
@@ -201,8 +202,8 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
   if (self.leftCluster() !== null)
     return pass("the guests from this host's previous cluster remain in a backup of /etc/pve");
   if ((await self.tree.status()) === null) return warn('pmxcfs is not running, so this could not be checked');
-  const found = (await allGuests(self.tree)).map(({ vmid }) => vmid).join(', ');
-  if (found === '') return pass('none');
+  const vmids = (await allGuests(self.tree)).map(({ vmid }) => vmid);
+  if (vmids.length === 0) return pass('none');
   const running = Object.entries((await publishedBy(self.tree, self.hostname)).guests).filter(
     ([, { state }]) => state === 'running',
   );
@@ -216,9 +217,9 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
   const renumbered =
     'A guest whose VMID is already used in the cluster is assigned a free VMID. However, if the two guests use the same shared disk, the guest from this host is not imported.';
   return comeAlong
-    ? warn(`this host has guest ${found}, which will be imported during the join. ${renumbered}`)
+    ? warn(`${describeImport('this host', vmids)} ${renumbered}`)
     : fail(
-        `this host has guest ${found}. Add --with-guests to import the guests. ${renumbered} Do not destroy a guest that this host has kept from a cluster: the cluster may be using the same disks.`,
+        `this host has ${describeGuests(vmids)}. Add --with-guests to import the guests. ${renumbered} Do not destroy a guest that this host has kept from a cluster: the cluster may be using the same disks.`,
       );
 }
 
