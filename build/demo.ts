@@ -6,10 +6,10 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
 import type { BuildOptions, Plugin } from 'esbuild';
 import { replaceFile } from '../agent/os/durable-file.ts';
-import { DEMO_PROGRAM, FIRST_REPORTS, ONLY_FORM } from '../electron/demo/plan.ts';
+import { DEMO_PROGRAM, FIRST_REPORTS } from '../electron/demo/plan.ts';
+import { startThread } from '../electron/demo/start-thread.ts';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { isBuildCurrent, recordBuild, type Build } from './build-record.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
@@ -24,7 +24,7 @@ const DEMO_BUILD: Build = {
   extraInputs: ['build/{ascii,demo}.ts'],
 };
 const TIMERS = 'performance, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, AbortSignal';
-const GLOBALS = `nodeModule, process, console, ${TIMERS}, fetch, WebSocket`;
+const GLOBALS = `nodeModule, process, console, Date, ${TIMERS}, fetch, WebSocket`;
 /** These libraries use nothing of a machine and keep no state of a process, so all simulated processes share one copy. */
 const SHARED_LIBRARIES = ['zod', 'zod/mini', '@xmldom/xmldom'];
 /** These exports are whole namespaces, which would bring all translations of zod. The build fails if the agent uses one. */
@@ -47,7 +47,7 @@ export async function buildDemo(): Promise<string> {
  * because the nodes need two seconds to boot.
  */
 async function reportsOfFirstRing(code: string): Promise<unknown[]> {
-  const thread = new Worker(code, { eval: true, execArgv: [], workerData: ONLY_FORM });
+  const thread = startThread({ program: code, onlyForms: true });
   try {
     const [answer] = (await once(thread, 'message')) as [unknown];
     if (!Array.isArray(answer)) throw new Error(`The demo does not form its ring: ${JSON.stringify(answer)}`);

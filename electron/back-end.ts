@@ -3,6 +3,7 @@
  * window, and the editor of a local file does not need it.
  */
 import { join } from 'node:path';
+import type { Worker } from 'node:worker_threads';
 import { app, safeStorage, type BrowserWindow } from 'electron';
 import { runProgram } from '../agent/os/run-program.ts';
 import { systemKeychain } from './desktop.ts';
@@ -23,16 +24,18 @@ interface HostOptions {
   readonly labDirectory: string;
   readonly bundleDirectory: string;
   readonly usesKeychain: boolean;
+  readonly demoThread: Worker | undefined;
 }
 
 export async function startHost(options: HostOptions): Promise<HostApp> {
-  const { settings, dist, labDirectory, bundleDirectory, usesKeychain } = options;
+  const { settings, dist, labDirectory, bundleDirectory, usesKeychain, demoThread } = options;
   return new HostApp({
     ...settings,
     lab: labDirectory === '' ? null : await openLab(labDirectory),
     bundleDirectory,
     fetchRuntime: app.isPackaged ? undefined : fetchByBuilder(),
     demoDirectory: join(dist, 'demo'),
+    demoThread,
     shell: 'electron',
     ...(usesKeychain && { keychain: systemKeychain(safeStorage, process.platform) }),
   });

@@ -20,6 +20,7 @@ import {
 import * as z from 'zod';
 import { isManualPage } from '../agent/core/conf/manual.ts';
 import { messageOf } from '../agent/core/result.ts';
+import { startDemoThread } from './demo/start-thread.ts';
 import { variablesOfShell } from './desktop.ts';
 import { filesAmong } from './file-arguments.ts';
 import { askWhereToDownload } from './file-dialogs.ts';
@@ -174,6 +175,11 @@ else {
 }
 
 async function start(): Promise<void> {
+  // `npm start` passes the directories of its lab and of the agent.
+  const labDirectory = selfTest === null ? app.commandLine.getSwitchValue('lab') : '';
+  const startsDemo = app.commandLine.hasSwitch('demo') && labDirectory === '' && selfTest === null;
+  // The simulated nodes take longest, so they boot on another core while Chromium and the back end start.
+  const demoThread = startsDemo ? startDemoThread(join(dist, 'demo')) : undefined;
   const variables = selfTest === null ? variablesOfShell(process.env, process.platform) : {};
   const [ofShell] = await Promise.all([variables, app.whenReady()]);
   Object.assign(process.env, ofShell);
@@ -185,19 +191,17 @@ async function start(): Promise<void> {
   // protocol.handle() would load Node's fetch for its Request and Response, which delays the first page by 0.1 s.
   protocol.registerStreamProtocol(SCHEME, ({ url }, respond) => void serveFile(url).then(respond));
 
-  // `npm start` passes the directories of its lab and of the agent.
-  const labDirectory = selfTest === null ? app.commandLine.getSwitchValue('lab') : '';
   const agentDirectory = app.commandLine.getSwitchValue('agent') || join(dist, 'agent');
   const profile = app.getPath('userData');
   const hasOwnProfile = selfTest !== null || app.commandLine.hasSwitch('user-data-dir');
   const settings = hasOwnProfile ? settingsIn(profile) : openSettingsFolder([profile]);
   const { settingsDirectory } = settings;
   const packagedAgent = app.isPackaged ? join(process.resourcesPath, 'agent') : null;
-  const startsDemo = app.commandLine.hasSwitch('demo') && labDirectory === '' && selfTest === null;
   const loadHost = once(async () => {
     const { startHost } = await import('./back-end.ts');
     const bundleDirectory = packagedAgent ?? agentDirectory;
-    const host = await startHost({ settings, dist, labDirectory, bundleDirectory, usesKeychain: selfTest === null });
+    const usesKeychain = selfTest === null;
+    const host = await startHost({ settings, dist, labDirectory, bundleDirectory, usesKeychain, demoThread });
     if (startsDemo) await host.api.startDemo();
     return host;
   });

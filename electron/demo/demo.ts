@@ -1,10 +1,8 @@
 /** The demo: a lab of simulated machines in a thread of this process. It uses no file, port or program of this computer. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { MessageChannel, Worker } from 'node:worker_threads';
+import { MessageChannel, type Worker } from 'node:worker_threads';
 import { BUNDLED } from '../../agent/core/conf/engines.ts';
 import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
 import { err, messageOf, ok, type Result } from '../../agent/core/result.ts';
@@ -15,7 +13,6 @@ import type { ConnectFailure, OpenedCommand, SshConnection } from '../host/ssh/c
 import { CONNECTION_CLOSED } from '../host/ssh/login-failures.ts';
 import type { Lab, LabStatus } from '../lab/lab.ts';
 import {
-  DEMO_PROGRAM,
   FIRST_REPORTS,
   hostIsSimulated,
   LINKS,
@@ -26,15 +23,13 @@ import {
   type Output,
 } from './plan.ts';
 import { DemoPace } from './pace.ts';
+import { readDemoFile, startDemoThread } from './start-thread.ts';
 
 /** A simulated node stays off for this time during a reboot. */
 const REBOOT_MS = 3_000;
 
-/**
- * V8 would let the space for new objects grow by 100 MB in the past day, and that makes the day no faster (measured). It also lets
- * the old space grow in smaller steps under a lower limit. The machines need about 65 MB of it.
- */
-const LIMITS = { maxYoungGenerationSizeMb: 12, maxOldGenerationSizeMb: 512 };
+/** The page gets the processor for this time, to draw the cluster. */
+const DRAWING_MS = 700;
 
 export class Demo implements Lab {
   readonly #thread: Worker;
@@ -48,13 +43,11 @@ export class Demo implements Lab {
 
   /**
    * Starts the simulated cluster. `directory` is the output of build/demo.ts; a missing file there throws an error for the user.
-   * `changed` is called whenever a simulated node reboots.
+   * `changed` is called whenever a simulated node reboots. `thread`: one that has already started.
    */
-  constructor(directory: string, changed: () => void = () => undefined) {
-    const program = textIn(directory, DEMO_PROGRAM);
-    this.firstReports = JSON.parse(textIn(directory, FIRST_REPORTS)) as NodeReport[];
-    // The program is passed as text, because Electron keeps the file in an archive.
-    this.#thread = new Worker(program, { eval: true, name: 'demo', execArgv: [], resourceLimits: LIMITS });
+  constructor(directory: string, changed: () => void, thread?: Worker) {
+    this.firstReports = JSON.parse(readDemoFile(directory, FIRST_REPORTS)) as NodeReport[];
+    this.#thread = thread ?? startDemoThread(directory);
     const fail = (error: unknown): void => {
       this.#failure = `The demo cannot run: ${messageOf(error)}`;
       for (const end of this.#connections.keys()) end(this.#failure);
@@ -70,7 +63,12 @@ export class Demo implements Lab {
       // Only a demo that has failed meanwhile rejects, and that has its reason already.
       else reboot(notice.name).catch(() => undefined);
     });
-    this.#change([], () => ({}));
+    this.pace.noteNews();
+  }
+
+  /** The guests would double the time of the start, so the app asks for them when it shows the cluster. */
+  addGuests(): void {
+    setTimeout(() => this.#thread.postMessage({ kind: 'add-guests' } satisfies Order), DRAWING_MS).unref();
   }
 
   get failure(): string | null {
@@ -199,13 +197,5 @@ export class Demo implements Lab {
     this.#nodes = this.#nodes.map((node) => (names.includes(node.name) ? { ...node, ...change(node) } : node));
     this.pace.noteNews();
     this.#thread.postMessage({ kind: 'state', nodes: this.#nodes } satisfies Order);
-  }
-}
-
-function textIn(directory: string, file: string): string {
-  try {
-    return readFileSync(join(directory, file), 'utf8');
-  } catch (error) {
-    throw new Error(`The demo cannot run: ${messageOf(error)}`, { cause: error });
   }
 }

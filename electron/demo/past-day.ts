@@ -1,6 +1,6 @@
 /**
- * The day before the demo begins. The machines really run through it, and an administrator's calls set the cluster up. Only the quiet
- * hours between its scenes are left out.
+ * The day before the demo begins. The machines really boot and lose power in it, and only the quiet hours are left out. The guests and
+ * their backups follow when the demo is already in use, by an administrator's calls to processes whose date is set back.
  */
 import { createBirpc, type BirpcReturn } from 'birpc';
 import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
@@ -27,15 +27,15 @@ const GUESTS = [
   { vmid: 103, node: 'demo1', name: 'sandbox', storage: 'local', size: 4, cores: 1, memory: 1024, startup: null },
 ];
 
-const FILES = {
-  'datacenter.cfg': `migration: network=${GUEST_NETWORK}.0/24\n`,
-  'jobs.cfg': `vzdump: nightly
+const BACKED_UP = [100, 102];
+
+const DATACENTER = `migration: network=${GUEST_NETWORK}.0/24\n`;
+const JOBS = `vzdump: nightly
 \tschedule 0${BACKUP_AT.hour}:${BACKUP_AT.minute}
 \tstorage nas
-\tvmid 100,102
+\tvmid ${BACKED_UP.join()}
 \tprune-backups keep-last=3
-`,
-};
+`;
 
 interface Stage {
   readonly clock: Clock;
@@ -55,52 +55,61 @@ export async function firstReports(stage: Stage): Promise<NodeReport[]> {
   return reports;
 }
 
-export function playPastDay(stage: Stage): Promise<void> {
+function findTimes(): { readonly bootMs: number; readonly backupMs: number; readonly outageMs: number } {
   const nowMs = Date.now();
   const night = new Date(nowMs);
   night.setHours(BACKUP_AT.hour, BACKUP_AT.minute, 0, 0);
   if (night.getTime() > nowMs - 10 * MINUTE) night.setDate(night.getDate() - 1);
   const backupMs = night.getTime();
-  // A node that is off at the time of a backup would miss it.
+  // The two scenes stay apart, so that the backup is not taken for the cause of the outage.
   const outageMs = nowMs - (Math.abs(nowMs - 3 * HOUR - backupMs) < HOUR / 2 ? 2 : 3) * HOUR;
-  return stage.clock.play(Math.min(nowMs - 20 * HOUR, backupMs - HOUR), async (skipTo) => {
+  return { bootMs: Math.min(nowMs - 20 * HOUR, backupMs - HOUR), backupMs, outageMs };
+}
+
+export function playPastDay(stage: Stage): Promise<void> {
+  const { bootMs, outageMs } = findTimes();
+  return stage.clock.play(bootMs, async (skipTo) => {
     const day = new Day(stage);
     try {
       await day.form();
-      await day.setUp();
-      // Each node has to see the job once before its time.
-      skipTo(Date.now() + MINUTE);
-      await stage.clock.sleep(SECOND / 2);
-      const scenes = [
-        { atMs: backupMs, play: () => day.backUp() },
-        { atMs: outageMs, play: () => day.losePower(() => skipTo(Date.now() + 4 * MINUTE)) },
-      ];
-      for (const { atMs, play } of scenes.sort((one, other) => one.atMs - other.atMs)) {
-        skipTo(atMs);
-        await play();
-      }
+      skipTo(outageMs);
+      await day.losePower(() => skipTo(Date.now() + 4 * MINUTE));
     } finally {
       day.close();
     }
   });
 }
 
+/** Resolves to the time of the backups. */
+export async function addGuests(stage: Stage): Promise<number> {
+  const { backupMs, bootMs } = findTimes();
+  const playAt = async (atMs: number, scene: (day: Day) => Promise<void>): Promise<void> => {
+    const day = new Day(stage, Date.now() - atMs);
+    await scene(day).finally(() => day.close());
+  };
+  await playAt(bootMs + 10 * MINUTE, (day) => day.setUp());
+  await playAt(backupMs, (day) => day.backUp());
+  return backupMs;
+}
+
 class Day {
   readonly #stage: Stage;
+  readonly #agoMs: number;
   readonly #agents = new Map<string, { readonly calls: BirpcReturn<AgentApi, object>; close(): void }>();
 
-  constructor(stage: Stage) {
+  /** `agoMs`: the date of the processes that this day starts is set back by this time. */
+  constructor(stage: Stage, agoMs = 0) {
     this.#stage = stage;
+    this.#agoMs = agoMs;
   }
 
   async form(): Promise<void> {
     const { conf, members } = this.#stage;
     for (const machine of members) machine.boot();
     await this.#until('the cluster has formed', () => publishConf(this.#machine('demo1'), conf));
-    await this.#until('all nodes are in sync', async () => {
-      const reports = await Promise.all(members.map(({ hostname }) => this.#agent(hostname).readConf()));
-      return reports.every(({ tree }) => tree !== null);
-    });
+    await this.#until('all nodes are in sync', async () =>
+      members.every(({ disk }) => disk.files.existsSync('/etc/pve/corosync.conf')),
+    );
   }
 
   reports(): Promise<NodeReport[]> {
@@ -112,7 +121,7 @@ class Day {
     const content = 'images,rootdir,vztmpl,backup,import';
     const options = { server: FILE_SERVER.addresses.join(), export: '/export/guests', content };
     await first.changeStorage('nas', { kind: 'add', type: 'nfs', id: 'nas', options }, 'root@demo1');
-    for (const [path, text] of Object.entries(FILES)) await first.writeFile(path, btoa(text), null);
+    await first.writeFile('datacenter.cfg', btoa(DATACENTER), null);
     for (const { cores, memory, name, node, size, startup, storage, vmid } of GUESTS) {
       const guest = {
         name,
@@ -128,33 +137,27 @@ class Day {
       const request = { kind: 'vm', vmid, options: guest, start: startup !== null } as const;
       await this.#agent(node).changeGuest(name, { kind: 'create', guest: request });
     }
+    await first.writeFile('jobs.cfg', btoa(JOBS), null);
   }
 
   async backUp(): Promise<void> {
-    await this.#until(
-      'the nightly backups are complete',
-      async () => {
-        const volumes = await this.#agent('demo1').storageContent('nas');
-        return volumes.filter(({ content }) => content === 'backup').length === 2;
-      },
-      SECOND,
+    const backup = { mode: 'snapshot', to: 'nas', compress: 'none', prune: null } as const;
+    await Promise.all(
+      GUESTS.filter(({ vmid }) => BACKED_UP.includes(vmid)).map(({ name, node, vmid }) =>
+        this.#agent(node).changeGuest(name, { kind: 'back-up', vmid, backup }),
+      ),
     );
-    await this.#stage.clock.sleep(SECOND / 2);
   }
 
-  /** demo3 loses its power. When it is back, it starts its guest by itself. */
   async losePower(waitForRepair: () => void): Promise<void> {
-    // This asks the ring and not the guests. After a skip of the clock, a guest can be "unknown" before the ring has missed its node.
-    const isOut = async (): Promise<boolean> =>
-      (await this.#agent('demo1').watch()).engine?.members.some(({ state }) => state === 'absent') === true;
+    const hasAbsentNode = async (): Promise<boolean | undefined> =>
+      (await this.#agent('demo1').watch()).engine?.members.some(({ state }) => state === 'absent');
     this.#machine('demo3').powerOff();
-    await this.#until('demo3 is offline', isOut, SECOND);
+    await this.#until('demo3 is offline', async () => (await hasAbsentNode()) === true, SECOND);
     await this.#stage.clock.sleep(SECOND / 2);
     waitForRepair();
-    const machine = this.#machine('demo3');
-    machine.boot();
-    const runsGuest = (): boolean => [...machine.processes.keys()].some(({ load }) => load.memory > 0);
-    await this.#until('demo3 has started its guest', async () => runsGuest());
+    this.#machine('demo3').boot();
+    await this.#until('demo3 is online', async () => (await hasAbsentNode()) === false);
     await this.#stage.clock.sleep(SECOND / 2);
   }
 
@@ -173,7 +176,7 @@ class Day {
   #agent(name: string): BirpcReturn<AgentApi, object> {
     const known = this.#agents.get(name);
     if (known !== undefined) return known.calls;
-    const process = this.#machine(name).start([AGENT_PROGRAM, 'rpc']);
+    const process = this.#machine(name).start([AGENT_PROGRAM, 'rpc'], { agoMs: this.#agoMs });
     if (process === null) throw new Error(`${name} is off`);
     process.stderr.resume();
     const channel = jsonLines(process.stdout, process.stdin, () => rpc.$close());

@@ -5,8 +5,12 @@ import type { MessagePort } from 'node:worker_threads';
 export const DEMO_PROGRAM = 'demo.cjs';
 export const FIRST_REPORTS = 'first-reports.json';
 
-/** With this as its `workerData`, the thread only forms the ring, and posts the members' reports. */
-export const ONLY_FORM = 'only form the ring';
+export interface ThreadData {
+  /** The text of DEMO_PROGRAM. */
+  readonly program: string;
+  /** The thread only forms the ring, and posts the members' reports. */
+  readonly onlyForms?: true;
+}
 
 export const CLUSTER_NAME = 'demo';
 
@@ -44,6 +48,7 @@ export interface DemoNode {
 
 export type Order =
   | { readonly kind: 'state'; readonly nodes: readonly DemoNode[] }
+  | { readonly kind: 'add-guests' }
   | { readonly kind: 'pace'; readonly isSlow: boolean }
   /**
    * Runs a command as after a login by SSH. The port takes its input, and null at the end of that. `isNew`: the command is the first of

@@ -11,19 +11,19 @@ import { imageBytes } from '../simulator/machine/disk.ts';
 import { addFileServer, Machine, pathOf, type AgentProgram } from '../simulator/machine/machine.ts';
 import { containerTemplate } from '../simulator/programs/containers.ts';
 import { SSH_PORT } from '../simulator/programs/network-tools.ts';
-import { firstReports, IMAGE, playPastDay } from './past-day.ts';
+import { addGuests, firstReports, IMAGE, playPastDay } from './past-day.ts';
 import {
   APP_ADDRESS,
   CLUSTER_NAME,
   FILE_SERVER,
   LINKS,
   MACHINES,
-  ONLY_FORM,
   OPEN_PORTS,
   type DemoNode,
   type Notice,
   type Order,
   type Output,
+  type ThreadData,
 } from './plan.ts';
 
 declare const RINGMASTER_AGENT: AgentProgram;
@@ -89,6 +89,13 @@ async function fillFileServer(): Promise<void> {
   }
 }
 
+/** The file server dates a file by its own clock, which is not set back. */
+function dateBackups(atMs: number): void {
+  const files = exported.get('/export/guests');
+  for (const name of files?.readdirSync('/dump') ?? [])
+    files?.utimesSync(`/dump/${String(name)}`, atMs / 1000, atMs / 1000);
+}
+
 /** The user can move a link of the ring to another network. A host outside of a cluster has its links on the first networks. */
 function networkOf({ addresses, disk }: Machine, link: number): number {
   const file = pathOf('corosyncConf');
@@ -146,27 +153,44 @@ const isTraced = process.env['RINGMASTER_TRACE'] !== undefined;
 // The agent often looks for files that are missing, and memfs makes an error for each.
 if (!isTraced) Error.stackTraceLimit = 0;
 
-// The promises of a process that was killed go on until they reach its machine, and fail there. That must not end the other machines.
-process.on('uncaughtException', (error) => {
+function trace(error: unknown): void {
   if (isTraced) console.error(error);
-});
+}
+
+// The promises of a process that was killed go on until they reach its machine, and fail there. That must not end the other machines.
+process.on('uncaughtException', trace);
 
 const members = MACHINES.flatMap(({ isMember, name }) => (isMember ? (machines.get(name) ?? []) : []));
 
 const stage = { clock: cabling.clock, members, conf };
 
-function obey(order: Order): void {
-  if (order.kind === 'state') bringInto(order.nodes);
-  else if (order.kind === 'pace') cabling.clock.slowDown(order.isSlow);
-  else void run(order);
+let guestsAdded: Promise<void> | undefined;
+
+/** The user may have changed the cluster meanwhile. It is then better to lack a guest than to end the demo. */
+const addGuestsOnce = (): Promise<void> =>
+  (guestsAdded ??= fillFileServer()
+    .then(() => addGuests(stage))
+    .then(dateBackups)
+    .catch(trace));
+
+async function obey(order: Order): Promise<void> {
+  if (order.kind === 'pace') cabling.clock.slowDown(order.isSlow);
+  else if (order.kind === 'run') void run(order);
+  else if (order.kind === 'add-guests') void addGuestsOnce();
+  else {
+    // A power cut would leave a guest half created.
+    await addGuestsOnce();
+    bringInto(order.nodes);
+  }
 }
 
 async function begin(): Promise<void> {
-  if (workerData === ONLY_FORM) return parentPort?.postMessage(await firstReports(stage));
-  await fillFileServer();
+  if ((workerData as ThreadData).onlyForms) return parentPort?.postMessage(await firstReports(stage));
   await playPastDay(stage);
+  for (const machine of machines.values()) machine.boot();
   // The app's messages queue up in the port during the past day. This listener now handles them in order.
-  parentPort?.on('message', obey);
+  let obeyed = Promise.resolve();
+  parentPort?.on('message', (order: Order) => (obeyed = obeyed.then(() => obey(order)).catch(trace)));
 }
 
 begin().catch((error: unknown) =>

@@ -2,6 +2,7 @@
  * The desktop's back end: holds all state, pushes it to the connected pages, and runs their calls. Runs in Electron and
  * without a window. The calls are in calls/.
  */
+import type { Worker } from 'node:worker_threads';
 import type { FetchRuntime } from './agent/bootstrap.ts';
 import { worstFirst } from '../../agent/core/health/finding.ts';
 import type { EventEntry } from '../../agent/rpc/api.ts';
@@ -50,6 +51,8 @@ interface HostAppOptions {
   readonly lab: Lab | null;
   /** dist/demo, written by build/demo.ts. With it, an app without a lab offers the demo. */
   readonly demoDirectory?: string;
+  /** A running thread for the first start of the demo. */
+  readonly demoThread?: Worker | undefined;
   /** dist/agent, written by `npm run build:agent`. */
   readonly bundleDirectory: string;
   readonly fetchRuntime?: FetchRuntime | undefined;

@@ -19,6 +19,15 @@ const SLOW_WAKES_MS = 4 * CATCHES_UP_MS;
 /** Timers of this length are due after time was left out. Shorter ones, such as those of the ring, do not notice it. Milliseconds. */
 const LONG_MS = 15_000;
 
+const RealDate = Date;
+
+/** Returns a class like Date that takes the present from `wallMs`. */
+export const dateClassAt = (wallMs: () => number): DateConstructor =>
+  new Proxy(RealDate, {
+    construct: (date, args) => Reflect.construct(date, args.length === 0 ? [wallMs()] : args) as Date,
+    get: (date, name) => (name === 'now' ? wallMs : (Reflect.get(date, name) as unknown)),
+  });
+
 export interface Timer {
   at: number;
   readonly ms: number;
@@ -94,19 +103,15 @@ export class Clock {
       for (const timer of this.#timers) if (timer.ms >= LONG_MS) timer.at = Math.max(this.#nowMs, timer.at - ms);
       this.#timers.sort((one, other) => other.at - one.at);
     };
-    const present = Date;
     // memfs dates its files by the global, so that an argument for the agent would not be enough.
-    globalThis.Date = new Proxy(present, {
-      construct: (date, args) => Reflect.construct(date, args.length === 0 ? [wallMs()] : args) as Date,
-      get: (date, name) => (name === 'now' ? wallMs : (Reflect.get(date, name) as unknown)),
-    });
+    globalThis.Date = dateClassAt(wallMs);
     this.#past = past;
     try {
       await story(skipTo);
     } finally {
       this.#wake();
-      skipTo(present.now());
-      globalThis.Date = present;
+      skipTo(RealDate.now());
+      globalThis.Date = RealDate;
       this.#past = null;
       this.#zeroMs = performance.now() - this.#nowMs;
     }

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- window [FOLDER]`: the packaged app with `--demo` in a real window, without a graphics card. It measures the seconds to
+ * `npm run bench -- window [--starts-only] [FOLDER]`: the packaged app with `--demo` in a real window, without a graphics card. It measures the seconds to
  * the window, to the visible ring and to a demo that can be used, the idle load and the memory of all its processes, and the memory after
  * resets. A bare Electron window and the app without the demo show the floor. FOLDER is one that `npm run dist` has made; without it the
  * bench makes one.
@@ -18,10 +18,12 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
 import { buildPackagedApp, electronProgram, whyNoPackagedApp } from '../e2e/packaged-app.ts';
 import { openDesktop, type AppWindow } from '../e2e/real-window.ts';
 
-const STARTS = 3;
+const STARTS = 5;
+const TARGET_RATIO = 3;
 const RESETS = 3;
 /**
  * The bench waits this long for the demo's first check-up to end. V8 collects the garbage of the start later still, so the idle load
@@ -38,6 +40,10 @@ const RING = `document.querySelectorAll('[data-testid^="node-demo"][data-state="
 const READY = `${RING} && document.querySelector('[data-testid="host-spare1"]') !== null`;
 
 const EMPTY = `document.querySelector('[data-testid="try-demo"]') !== null`;
+
+const CLICK_PROXMOX = `(document.querySelector('[data-testid="try-proxmox-demo"]')?.click(), true)`;
+const PROXMOX_READY = `document.querySelectorAll('[data-testid^="node-pve"][data-state="member"]').length === 3
+  && document.querySelector('[data-testid="host-pve4"]') !== null`;
 
 /** The rig finds a window by this title. */
 const BARE_PROGRAM = `const { app, BrowserWindow } = require('electron');
@@ -117,6 +123,7 @@ export async function bareElectron(work: string): Promise<string> {
 }
 
 interface Subject {
+  readonly title: string;
   readonly folder: string;
   readonly args?: readonly string[];
   /** The stages of its start in their order, each with an expression that is then true in the page. */
@@ -124,36 +131,51 @@ interface Subject {
   readonly afterIdle?: (window: AppWindow, folder: string) => Promise<void>;
 }
 
-async function measure(title: string, { afterIdle, args = [], folder, stages = {} }: Subject): Promise<void> {
-  console.log(title);
-  for (let start = 1; start <= STARTS; start += 1) {
-    const desktop = await openDesktop(folder);
-    try {
-      const begunMs = performance.now();
-      const seconds = (): string => `${((performance.now() - begunMs) / 1000).toFixed(1)} s`;
-      const window = await desktop.open(...args);
-      const times = [`window ${seconds()}`];
-      for (const [stage, expression] of Object.entries(stages)) {
-        await window.until(expression, PATIENCE_MS);
-        times.push(`${stage} ${seconds()}`);
-      }
-      const used = sum(usageOf(folder), 'seconds').toFixed(1);
-      console.log(`  start ${start}  ${times.join(', ')}; ${used} processor seconds`);
-      if (start === STARTS) {
-        await sleep(SETTLE_MS);
-        await idle(folder, 'after 20 s');
-        await idle(folder, 'after 50 s');
-        await afterIdle?.(window, folder);
-      }
-      window.kill();
-      await window.ended;
-    } finally {
-      desktop.close();
+/** Starts the program with an empty profile, and calls `use` when its last stage is reached. Resolves to the seconds until then. */
+async function measure(
+  { args = [], folder, stages = {}, title }: Subject,
+  use?: (window: AppWindow) => Promise<void>,
+): Promise<number> {
+  const desktop = await openDesktop(folder);
+  try {
+    const begunMs = performance.now();
+    const seconds = (): number => (performance.now() - begunMs) / 1000;
+    const window = await desktop.open(...args);
+    const times = [`window ${seconds().toFixed(2)} s`];
+    for (const [stage, expression] of Object.entries(stages)) {
+      await window.until(expression, PATIENCE_MS);
+      times.push(`${stage} ${seconds().toFixed(2)} s`);
     }
+    const total = seconds();
+    console.log(`  ${title}: ${times.join(', ')}; ${sum(usageOf(folder), 'seconds').toFixed(1)} processor seconds`);
+    await use?.(window);
+    window.kill();
+    await window.ended;
+    return total;
+  } finally {
+    desktop.close();
   }
 }
 
-export async function benchWindow([given]: readonly string[]): Promise<void> {
+/** The subjects take turns, so that a changing load affects all alike. The first one is the floor. */
+async function compareStarts(subjects: readonly Subject[]): Promise<void> {
+  const times = subjects.map((): number[] => []);
+  for (let start = 1; start <= STARTS; start += 1) {
+    console.log(`Start ${start}`);
+    for (const [index, subject] of subjects.entries()) times[index]?.push(await measure(subject));
+  }
+  const medians = times.map((all) => all.toSorted((a, b) => a - b)[STARTS >> 1] ?? NaN);
+  console.log(`Medians (target: ${TARGET_RATIO} times the bare window)`);
+  for (const [index, median] of medians.entries())
+    console.log(
+      `  ${subjects[index]?.title}: ${median.toFixed(2)} s, ${(median / (medians[0] ?? NaN)).toFixed(2)} times`,
+    );
+}
+
+export async function benchWindow(args: readonly string[]): Promise<void> {
+  const options = { 'starts-only': { type: 'boolean' } } as const;
+  const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true });
+  const [given] = positionals;
   const why = await whyNoPackagedApp();
   if (why !== false) throw new Error(`No window can open here: ${why}`);
   const work = mkdtempSync(join(tmpdir(), 'ringmaster-window-'));
@@ -161,10 +183,28 @@ export async function benchWindow([given]: readonly string[]): Promise<void> {
     // An ordinary user starts the programs in it.
     chmodSync(work, 0o755);
     const folder = given === undefined ? await buildPackagedApp(work) : resolve(given);
-    await measure('A bare Electron window', { folder: await bareElectron(work) });
-    await measure('The empty app', { folder, stages: { usable: EMPTY } });
-    const stages = { 'ring visible': RING, usable: READY };
-    await measure('The app with its demo', { folder, args: ['--demo'], stages, afterIdle: resets });
+    const subjects: Subject[] = [
+      { title: 'A bare Electron window', folder: await bareElectron(work) },
+      { title: 'The empty app', folder, stages: { usable: EMPTY } },
+      {
+        title: 'The demo',
+        folder,
+        args: ['--demo'],
+        stages: { 'ring visible': RING, usable: READY },
+        afterIdle: resets,
+      },
+    ];
+    const stages = { offered: EMPTY, clicked: CLICK_PROXMOX, usable: PROXMOX_READY };
+    await compareStarts([...subjects, { title: 'The Proxmox VE demo', folder, stages }]);
+    if (values['starts-only'] === true) return;
+    console.log('Idle');
+    for (const subject of subjects)
+      await measure(subject, async (window) => {
+        await sleep(SETTLE_MS);
+        await idle(subject.folder, 'after 20 s');
+        await idle(subject.folder, 'after 50 s');
+        await subject.afterIdle?.(window, subject.folder);
+      });
   } finally {
     rmSync(work, { recursive: true, force: true });
   }

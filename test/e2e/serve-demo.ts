@@ -12,7 +12,7 @@ import { HostApp } from '../../electron/host/app.ts';
 import { serveBrowser, type BrowserServer } from '../../electron/host/web/server.ts';
 
 const PATIENCE_MS = 60_000;
-/** The demo first simulates a past day. That takes seven processor seconds, and may get a tenth of a core in a test run. */
+/** The demo's past day and its guests take seven processor seconds, and may get a tenth of a core in a test run. */
 const START_MS = 240_000;
 
 export class DemoApp {
@@ -67,15 +67,24 @@ export class DemoApp {
     return this.app.snapshot().hosts.find(({ host }) => host.name === name)?.id ?? assert.fail(`no host ${name}`);
   }
 
-  /** Waits until the demo has started. After a reset, pass the old demo's name as `former`, so that it does not count. */
-  ready(former?: string): Promise<void> {
+  /** Waits until the demo has started and has its guests. After a reset, pass the old demo's name as `former`, so that it does not count. */
+  async ready(former?: string): Promise<void> {
     const isReady = (): boolean => {
       const { hosts, lab } = this.app.snapshot();
       assert.equal(lab?.demo?.failure ?? null, null);
       const hasAgents = hosts.every(({ agent, simulated }) => !simulated || agent.kind === 'running');
       return lab?.starting === false && lab.demo?.run !== former && hasAgents;
     };
-    return this.waitFor('the demo is ready', isReady, START_MS);
+    await this.waitFor('the demo is ready', isReady, START_MS);
+    const { id } = this.cluster();
+    const isSetUp = async (): Promise<boolean> => {
+      const { tasks } = await this.api.tasks({ most: 50 });
+      return (
+        tasks.filter(({ kind, outcome }) => kind === 'back-up-guest' && outcome === 'done').length === 2 &&
+        (await this.api.guests(id)).guests.filter(({ state }) => state === 'running').length === 3
+      );
+    };
+    await this.waitFor('the guests and their backups', isSetUp, START_MS);
   }
 
   /** Fails with the last events of the nodes. */

@@ -14,6 +14,7 @@ export class SimulatedCluster {
   readonly guests: readonly Guest[] = createGuests();
   nowMs: number;
   isDisarmed = false;
+  hasRolledBack = false;
   partitions: readonly Partition[] = [];
   /** Counts the memberships. */
   ringSequence = 0;
@@ -78,6 +79,7 @@ export class SimulatedCluster {
     if ('disarmed' in trial.files) this.isDisarmed = false;
     const back = trial.files['back.conf'];
     if (decided === 'confirmed' || back === undefined) return;
+    this.hasRolledBack = true;
     Object.assign(server, { diskConf: back, sharedConf: back, runningConf: back });
   }
 

@@ -27,6 +27,10 @@ export class ProxmoxDemo implements Lab {
     return () => void this.#listeners.delete(listener);
   }
 
+  get hasRolledBack(): boolean {
+    return this.#cluster.hasRolledBack;
+  }
+
   isOn(name: string): boolean {
     return this.#cluster.server(name).bootMs !== null;
   }

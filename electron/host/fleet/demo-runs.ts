@@ -3,6 +3,7 @@
  * event, a draft or a mark, is taken for the next one's or for a real host's.
  */
 import { randomBytes } from 'node:crypto';
+import type { Worker } from 'node:worker_threads';
 import { Demo } from '../../demo/demo.ts';
 import { CLUSTER_NAME, LINKS } from '../../demo/plan.ts';
 import { ProxmoxDemo } from '../../demo/proxmox/proxmox-demo.ts';
@@ -24,6 +25,7 @@ export function refuseMixing(ids: readonly string[]): void {
 
 export class DemoRuns {
   readonly #directory: string | null;
+  #firstThread: Worker | undefined;
   present: {
     readonly name: string;
     readonly demo: Demo | ProxmoxDemo;
@@ -31,9 +33,10 @@ export class DemoRuns {
     isStarting: boolean;
   } | null = null;
 
-  /** `directory`: dist/demo; null where the app offers no demo. */
-  constructor(directory: string | null) {
+  /** `directory`: dist/demo; null where the app offers no demo. `firstThread`: a running thread for the first start. */
+  constructor(directory: string | null, firstThread?: Worker) {
     this.#directory = directory;
+    this.#firstThread = firstThread;
   }
 
   get isOffered(): boolean {
@@ -43,7 +46,8 @@ export class DemoRuns {
   /** A demo that runs is replaced by a new one. `changed` is called when it has changed by itself. */
   start(kind: DemoKind, changed: () => void): void {
     if (this.#directory === null) throw new Error('The demo is not available while the app is connected to a lab.');
-    const demo = kind === 'proxmox' ? new ProxmoxDemo() : new Demo(this.#directory, changed);
+    const demo = kind === 'proxmox' ? new ProxmoxDemo() : new Demo(this.#directory, changed, this.#firstThread);
+    if (demo instanceof Demo) this.#firstThread = undefined;
     this.end();
     this.present = { name: `demo-${randomBytes(3).toString('hex')}`, demo, tried: new Set(), isStarting: true };
   }
@@ -104,6 +108,7 @@ export class DemoRuns {
     if (run === null) return;
     if (run.demo instanceof Demo)
       run.demo.pace.noteSettled(!run.isStarting && clusters.filter(({ id }) => isOfDemo(id)).every(isSettled));
+    else if (run.demo.hasRolledBack) run.tried.add('rollback');
     for (const { id, members, quorum, trial, writability } of clusters) {
       if (!isOfDemo(id) || (trial !== undefined && trial.phase !== 'stalled')) continue;
       // Only our agent reports whether /etc/pve is writable.
@@ -111,6 +116,7 @@ export class DemoRuns {
         (run.demo instanceof ProxmoxDemo || writability === 'writable') &&
         members.every(({ state }) => state === 'member');
       const isHit = members.some(({ state }) => state !== 'member');
+      if (isWhole && run.isStarting && run.demo instanceof Demo) run.demo.addGuests();
       if (isWhole) run.isStarting = false;
       // With HA, the loss of one node is the failure to try.
       if (!run.isStarting && isHit && (!quorum.quorate || run.demo instanceof ProxmoxDemo)) run.tried.add('break');
@@ -129,9 +135,7 @@ export class DemoRuns {
       const { clusterId, hostIds, state } = operation;
       const id = clusterId ?? hostIds[0] ?? '';
       const step = stepOf(operation);
-      // Only the tour of Proxmox VE has a rollback.
-      const counts = step === 'rollback' ? this.present?.demo instanceof ProxmoxDemo : state === 'done';
-      if (step !== null && counts && isOfDemo(id) && !this.hasEnded(id)) this.present?.tried.add(step);
+      if (step !== null && state === 'done' && isOfDemo(id) && !this.hasEnded(id)) this.present?.tried.add(step);
     }
   }
 }
@@ -143,7 +147,7 @@ const isSettled = ({ apply, firewallChange, health, members, trial }: ClusterSta
 
 /** A change counts when it is kept: while it is on trial, its operation is done too. */
 function stepOf({ guests, isKept, kind }: OperationView): DemoStep | null {
-  if (kind === 'apply-conf' && isKept !== undefined) return isKept ? 'change' : 'rollback';
+  if (kind === 'apply-conf' && isKept === true) return 'change';
   if (kind === 'apply-firewall' && isKept === true) return 'firewall';
   if (guests?.doing === 'move' || guests?.doing === 'spread') return 'migrate';
   if (kind === 'repair') return 'repair';

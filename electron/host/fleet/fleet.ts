@@ -1,5 +1,6 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
 import { randomBytes } from 'node:crypto';
+import type { Worker } from 'node:worker_threads';
 import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import { valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
@@ -43,6 +44,7 @@ interface FleetOptions {
   readonly fetchRuntime?: FetchRuntime | undefined;
   readonly lab: Lab | null;
   readonly demoDirectory?: string;
+  readonly demoThread?: Worker | undefined;
   readonly keychain?: Keychain;
   /** A capture has a fleet of its own, so its hosts never mix with real ones. Its id precedes those of its clusters. */
   readonly capture?: { readonly id: string; readonly hosts: readonly RemoteHost[] };
@@ -102,7 +104,7 @@ export class Fleet {
   constructor(options: FleetOptions, events: FleetEvents) {
     this.#options = options;
     this.#events = events;
-    this.demos = new DemoRuns(options.lab === null ? (options.demoDirectory ?? null) : null);
+    this.demos = new DemoRuns(options.lab === null ? (options.demoDirectory ?? null) : null, options.demoThread);
     // Puts a damaged file of secrets aside, before they are read.
     this.#settings = new FleetSettings(options.settingsDirectory);
     this.remembered = new RememberedSecrets(options.settingsDirectory, options.keychain ?? null, (warning) =>

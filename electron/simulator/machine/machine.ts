@@ -8,7 +8,7 @@ import { nodeLayout } from '../../../agent/os/layout.ts';
 import { REBOOT_PROGRAM } from '../../../agent/os/reboot-program.ts';
 import type { NodeId } from '../../../agent/core/totem/ids.ts';
 import { keyOf, MTU, PREFIX, type Accept, type Cabling, type Receive, type Station } from '../cabling.ts';
-import type { Clock } from '../clock.ts';
+import { dateClassAt, type Clock } from '../clock.ts';
 import { PacketFilter, type Endpoint } from '../packet-filter.ts';
 import { Pipe, type Call } from '../programs/call.ts';
 import { PROGRAMS, runCommand } from '../programs/list.ts';
@@ -25,6 +25,7 @@ export type AgentProgram = (
     readonly nodeModule: (name: string) => object;
     readonly process: SimulatedProcess;
     readonly console: Console;
+    readonly Date: DateConstructor;
     readonly AbortSignal: SimulatedProcess['abortSignals'];
     readonly performance: Pick<Clock, 'now' | 'timeOrigin'>;
   },
@@ -163,6 +164,7 @@ export class Machine implements Computer {
       process,
       nodeModule: (module: string): object => moduleOf({ process, computer: this }, module),
       console: new Console(process.stdout, process.stderr),
+      Date: dateClassAt(() => Date.now() - (options.agoMs ?? 0)),
       performance: this.cabling.clock,
       AbortSignal: process.abortSignals,
     };

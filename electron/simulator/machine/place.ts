@@ -16,6 +16,8 @@ export interface StartOptions {
   readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
   readonly parent?: SimulatedProcess;
+  /** Sets the date of an agent's process back by this many milliseconds. */
+  readonly agoMs?: number;
 }
 
 /** A socket as ss(8) lists it. One without a peer listens, and one without a process is the kernel's. */
