@@ -61,7 +61,7 @@ function show(screen: Screen): void {
   <p class="next fills truncate" data-testid="next-to-try">
     <template v-if="next !== null">
       <button type="button" class="title" @click="show(next.screen)">Next: {{ next.title }}.</button>
-      <span class="muted">{{ next.how }}</span>
+      <span class="muted" :title="next.how">{{ next.how }}</span>
     </template>
     <span v-else class="muted">You have completed the tour. Your own servers work the same way.</span>
   </p>

@@ -13,27 +13,27 @@ export const PROXMOX_TOUR: readonly TourStep[] = [
   {
     step: 'change',
     title: 'Change a setting',
-    how: 'Under Configuration, set the token timeout to 5000, then apply and keep the change.',
+    how: 'Set the token timeout to 5000, apply, and keep the change.',
     screen: 'configuration',
   },
   {
     step: 'rollback',
     title: 'See a rollback',
-    how: 'Apply another change, and let the countdown end or click Roll back now.',
+    how: 'Give the interfaces mcastport: 6000 and 6001, which are blocked.',
     screen: 'configuration',
   },
   { step: 'grow', title: 'Add a node', how: 'Under Topology, drag pve4 onto the diagram.', screen: 'topology' },
   {
     step: 'break',
     title: 'Lose a node',
-    how: 'In the Lab menu under Topology, kill pve2. HA restarts its guest after two minutes.',
+    how: 'In the Lab menu, kill pve2. HA recovers its guest in two minutes.',
     screen: 'topology',
   },
   { step: 'heal', title: 'Bring it back', how: 'In the Lab menu, start the node again.', screen: 'topology' },
   {
     step: 'repair',
     title: 'Repair the cluster',
-    how: 'In the Lab menu, give a node a wrong authkey. Then click Repair in the alert.',
+    how: 'In the Lab menu, give a node a wrong authkey. Click Repair.',
     screen: 'topology',
   },
 ];

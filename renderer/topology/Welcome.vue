@@ -20,11 +20,29 @@ const choices = computed(() => [
     text: 'Enter the SSH address of one node. Ringmaster finds the others, and needs no agent on them.',
     run: addHost,
   },
+  ...(fleet.snapshot?.offersDemo === true && fleet.lab === null
+    ? [
+        {
+          id: 'try-proxmox-demo',
+          icon: Server,
+          title: 'Try the Proxmox VE demo',
+          text: 'Change, break and repair a simulated cluster with HA.',
+          run: startProxmoxDemo,
+        },
+        {
+          id: 'try-demo',
+          icon: FlaskConical,
+          title: 'Try the demo',
+          text: 'Manage simulated nodes that run the Ringmaster agent.',
+          run: startDemo,
+        },
+      ]
+    : []),
   {
     id: 'review-without-access',
     icon: Camera,
     title: 'Review without access',
-    text: 'Run a read-only script on each node yourself, and open its output here.',
+    text: 'Run a read-only script on each node, and open its output here.',
     run: () => useDialogs().open({ kind: 'capture' }),
   },
   {
@@ -34,24 +52,6 @@ const choices = computed(() => [
     text: 'Review or design a file on this computer, without access to a cluster.',
     run: () => goTo({ screen: 'configuration', rest: '' }),
   },
-  ...(fleet.snapshot?.offersDemo === true && fleet.lab === null
-    ? [
-        {
-          id: 'try-demo',
-          icon: FlaskConical,
-          title: 'Try the demo',
-          text: 'Change, break and repair a simulated cluster of three nodes.',
-          run: startDemo,
-        },
-        {
-          id: 'try-proxmox-demo',
-          icon: Server,
-          title: 'Try the Proxmox VE demo',
-          text: 'A simulated cluster with HA: apply a change, roll it back, add a node and lose one.',
-          run: startProxmoxDemo,
-        },
-      ]
-    : []),
 ]);
 </script>
 
@@ -109,7 +109,7 @@ const choices = computed(() => [
 }
 
 .choice {
-  padding: var(--gap-4);
+  padding: var(--gap-3) var(--gap-4);
   border: 1px solid var(--line-strong);
   border-radius: var(--radius-3);
   background: var(--surface-raised);

@@ -41,6 +41,21 @@ function formatCabling({ addresses, cutLinks, name: host }: Server): string {
   return `${JSON.stringify(devices)}\n#speed\n${speeds.join('')}#lldp\n${JSON.stringify({ lldp: [{ interface: neighbors }] })}\n#route\n`;
 }
 
+/** The output of `ip -o link show`. */
+function formatNics({ cutLinks }: Server): string {
+  const devices = [
+    ...NICS.map(({ link, name }) => ({ link, name, master: link === 1 ? 'master bond0' : '' })),
+    { link: 1, name: 'bond0', master: 'master vmbr0' },
+    { link: 1, name: 'vmbr0', master: '' },
+  ];
+  return devices
+    .map(({ link, master, name }, index) => {
+      const carrier = cutLinks.includes(link) ? 'NO-CARRIER' : 'LOWER_UP';
+      return `${index + 2}: ${name}: <UP,${carrier}> mtu 1500 ${master}\n`;
+    })
+    .join('');
+}
+
 function formatTrial({ bootMs, trial }: Server): string | null {
   if (!trial?.meta) return null;
   const toUptime = (ms: number): number => Math.max(0, Math.ceil((ms - (bootMs ?? 0)) / 1000));
@@ -69,6 +84,8 @@ const SOFTWARE = {
 
 /** These ask for files and programs that a plain Proxmox VE does not have. */
 const ABSENT = ['installation', 'cib', 'sbd-details', 'scheduler', 'pcsd', 'backup', 'certificates'];
+/** The model has no sockets, and an empty list would mean that Corosync does not listen. */
+const NOT_MODELED = ['network-sockets'];
 const OF_COROSYNC = [
   'quorum',
   'cmap',
@@ -93,6 +110,14 @@ function answerForHost(cluster: SimulatedCluster, server: Server): Record<string
       ? []
       : other.addresses.filter((_, link) => !other.cutLinks.includes(link) && !server.cutLinks.includes(link)),
   );
+  // An isolated node keeps its carrier, as behind a switch port in the wrong VLAN.
+  const unanswered = cluster.servers.flatMap((other) =>
+    other === server
+      ? []
+      : other.addresses.flatMap((address, link) =>
+          reached.includes(address) ? [] : `${address} dev ${INTERFACES[link]} FAILED\n`,
+        ),
+  );
   const units = ['pve-cluster', 'pve-ha-crm', 'pve-ha-lrm', 'watchdog-mux'].map((unit) => formatUnit(unit, true));
   return {
     now: `${Math.floor(cluster.nowMs / 1000)}\n${uptime}`,
@@ -114,6 +139,8 @@ function answerForHost(cluster: SimulatedCluster, server: Server): Record<string
     hosts: names.replace(/^(\S+) (\S+)$/gm, '$2 $1'),
     interfaces: INTERFACES.map((device, link) => `${link + 2}: ${device}: <UP> mtu 1500\n`).join(''),
     pings: reached.map((address) => `${address} 1500 all\n`).join(''),
+    'network-nics': formatNics(server),
+    'network-neighbors': unanswered.join(''),
     responding: reached.join('\n'),
   };
 }
@@ -131,7 +158,8 @@ export function prepareAnswers(
   };
   return (name) => {
     const text = texts[name];
-    if (text === null || ABSENT.includes(name)) return { kind: 'said', code: NO_FILE, text: '' };
+    if (text === null || ABSENT.includes(name) || NOT_MODELED.includes(name))
+      return { kind: 'said', code: NO_FILE, text: '' };
     return { kind: 'said', code: text === undefined && OF_COROSYNC.includes(name) ? 1 : 0, text: text ?? '' };
   };
 }

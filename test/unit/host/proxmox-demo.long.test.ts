@@ -130,6 +130,20 @@ test('HA recovers the guest of a node that has lost its power', async () => {
   assert.deepEqual([listOnline().length, listFindings()], [4, []]);
 });
 
+test('Repair names the cause of an isolated node and of pulled cables', async () => {
+  const listCauses = async (): Promise<string> =>
+    (await api.planRepair(cluster().id, {})).causes.map(({ title }) => title).join('\n');
+  await api.labCut(['pve3']);
+  const ofIsolation = await listCauses();
+  assert.match(ofIsolation, /No ARP or neighbor reply comes from eno3 on pve3/);
+  assert.doesNotMatch(ofIsolation, /No known cause/);
+  await api.labHeal();
+  for (const link of [0, 1]) await api.labCutLink('pve3', link);
+  assert.match(await listCauses(), /no carrier on eno3 on pve3[^]*no carrier on eno1 and eno2 on pve3/);
+  await skip(60);
+  assert.deepEqual([listOnline().length, listFindings()], [4, []]);
+});
+
 test('Repair finds and replaces a wrong authkey', async () => {
   const { id } = cluster();
   await api.labReplaceKey('pve4');
