@@ -2,6 +2,8 @@
 import { listed } from '../conf/named-node.ts';
 import { describeObstacles } from '../health/checks/pacemaker-words.ts';
 import type { Effect, FailureForecast, NodeLoss } from '../health/failure-forecast.ts';
+import type { PacemakerStatus } from '../health/observation/observation.ts';
+import type { Transition } from '../health/observation/pacemaker-facts.ts';
 import { readSimulation, simulationScript } from './simulation.ts';
 import { diagnose, type Scene } from '../health/pacemaker/why-stopped.ts';
 import {
@@ -46,10 +48,7 @@ function explainStop(scene: Scene, workload: Workload): Pick<Effect, 'reason'> {
   return clause === '' ? {} : { reason: `No other node takes it: ${clause}.` };
 }
 
-/**
- * Null where no Pacemaker runs. Throws when crm_simulate has given no result. `unfenceable`: the ids of the nodes that Pacemaker cannot
- * fence. The simulation takes every fencing for a success, but the real recovery would wait for it.
- */
+/** Null where no Pacemaker runs. Throws when crm_simulate has given no result. */
 export function readFailureForecast(
   printed: string,
   loss: NodeLoss,
@@ -57,8 +56,19 @@ export function readFailureForecast(
 ): FailureForecast | null {
   if (printed.trim() === '') return null;
   const { statusAt, transitionAt } = readSimulation(printed);
-  const status = statusAt(0);
-  const transition = transitionAt(1);
+  return describeTransition(statusAt(0), transitionAt(1), loss, unfenceable);
+}
+
+/**
+ * `unfenceable`: the ids of the nodes that Pacemaker cannot fence. The simulation takes every fencing for a success, but the real
+ * recovery would wait for it.
+ */
+export function describeTransition(
+  status: PacemakerStatus,
+  transition: Transition,
+  loss: NodeLoss,
+  unfenceable: readonly number[],
+): FailureForecast {
   const failed = status.nodes.filter(({ nodeId }) => loss.lost.some((node) => node.nodeId === nodeId));
   const names = failed.map(({ name }) => name);
   const stuck = failed.flatMap(({ name, nodeId }) =>

@@ -22,7 +22,13 @@ const READ_ONLY = 'This is a capture, so nothing can be changed.';
 const CAPTURE_ID = /^capture-[0-9a-f]{6}(?=:)/;
 
 /** These calls are answered from the capture. All others on its hosts and clusters are refused. */
-const ANSWERED: ReadonlySet<keyof BackendApi> = new Set(['openConf', 'machines', 'checkUp', 'planRepair'] as const);
+const ANSWERED: ReadonlySet<keyof BackendApi> = new Set([
+  'openConf',
+  'machines',
+  'checkUp',
+  'planRepair',
+  'forecastFailure',
+] as const);
 
 interface Capture {
   readonly id: string;

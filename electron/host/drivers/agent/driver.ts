@@ -71,7 +71,7 @@ export const agentDriver: ClusterDriver = {
   confHistory: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confHistory(),
   expectVotes: ({ fleet }, _clusterId, hostId, votes) => expectVotesOn(fleet, hostId, votes),
   forecastFailure: ({ fleet }, clusterId, loss) =>
-    askFailureForecast(listShells(fleet, clusterId), fleet.cluster(clusterId), loss, false),
+    askFailureForecast(listShells(fleet, clusterId), fleet.cluster(clusterId), fleet.observed(clusterId), loss, false),
   askBeforeStop: async ({ fleet }, clusterId, node) => {
     const [details, rrd] = await Promise.all([
       askForecast(listShells(fleet, clusterId), node, false),

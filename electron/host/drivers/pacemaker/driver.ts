@@ -22,7 +22,7 @@ export const corosyncAloneDriver: ClusterDriver = {
   expectVotes: expectVotesThrough('corosync-quorumtool -e'),
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, false),
   forecastFailure: ({ fleet }, clusterId, loss) =>
-    askFailureForecast(membersOf(fleet, clusterId), fleet.cluster(clusterId), loss, false),
+    askFailureForecast(membersOf(fleet, clusterId), fleet.cluster(clusterId), fleet.observed(clusterId), loss, false),
   haState: async () => NO_HA,
   standby: standbyThrough(requestPacemakerStandby),
 
@@ -44,7 +44,7 @@ export const pacemakerDriver: ClusterDriver = {
   },
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, true),
   forecastFailure: ({ fleet }, clusterId, loss) =>
-    askFailureForecast(membersOf(fleet, clusterId), fleet.cluster(clusterId), loss, true),
+    askFailureForecast(membersOf(fleet, clusterId), fleet.cluster(clusterId), fleet.observed(clusterId), loss, true),
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),
   haControl: {
     clearHaError,
