@@ -70,6 +70,7 @@ import type {
   RemovalPlan,
   QDevicePlan,
 } from './api/membership.ts';
+import type { OffNodeCalls } from './api/off-nodes.ts';
 import type { RepairCalls } from './api/repair.ts';
 import type { RollingCalls } from './api/rolling.ts';
 import type { ClusterCheckup, IncidentCalls, LinkHistory, LinkHistoryQuery, StopDetails } from './api/health.ts';
@@ -95,6 +96,7 @@ export type * from './api/guests.ts';
 export type * from './api/ha.ts';
 export type * from './api/local-files.ts';
 export type * from './api/membership.ts';
+export type * from './api/off-nodes.ts';
 export type * from './api/repair.ts';
 export type * from './api/rolling.ts';
 export type { GuestRequest } from '../../agent/rpc/api.ts';
@@ -178,6 +180,7 @@ export type OperationKind =
   | 'change-storage'
   | 'download-image'
   | 'keep-running'
+  | 'wake-node'
   | 'install-agent'
   | 'upgrade-agents'
   | 'uninstall-agent';
@@ -403,6 +406,7 @@ export interface BackendApi
     OtherNodesCalls,
     HaCalls,
     IncidentCalls,
+    OffNodeCalls,
     RepairCalls,
     RollingCalls {
   /** Returns the present state, and subscribes to `snapshot` and `event`. A page calls it again when it is hidden or shown. */

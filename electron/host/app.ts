@@ -17,6 +17,7 @@ import { runChange, runReading } from './command-scope.ts';
 import { Consoles } from './consoles.ts';
 import { findMissedChanges, noteVersions } from './drivers/adopted/missed-changes.ts';
 import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
+import { ReturningNodes } from './drivers/adopted/returning-nodes.ts';
 import { capabilitiesOf, requireFeature } from './drivers/capabilities.ts';
 import { driverOf } from './drivers/pick-driver.ts';
 import { emptyEventLog } from './event-log.ts';
@@ -26,6 +27,7 @@ import { Checkups } from './fleet/checkups.ts';
 import { withCheckup } from './fleet/cluster-view.ts';
 import { isOfDemo } from './fleet/demo-runs.ts';
 import { Fleet } from './fleet/fleet.ts';
+import { OffMarks } from './fleet/off-marks.ts';
 import type { RemoteHost } from './fleet/remote-host.ts';
 import { Screens } from './guests/screens.ts';
 import { Uploads } from './guests/uploads.ts';
@@ -81,6 +83,7 @@ export class HostApp {
   readonly #opened = { consoles: new Consoles(), screens: new Screens(), uploads: new Uploads() };
   readonly #ownTasks: OwnTasks;
   readonly #rolling: RollingRuns;
+  readonly #returning: ReturningNodes | undefined;
 
   constructor(options: HostAppOptions) {
     this.#shell = options.shell;
@@ -100,6 +103,7 @@ export class HostApp {
     const warn = (message: string): void =>
       this.#event(null, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
     const commandLog = new CommandLog(options.settingsDirectory, warn);
+    const offMarks = new OffMarks(options.settingsDirectory, warn);
     this.#captures = new OpenCaptures(options.settingsDirectory, changed);
     this.#checkups = new Checkups({
       changed,
@@ -133,7 +137,7 @@ export class HostApp {
         this.#operations.stepOfAgent(operation, { where: host.entry.name, hostId: host.id }, step),
       capabilities: (cluster) => capabilitiesOf(driverOf(cluster)),
       changing: (hostId) => this.#operations.changing(hostId) ?? this.#rolling.changing(hostId),
-      operationOn: (clusterId) => this.#operations.changingCluster(clusterId),
+      operationOn: (clusterId) => ({ ...this.#operations.changingCluster(clusterId), offMarks: offMarks.list() }),
       mustStay: (hostId) => this.#rolling.mustStay(hostId),
       treeChanged: (clusterId, path) => {
         this.#renderers.treeChanged(clusterId, path);
@@ -191,12 +195,14 @@ export class HostApp {
       fetchRuntime: options.fetchRuntime,
       networkTests: this.#networkTests,
       linkHistories: this.#linkHistories,
+      offMarks,
       ownTasks: this.#ownTasks,
       rolling: this.#rolling,
       events: () => this.#events.all().filter(({ hostId }) => !this.#fleet.demos.hasEnded(hostId)),
       snapshot: () => this.snapshot(),
       changed,
     };
+    this.#returning = new ReturningNodes(context);
     this.api = unguardedApi(context);
   }
 
@@ -247,6 +253,7 @@ export class HostApp {
     this.#renderers.changed();
     this.#checkups.changed();
     this.#applyChecks.changed();
+    this.#returning?.changed();
   }
 
   /** Closes every connection. */
@@ -260,6 +267,7 @@ export class HostApp {
     this.#opened.uploads.closeAll();
     this.#linkHistories.close();
     this.#rolling.close();
+    this.#returning?.close();
     this.#fleet.close();
   }
 

@@ -17,6 +17,7 @@ import ExportPlanMenu from './ExportPlanMenu.vue';
 import { knownFactsOf } from './known-facts.ts';
 import PlanView from './PlanView.vue';
 import TrialTime from './TrialTime.vue';
+import WakeOffer from './WakeOffer.vue';
 
 /** Shows the plan and starts the apply. Its steps are then in the drawer, and every page asks for a confirmation. */
 const { cluster, text, current, digest, machines, profile } = defineProps<{
@@ -108,6 +109,7 @@ const title = computed(() =>
     @close="emit('close')"
   >
     <div class="stack">
+      <WakeOffer :cluster-id="cluster.id" @returned="starting.busy.value || look()" />
       <Loading v-if="planning.busy.value" text="Checking the nodes" />
       <Banner v-if="planning.error.value !== null" tone="bad" data-testid="apply-refused">
         Nothing was changed. {{ planning.error.value }}

@@ -111,7 +111,9 @@ const isBreaking = computed(
   () => cluster !== null && isOnTrial(cluster) && absent.value + faults.value.links.length > 0,
 );
 const faults = steady(() => findLinkFaults(ring.value, cluster?.members ?? []));
-const absent = computed(() => cluster?.members.filter(({ state }) => state !== 'member').length ?? 0);
+const absent = computed(
+  () => cluster?.members.filter(({ offMark, state }) => state !== 'member' && !offMark?.isOff).length ?? 0,
+);
 const nodeMachines = steady(() => machinesOf(ring.value.text, cluster, cluster === null ? [] : fleet.allHosts));
 const notes = computed(() => (version === null || undrawable.value !== null ? [] : versionNotes(text.value, version)));
 const tabs = computed(() => [

@@ -40,8 +40,13 @@ export function describeReset(cluster: ClusterView, hosts: readonly HostView[], 
 function describeOut({ members }: ClusterView, told = ''): string | null {
   const words = told.split(/[ ,:;()]+/);
   const out = members.filter(
-    ({ changing, down, maintenanceMs, name }) =>
-      down !== null && down.role !== 'unknown' && !changing && maintenanceMs === null && !words.includes(name),
+    ({ changing, down, maintenanceMs, name, offMark }) =>
+      down !== null &&
+      down.role !== 'unknown' &&
+      !changing &&
+      maintenanceMs === null &&
+      !offMark?.isOff &&
+      !words.includes(name),
   );
   if (out.length === 0) return null;
   const isDown = out.every((member) => !isCutOff(member) && member.down?.role === undefined);

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { CircleMinus, LogIn, RefreshCw, X } from '@lucide/vue';
 import { computed, onBeforeUnmount, ref, useTemplateRef, watch } from 'vue';
+import WakeOffer from '../apply/WakeOffer.vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import HostGuests from '../guests/HostGuests.vue';
@@ -132,6 +133,7 @@ const cancel = (): Promise<boolean> =>
     </header>
 
     <template v-if="!hasBegun">
+      <WakeOffer :cluster-id="cluster.id" @returned="check()" />
       <div v-if="gain !== null && !procedure?.tolerance" data-testid="join-gain">
         <p><strong>{{ gain.votes }}:</strong> {{ gain.survives }}.</p>
         <p v-if="gain.witness !== null" class="muted small-text">{{ gain.witness }}</p>

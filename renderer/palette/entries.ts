@@ -164,7 +164,8 @@ const addressesOf = ({ addresses }: ClusterMember): string => addresses.map(({ a
 function nodeEntry(cluster: ClusterView, member: ClusterMember, several: boolean, isShown: boolean): Entry {
   const { name, nodeId, state, down } = member;
   const place = several ? `${cluster.name} · ` : '';
-  const isDown = state !== 'member';
+  const isOff = member.offMark?.isOff === true;
+  const isDown = state !== 'member' && !isOff;
   return {
     id: `node:${cluster.id}/${nodeId}`,
     group: 'Nodes',
@@ -176,7 +177,9 @@ function nodeEntry(cluster: ClusterView, member: ClusterMember, several: boolean
       place +
       (isDown
         ? `Down${down === null ? '' : `: ${down.why}`}`
-        : member.addresses.map(({ address }) => address).join(', ')),
+        : isOff
+          ? 'Off on purpose'
+          : member.addresses.map(({ address }) => address).join(', ')),
     ...(isDown && { tone: 'bad' }),
     run: () => goTo({ screen: 'topology', rest: name, cluster: cluster.id }),
   };

@@ -7,7 +7,7 @@ const split = (terms: string): string[] => terms.split(' ').filter((term) => ter
 const OF_SCREEN: Readonly<Record<Exclude<Screen, 'node'>, string>> = {
   overview: 'clusters datacenter dashboard summary',
   topology:
-    'nodes members membership ring quorum votes status health upgrade update abort agents leftovers former clean-up separate',
+    'nodes members membership ring quorum votes status health upgrade update abort agents leftovers former clean-up separate wake',
   guests:
     'vm vms virtual machines containers ct lxc qemu kvm qm pct templates snapshots rollback resize enlarge detach attach eject',
   storage: 'storages disks volumes nfs shared iso images templates pvesm remove',
@@ -37,6 +37,8 @@ const BY_TEXT: readonly (readonly [RegExp, string])[] = [
   [/^Manual$/, 'documentation docs handbook guide help'],
   [/^Open node page$/, 'its summary load cpu memory versions kernel packages apt updates reboot-required'],
   [/standby/, 'maintenance drain evacuate cordon'],
+  [/ off on purpose/, 'powered down offline cold spare sleep silence mute alarm'],
+  [/^Wake /, 'wake-on-lan wakeonlan wol power on boot'],
   [/^Check shutdown safety/, 'may-stop may i switch it off now reboot poweroff'],
   [/^Simulate failure /, 'what if failed survive'],
   [/^(Add a|Remove the) QDevice/, 'witness qnetd quorum device arbiter arbitrator tiebreaker tie-breaker'],

@@ -2,6 +2,7 @@
 import { computed, ref, shallowRef, watch } from 'vue';
 import type { HostView, QDevicePlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
+import WakeOffer from '../apply/WakeOffer.vue';
 import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { usePlanAnswers } from '../operation/plan-answers.ts';
@@ -60,9 +61,11 @@ const plan = shallowRef<QDevicePlan | null>(null);
 const planning = useCall();
 const { answers, form, isComplete } = usePlanAnswers(() => plan.value?.procedure);
 
+const returns = ref(0);
+
 watch(
-  hostId,
-  (chosen) => {
+  [hostId, returns],
+  ([chosen]) => {
     plan.value = null;
     if (chosen === '') return;
     void planning.runLatest(async () => {
@@ -89,6 +92,7 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
     :act="add"
     @close="emit('close')"
   >
+    <WakeOffer :cluster-id="clusterId" @returned="returns += 1" />
     <Banner v-if="typed?.host && hostId === ''" tone="quiet">
       {{ typed.host }} is not among the connected hosts outside {{ name }}. The QDevice setup requires SSH access to
       this host.

@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { CircleAlert, CircleX, TriangleAlert } from '@lucide/vue';
+import { CircleAlert, CircleX, Power, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import { count } from '../words/time.ts';
 import ChangeTag from './ChangeTag.vue';
@@ -68,14 +68,19 @@ const badge = computed(() => {
       <template v-else>
         <span class="heading">
           <span v-if="node.status === 'online'" class="dot" role="img" aria-label="online"></span>
-          <CircleX v-else-if="node.status === 'offline'" class="icon-14 off" aria-hidden="true" />
+          <CircleX v-else-if="node.status === 'offline'" class="icon-14 cross" aria-hidden="true" />
+          <Power v-else-if="node.status === 'off'" class="icon-14" aria-label="off on purpose" />
           <span class="name truncate">{{ name }}</span>
           <span v-if="node.role" class="role truncate" :title="node.role">{{ node.role }}</span>
           <CircleAlert v-if="node.problem === 'error'" class="icon-12 sign" aria-label="has an error" />
           <TriangleAlert v-else-if="node.problem === 'warning'" class="icon-12 sign" aria-label="has a warning" />
         </span>
         <span v-for="{ link, address, isActive } in rows" :key="link" class="address" :data-field="`link ${link}`">
-          <LinkNumber :link="link" :is-active="isActive && !isDown" :is-down="node.linksDown.includes(link)" />
+          <LinkNumber
+            :link="link"
+            :is-active="isActive && !isDown && node.status !== 'off'"
+            :is-down="node.linksDown.includes(link)"
+          />
           <span class="truncate" :class="{ lost: node.linksDown.includes(link) }">{{ address || 'no address' }}</span>
           <span v-if="more > 0" class="more">+{{ more }}</span>
         </span>
@@ -185,7 +190,7 @@ const badge = computed(() => {
   font-weight: 600;
 }
 
-.off {
+.cross {
   color: var(--bad);
 }
 
@@ -235,6 +240,13 @@ const badge = computed(() => {
   border: 1px dashed var(--bad);
   background: var(--bad-soft);
   box-shadow: none;
+}
+
+.face.off {
+  border-style: dashed;
+  background: var(--ground);
+  box-shadow: none;
+  color: var(--text-muted);
 }
 
 .node-box .face.removed {

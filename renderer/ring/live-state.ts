@@ -18,7 +18,7 @@ export function listLiveStates(cluster: ClusterView): LiveState[] {
   const resets = listResets(cluster);
   const copies = reportedBy === null ? [] : Object.values(findCopies(cluster)).flat();
   return members.map((member): LiveState => {
-    const { changing, down, maintenanceMs, name, nodeId, resetsAtMs } = member;
+    const { changing, down, maintenanceMs, name, nodeId, offMark, resetsAtMs } = member;
     const index = partitions.findIndex((ids) => ids.includes(nodeId));
     const island = partitions.length > 1 ? islands[index] : undefined;
     const isOut = reportedBy !== null && down !== null && down.role !== 'unknown' && changing === undefined;
@@ -27,7 +27,7 @@ export function listLiveStates(cluster: ClusterView): LiveState[] {
       ? { text: 'Reset', ...(resetsAtMs !== undefined && { atMs: resetsAtMs }) }
       : doubles > 0 && { text: doubles === 1 ? 'Double start' : `${doubles} double starts` };
     return {
-      status: index >= 0 ? 'online' : isOut && maintenanceMs === null ? 'offline' : 'unknown',
+      status: index >= 0 ? 'online' : offMark?.isOff ? 'off' : isOut && maintenanceMs === null ? 'offline' : 'unknown',
       label: isOut || maintenanceMs !== null ? ringStateOf(member, cluster).words : null,
       ...(island !== undefined && { partition: { index, isSound: island.quorate && !isSplitBrain(cluster) } }),
       ...(alarm && { alarm }),

@@ -77,7 +77,10 @@ export function nodeFacts(
       guests,
       address: addresses[0]?.address ?? '',
       ...stateOf(member, cluster, describeLinks(nodeId, links)),
-      downSinceMs: down === null || down.role === 'unknown' ? null : (member.maintenanceMs ?? down.sinceMs),
+      downSinceMs:
+        down === null || down.role === 'unknown' || member.offMark?.isOff
+          ? null
+          : (member.maintenanceMs ?? down.sinceMs),
       trouble: trouble?.part ?? null,
       links: links.length === 0 ? null : linkNames(links),
       latencyUs: latencies.get(nodeId) ?? null,
@@ -111,7 +114,7 @@ function describeDown({ role, ssh }: MemberDown, trouble: ClusterMember['trouble
 
 /** The most important fact about a node. */
 function stateOf(
-  { changing, down, trouble, machineFault, runningVersion, maintenanceMs }: ClusterMember,
+  { changing, down, trouble, machineFault, runningVersion, maintenanceMs, offMark }: ClusterMember,
   cluster: ClusterView,
   linkFault: string | null,
 ): Pick<NodeFacts, 'tone' | 'label' | 'words' | 'brief'> {
@@ -124,6 +127,7 @@ function stateOf(
   // The app is changing this node now, for instance while it joins. That it is away is no fault.
   if (changing !== undefined && (down !== null || trouble !== null))
     return fact('quiet', 'Changing', sentence(changing));
+  if (offMark?.isOff) return fact('quiet', 'Off', 'The node is off on purpose.', 'Off on purpose');
   if (down !== null) {
     const [tone, label] = maintenanceMs === null ? describeDown(down, trouble) : (['quiet', standby.label] as const);
     return fact(tone, label, sentence(down.why), sentence(label));
@@ -189,9 +193,10 @@ export function matching(nodes: readonly NodeFacts[], search: string): readonly 
 
 /** The badge beside the name of a node. */
 export function ringStateOf(
-  { down, maintenanceMs, state, trouble }: ClusterMember,
+  { down, maintenanceMs, offMark, state, trouble }: ClusterMember,
   cluster: ClusterView,
 ): { tone: Tone; words: string } {
+  if (offMark?.isOff) return { tone: 'quiet', words: 'Off' };
   if (maintenanceMs !== null) return { tone: 'quiet', words: standbyWords(cluster).label };
   if (down !== null) {
     const [tone, words] = describeDown(down, trouble);

@@ -11,7 +11,7 @@ export interface NodeState {
   readonly votes: number;
   readonly votesBefore: number | null;
   /** `failed`: in What if. `joining`: a host that is not a node yet. `unknown`: nothing tells its state. */
-  readonly status: 'online' | 'offline' | 'failed' | 'joining' | 'unknown';
+  readonly status: 'online' | 'offline' | 'off' | 'failed' | 'joining' | 'unknown';
   readonly problem: 'error' | 'warning' | null;
   /** Its links that are down now. */
   readonly linksDown: readonly number[];

@@ -22,7 +22,7 @@ export function listPorts(
   stateOf: (a: number, b: number, link: number) => PathState,
 ): Port[] {
   const running = nodes.flatMap(({ mark, status }, place) =>
-    mark !== 'removed' && status !== 'offline' && status !== 'failed' && status !== 'joining' ? place : [],
+    mark !== 'removed' && (status === 'online' || status === 'unknown') ? place : [],
   );
   // A log tells no addresses.
   const knowsAddresses = nodes.some(({ addresses }) => addresses.length > 0);

@@ -17,6 +17,8 @@ import CaptureDialog from '../captures/CaptureDialog.vue';
 import ReportDialog from '../support-report/ReportDialog.vue';
 import DissolveDialog from '../topology/DissolveDialog.vue';
 import StandbyDialog from '../topology/StandbyDialog.vue';
+import MarkOffDialog from '../topology/MarkOffDialog.vue';
+import WakeDialog from '../topology/WakeDialog.vue';
 import MoveEngineDialog from '../topology/MoveEngineDialog.vue';
 import RemoveNodeDialog from '../topology/RemoveNodeDialog.vue';
 import RestartEngineDialog from '../topology/RestartEngineDialog.vue';
@@ -105,6 +107,18 @@ const dialogs = useDialogs();
     />
     <StandbyDialog
       v-else-if="dialogs.current.kind === 'standby'"
+      :cluster-id="dialogs.current.clusterId"
+      :node-id="dialogs.current.nodeId"
+      @close="dialogs.close()"
+    />
+    <MarkOffDialog
+      v-else-if="dialogs.current.kind === 'mark-off'"
+      :cluster-id="dialogs.current.clusterId"
+      :node-id="dialogs.current.nodeId"
+      @close="dialogs.close()"
+    />
+    <WakeDialog
+      v-else-if="dialogs.current.kind === 'wake'"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
       @close="dialogs.close()"

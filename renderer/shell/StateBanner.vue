@@ -70,7 +70,7 @@ function describeSilence(sinceMs: number): Alarm {
 
 /** Only nodes that are joining are absent. The diagram shows their progress. */
 function awaitsNewNodes({ health: { risks }, members }: ClusterView): boolean {
-  const absent = members.filter(({ down }) => down !== null);
+  const absent = members.filter(({ down, offMark }) => down !== null && !offMark?.isOff);
   const areJoining = absent.every(({ hostId }) => fleet.operationOn(hostId ?? '')?.kind === 'join');
   return absent.length > 0 && areJoining && risks.length === 0;
 }
@@ -79,7 +79,9 @@ function awaitsNewNodes({ health: { risks }, members }: ClusterView): boolean {
 function isToldElsewhere(cluster: ClusterView): boolean {
   const { facts, findings, trial } = cluster;
   const { label, level, risks } = cluster.health;
-  const hasFailedNode = facts.nodes.some((node) => node.state === 'absent' && !node.isChanging && !node.inStandby);
+  const hasFailedNode = facts.nodes.some(
+    (node) => node.state === 'absent' && !node.isChanging && !node.inStandby && !node.isOff,
+  );
   const isChanging = level === 'notice' && !hasFailedNode && findings.some(({ id }) => id === 'changing');
   const isOnlyTimer =
     trial === undefined && label === 'At risk' && risks.length > 0 && risks.every(({ id }) => id === 'timer-stopped');

@@ -75,7 +75,7 @@ type OpenDialog =
   | { readonly kind: 'move-engine'; readonly clusterId: string; readonly to: EngineKind }
   | { readonly kind: 'restart-engine'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'may-stop'; readonly clusterId: string; readonly nodeId: number }
-  | { readonly kind: 'standby'; readonly clusterId: string; readonly nodeId: number }
+  | { readonly kind: 'standby' | 'mark-off' | 'wake'; readonly clusterId: string; readonly nodeId: number }
   /** `typed`: the QDevice host that a draft of corosync.conf names, and a sentence about its other settings. */
   | {
       readonly kind: 'add-witness';

@@ -55,7 +55,18 @@ const report = computed(() => fleet.reportOf(member.hostId));
         }}<span class="sub">{{ member.standby ? `By ${member.standby.by}` : 'Recorded in this app only.' }}</span>
       </dd>
     </template>
-    <template v-if="member.down !== null">
+    <template v-if="member.offMark !== undefined">
+      <dt>Marked off</dt>
+      <dd data-testid="off-mark">
+        Since {{ sinceWords(member.offMark.sinceMs) }}
+        <span v-if="member.offMark.objection !== null" class="sub bad">{{ member.offMark.objection }}</span>
+        <span v-else class="sub">Recorded in this app only, until the node has rejoined.</span>
+        <span v-if="member.offMark.isOff && member.offMark.version < cluster.configVersion" class="sub">
+          It has yet to get version {{ cluster.configVersion }} of corosync.conf.
+        </span>
+      </dd>
+    </template>
+    <template v-if="member.down !== null && !member.offMark?.isOff">
       <template v-if="member.down.sinceMs !== null">
         <dt>Down since</dt>
         <dd data-testid="left-ring">{{ sinceWords(member.down.sinceMs) }}</dd>

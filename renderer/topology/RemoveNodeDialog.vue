@@ -3,6 +3,7 @@ import { computed, ref, shallowRef, watch } from 'vue';
 import type { RemovalPlan } from '../../electron/host/api.ts';
 import DependentAnswers from '../apply/DependentAnswers.vue';
 import { useCall } from '../connection/call.ts';
+import WakeOffer from '../apply/WakeOffer.vue';
 import { backend } from '../connection/backend.ts';
 import { usePlanAnswers } from '../operation/plan-answers.ts';
 import ProcedureView from '../operation/ProcedureView.vue';
@@ -119,6 +120,7 @@ const remove = async (): Promise<void> =>
       Proxmox VE can only remove nodes that are powered off. Never start a removed node again with its current
       configuration.
     </p>
+    <WakeOffer :cluster-id="clusterId" :except="nodeId" />
     <div v-if="otherOffline.length > 0" class="row-3 wraps" role="group" aria-label="Also remove">
       <span class="muted">Also remove:</span>
       <label v-for="other in otherOffline" :key="other.nodeId" class="row-2">

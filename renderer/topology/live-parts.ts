@@ -44,7 +44,7 @@ export function listLiveNodes(
   const blamed = linksToBlame(partitions[0] ?? [], broken);
   const isLost = findLostPaths(cluster, failure);
   const listed = members.map(
-    ({ addresses, down, maintenanceMs, name, nodeId, state, trouble, votes }, place): NodeState => {
+    ({ addresses, down, maintenanceMs, name, nodeId, offMark, state, trouble, votes }, place): NodeState => {
       const { tone = 'quiet', words = '', label = '' } = facts[place] ?? {};
       const { failures = [], fencing = null, mode = null, role = null } = topology.nodes[place] ?? {};
       const { alarm, partition, status = 'unknown' } = states[place] ?? {};
@@ -55,12 +55,14 @@ export function listLiveNodes(
       // The last line of the card says that a node is down.
       const badge = cutOff.includes(nodeId)
         ? 'cut off'
-        : (mode ??
-          (maintenanceMs !== null
-            ? standbyWords(cluster).label.toLowerCase()
-            : votes === 1
-              ? null
-              : count(votes, 'vote')));
+        : offMark?.isOff
+          ? count(votes, 'vote')
+          : (mode ??
+            (maintenanceMs !== null
+              ? standbyWords(cluster).label.toLowerCase()
+              : votes === 1
+                ? null
+                : count(votes, 'vote')));
       const isWarning = tone === 'warn' || failures.length > 0;
       const details = [
         `${name}, ${count(votes, 'vote')}${role === null ? '' : `, ${role}`}`,

@@ -12,6 +12,7 @@ import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { disabledBecause, procedureEntries } from '../ui/procedure-entry.ts';
 import { canRemove } from '../words/cluster-words.ts';
+import { offEntries } from './off-menu.ts';
 import { toggleFailed, whatIf } from './what-if.ts';
 import { standbyWords } from '../words/standby-words.ts';
 
@@ -121,6 +122,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     ...ofRing,
     { kind: 'line' },
     ...standby,
+    ...offEntries(cluster, member),
     ...rollingEntries(cluster, name),
     ...ofAgent,
     ...procedureEntries(cluster, 'separation', {

@@ -14,6 +14,7 @@ import type { Capabilities } from './capabilities.ts';
 import type { CheckupState } from './health.ts';
 import type { AdoptedCluster } from './hosts.ts';
 import type { RollingView } from './rolling.ts';
+import type { OffMark } from './off-nodes.ts';
 
 export interface MemberDown {
   /** By this computer's clock, in milliseconds since 1970; null when unknown. */
@@ -74,6 +75,8 @@ export interface ClusterMember {
   readonly hostId: string | null;
   /** The start of the node's standby, in milliseconds since 1970; null when it is not in standby. */
   readonly maintenanceMs: number | null;
+  /** Missing unless the administrator has marked it as off on purpose. */
+  readonly offMark?: OffMark;
   /** The standby as the cluster has it; missing when only this app knows of it. */
   readonly standby?: Standby;
   /** The title of the operation by which this app changes the node now; missing when there is none. */

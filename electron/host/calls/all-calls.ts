@@ -13,6 +13,7 @@ import { checkupCalls, incidentCalls } from './incidents.ts';
 import { demoCalls, labCalls } from './lab.ts';
 import { membershipCalls, standbyCalls } from './membership.ts';
 import { bridgeCalls, networkCalls } from './network.ts';
+import { offNodeCalls } from './off-nodes.ts';
 import { repairCalls } from './repair.ts';
 import { rollingCalls } from './rolling.ts';
 import { operationCalls, stateCalls } from './state.ts';
@@ -29,6 +30,7 @@ export const calls: Calls = {
   ...repairCalls,
   ...checkupCalls,
   ...standbyCalls,
+  ...offNodeCalls,
   ...fileCalls,
   ...firewallCalls,
   ...guestCalls,

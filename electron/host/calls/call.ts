@@ -8,6 +8,7 @@ import { requireFeature } from '../drivers/capabilities.ts';
 import { checkGate } from '../drivers/check-gate.ts';
 import type { ClusterDriver, DriverContext, Features, Method } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
+import type { OffMarks } from '../fleet/off-marks.ts';
 import type { Screens } from '../guests/screens.ts';
 import type { Uploads } from '../guests/uploads.ts';
 import type { LinkHistories } from '../network/link-history.ts';
@@ -25,6 +26,7 @@ export interface CallContext extends DriverContext {
   readonly uploads: Uploads;
   readonly networkTests: NetworkTests;
   readonly linkHistories: LinkHistories;
+  readonly offMarks: OffMarks;
   readonly ownTasks: OwnTasks;
   readonly rolling: RollingRuns;
   events(): HostEvent[];

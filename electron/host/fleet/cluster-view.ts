@@ -7,6 +7,7 @@ import type { Departure, EngineStatus } from '../../../agent/core/engine/engine.
 import { assessCluster, type Assessment, type ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import type { Reporter } from '../../../agent/core/health/cluster/identify.ts';
 import { listConfirming, type AssessedNode, type HostEntry } from '../../../agent/core/health/cluster/nodes.ts';
+import { isMarkOf } from '../../../agent/core/health/cluster/off-nodes.ts';
 import { listPlacements } from '../../../agent/core/health/cluster/workloads.ts';
 import { isCausedBy } from '../../../agent/core/health/faults/catalogue.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
@@ -123,8 +124,10 @@ export function clusterView(
     const host = known.find((candidate) => candidate.id === node.entry?.id);
     const before = previous?.members.find(({ nodeId }) => nodeId === node.nodeId);
     const after = isLive && node.state === 'member' ? partWithout(facts.cluster, [node.nodeId]) : null;
+    const mark = surroundings.offMarks?.find((marked) => isMarkOf(marked, status.clusterName, node));
     return {
       ...describeNode(node, host, assessment),
+      ...(mark && node.offMark && { offMark: { ...node.offMark, sinceMs: mark.sinceMs, version: mark.version } }),
       links: links.get(node.nodeId) ?? [],
       maintenanceMs: !node.inStandby
         ? null
@@ -194,6 +197,8 @@ function toHostEntry(
     id,
     address,
     contact: kind === 'connected' || kind === 'unreachable' ? kind : 'unknown',
+    responds:
+      connection?.kind === 'unreachable' ? connection.refused === true : !['connecting', 'unreachable'].includes(kind),
     inStandby: typeof maintenanceMs === 'number',
     isChanging: typeof changing === 'string',
     mustStay: mustStay === true,

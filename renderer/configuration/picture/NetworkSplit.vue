@@ -21,11 +21,12 @@ const MAX_LARGE_CHIPS = 8;
 
 const root = useTemplateRef('root');
 const present = computed(() => nodes.filter(({ mark }) => mark !== 'removed'));
+const isAbsent = ({ status }: NodeState): boolean => status === 'offline' || status === 'off';
 // The green of an online node would contradict a side without quorum.
 const running = computed(() =>
-  present.value.flatMap((node): NodeState[] => (node.status === 'offline' ? [] : [{ ...node, status: 'unknown' }])),
+  present.value.flatMap((node): NodeState[] => (isAbsent(node) ? [] : [{ ...node, status: 'unknown' }])),
 );
-const offline = computed(() => present.value.filter(({ status }) => status === 'offline').map(({ label }) => label));
+const offline = computed(() => present.value.filter(isAbsent).map(({ label }) => label));
 const names = computed(() => {
   const short = listNames(ring.nodes, running.value.length > MAX_LARGE_CHIPS ? 8 : 16);
   return new Map(ring.nodes.map(({ key, label }, place) => [key, short[place] ?? label]));

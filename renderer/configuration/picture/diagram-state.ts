@@ -40,7 +40,7 @@ export function listNodeStates(
       votes,
       votesBefore,
       ...(isAsNow ? now : { status: failed.includes(key) ? 'failed' : 'unknown' }),
-      ...(isAsNow && state !== null && votesBefore === null && { badge: state.toLowerCase() }),
+      ...(isAsNow && state !== null && now.status !== 'off' && votesBefore === null && { badge: state.toLowerCase() }),
       problem: problem === null ? null : problem.severity === 'error' ? 'error' : 'warning',
       linksDown,
       details: lines.join('\n'),

@@ -33,7 +33,7 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const { hasFiles, nodes, reporter } = cluster;
   if (!reporter.isLive)
     return { level: 'unreachable', label: 'Unreachable', survives: 0, headline: 'Unreachable: no node is responding.' };
-  const absent = nodes.filter(({ state }) => state === 'absent');
+  const absent = nodes.filter(({ isOff, state }) => state === 'absent' && isOff !== true);
   const failed = absent.filter(({ inStandby, isChanging }) => inStandby !== true && isChanging !== true).length;
   const withDown = (word: string): string => (failed === 0 ? word : `${word}. ${counted(failed, 'node')} down`);
   const why = whyHalted(cluster);
@@ -78,8 +78,12 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
     };
   const fault = failed > 0 ? `${counted(failed, 'node')} down` : faultWords(cluster, absent, losesMessages);
   if (fault === null) {
-    const headline =
-      survives === 0 && nodes.length > 1 ? `All nodes are online. One failure ${halts}.` : 'All nodes are online.';
+    const off = nodes.filter(({ isOff }) => isOff).length;
+    const online =
+      off === 0
+        ? 'All nodes are online.'
+        : `${counted(off, 'node')} ${off === 1 ? 'is' : 'are'} off on purpose, and the others are online.`;
+    const headline = survives === 0 && nodes.length > 1 ? `${online} One failure ${halts}.` : online;
     return { level: 'good', label: 'Healthy', survives, headline };
   }
   // When only a link is down, say "node failure": the count is of nodes, and the loss of the last link is not tolerated.

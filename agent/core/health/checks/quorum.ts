@@ -120,12 +120,20 @@ const CUT_OFF = {
 
 function checkNodes(facts: Facts): ReturnType<Probe> {
   const { cluster, nodes } = facts;
-  const classify = ({ inStandby, isChanging, isOn, nodeId, state }: NodeFacts) => {
+  const classify = ({ inStandby, isChanging, isOff, isOn, nodeId, state }: NodeFacts) => {
     if (state !== 'absent') return 'member';
+    if (isOff === true) return 'marked';
     if (inStandby === true || isChanging === true) return 'planned';
     return nodes.some((node) => node.nodeId === nodeId && node.role === 'unknown') ? 'unknown' : isOn ? 'on' : 'off';
   };
-  const { member = [], off = [], on = [], planned = [], unknown = [] } = Object.groupBy(cluster.nodes, classify);
+  const {
+    marked = [],
+    member = [],
+    off = [],
+    on = [],
+    planned = [],
+    unknown = [],
+  } = Object.groupBy(cluster.nodes, classify);
   // Each reachable node may have a cause of its own.
   const groups = [...on.map(({ name }) => [name]), namesOf(off)].filter(({ length }) => length > 0);
   const remedy = {
@@ -157,6 +165,7 @@ function checkNodes(facts: Facts): ReturnType<Probe> {
   return [
     ...answerFor('quorum', 'yes', namesOf(member)),
     ...answerFor('quorum', 'off', namesOf(planned), 'The node is in standby, or is being changed.'),
+    ...answerFor('quorum', 'off', namesOf(marked), 'The node is off on purpose.'),
     ...answerFor('quorum', 'unknown', namesOf(unknown), 'The node has not reported its state.'),
     ...groups.map((names) => report(names, 'warning')),
     ...(planned.length === 0 ? [] : [report(namesOf(planned), 'info')]),

@@ -2,6 +2,7 @@
 import type { Facts, ChangeEffect } from '../cluster/facts.ts';
 import { CHANGING } from '../faults/changes.ts';
 import { reportFault } from '../faults/fault.ts';
+import { excuseOffNodes } from '../cluster/off-nodes.ts';
 import { isExpected } from '../cluster/running-changes.ts';
 import { ownFindings } from '../faults/reported-by-nodes.ts';
 import { withEntry, findFaults, CATALOGUE, entryOf, isInHeadline } from '../faults/catalogue.ts';
@@ -42,7 +43,7 @@ export function runChecks(facts: Facts): CheckedCluster {
   const answers = probed.filter((result) => 'answer' in result);
   const symptoms = probed.filter((result) => 'severity' in result).map(withEntry);
   const ofNodes = facts.hosts.flatMap(ownFindings);
-  const found = withoutExpected([...symptoms, ...findFaults(facts)], facts).sort(
+  const found = withoutExpected(excuseOffNodes([...symptoms, ...findFaults(facts)], facts), facts).sort(
     (a, b) => CATALOGUE.indexOf(entryOf(a)) - CATALOGUE.indexOf(entryOf(b)),
   );
   const explained = nestEffects([...found, ...ofNodes]);

@@ -15,6 +15,7 @@ import { verdictOf, type Verdict } from '../verdict.ts';
 import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
 import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
 import { agentOf, assessNodes, faultsOf, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
+import { withOffMarks, type MarkedNode } from './off-nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
 import { ALL_EFFECTS, listReportedChanges } from './running-changes.ts';
 import { findStoppedTrial } from './stopped-trial.ts';
@@ -25,6 +26,8 @@ export interface ClusterOperation {
   readonly operation?: string | null;
   /** What it does to every node; by default anything. It may do anything to the hosts whose entries are marked as changing. */
   readonly operationEffects?: readonly ChangeEffect[];
+  /** The nodes that the administrator has marked as off on purpose, of any cluster. */
+  readonly offMarks?: readonly MarkedNode[];
 }
 
 export interface ObservedCluster<Host extends ObservedHost> extends ClusterOperation {
@@ -68,7 +71,8 @@ export function assessCluster<Host extends ObservedHost>(
   const omitted = primary.status.members.length === 0 ? [] : listOmitted(reporters, primary);
   const members = [...primary.status.members, ...omitted.map((node) => ({ ...node, state: 'absent' as const }))];
   const scene = { primary, partitions, reporters, others, entries: entries ?? [] };
-  const nodes = assessNodes(scene, members.length > 0 ? members : lastNodes).sort((a, b) => a.nodeId - b.nodeId);
+  const unmarked = assessNodes(scene, members.length > 0 ? members : lastNodes).sort((a, b) => a.nodeId - b.nodeId);
+  const nodes = withOffMarks(unmarked, scene, observed.offMarks ?? []);
   // A node that was removed, and is off, says what it said last.
   const listed = nodes.flatMap(({ host, nodeId }) => (host === undefined ? [] : hostFacts(host, nodeId)));
   const facts: Facts = {
@@ -173,6 +177,7 @@ function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {
     state,
     hasReported: host?.isLive === true,
     inStandby,
+    ...(member.offMark?.isOff === true && { isOff: true }),
     ...(entry?.isChanging === true && { isChanging: true }),
     ...(state === 'absent' &&
       entry !== undefined &&

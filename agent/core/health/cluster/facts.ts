@@ -17,6 +17,8 @@ export interface NodeFacts {
   /** The node itself answers. Of the other nodes only the ring tells. */
   readonly hasReported?: boolean;
   readonly inStandby?: boolean;
+  /** It is off on purpose, and nothing contradicts that (off-nodes.ts). */
+  readonly isOff?: boolean;
   /** The app is changing it, so it may be absent on purpose. */
   readonly isChanging?: boolean;
   /** It is absent, and the app reaches it over SSH. */

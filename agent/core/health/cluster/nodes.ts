@@ -14,6 +14,8 @@ export interface HostEntry {
   readonly address: string;
   /** `unknown`: the app is still connecting, or cannot log in. */
   readonly contact: 'connected' | 'unreachable' | 'unknown';
+  /** The app is not logged in, but the host has answered: it refuses the connection or the login, or shows its key. */
+  readonly responds?: boolean;
   /** It is in a standby that only the app knows. */
   readonly inStandby?: boolean;
   /** The app is changing it, so it may be away on purpose. */
@@ -41,6 +43,8 @@ export interface AssessedNode<R extends Reporter = Reporter> extends Omit<Listed
   readonly storeFault?: StoreFault;
   readonly standby: NodeStandby | undefined;
   readonly inStandby: boolean;
+  /** It is marked as off on purpose. `objection`: why it does not count as off, although it is absent. */
+  readonly offMark?: { readonly isOff: boolean; readonly objection: string | null };
 }
 
 export interface Scene<R extends Reporter> {

@@ -1,0 +1,32 @@
+/** The actions for a node that is, or will be, off on purpose. */
+import { Power, PowerOff } from '@lucide/vue';
+import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
+import { backend } from '../connection/backend.ts';
+import { useDialogs } from '../stores/dialogs.ts';
+import { useToasts } from '../stores/toasts.ts';
+import type { MenuEntry } from '../ui/Menu.vue';
+
+export function offEntries({ id: clusterId, members }: ClusterView, member: ClusterMember): MenuEntry[] {
+  const { down, name, nodeId, offMark, state } = member;
+  if (members.length < 2) return [];
+  const dialogs = useDialogs();
+  const toasts = useToasts();
+  const mark: MenuEntry = {
+    kind: 'item',
+    text: offMark === undefined ? 'Mark as off on purpose…' : 'Unmark as off on purpose',
+    icon: PowerOff,
+    testId: 'menu-mark-off',
+    run: () =>
+      offMark === undefined
+        ? dialogs.open({ kind: 'mark-off', clusterId, nodeId })
+        : void toasts.attempt('Could not remove the mark', () => backend.markOff(clusterId, nodeId, false)),
+  };
+  const wake: MenuEntry = {
+    kind: 'item',
+    text: `Wake ${name}…`,
+    icon: Power,
+    testId: 'menu-wake',
+    run: () => dialogs.open({ kind: 'wake', clusterId, nodeId }),
+  };
+  return state === 'absent' && down?.ssh !== true ? [wake, mark] : [mark];
+}
