@@ -6,7 +6,6 @@ import { BUNDLED, dialectOfEngine, type EngineKind } from '../../core/conf/engin
 import {
   addInterface,
   addLink,
-  bundledLinks,
   bundledTransport,
   changeLink,
   findEngineErrors,
@@ -24,6 +23,7 @@ import { interfacesOf, setInSection } from '../../core/conf/edits.ts';
 import { spareLink, bundledTransportOf, withoutLink, withRingMode } from '../../core/conf/link-edits.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
+import { portOf, withSpare } from '../../core/changes/addresses/spare-link.ts';
 import { err, ok, type Result } from '../../core/result.ts';
 import { confStages } from '../edit-conf/apply.ts';
 import { whyNoReload } from '../../core/changes/edit-conf/waiting-edits.ts';
@@ -358,30 +358,6 @@ function byWayOf(spare: number, { present, after, link, words, isBundled }: Read
   return isSamePort
     ? ok({ after, between: steps.slice(0, 1), last: { title: 'Remove the old addresses', command: last.command } })
     : ok({ after, between: steps.filter((_, index) => index !== 1), last });
-}
-
-/** Adds a spare link to the text. `port`: null chooses a port that no other link uses. */
-function withSpare(
-  text: string,
-  link: number,
-  addresses: ReadonlyMap<number, string>,
-  port: number | null,
-): Result<string, string> {
-  const used = linksOf(text).map((one) => portOf(text, one));
-  const added = withRingMode(addLink(text, link, addresses));
-  if (!added.ok) return added;
-  // With multicast the port below is used too (corosync.conf(5), mcastport).
-  const isFree = (one: number): boolean => used.every((other) => Math.abs(one - other) > 1);
-  let chosen = port ?? portOf(added.value, link);
-  if (port === null && used.includes(chosen)) for (chosen += 1; !isFree(chosen);) chosen += 1;
-  return ok(
-    chosen === portOf(added.value, link) ? added.value : addInterface(added.value, link, { mcastport: String(chosen) }),
-  );
-}
-
-function portOf(text: string, link: number): number {
-  const links = bundledLinks(model(parse(text)), bundledTransportOf(text));
-  return links.find((one) => one.link === link)?.port ?? 5405 + link;
 }
 
 function wordsOf(present: string, addresses: ReadonlyMap<number, string>): string {

@@ -1,6 +1,6 @@
 /** The types of a request for a bridge and of its plan. The app imports them too. */
 import type { WithDependents } from '../../core/changes/dependents/change.ts';
-import type { NetworkFile } from './files/network-file.ts';
+import type { NetworkFile } from '../../core/changes/addresses/network-file.ts';
 
 export interface BridgeRequest {
   readonly bridge: string;

@@ -1,13 +1,14 @@
 /** Finds out which program configures a card of this node, and plans the files of a bridge on it. Changes nothing. */
 import { existsSync, globSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
+import { configures } from '../../core/changes/addresses/interfaces-syntax.ts';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { ProgramError, runProgram, tryProgram, type Ran } from '../../os/run-program.ts';
 import { err } from '../../core/result.ts';
 import { isFree, readCards, type Card } from './card.ts';
 import type { CardSource, NetworkProgram } from './files/by-hand.ts';
-import { bridgeByIfupdown, configures, INTERFACES, sourcesOf } from './files/ifupdown.ts';
-import type { NetworkFile, Rewritten } from './files/network-file.ts';
+import { bridgeByIfupdown, INTERFACES, sourcesOf } from './files/ifupdown.ts';
+import type { NetworkFile, Rewritten } from '../../core/changes/addresses/network-file.ts';
 import { bridgeByNetworkd, iaidIn } from './files/networkd.ts';
 
 const read = (path: string): string => readFileOrNull(path)?.toString() ?? '';

@@ -7,7 +7,7 @@
 import { quote, quoteAll } from '../../core/shell-word.ts';
 import type { Card } from './card.ts';
 import { routeCommand } from './files/by-hand.ts';
-import type { Rewrite } from './files/network-file.ts';
+import type { Rewrite } from '../../core/changes/addresses/network-file.ts';
 
 const ROLLBACK_UNIT = 'ringmaster-bridge-rollback.service';
 export const ROLLBACK_UNIT_FILE = `/etc/systemd/system/${ROLLBACK_UNIT}`;

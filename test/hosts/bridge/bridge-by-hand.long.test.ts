@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { BridgePlan } from '../../../agent/changes/bridge/bridge-requests.ts';
 import { filesByHand, type CardSource } from '../../../agent/changes/bridge/files/by-hand.ts';
-import type { NetworkFile } from '../../../agent/changes/bridge/files/network-file.ts';
+import type { NetworkFile } from '../../../agent/core/changes/addresses/network-file.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { quote } from '../../../agent/core/shell-word.ts';
 import { installAgentOn } from '../app-on-host.ts';

@@ -6,7 +6,7 @@ import { ruleOnlyForCard } from '../../../agent/changes/bridge/plan-node.ts';
 import { lostSettings, readCards, type Card } from '../../../agent/changes/bridge/card.ts';
 import { filesByHand, type CardSource } from '../../../agent/changes/bridge/files/by-hand.ts';
 import { bridgeByIfupdown, INTERFACES, sourcesOf } from '../../../agent/changes/bridge/files/ifupdown.ts';
-import type { Rewritten } from '../../../agent/changes/bridge/files/network-file.ts';
+import type { Rewritten } from '../../../agent/core/changes/addresses/network-file.ts';
 import { bridgeByNetworkd, iaidIn } from '../../../agent/changes/bridge/files/networkd.ts';
 import { trialScript } from '../../../agent/changes/bridge/trial-script.ts';
 import { createInTurn } from '../../../electron/host/drivers/agent/bridge.ts';

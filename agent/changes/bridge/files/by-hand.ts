@@ -2,10 +2,11 @@
  * Writes the files of a bridge for a person to check and install. They are made from the card's own files, so that nothing in those is lost.
  * Without such files they are made from what the card has now. Pure.
  */
+import { configures } from '../../../core/changes/addresses/interfaces-syntax.ts';
 import type { Card, CardRoute } from '../card.ts';
-import { bridgeOptions, configures, ifupdownByHand, INTERFACES } from './ifupdown.ts';
+import { bridgeOptions, ifupdownByHand, INTERFACES } from './ifupdown.ts';
 import { howToApply, netplanByHand } from './netplan.ts';
-import { linesOf, textOf, type NetworkFile } from './network-file.ts';
+import { linesOf, textOf, type NetworkFile } from '../../../core/changes/addresses/network-file.ts';
 import { iaidLines, NETWORKD_FOLDER, networkdByHand, networkdFiles } from './networkd.ts';
 
 export type NetworkProgram = 'ifupdown' | 'systemd-networkd' | 'netplan' | 'NetworkManager';

@@ -2,38 +2,28 @@
 import { posix } from 'node:path';
 import { err, ok } from '../../../core/result.ts';
 import type { Card } from '../card.ts';
-import { linesOf, textOf, whyUntouchable, type NetworkFile, type Rewritten } from './network-file.ts';
+import {
+  linesOf,
+  textOf,
+  whyUntouchable,
+  type NetworkFile,
+  type Rewritten,
+} from '../../../core/changes/addresses/network-file.ts';
+import {
+  configures,
+  isOf,
+  namePattern,
+  parseInterfaces,
+  STANZA,
+  STARTS,
+  type Line,
+} from '../../../core/changes/addresses/interfaces-syntax.ts';
 
 export const INTERFACES = '/etc/network/interfaces';
 
-interface Line {
-  /** As in the file, with the lines that continue it. */
-  readonly raw: string;
-  readonly number: number;
-  /** Empty for a comment. */
-  readonly words: readonly string[];
-}
-
-function parse(file: NetworkFile): Line[] {
-  const found: Line[] = [];
-  let raw = '';
-  const lines = linesOf(file);
-  for (const [index, line] of lines.entries()) {
-    raw += line;
-    const isComment = /^\s*(#|$)/.test(raw);
-    if (!isComment && line.endsWith('\\') && index < lines.length - 1) {
-      raw += '\n';
-      continue;
-    }
-    found.push({ raw, number: index + 1, words: isComment ? [] : raw.replaceAll('\\\n', '').trim().split(/\s+/) });
-    raw = '';
-  }
-  return found;
-}
-
 /** The patterns of the files that this one includes. */
 export const sourcesOf = (file: NetworkFile): { readonly pattern: string; readonly isDirectory: boolean }[] =>
-  parse(file).flatMap(({ words: [keyword, ...patterns] }) =>
+  parseInterfaces(file).flatMap(({ words: [keyword, ...patterns] }) =>
     keyword === 'source' || keyword === 'source-directory'
       ? patterns.map((pattern) => ({
           pattern: posix.resolve(posix.dirname(file.path), pattern),
@@ -41,14 +31,6 @@ export const sourcesOf = (file: NetworkFile): { readonly pattern: string; readon
         }))
       : [],
   );
-
-const isOf = (card: string, name = ''): boolean => name === card || name.startsWith(`${card}:`);
-
-export const configures = (files: readonly NetworkFile[], card: string): boolean =>
-  files.flatMap(parse).some(({ words }) => words[0] === 'iface' && isOf(card, words[1]));
-
-const STARTS = /^(auto|allow-.+)$/;
-const STANZA = /^(iface|mapping|auto|allow-.+|rename|source|source-directory|no-auto-down|no-scripts)$/;
 const METHOD = /^(inet (static|dhcp|manual)|inet6 (static|dhcp|auto|manual))$/;
 /** These options mean the same for a bridge. */
 const MOVES =
@@ -58,9 +40,6 @@ const HOOK = /^((pre|post)-)?(up|down)$/;
 const ROUTING =
   /^(\/usr)?(\/s?bin\/)?(ip( -[46]| -f inet6?| -family inet6?)? (r|ro|route|a|addr|address|rule)|route|sleep) [^;&|`<>()]*(\|\| (true|:))?$/;
 const ETHTOOL = /^(\/usr)?(\/sbin\/)?ethtool [^;&|`<>()]*(\|\| (true|:))?$/;
-
-const namePattern = (name: string): RegExp =>
-  new RegExp(`(?<![\\w-])${name.replaceAll(/[^\w]/g, '\\$&')}(?![\\w-])`, 'g');
 
 /** Returns an option of the card as the bridge needs it, or null when its meaning there is not certain. */
 function movedOption({ raw, words: [key = '', ...rest] }: Line, card: string, bridge: string): string | null {
@@ -86,12 +65,14 @@ export const bridgeOptions = ({ mac, mtu, name }: Card, indent = '    '): string
 export function bridgeByIfupdown(files: readonly NetworkFile[], card: Card, bridge: string): Rewritten {
   if (card.kind === 'vlan' && configures(files, card.name))
     return err(`${card.name} is a VLAN, and ifdown would delete it`);
-  const started = files.flatMap(parse).flatMap(({ words: [key = '', ...names] }) => (STARTS.test(key) ? names : []));
+  const started = files
+    .flatMap(parseInterfaces)
+    .flatMap(({ words: [key = '', ...names] }) => (STARTS.test(key) ? names : []));
   const changed: NetworkFile[] = [];
   const aliases = new Set<string>();
   let hasPort = false;
   for (const file of files) {
-    const lines = parse(file);
+    const lines = parseInterfaces(file);
     const written: string[] = [];
     let isInCard = false;
     for (const [index, line] of lines.entries()) {
@@ -160,7 +141,7 @@ export function ifupdownByHand(
   const renamed = (name: string): string => (isOf(card.name, name) ? bridge + name.slice(card.name.length) : name);
   const all = files.map((file) => {
     let isInCard = false;
-    const lines = parse(file).map((line) => {
+    const lines = parseInterfaces(file).map((line) => {
       const [keyword = '', name] = line.words;
       if (STANZA.test(keyword)) isInCard = keyword === 'iface' && isOf(card.name, name);
       return { ...line, isInCard, isOption: isInCard && keyword !== '' && keyword !== 'iface' };

@@ -1,7 +1,7 @@
 /** Moves the settings of a card to a bridge in the files of netplan, for a person to install: netplan(5). Pure. */
 import { isMap, isScalar, parseDocument, visit, YAMLMap, type Document } from 'yaml';
 import type { Card } from '../card.ts';
-import type { NetworkFile } from './network-file.ts';
+import type { NetworkFile } from '../../../core/changes/addresses/network-file.ts';
 
 /** The keys for addresses, routes and names. All others, such as `match` or the parameters of a bond, stay with the card. */
 const MOVES =

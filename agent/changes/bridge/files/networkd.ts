@@ -2,7 +2,13 @@
 import { posix } from 'node:path';
 import { err, ok } from '../../../core/result.ts';
 import type { Card } from '../card.ts';
-import { linesOf, textOf, whyUntouchable, type NetworkFile, type Rewritten } from './network-file.ts';
+import {
+  linesOf,
+  textOf,
+  whyUntouchable,
+  type NetworkFile,
+  type Rewritten,
+} from '../../../core/changes/addresses/network-file.ts';
 
 export const NETWORKD_FOLDER = '/etc/systemd/network';
 

@@ -1,5 +1,5 @@
-/** What the rules for ifupdown and for systemd-networkd share. Pure. */
-import type { Result } from '../../../core/result.ts';
+/** A file of a node's network configuration, and whether it may be rewritten. Pure. */
+import type { Result } from '../../result.ts';
 
 export interface NetworkFile {
   readonly path: string;
