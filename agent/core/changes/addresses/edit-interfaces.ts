@@ -1,0 +1,194 @@
+/**
+ * Changes or adds an IPv4 address in the files of ifupdown and ifupdown2: interfaces(5), ifupdown-addons-interfaces(5). It replaces
+ * single words, so every other byte stays. Pure.
+ */
+import { broadcastOf, networkOf } from '../../conf/address.ts';
+import { err, ok, type Result } from '../../result.ts';
+import { formatCidr, mentions, netmaskOf, type Cidr } from './cidr.ts';
+import { isOf, parseInterfaces, STANZA, STARTS, type Line } from './interfaces-syntax.ts';
+import { whyUntouchable, type NetworkFile } from './network-file.ts';
+
+export interface InterfacesEdit {
+  readonly before: NetworkFile;
+  readonly text: string;
+  /** The interface or its alias, as ifquery knows it. */
+  readonly stanza: string;
+}
+
+/** The error is a clause that says what was not understood. */
+type Edited = Result<InterfacesEdit, string>;
+
+interface PlacedLine extends Line {
+  readonly file: NetworkFile;
+  /** The `iface` line above an option. */
+  readonly head: Line | null;
+}
+
+function listLines(files: readonly NetworkFile[]): PlacedLine[] {
+  return files.flatMap((file) => {
+    let head: Line | null = null;
+    return parseInterfaces(file).flatMap((line) => {
+      const [keyword] = line.words;
+      if (keyword === undefined) return [];
+      const isOption = !STANZA.test(keyword) && keyword !== 'vlan';
+      if (!isOption) head = keyword === 'iface' ? line : null;
+      return { ...line, file, head: isOption ? head : null };
+    });
+  });
+}
+
+const placeOf = ({ file, number }: PlacedLine): string => `line ${number} of ${file.path}`;
+const quoteLine = (line: PlacedLine, fault: string): string => `${placeOf(line)} ${fault}: ${line.words.join(' ')}`;
+
+/** ifupdown2 runs Mako templates. These and the other keywords choose interfaces by a script, a pattern or a range. */
+function findUnknownSyntax(lines: readonly PlacedLine[]): string | null {
+  const unknown = lines.find(({ raw, words: [keyword = '', name = ''] }) => {
+    if (keyword === 'iface') return /[$[]/.test(name) || /\sinherits\s/.test(raw);
+    return /^(<?%|mapping$|rename$)/.test(keyword) || (STARTS.test(keyword) && /[/=[$]/.test(raw.replace(/#.*/, '')));
+  });
+  return unknown === undefined ? null : quoteLine(unknown, 'uses a template, a mapping or a pattern');
+}
+
+/** ifupdown2 needs neither a family nor a method. */
+const isIpv4Head = ({ words: [, , family = 'inet'] }: Line): boolean => family === 'inet' || family.startsWith('#');
+
+const optionsOf = (lines: readonly PlacedLine[], device: string): PlacedLine[] =>
+  lines.filter(({ head }) => head !== null && isOf(device, head.words[1]));
+
+/** Applies `change` to physical lines, by their numbers. A line keeps its carriage return. */
+function editLines(file: NetworkFile, changes: ReadonlyMap<number, (line: string) => string>): string {
+  return file.text
+    .split('\n')
+    .map((line, index) => changes.get(index + 1)?.(line) ?? line)
+    .join('\n');
+}
+
+const withValue =
+  (value: string) =>
+  (line: string): string =>
+    line.replace(/^(\s*\S+\s+)\S+/, (_, key: string) => key + value);
+
+export interface AddressMove {
+  readonly device: string;
+  readonly from: Cidr;
+  readonly to: Cidr;
+  /** Null where the default gateway stays. */
+  readonly gateway: { readonly from: string; readonly to: string } | null;
+}
+
+/** The new values of the options that follow from the subnet. */
+function listSubnetValues(
+  own: readonly PlacedLine[],
+  { from, to }: AddressMove,
+): Result<[PlacedLine, string][], string> {
+  const [network = ''] = networkOf(to.address, to.prefix).split('/');
+  if (networkOf(from.address, from.prefix) === `${network}/${to.prefix}`) return ok([]);
+  const values: [PlacedLine, string][] = [];
+  const isShared = own.filter(({ words }) => words[0] === 'address' && words[1]?.includes(':') !== true).length > 1;
+  for (const line of own) {
+    const [key, value = ''] = line.words;
+    const next = {
+      netmask: value.includes('.') ? netmaskOf(to.prefix) : String(to.prefix),
+      network,
+      broadcast: /^[+-]$/.test(value) ? value : (broadcastOf(to.address, to.prefix) ?? to.address),
+    }[key ?? ''];
+    if (next === undefined || next === value) continue;
+    if (isShared) return err(quoteLine(line, 'applies to several addresses'));
+    values.push([line, next]);
+  }
+  return ok(values);
+}
+
+/** `files`: the main file first, then those that it includes. */
+export function moveInterfacesAddress(files: readonly NetworkFile[], move: AddressMove): Edited {
+  const { device, from, gateway, to } = move;
+  const lines = listLines(files);
+  const unknown = findUnknownSyntax(lines);
+  if (unknown !== null) return err(unknown);
+  const options = optionsOf(lines, device);
+  const [found, second] = options.filter(
+    ({ words: [key, value = ''] }) => key === 'address' && value.replace(/\/.*/, '') === from.address,
+  );
+  if (found === undefined || found.head === null) return err(`no stanza of ${device} has the address ${from.address}`);
+  if (second !== undefined) return err(quoteLine(second, 'repeats the address'));
+  const { file, head } = found;
+  if (!isIpv4Head(head) || !/^(static|manual|#.*)$/.test(head.words[3] ?? 'static'))
+    return err(`line ${head.number} of ${file.path} is not a static IPv4 stanza: ${head.words.join(' ')}`);
+  const own = options.filter((line) => line.head === head);
+  const peer = own.find(({ words }) => words[0] === 'pointopoint');
+  if (peer !== undefined) return err(quoteLine(peer, 'sets a point-to-point peer'));
+
+  const subnetValues = listSubnetValues(own, move);
+  if (!subnetValues.ok) return subnetValues;
+  const hasNetmask = own.some(({ words }) => words[0] === 'netmask') && found.words[1]?.includes('/') !== true;
+  const values = new Map([[found, hasNetmask ? to.address : formatCidr(to)], ...subnetValues.value]);
+  if (gateway !== null) {
+    const named = options.filter(({ words }) => words[0] === 'gateway' && words[1] === gateway.from);
+    if (named.length === 0) return err(`no gateway line of ${device} has ${gateway.from}`);
+    for (const line of named) values.set(line, gateway.to);
+  }
+
+  for (const line of lines) {
+    const [key = '', , comment = '#'] = line.words;
+    const isEdited = values.has(line);
+    if (isEdited && line.file !== file) return err(quoteLine(line, 'is in a different file than the address'));
+    if (isEdited && (line.raw.includes('\n') || !comment.startsWith('#')))
+      return err(quoteLine(line, 'is not a single value on one line'));
+    if (isEdited) continue;
+    if (mentions(line.raw, from.address)) return err(quoteLine(line, `also uses ${from.address}`));
+    if (mentions(line.raw, to.address)) return err(quoteLine(line, `already uses ${to.address}`));
+    // A name server may stay behind the new gateway.
+    if (gateway !== null && !/^dns[-_]/.test(key) && mentions(line.raw, gateway.from))
+      return err(quoteLine(line, 'also uses the old gateway'));
+  }
+  const untouchable = whyUntouchable(file);
+  if (untouchable !== null) return err(untouchable);
+  const changes = new Map([...values].map(([{ number }, value]) => [number, withValue(value)]));
+  return ok({ before: file, text: editLines(file, changes), stanza: head.words[1] ?? device });
+}
+
+const PORTS = /^(bridge[-_]ports|(bond[-_])?slaves|ovs_(ports|bonds))$/;
+const MASTER = /^(bond[-_]master|ovs_bridge|vrf)$/;
+
+/** Gives an interface without an IPv4 address its first one, and starts it at boot. */
+export function addInterfacesAddress(files: readonly NetworkFile[], device: string, to: Cidr): Edited {
+  const lines = listLines(files);
+  const unknown = findUnknownSyntax(lines);
+  if (unknown !== null) return err(unknown);
+  const isPortOf = ({ words: [key = '', ...names] }: PlacedLine): boolean =>
+    PORTS.test(key) && names.some((name) => name === device || /^(all|regex|glob)$/.test(name));
+  const taken =
+    lines.find(isPortOf) ??
+    optionsOf(lines, device).find(
+      ({ words: [key = '', value = ''] }) => MASTER.test(key) || (key === 'address' && !value.includes(':')),
+    );
+  if (taken !== undefined) return err(quoteLine(taken, `already uses ${device}`));
+  const [head, second] = lines.filter(
+    (line) => line.words[0] === 'iface' && line.words[1] === device && isIpv4Head(line),
+  );
+  if (second !== undefined) return err(quoteLine(second, `is a second stanza of ${device}`));
+  if (
+    head !== undefined &&
+    (head.raw.includes('\n') || !/^(manual)?$/.test(head.words[3] ?? '') || head.words.length > 4)
+  )
+    return err(quoteLine(head, `already configures ${device}`));
+  const file = head?.file ?? files[0];
+  if (file === undefined) return err('/etc/network/interfaces does not exist');
+  const untouchable = whyUntouchable(file);
+  if (untouchable !== null) return err(untouchable);
+
+  const end = file.text.includes('\r\n') ? '\r\n' : '\n';
+  const indent = lines.flatMap((line) => (line.file === file && line.head ? (/^[ \t]+/.exec(line.raw) ?? []) : []))[0];
+  const isAuto = ({ words: [key = '', ...names] }: Line): boolean =>
+    /^(allow-)?auto$/.test(key) && names.includes(device);
+  const stanza = [
+    ...(lines.some(isAuto) ? [] : [`auto ${device}`]),
+    `iface ${device} inet static`,
+    `${indent ?? '\t'}address ${formatCidr(to)}`,
+  ].join(end);
+  const text =
+    head === undefined
+      ? `${file.text}${file.text.endsWith('\n') ? '' : end}${end}${stanza}${end}`
+      : editLines(file, new Map([[head.number, (line) => stanza + (line.endsWith('\r') ? '\r' : '')]]));
+  return ok({ before: file, text, stanza: device });
+}

@@ -1,0 +1,199 @@
+/** Plans new addresses for the interfaces of a running cluster, with all that has to follow. One plan serves every type of cluster. Pure. */
+import { listed } from '../../conf/named-node.ts';
+import { err, ok, type Result } from '../../result.ts';
+import type { DependentAnswer } from '../dependents/change.ts';
+import { listForeignUses } from './address-uses.ts';
+import { formatCidr } from './cidr.ts';
+import { planLinks, type LinkPlan } from './plan-links.ts';
+import { planMoves, type AddressChangeRequest, type KnownNode, type Move } from './plan-moves.ts';
+import { planStoring, type Storing } from './store-address.ts';
+
+export interface KnownCluster {
+  /** `plain` is Corosync with or without Pacemaker. */
+  readonly manager: 'proxmox' | 'plain' | 'agent';
+  readonly conf: string;
+  /** Higher than every config_version that a node has seen. */
+  readonly firstVersion: number;
+  /** All nodes of corosync.conf. */
+  readonly nodes: readonly KnownNode[];
+}
+
+export interface NodePlan {
+  readonly node: KnownNode;
+  /** Null where the node's interfaces stay as they are. */
+  readonly move: (Move & { readonly storing: Storing }) | null;
+  /** The new /etc/hosts, if it changes. */
+  readonly hosts: string | null;
+  /** The name of this node of Proxmox VE resolves to the address, so pmxcfs and the certificate have it. */
+  readonly changesNodeAddress: boolean;
+}
+
+export interface AddressChangePlan extends LinkPlan {
+  readonly moves: readonly Move[];
+  readonly nodes: readonly NodePlan[];
+  readonly uses: readonly DependentAnswer[];
+}
+
+/** Replaces only the address at the start of a line. */
+const editHosts = (text: string, moves: readonly Move[]): string =>
+  text.replaceAll(/^([ \t]*)([\d.]+)(?=[ \t])/gm, (line, indent: string, address: string) => {
+    const move = moves.find(({ from }) => from?.address === address);
+    return move === undefined ? line : indent + move.to.address;
+  });
+
+function planNode(node: KnownNode, moves: readonly Move[], { manager }: KnownCluster): Result<NodePlan, string> {
+  const { name, network } = node;
+  if (network.missingTools.length > 0)
+    return err(`${name} is missing ${listed(network.missingTools)}, which the automatic rollback needs.`);
+  if (network.hasOpenTrial)
+    return err(`An earlier change has not ended on ${name}. Wait until it is kept or rolled back.`);
+  const before = network.hosts?.text ?? '';
+  const edited = editHosts(before, moves);
+  const hosts = edited === before ? null : edited;
+  if (hosts !== null && (hosts.includes('\uFFFD') || network.hosts?.path !== '/etc/hosts'))
+    return err(`/etc/hosts on ${name} cannot be edited: it is a symbolic link, or not UTF-8 text.`);
+  const move = moves.find((candidate) => candidate.node === node && !candidate.isPresent);
+  if (move === undefined) return ok({ node, move: null, hosts, changesNodeAddress: false });
+  if (network.hasStagedChanges)
+    return err(
+      `${name} has pending network changes in /etc/network/interfaces.new. Apply or revert them under System > Network first.`,
+    );
+  const storing = planStoring(network, move);
+  if (!storing.ok) return err(`The network configuration of ${name} cannot be changed safely: ${storing.error}.`);
+  const changesNodeAddress =
+    manager === 'proxmox' && network.resolved.get(network.hostname) === move.from?.address && move.from !== null;
+  if (changesNodeAddress && hosts === null)
+    return err(
+      `${name} resolves its own name through DNS. Proxmox VE expects the name in /etc/hosts: add it there first.`,
+    );
+  return ok({ node, move: { ...move, storing: storing.value }, hosts, changesNodeAddress });
+}
+
+function describeMove({ move, node }: NodePlan): string[] {
+  if (move === null) return [];
+  const { device, from, gateway, storing, to } = move;
+  const change = from === null ? `gets ${formatCidr(to)}` : `changes from ${formatCidr(from)} to ${formatCidr(to)}`;
+  const where = storing.kind === 'edit' ? `, in ${storing.before.path}` : '';
+  return [`${device} of ${node.name} ${change}${gateway === null ? '' : ` with the gateway ${gateway.to}`}${where}.`];
+}
+
+function listOwnAnswers(
+  nodes: readonly NodePlan[],
+  { link, spare }: LinkPlan,
+  { manager }: KnownCluster,
+): DependentAnswer[] {
+  const answer = (id: string, title: string, verdict: DependentAnswer['verdict'], detail: string): DependentAnswer => ({
+    id,
+    title,
+    verdict,
+    detail,
+  });
+  const on = (has: (plan: NodePlan) => boolean, make: (names: string) => DependentAnswer): DependentAnswer[] => {
+    const names = nodes.filter(has).map(({ node }) => node.name);
+    return names.length === 0 ? [] : [make(listed(names))];
+  };
+  const corosync =
+    spare === null
+      ? `Link ${link} is added.`
+      : `Link ${link} moves to the new addresses, while the temporary link ${spare} carries the cluster.`;
+  const losesAddress = ({ move }: NodePlan): boolean => move !== null && move.from !== null;
+  return [
+    ...on(
+      ({ move }) => move !== null,
+      () => answer('interfaces', 'Interfaces', 'follows', nodes.flatMap(describeMove).join(' ')),
+    ),
+    ...(link === null ? [] : [answer('corosync', 'Corosync', 'follows', `${corosync} Corosync does not restart.`)]),
+    ...on(
+      ({ hosts }) => hosts !== null,
+      (names) => answer('hosts', '/etc/hosts', 'follows', `It is updated on ${names}.`),
+    ),
+    ...on(
+      ({ changesNodeAddress }) => changesNodeAddress,
+      (names) =>
+        answer(
+          'proxmox',
+          'Proxmox VE',
+          'follows',
+          `pve-cluster restarts on ${names}, and guests keep running. The self-signed certificate is renewed, so its fingerprint changes.`,
+        ),
+    ),
+    ...on(
+      ({ node }) => node.network.mentions.some(({ name }) => name.startsWith('/var/lib/pcsd/')),
+      (names) => answer('pcsd', 'pcsd', 'follows', `Its known hosts are updated on ${names}.`),
+    ),
+    ...on(
+      ({ move, node }) => move !== null && move.from?.address === node.network.loginAddress,
+      (names) =>
+        answer(
+          'app',
+          'Hosts in this app',
+          'follows',
+          `The app logs in to ${names} at the new address before the old one is removed, and saves it.`,
+        ),
+    ),
+    ...on(
+      ({ move }) => move?.storing.kind === 'manual',
+      (names) =>
+        answer(
+          'manual',
+          'Network configuration',
+          'warns',
+          `The app does not edit the network configuration of ${names}. The last step shows the commands, and waits until you have run them.`,
+        ),
+    ),
+    ...on(
+      ({ hosts }) => hosts?.includes('manage_etc_hosts') === true,
+      (names) =>
+        answer(
+          'cloud-init',
+          'cloud-init',
+          'warns',
+          `It rewrites /etc/hosts on ${names} at each boot. Update its template.`,
+        ),
+    ),
+    ...on(
+      (plan) => manager === 'proxmox' && losesAddress(plan) && plan.node.network.hasFirewall,
+      (names) =>
+        answer(
+          'pve-firewall',
+          'Firewall',
+          'warns',
+          `The alias local_network follows the address of ${names}. If the firewall blocks the cluster or this app, the change is rolled back.`,
+        ),
+    ),
+    ...on(losesAddress, (names) =>
+      answer(
+        'outside',
+        'Outside the cluster',
+        'warns',
+        `Update DNS, NFS exports, backup servers, monitoring and API clients that have the old address of ${names}.`,
+      ),
+    ),
+  ];
+}
+
+/** The error is a sentence. A use of an old address that blocks the change is no error: the plan lists it. */
+export function planAddressChange(
+  cluster: KnownCluster,
+  request: AddressChangeRequest,
+): Result<AddressChangePlan, string> {
+  const moves = planMoves(cluster.nodes, request);
+  if (!moves.ok) return moves;
+  const links = planLinks(cluster.conf, cluster.firstVersion, moves.value, cluster.nodes);
+  if (!links.ok) return links;
+  const nodes: NodePlan[] = [];
+  for (const node of cluster.nodes) {
+    const planned = planNode(node, moves.value, cluster);
+    if (!planned.ok) return planned;
+    nodes.push(planned.value);
+  }
+  const editedOn = (node: KnownNode): readonly string[] => {
+    const storing = nodes.find((plan) => plan.node === node)?.move?.storing;
+    return storing?.kind === 'edit' ? [storing.before.path] : (storing?.oldPaths ?? []);
+  };
+  const uses = [
+    ...listOwnAnswers(nodes, links.value, cluster),
+    ...listForeignUses(cluster.conf, moves.value, cluster.nodes, editedOn),
+  ];
+  return ok({ ...links.value, moves: moves.value, nodes, uses });
+}

@@ -1,0 +1,97 @@
+/** Plans the files of corosync.conf on the way to new addresses. electron/host/node-scripts/address-links.sh walks along them. Pure. */
+import { changeLink, model, parse, removeLink, setConfigVersion } from '../../conf/index.ts';
+import { bundledTransportOf, spareLink, withLink } from '../../conf/link-edits.ts';
+import { err, ok, type Result } from '../../result.ts';
+import type { KnownNode, Move } from './plan-moves.ts';
+import { withSpare } from './spare-link.ts';
+
+/** Neighbors in the order 1, 2, 3, vote, final share a link that works, and so do 1 and the present file. */
+export type LinkFiles = Readonly<Record<'1' | '2' | '3' | 'vote' | 'final', string>>;
+
+export interface LinkPlan {
+  /** The link that changes or is added. Null when Corosync uses none of the addresses. */
+  readonly link: number | null;
+  /** The temporary link. Null unless a link changes. */
+  readonly spare: number | null;
+  readonly files: LinkFiles;
+  /** Higher than the versions of all these files. */
+  readonly rollbackVersion: number;
+}
+
+const NO_KNET =
+  'The addresses of a running cluster can only change with the knet transport. Set it under Configuration first.';
+const NO_SPARE = 'All eight links are in use, and this change needs a free one. Remove a link first.';
+
+/** The addresses of a link by node id, with names resolved as that node does. */
+function resolveLink(conf: string, link: number, nodes: readonly KnownNode[]): Map<number, string> {
+  const { nodelist } = model(parse(conf));
+  return new Map(
+    nodes.map(({ network, nodeId }) => {
+      const written = nodelist.find((node) => node.nodeId === nodeId)?.addresses.find((entry) => entry.link === link);
+      return [nodeId, network.resolved.get(written?.address ?? '') ?? written?.address ?? ''];
+    }),
+  );
+}
+
+/** The links that use an old address. */
+export function findLinks(
+  conf: string,
+  moves: readonly Pick<Move, 'from' | 'node'>[],
+  nodes: readonly KnownNode[],
+): number[] {
+  return [0, 1, 2, 3, 4, 5, 6, 7].filter((link) => {
+    const addresses = resolveLink(conf, link, nodes);
+    return moves.some(({ from, node }) => addresses.get(node.nodeId) === from?.address);
+  });
+}
+
+type Chain = Pick<LinkPlan, 'link' | 'spare'> & { readonly texts: readonly [string, string, string, string] };
+
+function planChain(conf: string, moves: readonly Move[], nodes: readonly KnownNode[]): Result<Chain, string> {
+  const targets = new Map(moves.map(({ node, to }) => [node.nodeId, to.address]));
+  const isAddition = moves.every(({ from }) => from === null);
+  const [link, other] = findLinks(conf, moves, nodes);
+  if (other !== undefined) return err(`These addresses are on links ${link} and ${other}. Change one link at a time.`);
+  if (!isAddition && link === undefined) return ok({ link: null, spare: null, texts: [conf, conf, conf, conf] });
+  if (bundledTransportOf(conf) !== 'knet') return err(NO_KNET);
+  const spare = spareLink(conf);
+  if (spare === null) return err(NO_SPARE);
+  if (link === undefined) {
+    const added = withLink(conf, spare, targets);
+    return added.ok ? ok({ link: spare, spare: null, texts: [conf, conf, added.value, added.value] }) : added;
+  }
+  const present = resolveLink(conf, link, nodes);
+  const stray = moves.find(({ from, node }) => present.get(node.nodeId) !== from?.address);
+  if (stray !== undefined)
+    return err(`${stray.from?.address} is not the address of ${stray.node.name} on link ${link}.`);
+  const addresses = new Map([...present, ...targets]);
+  const final = changeLink(conf, link, targets);
+  if (!final.ok) return final;
+  const first = withSpare(conf, spare, addresses, null);
+  if (!first.ok) return first;
+  const second = removeLink(first.value, link);
+  if (!second.ok) return second;
+  const third = withSpare(final.value, spare, addresses, null);
+  return third.ok ? ok({ link, spare, texts: [first.value, second.value, third.value, final.value] }) : third;
+}
+
+/** `firstVersion` is higher than every config_version that a node has seen. */
+export function planLinks(
+  conf: string,
+  firstVersion: number,
+  moves: readonly Move[],
+  nodes: readonly KnownNode[],
+): Result<LinkPlan, string> {
+  const chain = planChain(conf, moves, nodes);
+  if (!chain.ok) return chain;
+  const { link, spare, texts } = chain.value;
+  const [first, second, third, final] = texts;
+  const files = {
+    1: setConfigVersion(first, firstVersion),
+    2: setConfigVersion(second, firstVersion + 1),
+    3: setConfigVersion(third, firstVersion + 2),
+    vote: setConfigVersion(third, firstVersion + 3),
+    final: setConfigVersion(final, firstVersion + 3),
+  };
+  return ok({ link, spare, files, rollbackVersion: firstVersion + 4 });
+}
