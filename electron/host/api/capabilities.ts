@@ -15,6 +15,7 @@ export type ProcedureId =
   | 'qdeviceRemoval'
   | 'dissolution'
   | 'liveChange'
+  | 'addressChange'
   | 'repair'
   | 'engine'
   | 'agentUpgrade'

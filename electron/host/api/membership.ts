@@ -1,4 +1,7 @@
 /** Types for procedures that change the membership of a cluster without our agent: join, removal, QDevice, creation, separation. */
+import type { NodeAddress } from '../../../agent/core/changes/addresses/node-network.ts';
+import type { AddressChangeRequest } from '../../../agent/core/changes/addresses/plan-moves.ts';
+import type { DependentAnswer } from '../../../agent/core/changes/dependents/change.ts';
 import type { Check, CreateRequest, RemovalPlan as AgentRemovalPlan } from '../../../agent/rpc/api.ts';
 import type { QDevicePlan as AgentQDevicePlan } from '../../../agent/rpc/api.ts';
 
@@ -62,7 +65,36 @@ export interface QDevicePlan extends AgentQDevicePlan {
   readonly procedure?: ProcedurePlan;
 }
 
-export interface MembershipCalls {
+export type { AddressChangeRequest };
+
+/** The choices that the dialog offers for one node. */
+export interface NodeInterfaces {
+  readonly nodeId: number;
+  readonly name: string;
+  /** The static IPv4 addresses. `link` is the Corosync link that uses one, and `gateway` the default gateway in its subnet. */
+  readonly addresses: readonly (NodeAddress & { readonly link: number | null; readonly gateway: string | null })[];
+  readonly freeNics: readonly string[];
+}
+
+/** A use of an old address that blocks the change is also a failed check. */
+export interface AddressProcedure extends ProcedurePlan {
+  readonly uses: readonly DependentAnswer[];
+}
+
+interface AddressCalls {
+  /** Rejects unless every node is online and connected. Changes nothing. */
+  nodeInterfaces(clusterId: string): Promise<NodeInterfaces[]>;
+  /** Rejects with the reason when the request cannot work. Changes nothing. */
+  planAddressChange(clusterId: string, request: AddressChangeRequest): Promise<AddressProcedure>;
+  /** Ends with the new addresses on all nodes, or with the old ones. The nodes see to that themselves if the app is gone. */
+  changeAddresses(
+    clusterId: string,
+    request: AddressChangeRequest,
+    answers?: PlanAnswers,
+  ): Promise<{ operation: string }>;
+}
+
+export interface MembershipCalls extends AddressCalls {
   /** Plans a new cluster on a Proxmox VE host. Null for a host that gets our agent. Changes nothing. */
   planCreation(hostId: string, request: CreateRequest): Promise<ProcedurePlan | null>;
   /** Null for a cluster with our agent. Changes nothing. */

@@ -14,7 +14,7 @@ const hostIds = z.array(id).min(1).max(400);
 
 const nodeIds = z.array(nodeId).min(1).max(400);
 
-const answers = z
+export const answers = z
   .object({
     confirmed: z.array(z.string().max(1000)).max(1000),
     passwords: z.record(

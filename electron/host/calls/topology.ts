@@ -2,10 +2,12 @@
 import * as z from 'zod';
 import { listLinkPairs } from '../../../agent/core/health/topology/link-pairs.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
+import { addressCalls } from './addresses.ts';
 import type { Calls } from './call.ts';
 import { id, link, nodeId } from './schemas.ts';
 
 export const topologyCalls = {
+  ...addressCalls,
   linkPairs: {
     input: z.tuple([id, link]),
     permission: 'always',

@@ -117,6 +117,11 @@ export interface Features {
     readonly planLiveChange: Answers<'planLiveChange'>;
     readonly changeLive: Starts<'changeLive'>;
   };
+  readonly addressChange: {
+    readonly nodeInterfaces: Answers<'nodeInterfaces'>;
+    readonly planAddressChange: Answers<'planAddressChange'>;
+    readonly changeAddresses: Starts<'changeAddresses'>;
+  };
   readonly engine: {
     readonly planMove: Answers<'planMove'>;
     readonly moveEngine: Starts<'moveEngine'>;

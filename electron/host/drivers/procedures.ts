@@ -91,6 +91,11 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
     reason: 'The guided steps need the Ringmaster agent. Edit corosync.conf under Configuration instead.',
     commands: { pcs: 'pcs cluster link update LINK NODE=ADDRESS', crm: 'crm corosync edit' },
   },
+  addressChange: {
+    title: 'Change the address of a network interface',
+    reason: 'The app does not change network interfaces on this type of cluster.',
+    needless: [...AGENT, ...ADOPTED],
+  },
   repair: { title: 'Repair a broken cluster' },
   engine: {
     title: 'Restart or replace the cluster engine',

@@ -520,11 +520,11 @@ export class RemoteHost {
     this.#options.events[this.sources.hasNews() || !wasAnswering ? 'changed' : 'measured']();
   }
 
-  #connect(show: (state: LoginState) => void, isNewLogin = false): ReturnType<typeof openConnection> {
-    const options = { ...this.connectOptions(), isNewLogin };
+  #connect(show: (state: LoginState) => void, own: Partial<ConnectOptions> = {}, entry = this.entry): Promise<Login> {
+    const options = { ...this.connectOptions(), isNewLogin: false, ...own };
     return (
       this.#options.connectSimulated?.() ??
-      this.#login.attend((attendant) => openConnection(this.entry, { ...options, attendant }), show)
+      this.#login.attend((attendant) => openConnection(entry, { ...options, attendant }), show)
     );
   }
 
@@ -532,13 +532,13 @@ export class RemoteHost {
     return observeConnection(connection, (command) => this.#options.events.sent?.(command) ?? null);
   }
 
-  /** Opens a second connection, which the caller closes. */
-  async logInAgain(): Promise<Login> {
+  /** Opens a second connection, which the caller closes. `entry` may be another address of this host. */
+  async logInAgain(entry = this.entry, options: Partial<ConnectOptions> = {}): Promise<Login> {
     const show = (state: LoginState | null): void => {
       this.newLogin = state;
       this.#options.events.changed();
     };
-    const opened = await this.#connect(show, true).finally(() => show(null));
+    const opened = await this.#connect(show, { ...options, isNewLogin: true }, entry).finally(() => show(null));
     return opened.ok ? ok(this.#observe(opened.value)) : opened;
   }
 

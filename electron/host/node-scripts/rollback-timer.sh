@@ -2,9 +2,11 @@
 # Ringmaster's rollback timer. It runs as root on every node while a change of corosync.conf, or of the Proxmox VE firewall,
 # is on trial. It rolls back when the change costs a node or the quorum, when nobody confirms it in time, and after a reboot.
 # With the subject "ha" it has nothing to roll back, and only arms HA again after a join, a removal or a repair.
+# With the subject "address" it runs address-change.sh.
 # It needs neither the app nor the network, and removes itself when the trial is over.
 #
 #   rollback-timer.sh DIRECTORY [boot]
+#   rollback-timer.sh DIRECTORY step|ask FUNCTION...   the app calls a function of a change of addresses
 #
 # Files in DIRECTORY:
 #   settings               shell variables; settingsFile() in the app's timer-settings.ts describes them
@@ -34,6 +36,27 @@ is_over() { [ -s "$dir/outcome" ] && ! grep -q '^waits ' "$dir/outcome"; }
 is_confirm_phase() { grep -qsx confirm "$dir/phase"; }
 decided() { cat "$dir/decided" 2>/dev/null; }
 report() { log "$why $*"; printf '%s %s\n' "$why" "$*" > "$dir/outcome.new" && mv "$dir/outcome.new" "$dir/outcome"; }
+
+# Keeps the report until an app has read it.
+linger_for_app() {
+  reported=$(now) read_at=''
+  while is_current && ! traces_may_go "$(now)" "$reported" "$read_at" "$keep"; do
+    [ ! -e "$dir/read" ] || [ -e "$dir/incomplete" ] || read_at=${read_at:-$(now)}
+    sleep 1
+  done
+}
+
+if [ "$subject" = address ]; then
+  . "$dir/address-change.sh"
+  case $2 in
+    boot) boot_addresses; exit 0 ;;
+    step) shift 2; run_step "$@"; exit ;;
+    ask) shift 2; "$@" 2>&1; exit ;;
+  esac
+  run_address_timer
+  ! is_current || leave_no_trace
+  exit 0
+fi
 
 if [ "$2" = boot ]; then
   # The pid file is gone only after a reboot.
@@ -90,11 +113,7 @@ if [ "$subject" = ha ]; then log 'Requested that HA is armed again.'
 elif [ "$(decided)" = confirmed ]; then log "The new $subject was confirmed."
 else
   [ ! -e "$dir/incomplete" ] || keep=$linger
-  reported=$(now) read_at=''
-  while is_current && ! traces_may_go "$(now)" "$reported" "$read_at" "$keep"; do
-    [ ! -e "$dir/read" ] || [ -e "$dir/incomplete" ] || read_at=${read_at:-$(now)}
-    sleep 1
-  done
+  linger_for_app
 fi
 ! is_current || leave_no_trace
 exit 0

@@ -48,6 +48,18 @@ export const TIMER_FILES: Readonly<Record<string, string>> = {
   init: readScript('timer-init.sh'),
 };
 
+export const ADDRESS_FACTS_SHELL = readScript('address-facts.sh');
+
+/** The further files of the timer in a change of addresses. After a boot it adds an address, so its unit waits for the interfaces. */
+export const ADDRESS_TIMER_FILES: Readonly<Record<string, string>> = {
+  'address-change.sh': readScript('address-change.sh'),
+  'address-facts.sh': ADDRESS_FACTS_SHELL,
+  'address-network.sh': readScript('address-network.sh'),
+  'address-links.sh': readScript('address-links.sh'),
+  'address-agent.sh': readScript('address-agent.sh'),
+  unit: readScript('ringmaster-address-trial.service'),
+};
+
 /** The libraries that commands begin with, by the names under which they are shown. One that contains others comes before them. */
 export const LIBRARIES: Readonly<Record<string, string>> = Object.fromEntries(
   Object.entries({
@@ -61,6 +73,7 @@ export const LIBRARIES: Readonly<Record<string, string>> = Object.fromEntries(
     'qdevice.sh': QDEVICE_SHELL,
     'standalone.sh': STANDALONE_SHELL,
     'separate.sh': SEPARATE_SHELL,
+    'address-facts.sh': ADDRESS_FACTS_SHELL,
     'network-facts.sh': NETWORK_FACTS_SHELL,
     'network-probe.pl': NETWORK_PROBE_PERL,
     'network-probe.py': NETWORK_PROBE_PYTHON,

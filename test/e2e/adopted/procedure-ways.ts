@@ -95,6 +95,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   },
   dissolution: action(inClusterMenu(/^Dissolve prod/), dialog(/^Dissolve/)),
   liveChange: action(inPalette('Change or remove link 1'), dialog(/link 1/i)),
+  addressChange: action(inNodeMenu(/^Change address/), dialog(/^Change the address of pve3/)),
   repair: {
     state: (type) => snapshotOfType(type, { off: [2, 3] }),
     entry: async (page) => page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }),

@@ -21,6 +21,7 @@ const CALLS: Record<Exclude<keyof Features, 'creation' | 'rolling'> | 'qdeviceRe
     qdeviceRemoval: ['planQDeviceRemoval', 'removeWitness'],
     dissolution: ['dissolve', 'dependents'],
     liveChange: ['planLiveChange', 'changeLive'],
+    addressChange: ['nodeInterfaces', 'planAddressChange', 'changeAddresses'],
     engine: ['planMove', 'moveEngine', 'restartEngine'],
     agentUpgrade: ['upgradeAgents'],
     firewall: ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches'],

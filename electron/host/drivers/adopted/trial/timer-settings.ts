@@ -44,7 +44,7 @@ const LINGER_S = 3600;
 /** How long the timer keeps its report for an app that is gone. An app that comes later compares the files (note-ended.ts). */
 const KEEP_S = 120;
 
-const asVariables = (values: Readonly<Record<string, string | number>>): string =>
+export const asVariables = (values: Readonly<Record<string, string | number>>): string =>
   Object.entries({ ...values, linger: LINGER_S, keep: KEEP_S })
     .map(([name, value]) => `${name}=${value}\n`)
     .join('');

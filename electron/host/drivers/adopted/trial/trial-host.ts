@@ -12,6 +12,7 @@ import type { Observation } from '../../../../../agent/core/health/observation/o
 import type { NativeChange } from '../../../api/commands.ts';
 import { runReading } from '../../../command-scope.ts';
 import {
+  ADDRESS_TIMER_FILES,
   FIREWALL_SHELL,
   HA_SHELL,
   NODE_SHELL,
@@ -137,6 +138,22 @@ ${NOTE_RING}`;
   /** Starts a timer that only arms HA again. Without meta.json no app takes it for a change that awaits confirmation. */
   async startHaTimer(id: string, disarmed: Disarmed, withinS: number): Promise<void> {
     await this.#arm({ settings: haSettingsFile(id, disarmed), disarmed: '' }, ':', withinS);
+  }
+
+  /** Starts the timer of a change of addresses, which has no meta.json either. node-scripts/address-change.sh names the files. */
+  async armForAddresses(files: TrialFiles, withinS: number): Promise<void> {
+    const prepare = `fault=$(sh ${dir}/rollback-timer.sh ${dir} ask record_state) || give_up 75 "$fault"`;
+    await this.#arm({ ...ADDRESS_TIMER_FILES, ...files }, prepare, withinS);
+  }
+
+  /** Calls a function of address-change.sh. A `step` is refused after a rollback has begun. */
+  runAddresses(id: string, kind: 'step' | 'ask', call: string, withinMs: number, change: NativeChange | null = null) {
+    return this.#step(id, `sh ${dir}/rollback-timer.sh ${dir} ${kind} ${call}`, withinMs, change);
+  }
+
+  /** Asks for the rollback, and does not wait for it. */
+  async requestRollback(id: string, reason: string): Promise<void> {
+    await this.#step(id, requestRollback(reason), STEP_MS, ROLL_BACK);
   }
 
   /** `prepare` is shell that runs once the files are there. It may call `give_up`. */

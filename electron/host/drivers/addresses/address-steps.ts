@@ -1,0 +1,213 @@
+/**
+ * The steps of a change of addresses. The nodes have both addresses until the app has logged in at the new ones and the cluster is
+ * healthy. The old ones then go while a rollback can still bring them back, and only after a second proof is the change kept.
+ */
+import { formatCidr } from '../../../../agent/core/changes/addresses/cidr.ts';
+import type { AddressChangePlan } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
+import type { HostStep, StepContext } from '../adopted/membership/procedure.ts';
+import { LEASE_S } from '../adopted/trial/lease.ts';
+import type { AddressCluster, CompareHealth } from './address-cluster.ts';
+import type { AddressTrial, TrialNode } from './address-trial.ts';
+
+/** Corosync needs up to 5 s until a new link is up. pve-firewall and a switch port that has just come up need longer. */
+const LINK_S = 40;
+const RELOAD = 'corosync-cfgtool -R';
+
+type Move = NonNullable<TrialNode['move']>;
+
+const namesOf = (nodes: readonly TrialNode[]): string => listed(nodes.map(({ name }) => name));
+
+/** The commands of each node, with its name where there are several. */
+function formatCommands(nodes: readonly TrialNode[], commands: (move: Move) => readonly string[]): string {
+  return nodes
+    .flatMap(({ move, name }) => (move === null ? [] : [...(nodes.length > 1 ? [`# ${name}`] : []), ...commands(move)]))
+    .join('\n');
+}
+
+function listLinkSteps(trial: AddressTrial, { changeLinks }: AddressCluster, plan: AddressChangePlan): HostStep[] {
+  const { link, moves, spare } = plan;
+  const where = namesOf(trial.nodes);
+  const step = (id: string, title: string, position: number, proven: number | null): HostStep => ({
+    id,
+    title,
+    where,
+    command: RELOAD,
+    async run() {
+      if (position === 1 || spare === null) await trial.beginLinks();
+      await trial.run(`move_to ${position}`);
+      await trial.run('reload_position', trial.nodes.slice(0, 1), { purpose: title, commands: [RELOAD] });
+      await trial.run('reload_position', trial.nodes.slice(1));
+      if (proven !== null) await trial.ask(`wait_for_link ${proven} ${LINK_S}`);
+    },
+  });
+  if (link === null) return [];
+  if (changeLinks !== undefined) {
+    const addresses = moves.map(({ node, to }) => quote(`${node.name}=${to.address}`)).join(' ');
+    const run = async (): Promise<void> => {
+      await trial.beginLinks();
+      await changeLinks(plan);
+    };
+    return spare === null
+      ? [{ id: 'new-link', title: `Add link ${link}`, where, command: `pvecm link add ${link} ${addresses}`, run }]
+      : [
+          {
+            id: 'new-link',
+            title: `Move link ${link} to the new addresses`,
+            where,
+            command: `pvecm readdress --link ${link} ${addresses}`,
+            run,
+          },
+        ];
+  }
+  if (spare === null) return [step('new-link', `Add link ${link}, and wait until it connects all nodes`, 3, link)];
+  return [
+    step(
+      'spare-link',
+      `Add the temporary link ${spare} with the new addresses, and wait until it connects all nodes`,
+      1,
+      spare,
+    ),
+    step('old-link', `Remove link ${link} with the old addresses`, 2, null),
+    step('new-link', `Add link ${link} with the new addresses, and wait until it connects all nodes`, 3, link),
+  ];
+}
+
+function switchStep(trial: AddressTrial): HostStep {
+  const restarting = trial.nodes.filter(({ changesNodeAddress }) => changesNodeAddress);
+  const routed = trial.nodes.filter(({ move }) => move !== null && move.gateway !== null);
+  const restart = { purpose: 'Restart pmxcfs with the new address', commands: ['systemctl restart pve-cluster'] };
+  const commands = [
+    'editor /etc/hosts',
+    formatCommands(routed, ({ device, gateway }) => [
+      `ip route replace default via ${gateway?.to} dev ${quote(device)}`,
+    ]),
+    ...(restarting.length > 0 ? restart.commands : []),
+  ];
+  return {
+    id: 'switch',
+    title: `Update /etc/hosts${routed.length > 0 ? ' and the default route' : ''}${restarting.length > 0 ? ', and restart pve-cluster' : ''}`,
+    where: namesOf(trial.nodes),
+    command: commands.filter((command) => command !== '').join('\n'),
+    async run() {
+      await trial.run('switch_files', trial.nodes, {
+        purpose: 'Use the new addresses',
+        commands: ['editor /etc/hosts'],
+      });
+      for (const node of restarting) await trial.run('switch_pmxcfs', [node], restart);
+    },
+  };
+}
+
+function listStoreSteps(trial: AddressTrial, signal: () => AbortSignal | undefined): HostStep[] {
+  const manual = trial.nodes.filter(({ move }) => move?.storing.kind === 'manual');
+  if (manual.length === 0) return [];
+  const command = formatCommands(manual, ({ storing }) => (storing.kind === 'manual' ? storing.commands : []));
+  const run = async ({ log }: StepContext): Promise<void> => {
+    log(
+      `Run these commands as root on ${namesOf(manual)}. The app waits until the network configuration has the new address.`,
+    );
+    command.split('\n').forEach((line) => log(line));
+    await trial.finish('stored', signal());
+  };
+  return [
+    {
+      id: 'store',
+      title: 'Wait until you have saved the new address in the network configuration',
+      where: namesOf(manual),
+      command,
+      run,
+    },
+  ];
+}
+
+/** `signal` gives that of the running operation. */
+export function listAddressSteps(
+  trial: AddressTrial,
+  cluster: AddressCluster,
+  plan: AddressChangePlan,
+  signal: () => AbortSignal | undefined,
+): HostStep[] {
+  const all = namesOf(trial.nodes);
+  const moving = trial.nodes.filter(({ move }) => move !== null);
+  const leaving = moving.filter(({ move }) => move?.from !== null);
+  const edited = moving.filter(({ move }) => move?.storing.kind === 'edit');
+  const running = plan.link === null ? cluster.conf : cluster.manager === 'agent' ? plan.files.final : plan.files[3];
+  let compare: CompareHealth = () => Promise.reject(new Error('The health was not recorded.'));
+  let notes: string[] = [];
+  const onNodes = (
+    id: string,
+    title: string,
+    nodes: readonly TrialNode[],
+    call: string,
+    commands: (move: Move) => string[],
+  ): HostStep => ({
+    id,
+    title,
+    where: namesOf(nodes),
+    command: formatCommands(nodes, commands),
+    run: () =>
+      Promise.all(
+        nodes.map((node) => trial.run(call, [node], node.move && { purpose: title, commands: commands(node.move) })),
+      ),
+  });
+  const check = (id: string, title: string, run: HostStep['run']): HostStep => ({
+    id,
+    title,
+    where: all,
+    command: null,
+    run,
+  });
+  const removal: HostStep[] = [
+    onNodes('remove-address', 'Remove the old address', leaving, 'drop_old_address', ({ device, from }) => [
+      `ip address delete ${from && formatCidr(from)} dev ${quote(device)}`,
+    ]),
+    check('prove', 'Log in again, and compare the cluster health without the old address', async ({ log }) => {
+      await trial.logIn(trial.nodes, log);
+      await compare(trial.reach(), running);
+    }),
+  ];
+  return [
+    check(
+      'baseline',
+      'Record the cluster health',
+      async () => void (compare = await cluster.recordHealth(trial.reach())),
+    ),
+    {
+      ...check('arm', 'Start the rollback timer on every node', async ({ log }) => {
+        await trial.arm();
+        log(`Each node rolls back if it does not hear from this app for ${LEASE_S} s, or if it reboots.`);
+      }),
+      undo: check('roll-back', 'Restore the old addresses', ({ log }) => trial.rollBack(log)),
+      release: check('release', 'Remove the rollback timers', () => trial.close()),
+    },
+    onNodes('add-address', 'Add the new address', moving, 'add_new_address', ({ device, to }) => [
+      `ip address add ${formatCidr(to)} dev ${quote(device)}`,
+    ]),
+    {
+      ...check('login', 'Check that this app can log in', ({ log }) => trial.logIn(moving, log)),
+      where: namesOf(moving),
+    },
+    ...listLinkSteps(trial, cluster, plan),
+    ...(leaving.length > 0 ? [switchStep(trial)] : []),
+    check('health', 'Compare the cluster health before and after the change', () => compare(trial.reach(), running)),
+    ...(leaving.length > 0 ? removal : []),
+    { ...check('keep', 'Keep the change on all nodes', () => trial.keep()), commits: true },
+    {
+      ...check('finish', 'Save the new configuration', async () => void (notes = await trial.finish('settled'))),
+      command:
+        [
+          formatCommands(edited, ({ storing }) =>
+            storing.kind === 'edit' ? [`editor ${quote(storing.before.path)}`] : [],
+          ),
+          ...(cluster.manager === 'agent' ? [] : [RELOAD]),
+          ...(trial.nodes.some(({ changesNodeAddress }) => changesNodeAddress) ? ['pvecm updatecerts --force'] : []),
+        ]
+          .join('\n')
+          .trim() || null,
+      outcome: () => (notes.length === 0 ? null : notes.join(' ')),
+    },
+    ...listStoreSteps(trial, signal),
+  ];
+}

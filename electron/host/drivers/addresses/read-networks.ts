@@ -1,0 +1,78 @@
+/** Reads the network of every node, for the dialog and for a plan. Changes nothing. */
+import { listOldTexts } from '../../../../agent/core/changes/addresses/address-uses.ts';
+import { contains, isPlainIpv4 } from '../../../../agent/core/changes/addresses/cidr.ts';
+import { readNodeNetwork } from '../../../../agent/core/changes/addresses/node-network.ts';
+import { findLinks } from '../../../../agent/core/changes/addresses/plan-links.ts';
+import type { AddressChangeRequest, KnownNode } from '../../../../agent/core/changes/addresses/plan-moves.ts';
+import { deviceOf, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
+import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
+import type { NodeInterfaces } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import { notConnected } from '../../fleet/remote-host.ts';
+import { ADDRESS_FACTS_SHELL } from '../../node-scripts/scripts.ts';
+import { TrialHost } from '../adopted/trial/trial-host.ts';
+import type { AddressCluster, AddressMember } from './address-cluster.ts';
+
+const ASK_MS = 120_000;
+
+async function ask(fleet: Fleet, { hostId, name, nodeId }: AddressMember, calls: string): Promise<string> {
+  const { ssh } = fleet.host(hostId);
+  if (ssh === null) throw new Error(notConnected(name));
+  return new TrialHost(name, nodeId, ssh).shell(`${ADDRESS_FACTS_SHELL}\n${calls}\nexit 0`, ASK_MS);
+}
+
+function askBasics(fleet: Fleet, { conf, members }: AddressCluster): Promise<string[]> {
+  const names = [...namesToResolve(parse(conf)), ...[deviceOf(conf)?.host ?? []].flat()];
+  const calls = `print_network\nprint_setup\nprint_resolved "$(uname -n)" ${quoteAll(names)}`;
+  return Promise.all(members.map((member) => ask(fleet, member, calls)));
+}
+
+const toKnownNodes = (members: readonly AddressMember[], outputs: readonly string[]): KnownNode[] =>
+  members.map(({ name, nodeId }, index) => ({ name, nodeId, network: readNodeNetwork(outputs[index] ?? '') }));
+
+export async function listInterfaces(fleet: Fleet, cluster: AddressCluster): Promise<NodeInterfaces[]> {
+  const nodes = toKnownNodes(cluster.members, await askBasics(fleet, cluster));
+  return nodes.map((node) => {
+    const { addresses, nics, routes } = node.network;
+    const gateways = routes.flatMap(({ gateway, words }) => (words[0] === 'default' ? (gateway ?? []) : []));
+    return {
+      nodeId: node.nodeId,
+      name: node.name,
+      addresses: addresses.map((from) => ({
+        ...from,
+        link: findLinks(cluster.conf, [{ node, from }], nodes)[0] ?? null,
+        gateway: gateways.find((gateway) => contains(from, gateway)) ?? null,
+      })),
+      freeNics: nics.flatMap(({ isFree, name }) => (isFree ? name : [])),
+    };
+  });
+}
+
+/** Also searches every node for the old addresses, and asks whether a host has the new ones. */
+export async function readNetworks(
+  fleet: Fleet,
+  cluster: AddressCluster,
+  request: AddressChangeRequest,
+): Promise<KnownNode[]> {
+  const { members } = cluster;
+  const basics = await askBasics(fleet, cluster);
+  const nodes = toKnownNodes(members, basics);
+  const wanted = request.nodes.map((entry) => {
+    const { addresses = [] } = nodes.find(({ nodeId }) => nodeId === entry.nodeId)?.network ?? {};
+    const from = addresses.find(({ address }) => 'from' in entry && address === entry.from) ?? null;
+    return { nodeId: entry.nodeId, to: entry.to, from, device: 'device' in entry ? entry.device : from?.device };
+  });
+  const uses = await Promise.all(
+    members.map((member) => {
+      const { device, to = '' } = wanted.find(({ nodeId }) => nodeId === member.nodeId) ?? {};
+      const address = to.trim().replace(/\/.*/, '');
+      const probe =
+        device !== undefined && isPlainIpv4(address) ? `! is_taken ${quote(device)} ${address} || echo taken` : '';
+      return ask(fleet, member, `print_uses ${quoteAll(listOldTexts(wanted))}\n${probe}`);
+    }),
+  );
+  return toKnownNodes(
+    members,
+    basics.map((output, index) => `${output}\n${uses[index]}`),
+  );
+}

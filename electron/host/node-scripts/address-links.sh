@@ -1,0 +1,160 @@
+#!/bin/sh
+# Moves a Corosync link to new addresses and back, and lets the nodes agree on the outcome. Part of address-change.sh.
+#
+# A reload cannot change the address of a link, so each node walks along a chain of files. Neighbors in it share a working link:
+#   conf.0      the file as it was            conf.3      the link with the new addresses, and the temporary link
+#   conf.1      adds a temporary link         conf.vote   conf.3 again: this node has agreed to keep the change
+#   conf.2      without the changing link     conf.final  without the temporary link
+# conf.back ends a rollback. Only the local corosync.conf changes until the end. pmxcfs leaves it alone, because of its higher version.
+#
+# Each file has its own config_version, which Corosync announces to the other nodes. That is how they agree without the app: a node
+# that has voted never rolls back on its own, a node that rolls back never votes, and a change is kept only when all have voted.
+# shellcheck disable=SC2154 # The settings of the change set the variables.
+
+position() { cat "$dir/position" 2>/dev/null || echo 0; }
+reload_corosync() { limited 10 corosync-cfgtool -R >/dev/null 2>&1; }
+
+is_foreign() {
+  for file in "$dir"/conf.*; do ! cmp -s "$file" "$1" || return 1; done
+}
+
+move_to() {
+  echo "$1" > "$dir/position.new" && durable "$dir/position.new" && mv "$dir/position.new" "$dir/position" && durable "$dir" &&
+    install_local_file "$dir/conf.$1"
+}
+
+# Prints a word for each other node: its position, "away", or "rest" for one that has not begun, has rolled back, or has just booted.
+list_peers() {
+  versions=$(member_versions)
+  for peer in $peers; do
+    case $(echo "$versions" | awk -v id="$peer" -v first="$first_version" '$1 == id { print $2 - first + 1 }') in
+      '') echo away ;; 1) echo 1 ;; 2) echo 2 ;; 3) echo 3 ;; 4) echo vote ;; *) echo rest ;;
+    esac
+  done
+}
+
+# count_votes PEER...: prints what a node that has voted must do, or nothing while that is open. All nodes were at position 3 before
+# the first vote, so a lower position means a rollback.
+count_votes() {
+  result=confirmed
+  for peer; do
+    case $peer in 1 | 2) echo reverted; return ;; vote) ;; *) result='' ;; esac
+  done
+  echo "$result"
+}
+
+# may_drop_spare READY PEER...: no node needs the temporary link any more. A node that is away returns at position 1, which does not
+# need it, unless that node may have voted.
+may_drop_spare() {
+  ready=$1; shift
+  for peer; do
+    case $peer in 2 | 3 | vote) return 1 ;; away) [ "$ready" = no ] || return 1 ;; esac
+  done
+}
+
+# link_reaches LINK NODE...
+link_reaches() {
+  states=$(limited 5 corosync-cmapctl -m stats stats.knet. 2>/dev/null) || return 1
+  number=$1; shift
+  for peer; do echo "$states" | grep -q "^stats.knet.node$peer.link$number.connected .*= 1\$" || return 1; done
+}
+
+# wait_for_link LINK SECONDS: until it has connected all nodes for two seconds.
+wait_for_link() {
+  end=$(( $(now) + $2 )) steady=0
+  while [ "$steady" -lt 5 ]; do
+    # shellcheck disable=SC2086 # A list of ids.
+    if link_reaches "$1" $peers; then steady=$(( steady + 1 )); else steady=0; fi
+    [ ! -e "$dir/decided" ] || { echo "it has rolled back: $(cat "$dir/why")"; return 1; }
+    [ "$steady" != 0 ] || [ "$(now)" -lt "$end" ] || { echo "link $1 has not connected to all nodes"; return 1; }
+    sleep 0.5
+  done
+}
+
+old_link_works() {
+  [ -e "$dir/link-worked" ] || return 0
+  online=$(ring)
+  # shellcheck disable=SC2046 # A list of ids.
+  link_reaches "$link" $(for peer in $peers; do case "$online " in *" $peer "*) echo "$peer" ;; esac; done)
+}
+
+# A starting Corosync exits when it meets a higher config_version. So it starts with the highest one on Proxmox VE, where pmxcfs
+# would replace a lower one, and elsewhere with none, which skips the check (hide_version in restore.sh).
+prepare_corosync_start() {
+  [ -e "$dir/linked" ] && [ ! -e "$dir/links-kept" ] && ! is_foreign "$local" || return 0
+  case $(decided):$(position) in reverted:2 | reverted:3 | reverted:vote) move_to 1 ;; esac
+  edit='/^[[:space:]]*config_version[[:space:]]*:/d'
+  [ "$manager" != proxmox ] || edit="s/^\([[:space:]]*config_version[[:space:]]*:\).*/\1 $(file_version "$dir/conf.back")/"
+  sed "$edit" "$dir/conf.$(position)" > "$dir/conf.start" && touch "$dir/starting" && durable "$dir/conf.start" "$dir" &&
+    install_local_file "$dir/conf.start"
+}
+
+# Succeeds when Corosync runs the file of this node's position. Corosync checks the version when it first meets another node.
+load_position() {
+  if [ -e "$dir/starting" ]; then
+    case $(ring) in *' '*' '*) ;; *) [ -z "$peers" ] && has_process corosync || return 1 ;; esac
+    rm -f "$dir/starting"
+  fi
+  install_local_file "$dir/conf.$(position)" || return 1
+  wanted=$(file_version "$local")
+  runs_version "$wanted" || { reload_corosync; runs_version "$wanted"; }
+}
+
+reload_position() {
+  ! is_foreign "$local" || { echo "$local has changed in the meantime"; return 1; }
+  for _ in 1 2 3 4 5; do load_position && return; sleep 1; done
+  echo 'Corosync did not load the new file: see "journalctl -u corosync"'
+  return 1
+}
+
+shared_digest() { limited 5 sha256sum "$conf" 2>/dev/null | cut -c 1-64; }
+
+read_votes() {
+  load_position || return 0
+  case $manager:$(shared_digest) in
+    "proxmox:$(digest "$dir/conf.final")") echo confirmed ;;
+    "proxmox:$(digest "$dir/conf.back")") echo reverted ;;
+    *)
+      # shellcheck disable=SC2046 # A list of words.
+      count_votes $(list_peers) ;;
+  esac
+}
+
+# publish FILE: writes it to /etc/pve, unless somebody else has written there. Fails while that has to be tried again.
+publish() {
+  [ "$manager" = proxmox ] || return 0
+  case $(shared_digest) in '') return 1 ;; "$original") ;; *) return 0 ;; esac
+  limited 10 sh -c 'cat "$1" > "$3" && cmp -s "$1" "$3" && mv -f "$3" "$2"' sh "$1" "$conf" "$conf.ringmaster.$(uname -n)" 2>/dev/null
+}
+
+note_foreign_file() { echo 'corosync.conf was edited during the change, and was left as it is. Compare it on all nodes.' > "$dir/incomplete"; }
+
+# Takes one step back at most. Succeeds when the old links are back.
+roll_back_links() {
+  [ -e "$dir/linked" ] || return 0
+  if is_foreign "$local"; then note_foreign_file; return 0; fi
+  case $(position) in 3 | vote) move_to 2 ;; 0) move_to back ;; esac
+  load_position || return 1
+  case $(position) in
+    2) move_to 1 && load_position; return 1 ;;
+    1)
+      ready=no hold=$skew
+      # A node that has voted and rebooted needs a few rounds to see this position.
+      [ ! -e "$dir/ready" ] || ready=yes hold=10
+      # shellcheck disable=SC2046 # A list of words.
+      if may_drop_spare "$ready" $(list_peers) && old_link_works; then calm=${calm:-$(now)}; else calm=''; fi
+      [ -n "$calm" ] && [ $(( $(now) - calm )) -ge "$hold" ] && move_to back && load_position || return 1 ;;
+  esac
+  publish "$dir/conf.back" || return 1
+  # The cluster was changed again while this node was off.
+  if [ "$manager" = proxmox ] && limited 5 cp "$conf" "$dir/shared" && is_foreign "$dir/shared"; then
+    install_local_file "$dir/shared" && reload_corosync
+  fi
+}
+
+# conf.final has the version of conf.vote, so that a node which looks later still counts this vote.
+keep_links() {
+  if is_foreign "$local"; then note_foreign_file; return 0; fi
+  if [ "$(position)" != final ]; then load_position && move_to final || return 1; fi
+  load_position && reload_corosync && publish "$dir/conf.final"
+}
