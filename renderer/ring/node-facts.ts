@@ -26,6 +26,8 @@ export interface NodeFacts {
   readonly brief: string;
   /** When the node went down, or its standby began before that; null when it is not down, or the time is unknown. */
   readonly downSinceMs: number | null;
+  /** It is off on purpose. */
+  readonly isOff: boolean;
   readonly trouble: 'engine' | 'files' | null;
   /** Links of it that are down, in words; null while all work. */
   readonly links: string | null;
@@ -81,6 +83,7 @@ export function nodeFacts(
         down === null || down.role === 'unknown' || member.offMark?.isOff
           ? null
           : (member.maintenanceMs ?? down.sinceMs),
+      isOff: member.offMark?.isOff === true,
       trouble: trouble?.part ?? null,
       links: links.length === 0 ? null : linkNames(links),
       latencyUs: latencies.get(nodeId) ?? null,

@@ -14,9 +14,11 @@ const { lines, node, services } = defineProps<{ node: NodeFacts; services: NodeS
 
 const guests = useGuests();
 const health = useHealth();
-const chips = computed(() =>
-  health.workloads === null ? [] : listChips(node.name, services, guests.guests ?? [], health.workloads),
-);
+const chips = computed(() => {
+  const all = health.workloads === null ? [] : listChips(node.name, services, guests.guests ?? [], health.workloads);
+  // Nobody can report the guests of a node that is off on purpose, and that is no warning.
+  return all.map((chip) => (node.isOff && chip.tone === 'warn' ? { ...chip, tone: 'quiet' as const } : chip));
+});
 const shown = computed(() => fitChips(chips.value, lines - 1));
 const rest = computed(() => chips.value.slice(shown.value.length));
 const percent = (part: number): string => `${Math.round(part * 100)} %`;

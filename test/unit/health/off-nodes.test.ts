@@ -47,6 +47,8 @@ test('a marked node that is off leaves the cluster healthy, with the tolerance o
   assert.deepEqual([health.level, health.isSound, health.survives], ['good', true, 0]);
   assert.match(health.headline, /^1 node is off on purpose, and the others are online\. One failure pauses/);
   assert.deepEqual(findings, []);
+  const answers = health.checks.flatMap(({ results }) => results.filter(({ subjects }) => subjects.includes('db3')));
+  assert.deepEqual([...new Set(answers.map(({ answer }) => answer))], ['off']);
   assert.deepEqual(members[2]?.offMark, { isOff: true, objection: null, sinceMs: 0, version: 1 });
 });
 

@@ -132,17 +132,11 @@ export const probeManagement: Probe = (facts) => {
   if (!cluster.hasFiles) return [];
   if (nodes.length < 2) return answerFor('management', 'off', namesOf(nodes), 'The cluster has no other node.');
   const logins = listLogins(facts);
-  const off = nodes.filter(({ offMark }) => offMark?.isOff);
   const reached = nodes.filter(({ name }) => logins.some(({ error, node }) => node === name && error === null));
   return [
     ...checkAddresses(facts),
     ...checkLogins(logins, facts),
     ...answerFor('management', 'yes', namesOf(reached), 'Another node has logged in by SSH.'),
-    ...answerFor('management', 'off', namesOf(off), 'The node is off on purpose.'),
-    ...answerFor(
-      'management',
-      'unknown',
-      namesOf(nodes.filter((node) => !reached.includes(node) && !off.includes(node))),
-    ),
+    ...answerFor('management', 'unknown', namesOf(nodes.filter((node) => !reached.includes(node)))),
   ];
 };

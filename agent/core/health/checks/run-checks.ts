@@ -16,7 +16,7 @@ import { probePcsd } from './pcsd.ts';
 import { probeDoubleStarts } from './double-starts.ts';
 import { probeConfiguration } from './configuration.ts';
 import { probeQuorum } from './quorum.ts';
-import { buildChecks, type Probe, type Check } from './check.ts';
+import { answerFor, buildChecks, type Probe, type Check, type CheckResult } from './check.ts';
 
 const PROBES: readonly Probe[] = [
   probeQuorum,
@@ -40,7 +40,7 @@ interface CheckedCluster {
 
 export function runChecks(facts: Facts): CheckedCluster {
   const probed = facts.cluster.reporter.isLive ? PROBES.flatMap((probe) => probe(facts)) : [];
-  const answers = probed.filter((result) => 'answer' in result);
+  const answers = probed.flatMap((result) => ('answer' in result ? answerForOffNodes(result, facts) : []));
   const symptoms = probed.filter((result) => 'severity' in result).map(withEntry);
   const ofNodes = facts.hosts.flatMap(ownFindings);
   const found = withoutExpected(excuseOffNodes([...symptoms, ...findFaults(facts)], facts), facts).sort(
@@ -54,6 +54,18 @@ export function runChecks(facts: Facts): CheckedCluster {
     findings: worstFirst(explained.filter(isListed)),
     allFindings: explained,
   };
+}
+
+/** A check does not apply to a node that is off on purpose, so that node leaves no answer unknown. */
+function answerForOffNodes(result: CheckResult, { cluster }: Facts): CheckResult[] {
+  const { answer, check, message, subjects } = result;
+  const off = subjects.filter((subject) => cluster.nodes.some(({ isOff, name }) => isOff && name === subject));
+  if (answer !== 'unknown' || off.length === 0) return [result];
+  const others = subjects.filter((subject) => !off.includes(subject));
+  return [
+    ...answerFor(check, 'unknown', others, message),
+    ...answerFor(check, 'off', off, 'The node is off on purpose.'),
+  ];
 }
 
 /** Leaves out the findings that the running changes explain. A service that is down on purpose still keeps the cluster from being healthy. */
