@@ -2,7 +2,7 @@
 import { isOrAre } from '../../counted.ts';
 import { listed } from '../../conf/named-node.ts';
 import { describeQuorumRecovery, USE_DIAGNOSIS, USE_REPAIR } from '../../conf/repair-advice.ts';
-import type { Facts, NodeFacts } from '../cluster/facts.ts';
+import { nameStandby, type Facts, type NodeFacts } from '../cluster/facts.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { findWatchdogStall } from '../cluster/proxmox-node.ts';
 import { quoteOutage } from '../cluster/tool-output.ts';
@@ -164,7 +164,7 @@ function checkNodes(facts: Facts): ReturnType<Probe> {
   };
   return [
     ...answerFor('quorum', 'yes', namesOf(member)),
-    ...answerFor('quorum', 'off', namesOf(planned), 'The node is in standby, or is being changed.'),
+    ...answerFor('quorum', 'off', namesOf(planned), `The node is in ${nameStandby(cluster)}, or is being changed.`),
     ...answerFor('quorum', 'off', namesOf(marked), 'The node is off on purpose.'),
     ...answerFor('quorum', 'unknown', namesOf(unknown), 'The node has not reported its state.'),
     ...groups.map((names) => report(names, 'warning')),
