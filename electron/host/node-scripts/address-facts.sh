@@ -46,7 +46,8 @@ print_setup() {
   echo "hostname $(uname -n)"
   print_login_address
   cat /etc/ssh/ssh_host_*_key.pub 2>/dev/null | sed 's/^/hostkey /'
-  [ ! -e /var/lib/ringmaster-trial/settings ] || [ -s /var/lib/ringmaster-trial/outcome ] || echo trial
+  # A timer that has changed nothing is replaced by the next one.
+  (cd /var/lib/ringmaster-trial 2>/dev/null && [ ! -s outcome ] && { [ -e added ] || [ -e linked ]; } && echo trial)
 }
 
 # print_resolved NAME...

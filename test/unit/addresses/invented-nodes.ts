@@ -1,8 +1,8 @@
 /** Invented nodes for the plan of a change of addresses, in the format of address-facts.sh. */
 import assert from 'node:assert/strict';
 import { readNodeNetwork } from '../../../agent/core/changes/addresses/node-network.ts';
-import { planAddressChange, type KnownCluster } from '../../../agent/core/changes/addresses/plan-address-change.ts';
-import type { AddressChangeRequest } from '../../../agent/core/changes/addresses/plan-moves.ts';
+import { planAddressChange } from '../../../agent/core/changes/addresses/plan-address-change.ts';
+import type { AddressChangeRequest, KnownCluster } from '../../../agent/core/changes/addresses/plan-moves.ts';
 
 export const IDS = [1, 2, 3];
 

@@ -78,7 +78,7 @@ test('a request that cannot work is refused with the reason', () => {
       /DHCP/,
     ],
     [inventCluster([fileLine('hosts', '/etc/hosts', '127.0.0.1 localhost\n')]), moveNode(), /through DNS/],
-    [inventCluster([], eight), moveNode(), /All eight links/],
+    [inventCluster([], eight), moveNode(), /All links are in use/],
     [inventCluster([], confOf().replace('  version: 2', '  transport: udpu\n  version: 2')), moveNode(), /knet/],
   ] as const;
   for (const [cluster, request, reason] of cases) {
@@ -146,4 +146,10 @@ test('other programs get exact commands', () => {
       'netplan apply',
     ],
   );
+});
+
+test('our agent moves the link itself, also without knet', () => {
+  const conf = confOf().replace('  version: 2', '  transport: udpu\n  version: 2');
+  const { isNewLink, link, spare } = mustPlan(inventCluster([], conf, 'agent'), moveNode());
+  assert.deepEqual([link, isNewLink, spare], [0, false, null]);
 });

@@ -5,18 +5,8 @@ import type { DependentAnswer } from '../dependents/change.ts';
 import { listForeignUses } from './address-uses.ts';
 import { formatCidr } from './cidr.ts';
 import { planLinks, type LinkPlan } from './plan-links.ts';
-import { planMoves, type AddressChangeRequest, type KnownNode, type Move } from './plan-moves.ts';
+import { planMoves, type AddressChangeRequest, type KnownCluster, type KnownNode, type Move } from './plan-moves.ts';
 import { planStoring, type Storing } from './store-address.ts';
-
-export interface KnownCluster {
-  /** `plain` is Corosync with or without Pacemaker. */
-  readonly manager: 'proxmox' | 'plain' | 'agent';
-  readonly conf: string;
-  /** Higher than every config_version that a node has seen. */
-  readonly firstVersion: number;
-  /** All nodes of corosync.conf. */
-  readonly nodes: readonly KnownNode[];
-}
 
 export interface NodePlan {
   readonly node: KnownNode;
@@ -79,7 +69,7 @@ function describeMove({ move, node }: NodePlan): string[] {
 
 function listOwnAnswers(
   nodes: readonly NodePlan[],
-  { link, spare }: LinkPlan,
+  { isNewLink, link }: LinkPlan,
   { manager }: KnownCluster,
 ): DependentAnswer[] {
   const answer = (id: string, title: string, verdict: DependentAnswer['verdict'], detail: string): DependentAnswer => ({
@@ -92,17 +82,14 @@ function listOwnAnswers(
     const names = nodes.filter(has).map(({ node }) => node.name);
     return names.length === 0 ? [] : [make(listed(names))];
   };
-  const corosync =
-    spare === null
-      ? `Link ${link} is added.`
-      : `Link ${link} moves to the new addresses, while the temporary link ${spare} carries the cluster.`;
+  const corosync = `Link ${link} ${isNewLink ? 'is added' : 'moves to the new addresses over a temporary link'}.`;
   const losesAddress = ({ move }: NodePlan): boolean => move !== null && move.from !== null;
   return [
     ...on(
       ({ move }) => move !== null,
       () => answer('interfaces', 'Interfaces', 'follows', nodes.flatMap(describeMove).join(' ')),
     ),
-    ...(link === null ? [] : [answer('corosync', 'Corosync', 'follows', `${corosync} Corosync does not restart.`)]),
+    ...(link === null ? [] : [answer('corosync', 'Corosync', 'follows', `${corosync} Corosync keeps running.`)]),
     ...on(
       ({ hosts }) => hosts !== null,
       (names) => answer('hosts', '/etc/hosts', 'follows', `It is updated on ${names}.`),
@@ -179,7 +166,7 @@ export function planAddressChange(
 ): Result<AddressChangePlan, string> {
   const moves = planMoves(cluster.nodes, request);
   if (!moves.ok) return moves;
-  const links = planLinks(cluster.conf, cluster.firstVersion, moves.value, cluster.nodes);
+  const links = planLinks(cluster, moves.value);
   if (!links.ok) return links;
   const nodes: NodePlan[] = [];
   for (const node of cluster.nodes) {

@@ -2,7 +2,7 @@
 import { changeLink, model, parse, removeLink, setConfigVersion } from '../../conf/index.ts';
 import { bundledTransportOf, spareLink, withLink } from '../../conf/link-edits.ts';
 import { err, ok, type Result } from '../../result.ts';
-import type { KnownNode, Move } from './plan-moves.ts';
+import type { KnownCluster, KnownNode, Move } from './plan-moves.ts';
 import { withSpare } from './spare-link.ts';
 
 /** Neighbors in the order 1, 2, 3, vote, final share a link that works, and so do 1 and the present file. */
@@ -11,16 +11,17 @@ export type LinkFiles = Readonly<Record<'1' | '2' | '3' | 'vote' | 'final', stri
 export interface LinkPlan {
   /** The link that changes or is added. Null when Corosync uses none of the addresses. */
   readonly link: number | null;
-  /** The temporary link. Null unless a link changes. */
+  readonly isNewLink: boolean;
+  /** The temporary link. Null unless a link changes, and with our agent, which plans its own. */
   readonly spare: number | null;
   readonly files: LinkFiles;
   /** Higher than the versions of all these files. */
   readonly rollbackVersion: number;
 }
 
-const NO_KNET =
+export const NO_KNET =
   'The addresses of a running cluster can only change with the knet transport. Set it under Configuration first.';
-const NO_SPARE = 'All eight links are in use, and this change needs a free one. Remove a link first.';
+const NO_SPARE = 'All links are in use, and this change needs a free one. Remove a link first.';
 
 /** The addresses of a link by node id, with names resolved as that node does. */
 function resolveLink(conf: string, link: number, nodes: readonly KnownNode[]): Map<number, string> {
@@ -47,26 +48,27 @@ export function findLinks(
 
 type Chain = Pick<LinkPlan, 'link' | 'spare'> & { readonly texts: readonly [string, string, string, string] };
 
-function planChain(conf: string, moves: readonly Move[], nodes: readonly KnownNode[]): Result<Chain, string> {
+function planChain({ conf, manager, nodes }: KnownCluster, moves: readonly Move[]): Result<Chain, string> {
   const targets = new Map(moves.map(({ node, to }) => [node.nodeId, to.address]));
   const isAddition = moves.every(({ from }) => from === null);
   const [link, other] = findLinks(conf, moves, nodes);
   if (other !== undefined) return err(`These addresses are on links ${link} and ${other}. Change one link at a time.`);
   if (!isAddition && link === undefined) return ok({ link: null, spare: null, texts: [conf, conf, conf, conf] });
-  if (bundledTransportOf(conf) !== 'knet') return err(NO_KNET);
+  if (manager !== 'agent' && bundledTransportOf(conf) !== 'knet') return err(NO_KNET);
   const spare = spareLink(conf);
-  if (spare === null) return err(NO_SPARE);
   if (link === undefined) {
-    const added = withLink(conf, spare, targets);
+    const added = spare === null ? err(NO_SPARE) : withLink(conf, spare, targets);
     return added.ok ? ok({ link: spare, spare: null, texts: [conf, conf, added.value, added.value] }) : added;
   }
   const present = resolveLink(conf, link, nodes);
   const stray = moves.find(({ from, node }) => present.get(node.nodeId) !== from?.address);
   if (stray !== undefined)
     return err(`${stray.from?.address} is not the address of ${stray.node.name} on link ${link}.`);
-  const addresses = new Map([...present, ...targets]);
   const final = changeLink(conf, link, targets);
   if (!final.ok) return final;
+  if (manager === 'agent') return ok({ link, spare: null, texts: [conf, conf, final.value, final.value] });
+  if (spare === null) return err(NO_SPARE);
+  const addresses = new Map([...present, ...targets]);
   const first = withSpare(conf, spare, addresses, null);
   if (!first.ok) return first;
   const second = removeLink(first.value, link);
@@ -75,14 +77,9 @@ function planChain(conf: string, moves: readonly Move[], nodes: readonly KnownNo
   return third.ok ? ok({ link, spare, texts: [first.value, second.value, third.value, final.value] }) : third;
 }
 
-/** `firstVersion` is higher than every config_version that a node has seen. */
-export function planLinks(
-  conf: string,
-  firstVersion: number,
-  moves: readonly Move[],
-  nodes: readonly KnownNode[],
-): Result<LinkPlan, string> {
-  const chain = planChain(conf, moves, nodes);
+export function planLinks(cluster: KnownCluster, moves: readonly Move[]): Result<LinkPlan, string> {
+  const { firstVersion } = cluster;
+  const chain = planChain(cluster, moves);
   if (!chain.ok) return chain;
   const { link, spare, texts } = chain.value;
   const [first, second, third, final] = texts;
@@ -93,5 +90,11 @@ export function planLinks(
     vote: setConfigVersion(third, firstVersion + 3),
     final: setConfigVersion(final, firstVersion + 3),
   };
-  return ok({ link, spare, files, rollbackVersion: firstVersion + 4 });
+  return ok({
+    link,
+    isNewLink: moves.every(({ from }) => from === null),
+    spare,
+    files,
+    rollbackVersion: firstVersion + 4,
+  });
 }

@@ -23,6 +23,16 @@ export interface KnownNode {
   readonly network: NodeNetwork;
 }
 
+export interface KnownCluster {
+  /** `plain` is Corosync with or without Pacemaker. */
+  readonly manager: 'proxmox' | 'plain' | 'agent';
+  readonly conf: string;
+  /** Higher than every config_version that a node has seen. */
+  readonly firstVersion: number;
+  /** All nodes of corosync.conf. */
+  readonly nodes: readonly KnownNode[];
+}
+
 export interface Move {
   readonly node: KnownNode;
   readonly device: string;

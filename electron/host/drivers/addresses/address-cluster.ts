@@ -1,5 +1,6 @@
 /** What a change of addresses needs of a type of cluster. */
-import type { AddressChangePlan, KnownCluster } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
+import type { AddressChangePlan } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
+import type { KnownCluster } from '../../../../agent/core/changes/addresses/plan-moves.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
 import type { Check, ClusterView } from '../../api.ts';

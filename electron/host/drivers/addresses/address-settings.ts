@@ -35,10 +35,10 @@ function moveVariables({ changesNodeAddress, move, node }: NodePlan) {
 }
 
 /** The command of our agent that takes the change of the link back. */
-function formatUndo({ link, moves, spare }: AddressChangePlan): string {
+function formatUndo({ isNewLink, link, moves }: AddressChangePlan): string {
   if (link === null) return '';
   const addresses = moves.map(({ from, node }) => `${node.nodeId}=${from?.address}`);
-  return spare === null ? `pvecm link remove ${link}` : `pvecm readdress --link ${link} ${quoteAll(addresses)}`;
+  return isNewLink ? `pvecm link remove ${link}` : `pvecm readdress --link ${link} ${quoteAll(addresses)}`;
 }
 
 function listConfFiles(

@@ -27,7 +27,7 @@ function formatCommands(nodes: readonly TrialNode[], commands: (move: Move) => r
 }
 
 function listLinkSteps(trial: AddressTrial, { changeLinks }: AddressCluster, plan: AddressChangePlan): HostStep[] {
-  const { link, moves, spare } = plan;
+  const { isNewLink, link, moves, spare } = plan;
   const where = namesOf(trial.nodes);
   const step = (id: string, title: string, position: number, proven: number | null): HostStep => ({
     id,
@@ -49,7 +49,7 @@ function listLinkSteps(trial: AddressTrial, { changeLinks }: AddressCluster, pla
       await trial.beginLinks();
       await changeLinks(plan);
     };
-    return spare === null
+    return isNewLink
       ? [{ id: 'new-link', title: `Add link ${link}`, where, command: `pvecm link add ${link} ${addresses}`, run }]
       : [
           {
@@ -133,7 +133,7 @@ export function listAddressSteps(
   const moving = trial.nodes.filter(({ move }) => move !== null);
   const leaving = moving.filter(({ move }) => move?.from !== null);
   const edited = moving.filter(({ move }) => move?.storing.kind === 'edit');
-  const running = plan.link === null ? cluster.conf : cluster.manager === 'agent' ? plan.files.final : plan.files[3];
+  const running = plan.files[3];
   let compare: CompareHealth = () => Promise.reject(new Error('The health was not recorded.'));
   let notes: string[] = [];
   const onNodes = (

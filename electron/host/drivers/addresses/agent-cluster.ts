@@ -1,8 +1,9 @@
 /** A cluster with our agent in a change of addresses. The agent moves or adds the link with its own rollout. */
 import { randomUUID } from 'node:crypto';
 import type { AddressChangePlan } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
+import { NO_KNET } from '../../../../agent/core/changes/addresses/plan-links.ts';
 import { openAgent } from '../../agent/client.ts';
-import type { LiveRequest } from '../../api.ts';
+import type { Check, LiveRequest } from '../../api.ts';
 import { author } from '../../author.ts';
 import { HEALTH_SHELL } from '../../node-scripts/scripts.ts';
 import { TrialHost } from '../adopted/trial/trial-host.ts';
@@ -13,6 +14,8 @@ import { listAllMembers, type CompareHealth, type OpenAddressCluster, type Reach
 
 const SETTLE_MS = 45_000;
 const WRITE_MS = 20_000;
+
+const NEEDS_KNET: Check = { id: 'transport', title: 'Corosync uses knet', state: 'fail', detail: NO_KNET };
 
 /** A sentence for each thing that is wrong on this node, by a key that stays the same. */
 async function listFaults({ name, nodeId, ssh }: ReachedMember): Promise<[key: string, sentence: string][]> {
@@ -45,9 +48,9 @@ async function recordHealth(members: readonly ReachedMember[]): Promise<CompareH
     });
 }
 
-function toLiveRequest({ link, moves, spare }: AddressChangePlan): LiveRequest {
+function toLiveRequest({ isNewLink, link, moves }: AddressChangePlan): LiveRequest {
   const addresses = Object.fromEntries(moves.map(({ node, to }) => [node.name, to.address]));
-  return spare === null
+  return isNewLink
     ? { kind: 'add-link', link: link ?? 0, addresses, priority: null }
     : { kind: 'readdress', link: link ?? 0, addresses };
 }
@@ -65,7 +68,8 @@ export const openAgentCluster: OpenAddressCluster = async ({ fleet }, clusterId)
     members,
     localConfs: new Map(),
     graceS: 0,
-    check: async () => [],
+    check: async ({ link }) =>
+      link !== null && view.engine === 'corosync' && view.transport !== 'knet' ? [NEEDS_KNET] : [],
     recordHealth,
     async changeLinks(plan) {
       await memberOf(fleet, clusterId).changeLive(randomUUID(), {

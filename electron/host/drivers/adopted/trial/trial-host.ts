@@ -173,7 +173,7 @@ over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome 
 for _ in 1 2 3 4 5 6 7 8; do if ! decided || over; then break; fi; sleep 1; done
 if over; then leave_no_trace; fi
 # Broken off before anything was changed.
-if [ ! -s ${dir}/meta.json ] && ! rollback_timer_runs; then leave_no_trace; fi
+if [ ! -s ${dir}/meta.json ] && [ ! -e ${dir}/added ] && [ ! -e ${dir}/linked ] && ! rollback_timer_runs; then leave_no_trace; fi
 if decided; then echo 'it is still rolling back from another change'; exit 73; fi
 if ! mkdir ${dir} 2>/dev/null; then
   # Without its rollback timer the other change would stay for good.
