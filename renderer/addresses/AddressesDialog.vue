@@ -2,10 +2,12 @@
 import { Trash2 } from '@lucide/vue';
 import { computed, reactive, watch } from 'vue';
 import AddressField from './AddressField.vue';
+import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
+import { whyUnavailable } from '../words/procedure-words.ts';
 import { commonNetworks, linksOf, newLink, requestFrom, rowsFor } from './choices.ts';
 import { useLiveChange } from './live-change.ts';
 import LivePlanView from './LivePlanView.vue';
@@ -14,6 +16,7 @@ import LivePlanView from './LivePlanView.vue';
 const { clusterId, link } = defineProps<{ clusterId: string; link: number | null }>();
 const emit = defineEmits<{ close: [] }>();
 
+const dialogs = useDialogs();
 const fleet = useFleet();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
 const name = computed(() => cluster.value?.name ?? 'the cluster');
@@ -128,6 +131,15 @@ watch(
           @click="plan({ kind: 'remove-link', link })"
         >
           Remove link {{ link }}…
+        </Button>
+        <Button
+          v-if="link === null && cluster !== null && whyUnavailable(cluster, 'addressChange') === null"
+          variant="ghost"
+          class="left"
+          data-testid="assign-nics"
+          @click="dialogs.open({ kind: 'change-address', clusterId, subject: { kind: 'new-link' } })"
+        >
+          Use free interfaces…
         </Button>
         <Button @click="emit('close')">Cancel</Button>
         <Button

@@ -8,12 +8,14 @@ import AddressField from '../addresses/AddressField.vue';
 import { likeAddress, offersFor, onlyCommonNetwork, type Machine } from '../addresses/address-offers.ts';
 
 /** Asks for the address of every node on the new link. */
-const { text, link, machines } = defineProps<{
+const { text, link, machines, canAssign } = defineProps<{
   text: string;
   link: number;
   machines: readonly Machine[];
+  /** The app can give free interfaces their addresses. */
+  canAssign: boolean;
 }>();
-const emit = defineEmits<{ add: [text: string]; close: [] }>();
+const emit = defineEmits<{ add: [text: string]; assign: []; close: [] }>();
 
 const chosen = reactive(new Map(onlyCommonNetwork(machines)));
 const refusal = ref<string | null>(null);
@@ -81,6 +83,9 @@ function add(): void {
       <Banner v-if="refusal !== null" tone="bad">The link was not added: {{ refusal }}.</Banner>
     </div>
     <template #actions>
+      <Button v-if="canAssign" variant="ghost" class="left" data-testid="assign-nics" @click="emit('assign')">
+        Use free interfaces…
+      </Button>
       <Button @click="emit('close')">Cancel</Button>
       <Button variant="primary" :disabled="missing.length > 0" data-testid="add-link-now" @click="add()">
         Add link
@@ -95,6 +100,10 @@ function add(): void {
   grid-template-columns: 120px 1fr;
   align-items: baseline;
   gap: var(--gap-3);
+}
+
+.left {
+  margin-right: auto;
 }
 
 .name {

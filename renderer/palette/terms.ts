@@ -51,6 +51,7 @@ const BY_TEXT: readonly (readonly [RegExp, string])[] = [
   [/^Create a cluster/, 'new'],
   [/^Dissolve /, 'destroy delete cluster'],
   [/^Add a link/, 'redundant ring knet network rrp'],
+  [/^Change (address|subnet)/, 'ip interface nic network gateway'],
   [/^Change or remove link/, 'ip addresses readdress renumber ring'],
   [/^Rename…$/, 'hostname node'],
   [/^Switch to /, 'move engine corosync bundled'],

@@ -15,6 +15,7 @@ import MarkDialog from '../marks/MarkDialog.vue';
 import MayStopDialog from '../may-stop/MayStopDialog.vue';
 import CaptureDialog from '../captures/CaptureDialog.vue';
 import ReportDialog from '../support-report/ReportDialog.vue';
+import ChangeAddressDialog from '../topology/ChangeAddressDialog.vue';
 import DissolveDialog from '../topology/DissolveDialog.vue';
 import StandbyDialog from '../topology/StandbyDialog.vue';
 import MarkOffDialog from '../topology/MarkOffDialog.vue';
@@ -62,6 +63,12 @@ const dialogs = useDialogs();
       :node-name="dialogs.current.name"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
+      @close="dialogs.close()"
+    />
+    <ChangeAddressDialog
+      v-else-if="dialogs.current.kind === 'change-address'"
+      :cluster-id="dialogs.current.clusterId"
+      :subject="dialogs.current.subject"
       @close="dialogs.close()"
     />
     <RepairDialog

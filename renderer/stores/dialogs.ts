@@ -64,7 +64,14 @@ export interface HostForm {
   name: string;
 }
 
+/** What the dialog for new addresses is about. `link` selects the network, and `typed` is a value from the diagram. */
+export type AddressSubject =
+  | { readonly kind: 'node'; readonly nodeId: number; readonly link?: number; readonly typed?: string }
+  | { readonly kind: 'subnet'; readonly link: number; readonly typed?: string }
+  | { readonly kind: 'new-link' };
+
 type OpenDialog =
+  | { readonly kind: 'change-address'; readonly clusterId: string; readonly subject: AddressSubject }
   | { readonly kind: 'add-host'; readonly known?: Partial<HostForm> }
   | { readonly kind: 'remove-node'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'separate-node'; readonly clusterId: string; readonly nodeId: number; readonly name?: string }

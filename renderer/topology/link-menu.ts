@@ -1,5 +1,5 @@
 /** The actions for a link of the cluster: the menu of its line, of the legend and of the panel. */
-import { Cable, ChartLine, Copy, PencilLine, Unplug } from '@lucide/vue';
+import { Cable, ChartLine, Copy, Network, PencilLine, Unplug } from '@lucide/vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
@@ -51,6 +51,13 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
       icon: Cable,
       run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id }),
     },
+    ...procedureEntries(cluster, 'addressChange', {
+      kind: 'item',
+      text: `Change subnet of link ${link}…`,
+      icon: Network,
+      ...disabledBecause(whyNotReconfigure(cluster)),
+      run: () => dialogs.open({ kind: 'change-address', clusterId: cluster.id, subject: { kind: 'subnet', link } }),
+    }),
     ...procedureEntries(cluster, 'liveChange', {
       kind: 'item',
       text: `Change or remove link ${link}…`,

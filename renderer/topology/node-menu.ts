@@ -1,5 +1,17 @@
 /** The actions for a node: its menu on the ring and in the list, and the palette's. */
-import { Copy, Gauge, PencilLine, Power, RotateCw, ScrollText, Skull, Split, Unplug, Wrench } from '@lucide/vue';
+import {
+  Copy,
+  Gauge,
+  Network,
+  PencilLine,
+  Power,
+  RotateCw,
+  ScrollText,
+  Skull,
+  Split,
+  Unplug,
+  Wrench,
+} from '@lucide/vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { consoleEntries } from '../console/console-menu.ts';
@@ -12,6 +24,7 @@ import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { disabledBecause, procedureEntries } from '../ui/procedure-entry.ts';
 import { canRemove } from '../words/cluster-words.ts';
+import { whyNotReconfigure } from '../words/procedure-words.ts';
 import { offEntries } from './off-menu.ts';
 import { toggleFailed, whatIf } from './what-if.ts';
 import { standbyWords } from '../words/standby-words.ts';
@@ -125,6 +138,14 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     ...offEntries(cluster, member),
     ...rollingEntries(cluster, name),
     ...ofAgent,
+    ...procedureEntries(cluster, 'addressChange', {
+      kind: 'item',
+      text: 'Change address…',
+      icon: Network,
+      ...disabledBecause(whyNotReconfigure(cluster)),
+      testId: 'menu-change-address',
+      run: () => dialogs.open({ kind: 'change-address', clusterId: cluster.id, subject: { kind: 'node', nodeId } }),
+    }),
     ...procedureEntries(cluster, 'separation', {
       kind: 'item',
       text: `Separate ${name} without reinstalling…`,

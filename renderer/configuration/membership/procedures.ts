@@ -5,7 +5,7 @@ import { model, parse, type ConfNode } from '../../../agent/core/conf/index.ts';
 import { findMembershipEdits, type MembershipEdit } from '../../../agent/core/conf/membership-edits.ts';
 import { suggestAlgorithm } from '../../../agent/core/conf/qdevice-edits.ts';
 import type { ClusterView, JoinAddresses } from '../../../electron/host/api.ts';
-import { useDialogs } from '../../stores/dialogs.ts';
+import { useDialogs, type AddressSubject } from '../../stores/dialogs.ts';
 import { useFleet } from '../../stores/fleet.ts';
 import { useJoining } from '../../stores/joining.ts';
 import { useToasts } from '../../stores/toasts.ts';
@@ -90,6 +90,11 @@ export const useProcedures = defineStore('conf-procedures', () => {
     dialogs.open({ kind: 'add-witness', clusterId: cluster.id, ...(typed && { typed: { host: typed.host, note } }) });
   }
 
+  function changeAddresses(cluster: ClusterView, subject: AddressSubject): void {
+    keepDraft();
+    dialogs.open({ kind: 'change-address', clusterId: cluster.id, subject });
+  }
+
   function start(cluster: ClusterView, edit: MembershipEdit): void {
     const clusterId = cluster.id;
     if (edit.kind === 'add-node') joinRequest.value = { typed: edit.node };
@@ -103,5 +108,5 @@ export const useProcedures = defineStore('conf-procedures', () => {
     }
   }
 
-  return { joinRequest, joinableHosts, findTypedHost, join, dropHost, addQDevice, start };
+  return { joinRequest, joinableHosts, findTypedHost, join, dropHost, addQDevice, changeAddresses, start };
 });

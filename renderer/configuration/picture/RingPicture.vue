@@ -113,6 +113,11 @@ const hint = computed(() => {
   return props.cluster === null ? 'Double-click to add a node or to edit.' : '';
 });
 
+function assignNics(): void {
+  askedLink.value = null;
+  carryOut({ kind: 'new-address', subject: { kind: 'new-link' } });
+}
+
 async function perform(gesture: Gesture): Promise<void> {
   if (props.syntaxError !== null) return emit('reveal', props.syntaxError.line);
   scenario.value = null;
@@ -348,7 +353,9 @@ watch(
       :text="ring.text"
       :link="askedLink"
       :machines="machines"
+      :can-assign="context.live?.changesAddresses === true"
       @add="addLink"
+      @assign="assignNics"
       @close="askedLink = null"
     />
   </section>

@@ -9,9 +9,11 @@ import { withoutQDevice, withProposedQDevice, withQDeviceHost } from '../../../a
 import { linkSetting, withSetting } from '../../../agent/core/conf/setting-edits.ts';
 import { err, ok, type Result } from '../../../agent/core/result.ts';
 import { proposeFromNics, type Machine } from '../../addresses/address-offers.ts';
+import type { AddressSubject } from '../../stores/dialogs.ts';
 import { sentence } from '../../words/health-words.ts';
 import { count } from '../../words/time.ts';
 import type { DraftNode, DraftRing } from './draft-ring.ts';
+import { findNodeSubject, findSubnetSubject } from './new-address.ts';
 
 /** `part` is the key of a node, a link, the QDevice or the votes. */
 export type Gesture =
@@ -30,6 +32,8 @@ export type Effect =
   /** `part` gets the focus, and its `field` opens. */
   | { readonly kind: 'edit'; readonly text: string; readonly part?: string; readonly field?: string }
   | { readonly kind: 'procedure'; readonly edit: MembershipEdit }
+  /** The interfaces need new addresses first. */
+  | { readonly kind: 'new-address'; readonly subject: AddressSubject }
   /** A dialog asks for the host that joins, the host of the QDevice, or the NICs of a new link. */
   | { readonly kind: 'ask'; readonly about: 'add-node' | 'add-qdevice' | 'add-link' };
 
@@ -39,7 +43,11 @@ export interface GestureContext {
   /** In the order of the nodelist. */
   readonly machines: readonly Machine[];
   /** Null for a file that belongs to no cluster. Otherwise it says which changes are made by a procedure. */
-  readonly live: { readonly renames: boolean; readonly removesQDevice: boolean } | null;
+  readonly live: {
+    readonly renames: boolean;
+    readonly removesQDevice: boolean;
+    readonly changesAddresses?: boolean;
+  } | null;
 }
 
 type Planned = Result<Effect, string>;
@@ -101,17 +109,35 @@ function prefer(link: number, { links, text }: DraftRing): Planned {
   return toEdit(setPriority(text, link, String(highest + 1)), { part: `link ${link}` });
 }
 
-function setOfNode(node: DraftNode, field: string, value: string, { facts, live, ring }: GestureContext): Planned {
+function setOfNode(
+  node: DraftNode,
+  field: string,
+  value: string,
+  { facts, live, machines, ring }: GestureContext,
+): Planned {
   const index = node.index ?? -1;
   if (field === 'votes') return toEdit(withNodeVotes(ring.text, index, value));
   if (field !== 'name') {
     const link = Number(field.replace('link ', ''));
+    const subject = live?.changesAddresses ? findNodeSubject(facts.running ?? '', machines[index], link, value) : null;
+    if (subject !== null) return ok({ kind: 'new-address', subject });
     return toEdit(withNodeAddress(ring.text, { index, link, address: value }, facts.dialect));
   }
   const renamed = withNodeName(ring.text, index, value, facts);
   return renamed.ok && live?.renames === true && node.mark !== 'added'
     ? ok({ kind: 'procedure', edit: { kind: 'rename-node', node, name: value } })
     : toEdit(renamed);
+}
+
+function setOfLink(
+  link: number,
+  field: string,
+  value: string,
+  { facts, live, machines, ring }: GestureContext,
+): Planned {
+  if (field !== 'subnet') return toEdit(setPriority(ring.text, link, value));
+  const subject = live?.changesAddresses ? findSubnetSubject(facts.running ?? '', machines, link, value) : null;
+  return subject === null ? toEdit(withLinkSubnet(ring.text, link, value)) : ok({ kind: 'new-address', subject });
 }
 
 function setClusterName({ facts, ring }: GestureContext, name: string): Planned {
@@ -143,7 +169,7 @@ function planOnPart(gesture: Extract<Gesture, { part: string }>, context: Gestur
   } else if (gesture.kind === 'set') {
     const { field, value } = gesture;
     if (node !== undefined) return setOfNode(node, field, value, context);
-    if (link !== undefined) return toEdit((field === 'subnet' ? withLinkSubnet : setPriority)(ring.text, link, value));
+    if (link !== undefined) return setOfLink(link, field, value, context);
     if (isQDevice) return toEdit(withQDeviceHost(ring.text, value));
     if (gesture.part === ring.quorum.key) return setClusterName(context, value);
   } else if (node !== undefined) {

@@ -6,7 +6,7 @@ import { whyNoQDeviceAdded } from '../../../agent/core/conf/qdevice-edits.ts';
 import { err, type Result } from '../../../agent/core/result.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
-import { whyUnavailable } from '../../words/procedure-words.ts';
+import { whyUnavailable, whyNotReconfigure } from '../../words/procedure-words.ts';
 import { useProcedures, whyNotRenamed, whyNotStarted } from '../membership/procedures.ts';
 import type { DraftRing } from './draft-ring.ts';
 import { planGesture, type Effect, type Gesture, type GestureContext } from './gestures.ts';
@@ -25,6 +25,7 @@ export function useGestures(props: GestureProps, setText: (text: string) => void
     const live = cluster && {
       // A name means nothing to plain Corosync, so an edit renames its node.
       renames: cluster.capabilities.runsWorkloads,
+      changesAddresses: whyUnavailable(cluster, 'addressChange') === null,
       removesQDevice: whyUnavailable(cluster, 'qdeviceRemoval') === null,
     };
     return { facts, live, machines, ring };
@@ -35,6 +36,7 @@ export function useGestures(props: GestureProps, setText: (text: string) => void
   function whyNotNow(effect: Effect): string | null {
     const { cluster, facts, ring } = props;
     if (cluster === null || effect.kind === 'edit') return null;
+    if (effect.kind === 'new-address') return whyNotReconfigure(cluster);
     const kind = effect.kind === 'ask' ? effect.about : effect.edit.kind;
     if (kind === 'add-link') return null;
     return (
@@ -63,6 +65,7 @@ export function useGestures(props: GestureProps, setText: (text: string) => void
       askedLink.value = link.ok ? link.value : null;
     } else if (cluster !== null) {
       if (effect.kind === 'procedure') useProcedures().start(cluster, effect.edit);
+      else if (effect.kind === 'new-address') useProcedures().changeAddresses(cluster, effect.subject);
       else if (effect.about === 'add-node') useProcedures().joinRequest = { typed: null };
       else useProcedures().addQDevice(cluster);
     }

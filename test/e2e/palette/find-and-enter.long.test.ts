@@ -83,6 +83,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'timeline/LogAtLine': ['journal', 'Timeline'],
   'topology/SeparateNodeDialog': ['separate', 'Topology'],
   'topology/WakeDialog': ['wake', 'Topology'],
+  'topology/ChangeAddressDialog': ['topology', 'Topology'],
   'topology/Leftovers': ['leftovers', 'Topology'],
   'shell/CaptureBar': ['topology', 'Topology'],
   'upgrade/UpgradePanel': ['upgrade', 'Topology'],

@@ -159,16 +159,22 @@ test('on a running cluster, membership is left to the procedures, and addresses 
     const planned = planGesture(gesture, {
       ...contextOf(text),
       machines,
-      live: { renames: true, removesQDevice: true },
+      live: { renames: true, removesQDevice: true, changesAddresses: true },
+      facts: { ...FILE, running: THREE },
     });
     return planned.ok ? planned.value : assert.fail(planned.error);
   };
   const summarize = (text: string, gesture: Gesture, ...networks: string[]): string => {
     const effect = plan(text, gesture, ['10.0.0', ...networks]);
     if (effect.kind === 'edit') return `${addressesOn(effect.text, 1)}${effect.field ? `, opens ${effect.field}` : ''}`;
+    if (effect.kind === 'new-address') return `new address: ${effect.subject.kind}`;
     return effect.kind === 'ask' ? `asks ${effect.about}` : effect.edit.kind;
   };
   assert.equal(summarize(THREE, NODE), 'asks add-node');
+  assert.equal(summarize(THREE, set('node 1', 'link 0', '10.0.0.99')), 'new address: node');
+  assert.equal(summarize(THREE, set('link 0', 'subnet', '172.16.0.0/24')), 'new address: subnet');
+  assert.equal(plan(THREE, set('node 1', 'link 0', '172.16.0.52'), ['10.0.0', '172.16.0']).kind, 'edit');
+  assert.equal(plan(THREE, set('link 0', 'subnet', '172.16.0.0/24'), ['10.0.0', '172.16.0']).kind, 'edit');
   assert.equal(summarize(THREE, { kind: 'add-qdevice' }), 'asks add-qdevice');
   assert.equal(summarize(THREE, { kind: 'remove', part: 'node 1' }), 'remove-node');
   assert.equal(summarize(THREE, set('node 1', 'name', 'web')), 'rename-node');
