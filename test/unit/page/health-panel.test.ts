@@ -90,6 +90,12 @@ test('an effect names the workloads, or the tolerance that is lost', () => {
   assert.doesNotMatch(split, /power/, 'a fence device is no workload');
 });
 
+test('the action for a stopped Corosync unmasks it where that is needed', () => {
+  const { findings } = findBrokenView('pcs', 'masked');
+  const { remedy } = findings.find(({ fault }) => fault === 'stopped') ?? assert.fail();
+  assert.match(remedy?.text ?? '', /"systemctl unmask (--runtime )?corosync".*then run "systemctl start corosync/);
+});
+
 test('a drained node of Proxmox VE is in maintenance mode, and any other is in standby', () => {
   const describe = (cluster: ClusterView): string[] => {
     const nodes = cluster.facts.nodes.map((node, index) =>

@@ -51,8 +51,15 @@ function describeStart(facts: Facts, host: HostFacts): string {
     ...(hasQDevice(observation) === true ? ['corosync-qdevice'] : []),
     ...(facts.hosts.some((other) => usesPacemaker(other.observation)) ? ['pacemaker'] : []),
   ];
+  const unmask = units.flatMap((unit) => {
+    const boot = valueOf(observation.units)?.[unit]?.boot ?? '';
+    return boot.startsWith('masked')
+      ? `"systemctl unmask ${boot === 'masked-runtime' ? '--runtime ' : ''}${unit}"`
+      : [];
+  });
+  const first = unmask.length === 0 ? 'check "journalctl -b -u corosync"' : `run ${unmask.join(' and ')}`;
   const start = hasSystemd(observation)
-    ? `check "journalctl -b -u corosync" on the affected nodes, then run "systemctl start ${units.join(' ')}".`
+    ? `${first} on the affected nodes, then run "systemctl start ${units.join(' ')}".`
     : `run "${units.map((unit) => `service ${unit} start`).join(' && ')}" on the affected nodes.`;
   return `${USE_REPAIR} By hand: ${start}`;
 }
