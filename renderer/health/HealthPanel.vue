@@ -130,8 +130,8 @@ onAsked('check-up', checkAgain);
             <slot v-if="id === 'quorum'" name="quorum" />
           </template>
           <details
-            class="tolerance"
             v-else-if="id === 'quorum' && cluster.quorum.quorate && cluster.health.level !== 'split-brain'"
+            class="tolerance"
           >
             <summary class="muted small-text">Failure tolerance</summary>
             <slot name="quorum" />

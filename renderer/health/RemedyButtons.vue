@@ -12,7 +12,7 @@ import { installAgent } from '../stores/install-agent.ts';
 import { canFix, canRepair, openRepair } from '../stores/repair-offer.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
-import CopyButton from '../ui/CopyButton.vue';
+import CommandBox from './CommandBox.vue';
 import FixCommands from './FixCommands.vue';
 
 /** The buttons and the commands of a remedy, where it has them and the cluster can use them. */
@@ -101,10 +101,7 @@ const mayChange = computed(
 </script>
 
 <template>
-  <p v-if="command" class="command row-1 small-text">
-    <code class="mono breaks fills">{{ command }}</code>
-    <CopyButton :text="command" label="Copy the command" />
-  </p>
+  <CommandBox v-if="command && !runsSteps" :command="command" />
   <FixCommands v-if="hasCommands && !runsSteps" class="commands" :cluster-id="cluster.id" :finding="finding" />
   <div v-if="offers.length > 0" class="buttons row-2">
     <Button
@@ -120,22 +117,12 @@ const mayChange = computed(
   </div>
   <details v-if="runsSteps" class="fold small-text" data-testid="fix-commands">
     <summary>Commands</summary>
+    <CommandBox v-if="command" :command="command" />
     <FixCommands class="commands" :cluster-id="cluster.id" :finding="finding" />
   </details>
 </template>
 
 <style scoped>
-.command {
-  margin-top: var(--gap-2);
-  padding-left: var(--gap-2);
-  border: 1px solid var(--line);
-  border-radius: var(--radius-2);
-}
-
-code {
-  padding-block: var(--gap-1);
-}
-
 .buttons,
 .commands {
   margin-top: var(--gap-2);
