@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import { defineAsyncComponent } from 'vue';
 import AddressesDialog from '../addresses/AddressesDialog.vue';
-import RenameDialog from '../addresses/RenameDialog.vue';
 import BridgeDialog from '../bridge/BridgeDialog.vue';
 import GuestDialogs from '../guests/GuestDialogs.vue';
 import HaDialogs from '../ha/HaDialogs.vue';
@@ -23,6 +22,7 @@ import WakeDialog from '../topology/WakeDialog.vue';
 import MoveEngineDialog from '../topology/MoveEngineDialog.vue';
 import RemoveNodeDialog from '../topology/RemoveNodeDialog.vue';
 import RestartEngineDialog from '../topology/RestartEngineDialog.vue';
+import RenameDialog from '../topology/RenameDialog.vue';
 import SeparateNodeDialog from '../topology/SeparateNodeDialog.vue';
 import SetUpQDeviceDialog from '../qdevice/SetUpQDeviceDialog.vue';
 import RemoveQDeviceDialog from '../qdevice/RemoveQDeviceDialog.vue';

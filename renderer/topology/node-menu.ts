@@ -1,17 +1,5 @@
 /** The actions for a node: its menu on the ring and in the list, and the palette's. */
-import {
-  Copy,
-  Gauge,
-  Network,
-  PencilLine,
-  Power,
-  RotateCw,
-  ScrollText,
-  Skull,
-  Split,
-  Unplug,
-  Wrench,
-} from '@lucide/vue';
+import { Copy, Gauge, Network, Power, RotateCw, ScrollText, Skull, Split, Unplug, Wrench } from '@lucide/vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { consoleEntries } from '../console/console-menu.ts';
@@ -34,7 +22,6 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
   const dialogs = useDialogs();
   const toasts = useToasts();
   const host = useFleet().host(hostId);
-  const isChangeable = cluster.capabilities.changeLive && cluster.writability === 'writable' && cluster.apply === null;
   const isFailing = whatIf.value?.nodeIds.includes(nodeId) === true;
   const isConnected = host?.connection.kind === 'connected';
   const simulate: MenuEntry = {
@@ -93,13 +80,6 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             testId: 'menu-restart-engine',
             disabled: cluster.apply !== null,
             run: () => dialogs.open({ kind: 'restart-engine', clusterId: cluster.id, nodeId }),
-          },
-          {
-            kind: 'item',
-            text: 'Rename…',
-            icon: PencilLine,
-            disabled: !isChangeable || state !== 'member',
-            run: () => dialogs.open({ kind: 'rename', clusterId: cluster.id, nodeId }),
           },
         ];
   const mode = standbyWords(cluster).name;

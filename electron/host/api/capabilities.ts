@@ -10,6 +10,7 @@ export type ProcedureId =
   | 'join'
   | 'removal'
   | 'separation'
+  | 'rename'
   | 'leftovers'
   | 'qdevice'
   | 'qdeviceRemoval'
@@ -79,8 +80,6 @@ export interface DriverTraits {
   readonly corosyncStatistics: boolean;
   /** HA is paused by disarming it, and not by a maintenance mode. */
   readonly disarmsHa: boolean;
-  /** Why a node cannot be renamed, by a procedure or by an edit; null where it can. */
-  readonly whyNotRenamed: string | null;
   /** Each node lists its own guests, at little cost. Otherwise one node gives the whole list or none. */
   readonly listGuestsByNode: boolean;
   /** The name of the software that empties a node in standby; null when that is not known beforehand. */

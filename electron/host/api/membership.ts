@@ -2,7 +2,7 @@
 import type { NodeAddress } from '../../../agent/core/changes/addresses/node-network.ts';
 import type { AddressChangeRequest } from '../../../agent/core/changes/addresses/plan-moves.ts';
 import type { DependentAnswer } from '../../../agent/core/changes/dependents/change.ts';
-import type { Check, CreateRequest, RemovalPlan as AgentRemovalPlan } from '../../../agent/rpc/api.ts';
+import type { Check, CreateRequest, LivePlan, RemovalPlan as AgentRemovalPlan } from '../../../agent/rpc/api.ts';
 import type { QDevicePlan as AgentQDevicePlan } from '../../../agent/rpc/api.ts';
 
 export type ClusterTool = 'pvecm' | 'pcs' | 'crm';
@@ -94,6 +94,11 @@ interface AddressCalls {
   ): Promise<{ operation: string }>;
 }
 
+/** Our agent's plan, or that of a cluster without it. */
+export type RenamePlan =
+  | { readonly live: LivePlan; readonly procedure?: undefined }
+  | { readonly procedure: ProcedurePlan; readonly live?: undefined };
+
 export interface MembershipCalls extends AddressCalls {
   /** Plans a new cluster on a Proxmox VE host. Null for a host that gets our agent. Changes nothing. */
   planCreation(hostId: string, request: CreateRequest): Promise<ProcedurePlan | null>;
@@ -102,4 +107,7 @@ export interface MembershipCalls extends AddressCalls {
   /** Plans "Separate a Node Without Reinstalling" of pvecm(1). Changes nothing. */
   planSeparation(clusterId: string, nodeId: number): Promise<ProcedurePlan>;
   separateNode(clusterId: string, nodeId: number, answers?: PlanAnswers): Promise<{ operation: string }>;
+  /** Changes nothing. */
+  planRename(clusterId: string, nodeId: number, to: string): Promise<RenamePlan>;
+  renameNode(clusterId: string, nodeId: number, to: string, answers?: PlanAnswers): Promise<{ operation: string }>;
 }

@@ -14,6 +14,9 @@ const hostIds = z.array(id).min(1).max(400);
 
 const nodeIds = z.array(nodeId).min(1).max(400);
 
+/** The planner knows which names the type of cluster allows. */
+const newName = z.string().min(1).max(255);
+
 export const answers = z
   .object({
     confirmed: z.array(z.string().max(1000)).max(1000),
@@ -101,6 +104,16 @@ export const membershipCalls = {
     input: z.tuple([id, nodeId, answers]),
     permission: 'changes',
     run: starts(byFeature('separation', (feature) => gated('start', feature.separateNode, (leaving) => [leaving]))),
+  },
+  planRename: {
+    input: z.tuple([id, nodeId, newName]),
+    permission: 'always',
+    run: byFeature('rename', (feature) => gated('plan', feature.planRename)),
+  },
+  renameNode: {
+    input: z.tuple([id, nodeId, newName, answers]),
+    permission: 'changes',
+    run: starts(byFeature('rename', (feature) => gated('start', feature.renameNode))),
   },
   leftovers: {
     input: z.tuple([id]),

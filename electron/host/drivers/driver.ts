@@ -104,6 +104,7 @@ export interface Features {
     readonly planSeparation: Answers<'planSeparation'>;
     readonly separateNode: Starts<'separateNode'>;
   };
+  readonly rename: { readonly planRename: Answers<'planRename'>; readonly renameNode: Starts<'renameNode'> };
   readonly leftovers: { readonly leftovers: Answers<'leftovers'>; readonly cleanUp: Starts<'cleanUp'> };
   readonly qdevice: {
     readonly planWitness: Answers<'planWitness'>;

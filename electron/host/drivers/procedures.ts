@@ -2,6 +2,7 @@
  * The procedures of the app, and for each the reason and the native command on the types of cluster whose driver omits it.
  * The errors of calls, the page and the table in the manual all come from here. Pure.
  */
+import { PACEMAKER_RENAME, PROXMOX_RENAME } from '../../../agent/core/conf/refusals/adopted.ts';
 import type { ClusterType, ProcedureId, Unavailable } from '../api.ts';
 
 interface Row {
@@ -44,6 +45,14 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
     title: 'Separate a node without reinstalling',
     reason: 'Remove the node instead. A removed node becomes standalone.',
     needless: [...AGENT, ...PACEMAKER_OR_COROSYNC],
+  },
+  rename: {
+    title: 'Rename a node',
+    reason: PACEMAKER_RENAME,
+    reasons: {
+      proxmox: PROXMOX_RENAME,
+      corosync: 'Corosync does not depend on the name. Change it in corosync.conf under Configuration.',
+    },
   },
   leftovers: {
     title: 'Clean up after removed nodes',

@@ -21,7 +21,7 @@ function labelOf(edit: MembershipEdit): string {
 const edits = computed(() => findMembershipEdits(running, draft));
 const buttons = computed(() =>
   edits.value
-    .filter(({ kind }) => kind !== 'rename-node' || cluster.capabilities.changeLive)
+    .filter(({ kind }) => kind !== 'rename-node' || cluster.capabilities.procedures.rename.unavailable === undefined)
     .slice(0, MAX_BUTTONS)
     .map((edit) => ({ edit, label: labelOf(edit), why: whyNotStarted(cluster, edit.kind) })),
 );

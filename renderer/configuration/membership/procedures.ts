@@ -14,15 +14,12 @@ import { findHostNamed } from '../../words/host-names.ts';
 import { whyNotJoin, whyNotReconfigure, whyUnavailable } from '../../words/procedure-words.ts';
 import { useConfEditor } from '../store.ts';
 
-/** Null where a node can be renamed, by a procedure or by an edit. */
-export const whyNotRenamed = ({ capabilities }: ClusterView): string | null => capabilities.whyNotRenamed;
-
 /** Why the procedure cannot start now, or null. The removal of a node may restore quorum, so it does not need it. */
 export function whyNotStarted(cluster: ClusterView, kind: MembershipEdit['kind']): string | null {
   if (kind === 'remove-node')
     return canRemove(cluster) ? null : (cluster.adopted?.readOnly ?? 'The last node cannot be removed.');
   const ids = { 'add-node': 'join', 'add-qdevice': 'qdevice', 'remove-qdevice': 'qdeviceRemoval' } as const;
-  return whyUnavailable(cluster, kind === 'rename-node' ? 'liveChange' : ids[kind]) ?? whyNotReconfigure(cluster);
+  return whyUnavailable(cluster, kind === 'rename-node' ? 'rename' : ids[kind]) ?? whyNotReconfigure(cluster);
 }
 
 export const useProcedures = defineStore('conf-procedures', () => {

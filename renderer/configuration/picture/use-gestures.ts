@@ -7,7 +7,7 @@ import { err, type Result } from '../../../agent/core/result.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
 import { whyUnavailable, whyNotReconfigure } from '../../words/procedure-words.ts';
-import { useProcedures, whyNotRenamed, whyNotStarted } from '../membership/procedures.ts';
+import { useProcedures, whyNotStarted } from '../membership/procedures.ts';
 import type { DraftRing } from './draft-ring.ts';
 import { planGesture, type Effect, type Gesture, type GestureContext } from './gestures.ts';
 import { showQuorumChanges } from './quorum-notice.ts';
@@ -40,9 +40,7 @@ export function useGestures(props: GestureProps, setText: (text: string) => void
     const kind = effect.kind === 'ask' ? effect.about : effect.edit.kind;
     if (kind === 'add-link') return null;
     return (
-      (kind === 'rename-node' ? whyNotRenamed(cluster) : null) ??
-      whyNotStarted(cluster, kind) ??
-      (kind === 'add-qdevice' ? whyNoQDeviceAdded(facts.running ?? ring.text) : null)
+      whyNotStarted(cluster, kind) ?? (kind === 'add-qdevice' ? whyNoQDeviceAdded(facts.running ?? ring.text) : null)
     );
   }
 

@@ -87,6 +87,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   join: action(inAddMenu(/^Join spare1/), dialog(/^Join spare1/)),
   removal: action(inNodeMenu(/^Remove pve3/), dialog(/^Remove pve3/)),
   separation: action(inNodeMenu(/^Separate pve3/), dialog(/^Separate pve3/)),
+  rename: action(inNodeMenu(/^Rename…/), dialog(/^Rename node pve3/)),
   leftovers: { entry: button('Clean up…'), reached: testId('leftovers-dialog') },
   qdevice: action(inClusterMenu(/^Add a QDevice/), dialog(/^Add a QDevice/)),
   qdeviceRemoval: {

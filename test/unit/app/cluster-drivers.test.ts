@@ -16,6 +16,7 @@ const CALLS: Record<Exclude<keyof Features, 'creation' | 'rolling'> | 'qdeviceRe
     join: ['preflightJoin', 'join'],
     removal: ['planRemoval', 'removeNodes'],
     separation: ['planSeparation', 'separateNode'],
+    rename: ['planRename', 'renameNode'],
     leftovers: ['cleanUp'],
     qdevice: ['planWitness', 'addWitness'],
     qdeviceRemoval: ['planQDeviceRemoval', 'removeWitness'],

@@ -28,7 +28,6 @@ export const adoptedDriver: Omit<
     rollBackWithoutQuorum: true,
     corosyncStatistics: true,
     disarmsHa: false,
-    whyNotRenamed: null,
     listGuestsByNode: false,
     standbyBy: null,
   },

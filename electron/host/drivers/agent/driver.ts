@@ -22,6 +22,7 @@ import { fileHistory } from './file-history.ts';
 import { guestBackups, guestDetails, openGuestConsole, openGuestScreen } from './guest-details.ts';
 import { addToHa, clearHaError, fenceParameters, haState, planHa, removeFromHa, standby } from './ha.ts';
 import { listGuests } from './list-guests.ts';
+import { renameThroughAgent } from './rename.ts';
 import { changeLive, planLiveChange } from './live-change.ts';
 import { agentOn, memberOf } from './members.ts';
 import { dissolve, planRemoval, removeNodes } from './removal.ts';
@@ -56,7 +57,6 @@ export const agentDriver: ClusterDriver = {
     rollBackWithoutQuorum: false,
     corosyncStatistics: false,
     disarmsHa: false,
-    whyNotRenamed: null,
     listGuestsByNode: true,
     standbyBy: null,
   },
@@ -99,6 +99,7 @@ export const agentDriver: ClusterDriver = {
     },
   },
 
+  rename: renameThroughAgent,
   liveChange: { planLiveChange, changeLive },
   emergencyConf: repairWithFile,
   engine: { planMove, moveEngine, restartEngine },

@@ -1,5 +1,4 @@
 /** The drivers of clusters that run Corosync with Pacemaker, or alone. */
-import { PACEMAKER_RENAME } from '../../../../agent/core/conf/refusals/adopted.ts';
 import { askFailureForecast, askForecast } from '../../inspect/ask-forecast.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { adoptedDriver } from '../adopted/driver.ts';
@@ -39,7 +38,6 @@ export const pacemakerDriver: ClusterDriver = {
     ...adoptedDriver.traits,
     pacemakerConfRules: true,
     runsWorkloads: true,
-    whyNotRenamed: PACEMAKER_RENAME,
     standbyBy: 'Pacemaker',
   },
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, true),

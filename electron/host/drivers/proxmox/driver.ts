@@ -1,5 +1,4 @@
 /** The driver of clusters of Proxmox VE, which are changed through /etc/pve and its own tools. */
-import { PROXMOX_RENAME } from '../../../../agent/core/conf/refusals/adopted.ts';
 import { sanitized } from '../../agent/received.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver } from '../driver.ts';
@@ -40,7 +39,6 @@ export const proxmoxDriver: ClusterDriver = {
     proxmoxConfRules: true,
     runsWorkloads: true,
     disarmsHa: true,
-    whyNotRenamed: PROXMOX_RENAME,
     standbyBy: 'Proxmox VE',
   },
 

@@ -1,0 +1,109 @@
+<script setup lang="ts">
+import { computed, ref, shallowRef } from 'vue';
+import type { RenamePlan } from '../../electron/host/api.ts';
+import LivePlanView from '../addresses/LivePlanView.vue';
+import WakeOffer from '../apply/WakeOffer.vue';
+import { backend } from '../connection/backend.ts';
+import { useCall } from '../connection/call.ts';
+import { usePlanAnswers } from '../operation/plan-answers.ts';
+import ProcedureView from '../operation/ProcedureView.vue';
+import { useDrawer } from '../stores/drawer.ts';
+import { useFleet } from '../stores/fleet.ts';
+import Banner from '../ui/Banner.vue';
+import Button from '../ui/Button.vue';
+import Dialog from '../ui/Dialog.vue';
+import TextField from '../ui/TextField.vue';
+
+/** Gives a node or the cluster another name. `nodeId`: null for the cluster. */
+const {
+  clusterId,
+  nodeId,
+  name: proposedName,
+} = defineProps<{ clusterId: string; nodeId: number | null; name: string | null }>();
+const emit = defineEmits<{ close: [] }>();
+
+const drawer = useDrawer();
+const cluster = useFleet().clusters.find(({ id }) => id === clusterId) ?? null;
+const node = cluster?.members.find((member) => member.nodeId === nodeId) ?? null;
+const from = (nodeId === null ? cluster?.name : node?.name) ?? '';
+const typed = ref(proposedName ?? from);
+const isChanged = computed(() => typed.value.trim() !== '' && typed.value.trim() !== from);
+
+const planned = shallowRef<{ readonly to: string; readonly plan: RenamePlan } | null>(null);
+const planning = useCall();
+const starting = useCall();
+const { answers, form, isComplete } = usePlanAnswers(() => planned.value?.plan.procedure);
+
+async function review(): Promise<void> {
+  const to = typed.value.trim();
+  await planning.run(async () => {
+    const plan =
+      nodeId === null
+        ? { live: await backend.planLiveChange(clusterId, { kind: 'rename-cluster', to }) }
+        : await backend.planRename(clusterId, nodeId, to);
+    planned.value = { to, plan };
+  });
+}
+
+async function start(to: string): Promise<void> {
+  await starting.run(async () => {
+    drawer.follow(
+      nodeId === null
+        ? await backend.changeLive(clusterId, { kind: 'rename-cluster', to })
+        : await backend.renameNode(clusterId, nodeId, to, answers()),
+    );
+    emit('close');
+  });
+}
+</script>
+
+<template>
+  <Dialog
+    :title="`Rename ${nodeId === null ? 'cluster' : 'node'} ${from}`"
+    :width="600"
+    data-testid="rename-dialog"
+    @close="emit('close')"
+  >
+    <div v-if="planned !== null" class="stack">
+      <WakeOffer :cluster-id="clusterId" @returned="review()" />
+      <LivePlanView v-if="planned.plan.live" :plan="planned.plan.live" />
+      <ProcedureView
+        v-if="planned.plan.procedure"
+        v-model:confirmed="form.confirmed"
+        v-model:passwords="form.passwords"
+        :plan="planned.plan.procedure"
+      />
+      <Banner v-if="starting.error.value !== null" tone="bad">{{ starting.error.value }}</Banner>
+    </div>
+    <form v-else class="stack" @submit.prevent="isChanged && review()">
+      <TextField v-model="typed" label="New name" autofocus data-testid="new-name" />
+      <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
+    </form>
+    <template #actions>
+      <template v-if="planned !== null">
+        <Button @click="planned = null">Back</Button>
+        <Button
+          variant="primary"
+          :disabled="!isComplete"
+          :busy="starting.busy.value"
+          data-testid="rename-now"
+          @click="start(planned.to)"
+        >
+          Rename
+        </Button>
+      </template>
+      <template v-else>
+        <Button @click="emit('close')">Cancel</Button>
+        <Button
+          variant="primary"
+          :disabled="!isChanged"
+          :busy="planning.busy.value"
+          data-testid="review-name"
+          @click="review()"
+        >
+          Review
+        </Button>
+      </template>
+    </template>
+  </Dialog>
+</template>
