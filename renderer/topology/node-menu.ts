@@ -1,5 +1,17 @@
 /** The actions for a node: its menu on the ring and in the list, and the palette's. */
-import { Copy, Gauge, Network, Power, RotateCw, ScrollText, Skull, Split, Unplug, Wrench } from '@lucide/vue';
+import {
+  Copy,
+  Gauge,
+  Network,
+  PencilLine,
+  Power,
+  RotateCw,
+  ScrollText,
+  Skull,
+  Split,
+  Unplug,
+  Wrench,
+} from '@lucide/vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { consoleEntries } from '../console/console-menu.ts';
@@ -125,6 +137,13 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
       ...disabledBecause(whyNotReconfigure(cluster)),
       testId: 'menu-change-address',
       run: () => dialogs.open({ kind: 'change-address', clusterId: cluster.id, subject: { kind: 'node', nodeId } }),
+    }),
+    ...procedureEntries(cluster, 'rename', {
+      kind: 'item',
+      text: 'Rename…',
+      icon: PencilLine,
+      ...disabledBecause(whyNotReconfigure(cluster) ?? (state === 'member' ? null : `${name} is offline.`)),
+      run: () => dialogs.open({ kind: 'rename', clusterId: cluster.id, nodeId }),
     }),
     ...procedureEntries(cluster, 'separation', {
       kind: 'item',
