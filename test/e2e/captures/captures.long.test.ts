@@ -60,9 +60,18 @@ test('without any host, a capture shows its guests, its health check and What if
   await page.keyboard.press('Escape');
   await page.getByTestId('node-hp1').click({ modifiers: ['Control'] });
   await page.getByTestId('what-if-outcome').getByText('Stays quorate').waitFor();
-  await page.getByText('not available in a capture').waitFor();
+  await page.getByTestId('what-if-effects').getByText('moves to').first().waitFor();
   await view.screenshot('captures/what-if');
   await page.keyboard.press('Escape');
+});
+
+test('the sample has the NIC under each link', async () => {
+  const { page } = view;
+  await page.getByTestId('view-cabling').click();
+  await page.getByText('net10').first().waitFor();
+  await view.screenshot('captures/cabling');
+  assert.equal(await page.getByText('not reported').count(), 0);
+  await page.getByTestId('view-ring').click();
 });
 
 test('the editor has What if, and cannot apply', async () => {

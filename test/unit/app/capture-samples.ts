@@ -8,8 +8,9 @@ import type { TestContext } from 'node:test';
 import { HostApp } from '../../../electron/host/app.ts';
 import { formatCaptureScript } from '../../../electron/host/captures/capture-script.ts';
 
+/** These are in format 1. shipped-samples.test.ts opens the present samples. */
 export const readSample = (name: string): string =>
-  readFileSync(new URL(`../../../renderer/captures/samples/${name}.capture`, import.meta.url), 'utf8');
+  readFileSync(new URL(`../../fixtures/captures/${name}.capture`, import.meta.url), 'utf8');
 export const splitNodes = (text: string): string[] => text.split(/^(?=ringmaster-capture )/m);
 
 export function openApp(context: TestContext): {
