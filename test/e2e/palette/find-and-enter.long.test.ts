@@ -15,7 +15,7 @@ import { serveInvented } from '../serve-invented.ts';
 /** For each file that has a dialog: a query, and the title of the dialog that Enter then opens. */
 const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> = {
   'addresses/AddressesDialog': ['redundant link', /^Add link 2/],
-  'addresses/RenameDialog': ['hostname pve2', /^Rename node pve2/],
+  'topology/RenameDialog': ['hostname pve2', /^Rename node pve2/],
   'apply/ConfHistoryDialog': ['history corosync', /^History of prod/],
   'bridge/BridgeDialog': ['bridge', /^Create the bridge/],
   'captures/CaptureDialog': ['without access', /^Review without access/],
