@@ -1,4 +1,4 @@
-/** Removes the functions of shell libraries that a script never calls. It changes no line of the functions that stay. Pure. */
+/** Removes the functions of shell libraries that a script never calls. It changes no command of the functions that stay. Pure. */
 
 interface Part {
   /** The function or the path constant that it defines; null for all other code, which always stays. */
@@ -27,6 +27,12 @@ function splitParts(library: string): Part[] {
 /** Treats every word outside a comment as a possible call, so that a function which may be needed is never removed. */
 const listWords = (code: string): string[] => code.replace(/^\s*#.*/gm, '').match(/\w+/g) ?? [];
 
+/** Keeps the first paragraph, which describes the file, and removes all other comment lines and empty lines. */
+function stripComments(library: string): string {
+  const [header = ''] = /^(?:#(?! shellcheck).+\n)*/.exec(library) ?? [];
+  return header + library.slice(header.length).replace(/^ *(?:#.*)?\n/gm, '');
+}
+
 /**
  * `callers`: the code that loads the libraries. `stubs`: the bodies that replace functions which have no effect on this cluster,
  * by their names. A stub stays defined, so no call is left without a function.
@@ -54,7 +60,10 @@ export function trimLibraries(
       const isOnlyStubs = kept.every(({ name, text }) =>
         name === null ? listWords(text).length === 0 : name in stubs,
       );
-      return [file, kept.flatMap(({ name, text }) => (isOnlyStubs && name === null ? [] : text)).join('')];
+      return [
+        file,
+        stripComments(kept.flatMap(({ name, text }) => (isOnlyStubs && name === null ? [] : text)).join('')),
+      ];
     }),
   );
 }

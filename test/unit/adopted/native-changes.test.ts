@@ -197,5 +197,6 @@ test('trimmed libraries have nothing of another type of cluster', () => {
   assert.doesNotMatch(ofPcs, /pve-firewall|iptables|ha-manager|pve-ha-|SBD_/);
   const ofProxmox = trim({ proxmox: true, disarmedBy: 'proxmox' });
   assert.match(ofProxmox, /ha-manager/);
+  assert.doesNotMatch(ofProxmox, /runs_version 0|^ +#/m);
   assert.doesNotMatch(ofProxmox, /pve-firewall|iptables|crm_attribute|cibadmin|SBD_/);
 });

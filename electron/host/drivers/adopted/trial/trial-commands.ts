@@ -103,9 +103,10 @@ function formatRound({ commands, isWait }: Round, texts: Texts): string {
           const library = texts.libraries[part.slice(2)];
           return library === undefined ? formatPrint(`${part.trimEnd()}\n`) : texts.add(part.slice(2), library);
         });
-      const starts = same.map((command) =>
-        `start ${isWait ? 'wait_for' : 'run'} ${quote(command.node)} ${formatInput(command)}`.trim(),
-      );
+      const how = isWait ? 'wait_for' : 'run';
+      const starts = same.every((command) => formatInput(command) === '')
+        ? [`start_each ${how} ${same.map(({ node }) => quote(node)).join(' ')}`]
+        : same.map((command) => `start ${how} ${quote(command.node)} ${formatInput(command)}`.trim());
       return `script() {\n${parts.join('\n')}\n}\n${starts.join('\n')}`;
     })
     .join('\n')
@@ -144,7 +145,7 @@ roll_back() {\n${formatRounds(rollBack, texts, false)}\n}
 
 renew() {\n${formatRounds(renew, texts, false)}\n}`;
   return `${comment(`Applies corosync.conf version ${version} to the cluster ${cluster}. Run it once, on a machine that can log in to the nodes.`)}
-# It starts the same rollback timers as the app, without the functions that this change does not need.
+# It starts the same rollback timers as the app, without comments and without the functions that this change does not need.
 # It refuses a file that has changed since the plan.
 # It checks membership and quorum, but does not compare links and resources. Check those before you keep the change.
 (
@@ -165,6 +166,7 @@ wait_for() {
   until run "$1"; do [ $((tries += 1)) -lt 120 ] || { echo "Timed out on $1." >&2; return 1; }; sleep 1; done
 }
 start() { "$@" & started="$started $!"; }
+start_each() { how=$1; shift; for target; do start "$how" "$target"; done; }
 finish() { failed=0; for job in $(echo "$started"); do wait "$job" || failed=1; done; started=; return "$failed"; }
 
 ${texts.format()}

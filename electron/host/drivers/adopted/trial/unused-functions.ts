@@ -18,8 +18,10 @@ export function listStubs(needs: TrialNeeds): Record<string, string> {
   const { disarmedBy, method, proxmox } = needs;
   return {
     put_back_firewall: ':',
-    ...(proxmox ? { hide_version: ':' } : { write_shared_file: ':' }),
-    ...(disarmedBy === null && { arm_ha: ':' }),
+    ...(proxmox
+      ? { hide_version: ':', needs_hidden_version: 'false', is_version_hidden: 'false', reload_version: ':' }
+      : { write_shared_file: ':' }),
+    ...(disarmedBy === null && { arm_ha: ':', allow_failover: ':' }),
     ...(disarmedBy !== 'proxmox' && { request_arm: ':' }),
     ...(disarmedBy !== 'proxmox-services' && { start_ha_services: ':' }),
     ...(disarmedBy !== 'pacemaker' && { end_maintenance: ':' }),
