@@ -14,7 +14,7 @@ const toClause = (text: string): string => (text.split(/(?<=\.) /)[0] ?? '').rep
 /** Names keep their case. */
 const lowerFirst = (clause: string): string =>
   clause.replace(
-    /^(The|An?|After|Failover|Node management|No|Link|Quorum|Services|Fencing|Read-only|Too|Only)\b(?!-)/,
+    /^(The|An?|After|Version|Failover|Node management|No|Link|Quorum|Services|Fencing|Read-only|Too|Only)\b(?!-)/,
     (word) => word.toLowerCase(),
   );
 

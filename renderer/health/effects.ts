@@ -87,9 +87,10 @@ function describeRebootRisk({ nodes }: Finding, { health, members }: ClusterView
 }
 
 function describeConfigurationRisk(found: Finding, cluster: ClusterView, guests: readonly GuestView[]): string {
-  const { fault = '', nodes } = found;
-  if (['timer-stopped', 'trial-losses', 'rollback-incomplete'].includes(fault))
-    return 'The change may stay in effect on some nodes.';
+  const { fault, nodes } = found;
+  if (fault === 'trial-losses') return 'The problem remains if you keep the change.';
+  if (fault === 'rollback-incomplete') return 'The cluster is not back in its state from before the change.';
+  if (fault === 'timer-stopped') return 'The change may stay in effect on some nodes.';
   const where = nodes.length === 0 ? '' : ` on ${listNames(nodes)}`;
   const running = cluster.facts.hasFiles ? listRunning(nodes, cluster, guests) : [];
   return running.length === 0

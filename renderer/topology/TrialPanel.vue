@@ -32,7 +32,7 @@ const versions = computed(() =>
     </dl>
   </section>
   <section v-if="health.length > 0" class="stack-2 side-section" aria-labelledby="trial-health-title">
-    <h2 id="trial-health-title">Health</h2>
+    <h2 id="trial-health-title">Health comparison</h2>
     <table class="small-text" data-testid="trial-health-table">
       <thead>
         <tr>

@@ -193,7 +193,10 @@ describe('on the demo', () => {
     // The first Enter only selects the button.
     await page.keyboard.press('Enter');
     await page.locator('[data-testid="trial-accept"][aria-busy="false"]:focus').click();
-    await page.getByTestId('ended-line').getByText('Version 5 is kept on every node.').waitFor();
+    await page
+      .getByTestId('ended-line')
+      .getByText('Version 5 is kept on all nodes except spare1, which is offline.')
+      .waitFor();
 
     await demo.done(demo.apply(() => file.text, 300_000));
     await page.getByTestId('trial-keep').click();
