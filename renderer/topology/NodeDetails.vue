@@ -38,6 +38,11 @@ const dialogs = useDialogs();
 const host = computed(() => fleet.host(member.hostId));
 const isConnected = computed(() => host.value?.connection.kind === 'connected');
 
+/** A demo offers only what it simulates. */
+const offersRemoval = computed(
+  () => cluster.capabilities.realMachines || cluster.capabilities.procedures.removal.unavailable === undefined,
+);
+
 const section = useTemplateRef<HTMLElement>('section');
 /** In a narrow window the details are below the ring. */
 watch([section, () => member.nodeId], () => section.value?.scrollIntoView({ block: 'nearest' }), { flush: 'post' });
@@ -66,7 +71,7 @@ const state = computed(() => ringStateOf(member, cluster));
         Open node page
       </Button>
       <Button
-        v-if="host !== null"
+        v-if="host !== null && cluster.capabilities.realMachines"
         size="s"
         :icon="SquareTerminal"
         :disabled="!isConnected"
@@ -83,7 +88,7 @@ const state = computed(() => ringStateOf(member, cluster));
         Activity
       </Button>
       <Button
-        v-if="canRemove(cluster)"
+        v-if="canRemove(cluster) && offersRemoval"
         size="s"
         data-testid="remove-node"
         @click="dialogs.open({ kind: 'remove-node', clusterId: cluster.id, nodeId: member.nodeId })"

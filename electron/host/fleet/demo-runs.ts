@@ -8,10 +8,11 @@ import { Demo } from '../../demo/demo.ts';
 import { CLUSTER_NAME, LINKS } from '../../demo/plan.ts';
 import { ProxmoxDemo } from '../../demo/proxmox/proxmox-demo.ts';
 import type { Capabilities, ClusterState, DemoKind, DemoStep, LabView, OperationView } from '../api.ts';
+import { AgentDemoHost } from './agent-demo-host.ts';
 import { clusterView } from './cluster-view.ts';
 import type { RemoteHostOptions } from './host-options.ts';
 import { ProxmoxDemoHost } from './proxmox-demo-host.ts';
-import { RemoteHost } from './remote-host.ts';
+import type { RemoteHost } from './remote-host.ts';
 
 /** renderer/routing/address.ts knows this form too. */
 const RUN = /^demo-[0-9a-f]{6}(?=:)/;
@@ -63,11 +64,15 @@ export class DemoRuns {
     if (demo === undefined) return null;
     return demo instanceof ProxmoxDemo
       ? new ProxmoxDemoHost(options, demo, nodeName)
-      : new RemoteHost({ ...options, connectSimulated: () => demo.connect(nodeName) });
+      : new AgentDemoHost(options, demo, nodeName);
   }
 
   noteNews(): void {
     if (this.present?.demo instanceof Demo) this.present.demo.pace.noteNews();
+  }
+
+  isOfProxmox(id: string): boolean {
+    return this.historyOf(id) !== null;
   }
 
   /** The applies of the Proxmox VE demo, for the id of its cluster or of one of its hosts. Null for any other id. */

@@ -28,6 +28,7 @@ export class HostSources {
   /** The last report that changed the files, until a reading that began after it has ended. */
   #unread: NodeReport | null = null;
   #observation: Observation | null = null;
+  #cabling: Observation['cabling'];
   #isShellOnly = false;
   #news = '';
 
@@ -45,7 +46,8 @@ export class HostSources {
     const shell = this.#reading?.observation ?? null;
     if (this.#agent === null) return this.#isShellOnly ? shell : null;
     const own = observeReport(this.#agent.report, this.#agent.atMs);
-    return (this.#observation ??= shell === null ? own : withAgentFacts(shell, own, this.#unread === null));
+    if (shell === null) return (this.#observation ??= this.#cabling ? { ...own, cabling: this.#cabling } : own);
+    return (this.#observation ??= withAgentFacts(shell, own, this.#unread === null));
   }
 
   /** The reading of a host that has Corosync, and no trace of our agent. */
@@ -65,6 +67,12 @@ export class HostSources {
   takeReading(reading: HostReading): void {
     parseReport({ ...showObservation(reading.observation), engine: statusOf(reading.observation) });
     this.#reading = reading;
+    this.#observation = null;
+  }
+
+  /** For a host whose shell gives no readings. */
+  takeCabling(cabling: Observation['cabling']): void {
+    this.#cabling = cabling;
     this.#observation = null;
   }
 

@@ -48,6 +48,8 @@ export const logSources = (fleet: Fleet, clusterId: string): LogSource[] =>
   }));
 
 async function readAnew(fleet: Fleet, clusterId: string, sinceMs: number, last: Read | null): Promise<Read> {
+  if (fleet.demos.isOfProxmox(clusterId))
+    throw new Error('The Proxmox VE demo has no logs. The Activity tab lists what has happened.');
   if (last !== null && last.sinceMs <= sinceMs && performance.now() - last.doneAt < FRESH_MS) return last;
   const { members } = fleet.cluster(clusterId);
   const sources = logSources(fleet, clusterId).map((source) => ({

@@ -10,6 +10,8 @@ import { DemoApp } from '../serve-demo.ts';
 /** At a quarter of the pace, the nodes read their links twice in this time. */
 const IDLE_MS = 85_000;
 
+const LAST_WRITE_MS = 25_000;
+
 const posted = mock.method(Worker.prototype, 'postMessage');
 const paces = (): boolean[] =>
   posted.mock.calls
@@ -18,7 +20,16 @@ const paces = (): boolean[] =>
 const slowMotion = (): Promise<void> => demo.waitFor('slow motion', () => demo.cluster() && paces().at(-1) === true);
 
 let demo: DemoApp;
-before(async () => (demo = await DemoApp.start()));
+before(async () => {
+  demo = await DemoApp.start();
+  // The nodes write to /etc/pve once more, some seconds after the new guests have started.
+  let changes;
+  for (let round = 0; round < 3 && changes !== paces().length; round += 1) {
+    await slowMotion();
+    changes = paces().length;
+    await sleep(LAST_WRITE_MS);
+  }
+});
 after(() => demo?.close());
 
 test('it leaves no finding, incident or warning, and the graphs go on', async () => {

@@ -74,6 +74,10 @@ test('it begins healthy, with HA, named guests, a bond and two switches', async 
   );
 });
 
+test('it says that it has no logs, and not that its nodes are silent', async () => {
+  await assert.rejects(api.incidents(cluster().id, 0), /demo has no logs/);
+});
+
 test('the review refuses a token timeout that HA cannot tolerate', async () => {
   await assert.rejects(plan(withToken(40_000)), /HA fences healthy nodes/);
 });

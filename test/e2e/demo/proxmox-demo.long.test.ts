@@ -1,0 +1,196 @@
+/** A newcomer's way through the Proxmox VE demo: edit, apply, see a rollback, drag in a node, lose a node and repair. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { Page } from 'playwright-core';
+import { accessibilityProblems } from '../accessibility.ts';
+import { openPage, type OpenPage } from '../app.ts';
+import { DemoApp } from '../serve-demo.ts';
+
+let demo: DemoApp;
+let view: OpenPage;
+let page: Page;
+
+before(async () => {
+  demo = await DemoApp.open();
+  view = await openPage(await demo.address());
+  page = view.page;
+  page.setDefaultTimeout(60_000);
+});
+after(async () => {
+  await view?.close();
+  await demo?.close();
+});
+
+const node = (name: string, state: 'member' | 'absent') =>
+  page.locator(`[data-testid="node-${name}"][data-state="${state}"]`);
+const alarm = () => page.getByTestId('cluster-trouble');
+const readConf = async (): Promise<string> => (await demo.api.openConf(demo.cluster('pve-demo').id)).file.text;
+const findNext = (title: string) => page.getByTestId('next-to-try').getByRole('button', { name: `Next: ${title}.` });
+
+async function showInBothThemes(name: string): Promise<void> {
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await page.emulateMedia({ colorScheme });
+    await view.screenshot(`proxmox-demo/${name}-${colorScheme}`);
+  }
+}
+
+async function chooseInLab(entry: string): Promise<void> {
+  await page.getByTestId('lab-menu').click();
+  await page.getByTestId(`lab-${entry}`).click();
+  await page.getByRole('menu').waitFor({ state: 'detached' });
+}
+
+async function addLineAfter(text: string, line: string): Promise<void> {
+  await page.getByTestId('conf-editor').locator('.view-lines').click();
+  await page.keyboard.press('Control+End');
+  await page.getByTestId('conf-editor').locator('.view-line').filter({ hasText: text }).click();
+  await page.keyboard.press('End');
+  await page.keyboard.press('Enter');
+  await page.keyboard.insertText(line);
+}
+
+/** The first screen offers it, and it says that it is simulated. */
+async function startFromFirstScreen(): Promise<void> {
+  await page.setViewportSize({ width: 1100, height: 700 });
+  const offer = page.getByRole('button', { name: /^Try the Proxmox VE demo.*simulated/ });
+  const box = (await offer.boundingBox()) ?? assert.fail('the demo is not offered');
+  assert.ok(box.y + box.height < 700, 'the offer needs scrolling');
+  await showInBothThemes('0-offered');
+  await page.setViewportSize({ width: 1440, height: 900 });
+  await offer.click();
+  await page.getByTestId('demo-bar').getByText('Simulated').waitFor();
+  for (const name of ['pve1', 'pve2', 'pve3']) await node(name, 'member').waitFor();
+  await node('pve2', 'member').getByText('database').waitFor();
+  await showInBothThemes('1-topology');
+  assert.deepEqual(await accessibilityProblems(page), []);
+  await page.getByTestId('view-cabling').click();
+  for (const name of ['bond0', 'switch-a', 'switch-b']) await page.getByText(name).first().waitFor();
+  await showInBothThemes('1-cabling');
+  await page.getByTestId('view-ring').click();
+}
+
+/** A token change shows a timeline, few commands and the full script, and is kept. */
+async function changeToken(): Promise<void> {
+  await findNext('Change a setting').click();
+  await page.getByTestId('form-tab').click();
+  await page.getByTestId('form-token').fill('5000');
+  await page.getByTestId('form-token').press('Tab');
+  await showInBothThemes('2-edit');
+  await page.getByTestId('apply').click();
+  const dialog = page.getByTestId('apply-dialog');
+  await dialog.getByTestId('timeline-axis').getByText('120 s').waitFor();
+  assert.equal(await dialog.getByTestId('timeline-membership').getByTestId('timeline-limit').count(), 1);
+  assert.equal(await dialog.getByTestId('timeline-limit').count(), 1);
+  await showInBothThemes('2-plan');
+  await dialog.getByRole('button', { name: 'Show commands' }).click();
+  const commands = dialog.getByTestId('native-commands');
+  await commands.getByText('corosync-cfgtool -R').first().waitFor();
+  assert.ok((await commands.locator('p, pre').allInnerTexts()).length <= 15);
+  await showInBothThemes('2-commands');
+  await dialog.getByTestId('full-script').click();
+  assert.doesNotMatch(
+    await dialog.getByLabel('Full script', { exact: true }).innerText(),
+    /pve-firewall|crm_attribute/,
+  );
+  await page.getByTestId('apply-go').click();
+  await page.getByTestId('trial-keep').waitFor();
+  await showInBothThemes('2-trial');
+  await page.getByTestId('trial-keep').click();
+  await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
+  assert.match(await readConf(), /token: 5000/);
+}
+
+/** Ports that the switches block break the cluster, and the nodes roll back by themselves. */
+async function seeRollback(): Promise<void> {
+  await findNext('See a rollback').click();
+  await page.getByTestId('edit-tab').click();
+  for (const link of [0, 1]) await addLineAfter(`linknumber: ${link}`, `mcastport: ${6000 + link}`);
+  await page.getByTestId('apply').click();
+  await page.getByTestId('plan-nodes').waitFor();
+  await showInBothThemes('3-plan');
+  assert.ok(await page.getByTestId('disarm-ha').isChecked(), 'HA would reset all nodes');
+  await page.getByTestId('apply-go').click();
+  await demo.waitFor('the loss of quorum', () => !demo.cluster('pve-demo').quorum.quorate);
+  await showInBothThemes('3-broken');
+  await findNext('Add a node').waitFor();
+  assert.deepEqual(demo.app.snapshot().lab?.demo?.tried, ['change', 'rollback']);
+  await page
+    .getByText(/rolled back/i)
+    .first()
+    .waitFor();
+  await demo.waitFor('a healthy cluster', () => demo.cluster('pve-demo').health.isSound);
+  await showInBothThemes('3-rolled-back');
+  assert.doesNotMatch(await readConf(), /mcastport/);
+  await page.getByRole('button', { name: 'Discard changes' }).click();
+}
+
+/** pve4 is dragged onto the diagram. */
+async function dragInNode(): Promise<void> {
+  await findNext('Add a node').click();
+  await page.getByTestId('host-pve4').dragTo(page.getByTestId('ring'));
+  await page.getByTestId('join-dialog').getByText('Ready to join.').waitFor();
+  await showInBothThemes('4-join');
+  await page.getByTestId('join-confirm').click();
+  await node('pve4', 'member').waitFor();
+  await findNext('Lose a node').waitFor();
+  await page.getByTestId('open-node-page').waitFor();
+  assert.equal(await page.getByRole('button', { name: /^(Console|Remove…)$/ }).count(), 0);
+  await showInBothThemes('4-joined');
+}
+
+/** A lost node raises the alarm with its guest, and comes back. */
+async function loseNode(): Promise<void> {
+  await chooseInLab('kill-pve2');
+  await node('pve2', 'absent').waitFor();
+  await alarm().getByText(/pve2/).first().waitFor();
+  await findNext('Bring it back').waitFor();
+  await showInBothThemes('5-lost');
+  await chooseInLab('start-pve2');
+  await node('pve2', 'member').waitFor();
+  await alarm().waitFor({ state: 'detached' });
+}
+
+/** Repair finds and replaces a wrong authkey. */
+async function repairAuthkey(): Promise<void> {
+  await findNext('Repair the cluster').waitFor();
+  await chooseInLab('wrong-key');
+  await alarm().getByRole('button', { name: 'Repair…' }).waitFor();
+  await showInBothThemes('6-wrong-key');
+  await alarm().getByRole('button', { name: 'Repair…' }).click();
+  await page.getByTestId('cause-authkey').waitFor();
+  for (const box of await page.getByTestId('repair-confirmation').all()) await box.check();
+  await showInBothThemes('6-repair');
+  await page.getByTestId('repair-confirm').click();
+  await node('pve4', 'member').waitFor();
+  await alarm().waitFor({ state: 'detached' });
+  await page.getByText('You have completed the tour.').waitFor();
+  await showInBothThemes('7-complete');
+}
+
+/** Every screen has content and says that it is simulated. */
+async function visitEveryScreen(): Promise<void> {
+  await page.keyboard.press('Escape');
+  for (const link of await page.getByRole('navigation', { name: 'Screens' }).getByRole('link').all()) {
+    await link.click();
+    await page.getByTestId('demo-bar').getByText('Simulated').waitFor();
+    await page.waitForTimeout(1000);
+    await view.screenshot(`proxmox-demo/8-${(await link.innerText()).split(/\s/)[0]}`);
+    assert.deepEqual(await page.getByText(/does not simulate this|not responding/).allInnerTexts(), []);
+  }
+  assert.deepEqual(view.complaints, []);
+}
+
+test('a newcomer edits, applies, sees a rollback, drags in a node, loses a node and repairs', async () => {
+  try {
+    await startFromFirstScreen();
+    await changeToken();
+    await seeRollback();
+    await dragInNode();
+    await loseNode();
+    await repairAuthkey();
+    await visitEveryScreen();
+  } catch (error) {
+    await view.screenshot('proxmox-demo/failed');
+    throw error;
+  }
+});
