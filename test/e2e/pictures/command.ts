@@ -64,8 +64,8 @@ async function followGuides(page: Page, demo: DemoApp): Promise<void> {
 }
 
 if (names.includes('readme'))
-  await withDemoPage(recordFilm).then(() => console.log('Generated readme.'), report('readme'));
-if (names.some((name) => name in GUIDES)) await withDemoPage(followGuides).catch(report('The guides'));
+  await withDemoPage('proxmox', recordFilm).then(() => console.log('Generated readme.'), report('readme'));
+if (names.some((name) => name in GUIDES)) await withDemoPage('agent', followGuides).catch(report('The guides'));
 const bytes = [FILM_FILE, ...globSync(join(DIRECTORY, '*.webp'))].reduce((sum, file) => sum + statSync(file).size, 0);
 assert.ok(bytes < MAX_BYTES, `The pictures have ${bytes} bytes, and the limit is ${MAX_BYTES}.`);
 console.log(`All pictures: ${(bytes / 1e6).toFixed(2)} MB.`);

@@ -1,11 +1,15 @@
 /** Opens the page on a fresh demo. */
+import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
+import type { DemoKind } from '../../../electron/host/api.ts';
 import { openPage } from '../app.ts';
 import { DemoApp } from '../serve-demo.ts';
 
-export async function withDemoPage(use: (page: Page, demo: DemoApp) => Promise<void>): Promise<void> {
-  const demo = await DemoApp.start();
+export async function withDemoPage(kind: DemoKind, use: (page: Page, demo: DemoApp) => Promise<void>): Promise<void> {
+  const demo = await DemoApp.open();
   try {
+    await demo.api.startDemo(kind);
+    if (kind === 'agent') await demo.ready();
     const { close, page } = await openPage(await demo.address());
     try {
       page.setDefaultTimeout(90_000);
@@ -20,11 +24,12 @@ export async function withDemoPage(use: (page: Page, demo: DemoApp) => Promise<v
 }
 
 export async function waitUntilIdle(page: Page, demo: DemoApp): Promise<void> {
+  const cluster = () => demo.app.snapshot().clusters[0] ?? assert.fail('there is no cluster');
   const isChanging = (): boolean =>
-    demo.cluster().apply !== null || demo.app.snapshot().operations.some(({ state }) => state === 'running');
+    cluster().apply !== null || demo.app.snapshot().operations.some(({ state }) => state === 'running');
   await demo.waitFor('a fresh health check', async () => {
-    if (!isChanging()) await demo.api.checkUp(demo.cluster().id);
-    return !isChanging() && !demo.cluster().checkup.isOld;
+    if (!isChanging()) await demo.api.checkUp(cluster().id);
+    return !isChanging() && !cluster().checkup.isOld;
   });
   // The page gets its next snapshot.
   await page.waitForTimeout(1500);

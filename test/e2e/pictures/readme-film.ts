@@ -1,5 +1,5 @@
 /**
- * Records the README's animated picture from the app on its demo. Each frame is a screenshot with a planned
+ * Records the README's animated picture from the app on its Proxmox VE demo. Each frame is a screenshot with a planned
  * duration, so a busy machine makes the same film. The frames stay in artefacts/picture.
  */
 import assert from 'node:assert/strict';
@@ -82,63 +82,63 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
     film.click(page.getByRole('navigation').getByRole('link', { name: new RegExp(`^${screen}`) }));
   await waitUntilIdle(page, demo);
   await page.locator('[data-guest]').nth(3).waitFor();
-  await film.caption('See your cluster');
+  await film.caption('See your cluster. This one is a simulated Proxmox VE with HA');
   await film.hold(1800);
 
   await goTo('Configuration');
   await page.locator('.view-line').first().waitFor();
-  await film.caption('Edit corosync.conf next to its diagram, and see the consequences');
-  await film.hold(1000);
-  await film.click(shown('draft-node-demo2').getByText('1 vote'));
-  await film.hold(400);
-  await film.click(shown('part-editor').getByRole('button', { name: /one more$/ }));
-  const fix = page.getByRole('button', { name: 'Change back to 1 vote' });
-  await fix.waitFor();
-  await film.hold(700);
-  await page.keyboard.press('Escape');
-  await shown('part-editor').waitFor({ state: 'detached' });
-  await film.hold(2600);
-  await film.click(fix);
-  await fix.waitFor({ state: 'detached' });
-  await film.hold(400);
   await shown('conf-editor').locator('.view-lines').click();
   await page.keyboard.press('Control+End');
-  const token = shown('conf-editor').getByText('3000', { exact: true });
-  await token.waitFor();
-  await film.moveTo(token);
-  await token.dblclick();
-  await film.hold(400);
-  await page.keyboard.insertText('5000');
-  await shown('review-tab').getByText('1').waitFor();
-  await film.hold(1800);
+  await film.caption('Move Corosync to other ports. Nobody knows that the switches block them');
+  await film.hold(1200);
+  for (const link of [0, 1]) {
+    await film.click(
+      shown('conf-editor')
+        .locator('.view-line')
+        .filter({ hasText: `linknumber: ${link}` }),
+    );
+    await page.keyboard.press('End');
+    await page.keyboard.press('Enter');
+    await page.keyboard.insertText(`mcastport: ${6000 + link}`);
+    await page
+      .getByText(String(6000 + link))
+      .nth(1)
+      .waitFor();
+    await film.hold(900 + link * 1200);
+  }
 
   await film.click(shown('apply'));
   await shown('plan-nodes').waitFor();
-  await film.caption('Apply it safely: every node rolls back unless you keep the change');
-  await film.hold(2000);
+  await film.caption('Apply it safely: HA is disarmed, and every node gets a rollback timer');
+  await film.hold(3000);
   await film.click(shown('apply-go'));
-  await shown('trial-keep').waitFor();
-  for (let second = 0; second < 3; second += 1) {
-    await page.waitForTimeout(700);
-    await film.hold(800);
-  }
-  await film.click(shown('trial-keep'));
+  const cluster = () => demo.cluster('pve-demo');
+  await demo.waitFor('the loss of quorum', () => !cluster().quorum.quorate);
+  await page
+    .getByText(/no quorum/i)
+    .first()
+    .waitFor();
+  await film.caption('The nodes lose each other…');
+  await film.hold(3000);
+  await demo.waitFor('the rollback', () => cluster().health.isSound && cluster().apply === null);
   await waitUntilIdle(page, demo);
-  await film.hold(600);
+  await film.caption('…and roll back by themselves. No node is fenced, and the guests keep running');
+  await film.hold(4000);
+  await page.getByRole('button', { name: 'Discard changes' }).click();
 
   await goTo('Topology');
   await page.locator('[data-guest]').nth(3).waitFor();
   await film.caption('Drag a host onto the diagram to add a node');
   await film.hold(600);
-  await film.moveTo(shown('host-spare1').getByText('spare1').first());
+  await film.moveTo(shown('host-pve4').getByText('pve4').first());
   await page.mouse.down();
   await film.moveTo(shown('ring'), 2 * MOVE.frames, { x: 0.2, y: 0.55 });
   await film.hold(700);
   await page.mouse.up();
-  await shown('join-dialog').getByTestId('checks-passed').waitFor();
+  await shown('join-dialog').getByText('Ready to join.').waitFor();
   await film.hold(1500);
   await film.click(shown('join-confirm'));
-  await page.locator('[data-testid="node-spare1"][data-state="member"]').waitFor();
+  await page.locator('[data-testid="node-pve4"][data-state="member"]').waitFor();
   await film.hold(800);
   await waitUntilIdle(page, demo);
   await film.hold(3000);
