@@ -2,10 +2,11 @@
 import CopyButton from '../ui/CopyButton.vue';
 
 /** One command with a button that copies it. A line never breaks inside an option such as --force. */
-defineProps<{ command: string }>();
+defineProps<{ command: string; label: string }>();
 </script>
 
 <template>
+  <p class="label muted small-text">{{ label }}</p>
   <p class="command row-1 small-text">
     <code class="mono breaks fills"
       ><template v-for="(word, index) in command.split(' ')" :key="index"
@@ -17,8 +18,12 @@ defineProps<{ command: string }>();
 </template>
 
 <style scoped>
-.command {
+.label {
   margin-top: var(--gap-2);
+}
+
+.command {
+  margin-top: 2px;
   padding-left: var(--gap-2);
   border: 1px solid var(--line);
   border-radius: var(--radius-2);

@@ -48,7 +48,7 @@ const chosenKey = ref('');
 watch(open, () => (chosenKey.value = ''));
 const findShown = (problems: readonly Problem[]) => problems.find(({ key }) => key === chosenKey.value) ?? problems[0];
 
-const rows = computed(() => listCheckRows(cluster, health.problems, open.value));
+const rows = computed(() => listCheckRows(cluster, health.problems, open.value, health.surroundings.guests));
 const gaps = computed(() => (cluster.checkup.last === null ? [] : uncheckedWords(cluster.checkup.last)));
 const age = computed(() => {
   const { error, isOld, isRunning, last } = cluster.checkup;

@@ -22,6 +22,7 @@ const remedy = computed(() => {
     .replace(USE_REPAIR, '')
     .replace(USE_DIAGNOSIS, '')
     .replace('"Repair…" in the app', 'Repair')
+    .replace(/\b[Tt]he app\b/g, 'Ringmaster')
     .trim();
   const isShort = rest === '' && (manualSteps?.length ?? 0) <= MAX_OPEN_STEPS;
   const isRepairAlone = rest === '' && canFix(cluster, problem.finding);
@@ -52,7 +53,9 @@ const label = computed(() =>
     <div v-if="hasAction">
       <h3>Action</h3>
       <p v-if="remedy.advice !== ''">{{ remedy.advice }}</p>
-      <p v-if="steps.length > 0" class="steps muted small-text">Steps: {{ steps.join('; ') }}.</p>
+      <p v-if="steps.length > (remedy.advice === '' ? 0 : 1)" class="steps muted small-text">
+        Steps: {{ steps.join('; ') }}.
+      </p>
       <RemedyButtons :cluster="cluster" :finding="problem.finding" />
     </div>
     <div v-if="remedy.manualSteps !== null || problem.finding.evidence.length > 0" class="muted small-text">

@@ -9,7 +9,7 @@ import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { installAgent } from '../stores/install-agent.ts';
-import { canFix, canRepair, openRepair } from '../stores/repair-offer.ts';
+import { canFix, canRepair, needsRepair, openRepair } from '../stores/repair-offer.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import CommandBox from './CommandBox.vue';
@@ -72,11 +72,13 @@ const dismiss = (): Promise<boolean> =>
   toasts.attempt('Could not dismiss the warning', () => backend.dismissPauses(cluster.id));
 
 const runsSteps = computed(() => finding.fix === 'steps' && canFix(cluster, finding));
+/** The button of the alarm opens the same dialog, so both have one name. */
+const isRepairedFirst = computed(() => finding.impact === 'data' && needsRepair(cluster));
 const offers = computed((): Offer[] => {
   const action = finding.remedy?.action;
   return [
     canFix(cluster, finding) ? offerRepair() : null,
-    finding.fix === 'diagnosis' ? offerRepair('Diagnose…') : null,
+    finding.fix === 'diagnosis' ? offerRepair(isRepairedFirst.value ? 'Repair…' : 'Diagnose…') : null,
     action === undefined ? null : offerFor(action),
     action?.kind === 'separate-node' && action.canRejoin ? offerRepair(`Add ${action.name} again…`) : null,
     isDismissible(finding) && cluster.capabilities.isLive ? { text: 'Dismiss', changes: false, run: dismiss } : null,
@@ -93,6 +95,7 @@ const command = computed(() => {
   const { unavailable } = cluster.capabilities.procedures.qdevice;
   return remedy?.command ?? (remedy?.action?.kind === 'add-witness' ? unavailable?.command : undefined);
 });
+const label = computed(() => (finding.remedy?.command === undefined ? 'Run on a node:' : 'For details, run:'));
 const mayChange = computed(
   () =>
     fleet.whyReadOnly === null &&
@@ -101,7 +104,7 @@ const mayChange = computed(
 </script>
 
 <template>
-  <CommandBox v-if="command && !runsSteps" :command="command" />
+  <CommandBox v-if="command && !runsSteps" :command="command" :label="label" />
   <FixCommands v-if="hasCommands && !runsSteps" class="commands" :cluster-id="cluster.id" :finding="finding" />
   <div v-if="offers.length > 0" class="buttons row-2">
     <Button
@@ -117,7 +120,7 @@ const mayChange = computed(
   </div>
   <details v-if="runsSteps" class="fold small-text" data-testid="fix-commands">
     <summary>Commands</summary>
-    <CommandBox v-if="command" :command="command" />
+    <CommandBox v-if="command" :command="command" :label="label" />
     <FixCommands class="commands" :cluster-id="cluster.id" :finding="finding" />
   </details>
 </template>

@@ -8,7 +8,7 @@ import { isCutOff, listNames, nameList } from '../words/health-words.ts';
 import type { Surroundings } from './effects.ts';
 import { nameHarm } from './harm-headline.ts';
 import { listProblems, type Problem } from './problems.ts';
-import { listResets } from './workload-faults.ts';
+import { describeUnfenced, listResets } from './workload-faults.ts';
 
 const toClause = (text: string): string => (text.split(/(?<=\.) /)[0] ?? '').replace(/\.$/, '');
 /** Names keep their case. */
@@ -49,7 +49,7 @@ function describeOut({ members }: ClusterView, told = ''): string | null {
       !words.includes(name),
   );
   if (out.length === 0) return null;
-  const isDown = out.every((member) => !isCutOff(member) && member.down?.role === undefined);
+  const isDown = out.every((member) => member.down?.ssh === false && member.down.role === undefined);
   const state = out.every(isCutOff)
     ? 'cut off'
     : isDown
@@ -140,6 +140,8 @@ export function describeAlarm(
   if (cluster.health.level === 'unreachable') return cluster.health.headline;
   const reset = describeReset(cluster, surroundings.hosts, nowMs);
   const tell = (found: Finding): string =>
-    (isBrief ? nameHarm(found, cluster, surroundings.guests) : null) ?? toClause(found.message);
+    describeUnfenced(found, cluster) ??
+    (isBrief ? nameHarm(found, cluster, surroundings.guests) : null) ??
+    toClause(found.message);
   return nameGuests(`${compose(cluster, problems, reset, tell)}.`, surroundings.guests);
 }

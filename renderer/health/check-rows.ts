@@ -2,7 +2,8 @@
 import { counted } from '../../agent/core/counted.ts';
 import type { Check } from '../../agent/core/health/checks/check.ts';
 import type { CheckId } from '../../agent/core/health/finding.ts';
-import type { ClusterView } from '../../electron/host/api.ts';
+import type { ClusterView, GuestView } from '../../electron/host/api.ts';
+import { findGuest, nameGuests, nameOf } from '../words/guest-facts.ts';
 import { listNames } from '../words/health-words.ts';
 import type { Problem } from './problems.ts';
 
@@ -65,10 +66,35 @@ function describeTolerance({ health, members }: ClusterView): string | null {
   return `Quorum tolerates ${failures}.`;
 }
 
+/** The checks know only the guests that HA manages or that a node reports. */
+function listUnseenGuests({ members, workloads = [] }: ClusterView, guests: readonly GuestView[]): string[] {
+  return guests
+    .filter(({ isTemplate, state }) => state === 'unknown' && !isTemplate)
+    .filter((guest) => !members.some(({ name, offMark }) => name === guest.node && offMark?.isOff))
+    .filter((guest) => !workloads.some(({ id }) => findGuest([guest], id) !== undefined))
+    .map(nameOf);
+}
+
+function explainUnknown({ results }: Check, cluster: ClusterView): string | null {
+  const unknown = results.filter(({ answer }) => answer === 'unknown');
+  const subjects = [...new Set(unknown.flatMap((result) => result.subjects))];
+  const out = cluster.members.flatMap(({ name, state }) => (state === 'absent' && subjects.includes(name) ? name : []));
+  if (cluster.health.level === 'unreachable') return null;
+  if (out.length > 0) return `Cannot be checked without ${listNames(out)}.`;
+  if (subjects.length > 0) return `Not verified for ${listNames(subjects)}.`;
+  return cluster.health.level === 'read-only' ? 'Cannot be checked without quorum.' : (unknown[0]?.message ?? null);
+}
+
 /** `open`: the check whose problems are shown in full. A problem that fails several checks is told only once. */
-export function listCheckRows(cluster: ClusterView, all: readonly Problem[], open: CheckId | null): CheckRow[] {
+export function listCheckRows(
+  cluster: ClusterView,
+  all: readonly Problem[],
+  open: CheckId | null,
+  guests: readonly GuestView[] = [],
+): CheckRow[] {
   const isUnreachable = cluster.health.level === 'unreachable';
-  return cluster.health.checks.map((check): CheckRow => {
+  const unseen = listUnseenGuests(cluster, guests);
+  const rows = cluster.health.checks.map((check): CheckRow => {
     const { id } = check;
     const [title, question] = CHECKS[id];
     const problems = all.filter(({ checks }) => checks.includes(id));
@@ -76,7 +102,10 @@ export function listCheckRows(cluster: ClusterView, all: readonly Problem[], ope
     const homeOf = ({ checks }: Problem): CheckId =>
       open !== null && checks.includes(open) ? open : (checks[0] ?? id);
     const own = faults.filter((problem) => homeOf(problem) === id);
-    const [state, status] = rate(check, problems, cluster);
+    const rated = rate(check, problems, cluster);
+    const lacksGuests = id === 'workloads' && rated[0] === 'passed' && unseen.length > 0;
+    const [state, status] = lacksGuests ? (['unknown', 'Unknown'] as const) : rated;
+    const doubt = lacksGuests ? `Not verified for ${listNames(unseen)}.` : explainUnknown(check, cluster);
     const [first] = own;
     const more = own.length > 1 ? ` And ${own.length - 1} more.` : '';
     const summary =
@@ -84,9 +113,15 @@ export function listCheckRows(cluster: ClusterView, all: readonly Problem[], ope
         ? `${first.brief}${more}`
         : faults[0] !== undefined
           ? `Same cause as in ${CHECKS[homeOf(faults[0])][0]}.`
-          : id === 'quorum'
-            ? describeTolerance(cluster)
-            : null;
+          : state === 'unknown'
+            ? doubt && nameGuests(doubt, guests)
+            : id === 'quorum'
+              ? describeTolerance(cluster)
+              : null;
     return { id, title, question, state, status, problems, summary, answers: isUnreachable ? [] : listAnswers(check) };
   });
+  // Neighbors that are unknown for one reason give it once.
+  return rows.map((row, index) =>
+    row.state === 'unknown' && row.summary === rows[index - 1]?.summary ? { ...row, summary: null } : row,
+  );
 }

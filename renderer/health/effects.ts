@@ -5,7 +5,7 @@ import type { ClusterView, GuestView, HostView } from '../../electron/host/api.t
 import { isInHa, runs } from '../words/guest-facts.ts';
 import { areOut, listNames, sentence } from '../words/health-words.ts';
 import { findLostLinks } from './lost-links.ts';
-import { isPlaced, listWorkloadsOf } from './workload-faults.ts';
+import { describeUnfenced, isPlaced, listWorkloadsOf } from './workload-faults.ts';
 
 /** The page knows these beside the cluster. */
 export interface Surroundings {
@@ -101,6 +101,8 @@ function describeConfigurationRisk(found: Finding, cluster: ClusterView, guests:
 /** `stays down until this is fixed`, for the workloads of a finding; null when it names none. */
 function describeOutage(found: Finding, cluster: ClusterView, guests: readonly GuestView[]): string | null {
   const workloads = listWorkloadsOf(found, cluster);
+  if (describeUnfenced(found, cluster) !== null)
+    return `The other nodes cannot take over ${listNames(workloads)} until the fencing has succeeded.`;
   const down = workloads.filter((id) => !isPlaced(id, cluster, guests));
   if (down.length === 0) return workloads.length === 0 ? null : `${listNames(workloads)} may be unavailable.`;
   const end = /\bfenc(ed|ing)\b/.test(found.message) ? 'the fencing has succeeded' : 'this is fixed';

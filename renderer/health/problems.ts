@@ -16,7 +16,7 @@ import { describeAbsence, listNames, sentence, verdictTone } from '../words/heal
 import { describeHarm, describeLoss, type Surroundings } from './effects.ts';
 import { listLinksOf } from './lost-links.ts';
 import { listPageFindings } from './page-findings.ts';
-import { findCopies, listWorkloadsOf } from './workload-faults.ts';
+import { describeUnfenced, findCopies, listWorkloadsOf } from './workload-faults.ts';
 
 export interface Problem {
   readonly key: string;
@@ -116,7 +116,10 @@ function describeCause(found: Finding, cluster: ClusterView): string {
   if (found.fault === 'running-twice' && copies.length > 0)
     return copies.map(([id, nodes]) => `${listNames(nodes)} each run a copy of ${id}.`).join(' ');
   if (found.fault === 'frozen-offline') return 'HA does not recover a guest that was frozen when its node left.';
-  return findOutageCause(found) ?? found.message;
+  return (findOutageCause(found) ?? found.message).replace(
+    /( failed to stop .*) The stop of \S+ on \S+ failed: /,
+    '$1 Reason: ',
+  );
 }
 
 /** An effect may begin with its cause: `Pacemaker is not running on n1, so HA cannot…` */
@@ -147,6 +150,7 @@ function toProblem(finding: Finding, cluster: ClusterView, surroundings: Surroun
   ];
   // The verdict weighs an error that only explains why a node is out, and the panel must not contradict it.
   const isTolerated = verdictTone(cluster.health) === 'warn' && finding.id !== 'conf-rejected';
+  const unfenced = describeUnfenced(finding, cluster);
   const isError = findings.some(({ severity }) => severity === 'error');
   return {
     key: `${findingKey(finding)} ${finding.fault === 'node-absent' ? '' : finding.message}`,
@@ -158,7 +162,7 @@ function toProblem(finding: Finding, cluster: ClusterView, surroundings: Surroun
     ]),
     tone: isError && !isTolerated ? 'bad' : worst.severity === 'info' ? 'quiet' : 'warn',
     isFailure: worst.severity !== 'info' && HARMS.some((known) => known === worst.impact),
-    brief: nameGuests(firstSentence(finding), guests),
+    brief: nameGuests(unfenced === null ? firstSentence(finding) : `${unfenced}.`, guests),
     cause: nameGuests(describeCause(finding, cluster), guests),
     effects: distinct(effects).map((effect) => nameGuests(effect, guests)),
     nodes: distinct(

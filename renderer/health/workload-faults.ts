@@ -1,8 +1,10 @@
 /** The workloads that run twice or are down, and the nodes that will be reset, as the checks report them. Pure. */
+import { isOrAre } from '../../agent/core/counted.ts';
 import { listFindings } from '../../agent/core/health/checks/check.ts';
 import type { Finding } from '../../agent/core/health/finding.ts';
 import type { ClusterView, GuestView } from '../../electron/host/api.ts';
 import { findGuest, runs } from '../words/guest-facts.ts';
+import { areOut, listNames } from '../words/health-words.ts';
 
 export interface WorkloadFaults {
   /** The nodes with a copy, by the id of the workload. */
@@ -26,6 +28,16 @@ export function isPlaced(id: string, { workloads = [] }: ClusterView, guests: re
   // The list of guests is older than the placements, so it counts only where there are none.
   const guest = workloads.length === 0 ? findGuest(guests, id) : undefined;
   return guest === undefined ? workloads.some((placed) => placed.id === id && placed.nodes.length > 0) : runs(guest);
+}
+
+/** HA calls a workload down while it waits for the fencing of a node that still runs it. This clause says where it runs. */
+export function describeUnfenced(found: Finding, cluster: ClusterView): string | null {
+  const ids =
+    found.impact === 'service' && /\bfenc(ed|ing)\b/.test(found.message) ? listWorkloadsOf(found, cluster) : [];
+  const places = ids.map((wanted) => cluster.workloads?.find(({ id }) => id === wanted)?.nodes ?? []);
+  if (ids.length === 0 || !places.every((nodes) => areOut(nodes, cluster))) return null;
+  const where = listNames([...new Set(places.flat())]);
+  return `${listNames(ids)} ${isOrAre(ids)} still running on ${where}, outside the cluster`;
 }
 
 /** The evidence of a double start has one line for each node, with the workloads that run there. */

@@ -42,8 +42,6 @@ const shown = (names: readonly string[]): string =>
 
 const knownThroughOthers = (nodes: number): string =>
   `The information shown about ${nodes === 1 ? 'it' : 'them'} comes only from the other nodes.`;
-
-const addButtonText = (nodes: number): string => (nodes === 1 ? 'Add this node…' : 'Add these nodes…');
 </script>
 
 <template>
@@ -57,7 +55,7 @@ const addButtonText = (nodes: number): string => (nodes === 1 ? 'Add this node�
       :disabled="cluster.reportedBy === null"
       @click="dialogs.open({ kind: 'other-nodes', clusterId: cluster.id })"
     >
-      {{ addButtonText(names.length) }}
+      Connect…
     </Button>
   </div>
 </template>

@@ -26,7 +26,7 @@ const time = computed(() => {
 .alarm {
   position: absolute;
   z-index: 2;
-  top: calc(100% - 6px);
+  top: calc(100% - 2px);
   left: 50%;
   padding: 1px var(--gap-2);
   border-radius: var(--radius-full);

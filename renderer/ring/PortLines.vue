@@ -177,7 +177,7 @@ const areas = computed(() =>
 }
 
 .dots {
-  stroke-width: 8;
+  stroke-width: 6;
   stroke-linecap: round;
 }
 
@@ -187,7 +187,7 @@ const areas = computed(() =>
 
 .layer > .hole {
   stroke: var(--ground);
-  stroke-width: 4.5;
+  stroke-width: 3;
 }
 
 .dense > .hole {

@@ -112,7 +112,7 @@ const ROLE_LABELS = {
 /** `Cut off`: the node runs, but the other nodes cannot reach it. */
 function describeDown({ role, ssh }: MemberDown, trouble: ClusterMember['trouble']): readonly [Tone, string] {
   if (role !== undefined) return [role === 'unknown' ? 'quiet' : 'bad', ROLE_LABELS[role]];
-  return ['bad', ssh && trouble?.part !== 'engine' ? 'Cut off' : 'Down'];
+  return ['bad', !ssh ? 'Down' : trouble?.part === 'engine' ? 'Engine down' : 'Cut off'];
 }
 
 /** The most important fact about a node. */

@@ -43,7 +43,10 @@ export function listChips(
   faults: WorkloadFaults,
 ): Chip[] {
   const guests = all.filter((guest) => guest.node === node && !guest.isTemplate);
-  const ofGuests = guests.map((guest): Plain => {
+  const ofGuests = guests.map((listed): Plain => {
+    // A node outside the cluster still reports its processes, which the cluster's list lacks.
+    const isSeen = listed.state === 'unknown' && resources.some(({ id }) => findGuest([listed], id) !== undefined);
+    const guest: GuestView = isSeen ? { ...listed, state: 'running' } : listed;
     const { label, tone } = stateOf(guest);
     return {
       key: `${guest.kind === 'vm' ? 'vm' : 'ct'}:${guest.vmid}`,

@@ -119,7 +119,7 @@ export function contradictions({
     'no node answers, and one is good',
   );
 
-  const down = cards.filter(({ words }) => /^(Down|Cut off)/.test(words));
+  const down = cards.filter(({ words }) => /^(Down|Engine down|Cut off)/.test(words));
   const counted = /(\d+) (?:of \d+ )?nodes? down/.exec(`${sidebar.words} ${strip}`)?.[1];
   deny(
     counted !== undefined && Number(counted) !== down.length,
@@ -147,7 +147,7 @@ export function contradictions({
   deny(isFragile && survives !== null && survives !== 'no', 'the panel survives a failure, and the strip does not');
 
   const inRing = asked.filter(
-    ({ name }) => !cards.some((card) => card.name === name && /^(Down|Cut off|Standby)/.test(card.words)),
+    ({ name }) => !cards.some((card) => card.name === name && /^(Down|Engine down|Cut off|Standby)/.test(card.words)),
   );
   const losing = inRing.some(({ words }) => words.includes('lose quorum'));
   deny(losing && survives !== null && survives !== 'no', 'it survives any node, and one may not stop');

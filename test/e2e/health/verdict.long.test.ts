@@ -48,7 +48,9 @@ function saysTheTruth(demo: DemoApp, { cards, centres: [centre = ''], strip }: S
   if (part.length === 0) return strip.startsWith('Unreachable');
   if (!centre.includes(`${part.length} of ${cards.length} votes`)) return false;
   if (part.length * 2 <= cards.length) return strip.startsWith('Read-only') && centre.startsWith('No quorum');
-  const inRing = cards.filter(({ words }) => !/^(Down|Cut off|Standby)/.test(words)).map(({ name }) => name);
+  const inRing = cards
+    .filter(({ words }) => !/^(Down|Engine down|Cut off|Standby)/.test(words))
+    .map(({ name }) => name);
   return /^Quorate.*writable/.test(centre) && inRing.toSorted().join() === part.toSorted().join();
 }
 

@@ -157,7 +157,7 @@ describe('one address gives the whole cluster', { skip: whyNoLab }, () => {
       'pve2',
       `cp -p ${key} /root/key; ssh-keygen -q -t ed25519 -N '' -f /root/other; cp /root/other ${key}; mv ${key}.pub /root/; ${RESTART_SSHD}`,
     );
-    await view.page.getByRole('button', { name: 'Add these nodes…' }).click();
+    await view.page.getByTestId('unasked').getByRole('button', { name: 'Connect…' }).click();
     await view.page.getByTestId('other-node-pve2').getByText('Wrong host key').waitFor(WAIT);
     await view.screenshot('o3-wrong-key');
     await assert.rejects(app.api.addOtherNodes(clusterId(), [3, 2]), /host key of pve2 differs/);

@@ -96,6 +96,25 @@ test('the action for a stopped Corosync unmasks it where that is needed', () => 
   assert.match(remedy?.text ?? '', /"systemctl unmask (--runtime )?corosync".*then run "systemctl start corosync/);
 });
 
+test('resources that an unfenced node still runs are not called down', () => {
+  const briefs = listTroubled().flatMap((cluster) => listProblems(cluster, NOTHING).map(({ brief }) => brief));
+  assert.ok(briefs.includes('address and app are still running on hp2, outside the cluster.'));
+});
+
+test('a node whose Corosync has stopped is not called down, and an unknown check gives its reason', () => {
+  const cluster = findBrokenView('pcs', 'masked');
+  assert.match(describeAlarm(cluster, NOTHING, 0), /hp1 is out of the cluster/);
+  assert.equal(nodeFacts(cluster, [], () => null)[0]?.label, 'Engine down');
+  const [, configuration] = listCheckRows(cluster, listProblems(cluster, NOTHING), null);
+  assert.equal(configuration?.summary, 'Cannot be checked without hp1.');
+});
+
+test('the workloads do not pass while the state of a guest is unknown', () => {
+  const guests = [inventedGuest(900, { name: 'lab', node: 'hp1', state: 'unknown' })];
+  const row = listCheckRows(findHealthyView('proxmox'), [], null, guests).find(({ id }) => id === 'workloads');
+  assert.deepEqual([row?.state, row?.summary], ['unknown', 'Not verified for lab.']);
+});
+
 test('a drained node of Proxmox VE is in maintenance mode, and any other is in standby', () => {
   const describe = (cluster: ClusterView): string[] => {
     const nodes = cluster.facts.nodes.map((node, index) =>

@@ -72,11 +72,12 @@ function describeAddressFix(facts: Facts, nodeId: number): string {
 function findLinksDown(facts: Facts): Occurrence[] {
   const apart = new Set(facts.cluster.apart.map((pair) => pair.join()));
   const nameOf = (id: number): string => nameIn(facts, id);
+  const size = facts.cluster.nodes.length;
   return [...Map.groupBy(facts.cluster.linksDown, ({ link }) => link)].map(([link, pairs]) => {
     const common = (pairs[0]?.nodes ?? []).filter((id) => pairs.every(({ nodes }) => nodes.includes(id))).map(nameOf);
     const where =
       common.length === 0
-        ? `between ${pairs.length} pairs of nodes`
+        ? `between ${pairs.length === (size * (size - 1)) / 2 ? 'all nodes' : `${pairs.length} pairs of nodes`}`
         : `between ${common.join(' and ')}${common.length === 1 ? ` and ${pairs.length} other nodes` : ''}`;
     const isLast = pairs.some(({ nodes }) => apart.has(nodes.join()));
     return {

@@ -83,7 +83,11 @@ export function startPveCluster(facts: Nodes, node: Pick<LiveNode, 'name' | 'obs
   if (state !== 'member' || runsDaemon(observation, 'corosync') !== true)
     return { text: `A start of pve-cluster also starts Corosync, whose configuration may be outdated. ${USE_REPAIR}` };
   if (valueOf(observation.proxmoxHa)?.isWatchdogArmed === true)
-    return restartPveCluster(facts, [name], 'Start it within a minute of its stop to avert the reset.');
+    return restartPveCluster(
+      facts,
+      [name],
+      `Start pve-cluster on ${name} now. The reset comes a minute after it has stopped.`,
+    );
   return {
     text: `${USE_REPAIR} By hand: check "journalctl -b -u pve-cluster" on ${name}, and then run "systemctl start pve-cluster".`,
   };
