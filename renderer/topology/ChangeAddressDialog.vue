@@ -97,12 +97,12 @@ const { action, description, title } = {
   node: {
     title: `Change the address of ${nodeName}`,
     action: 'Change address',
-    description: 'The node keeps its old address until the new one works. Guests and resources keep running.',
+    description: 'The node keeps its old address until the new one works. Workloads keep running.',
   },
   subnet: {
     title: `Change a subnet of ${cluster?.name}`,
     action: 'Change addresses',
-    description: 'The nodes keep their old addresses until the new ones work. Guests and resources keep running.',
+    description: 'The nodes keep their old addresses until the new ones work. Workloads keep running.',
   },
   'new-link': {
     title: `Add a link to ${cluster?.name}`,

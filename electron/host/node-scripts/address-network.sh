@@ -130,5 +130,5 @@ renew_certificate() {
   for _ in 1 2 3; do limited 90 pvecm updatecerts --force >/dev/null 2>&1 && touch "$dir/certificate-renewed" && break; done
   [ -e "$dir/certificate-renewed" ] ||
     echo 'The certificate still has the old address. Run: pvecm updatecerts --force && systemctl restart pveproxy' > "$dir/incomplete"
-  systemctl --no-block try-reload-or-restart pveproxy 2>/dev/null
+  systemctl --no-block try-reload-or-restart pvedaemon pveproxy 2>/dev/null
 }

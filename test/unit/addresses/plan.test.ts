@@ -78,6 +78,7 @@ test('a request that cannot work is refused with the reason', () => {
       /DHCP/,
     ],
     [inventCluster([fileLine('hosts', '/etc/hosts', '127.0.0.1 localhost\n')]), moveNode(), /through DNS/],
+    [inventCluster([], confOf().replace('name: pve3', '')), moveNode(), /needs a name/],
     [inventCluster([], eight), moveNode(), /All links are in use/],
     [inventCluster([], confOf().replace('  version: 2', '  transport: udpu\n  version: 2')), moveNode(), /knet/],
   ] as const;

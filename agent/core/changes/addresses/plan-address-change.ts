@@ -89,7 +89,7 @@ function listOwnAnswers(
       ({ move }) => move !== null,
       () => answer('interfaces', 'Interfaces', 'follows', nodes.flatMap(describeMove).join(' ')),
     ),
-    ...(link === null ? [] : [answer('corosync', 'Corosync', 'follows', `${corosync} Corosync keeps running.`)]),
+    ...(link === null ? [] : [answer('corosync', 'Corosync', 'follows', corosync)]),
     ...on(
       ({ hosts }) => hosts !== null,
       (names) => answer('hosts', '/etc/hosts', 'follows', `It is updated on ${names}.`),

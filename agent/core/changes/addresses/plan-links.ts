@@ -21,6 +21,7 @@ export interface LinkPlan {
 
 export const NO_KNET =
   'The addresses of a running cluster can only change with the knet transport. Set it under Configuration first.';
+const NO_NAME = 'Every node needs a name in corosync.conf. Add the missing names under Configuration first.';
 const NO_SPARE = 'All links are in use, and this change needs a free one. Remove a link first.';
 
 /** The addresses of a link by node id, with names resolved as that node does. */
@@ -55,6 +56,8 @@ function planChain({ conf, manager, nodes }: KnownCluster, moves: readonly Move[
   if (other !== undefined) return err(`These addresses are on links ${link} and ${other}. Change one link at a time.`);
   if (!isAddition && link === undefined) return ok({ link: null, spare: null, texts: [conf, conf, conf, conf] });
   if (manager !== 'agent' && bundledTransportOf(conf) !== 'knet') return err(NO_KNET);
+  // Pacemaker names such a node after its address on link 0, and Corosync refuses a second link for it.
+  if (model(parse(conf)).nodelist.some(({ name }) => name === null)) return err(NO_NAME);
   const spare = spareLink(conf);
   if (link === undefined) {
     const added = spare === null ? err(NO_SPARE) : withLink(conf, spare, targets);

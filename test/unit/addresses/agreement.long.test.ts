@@ -1,0 +1,96 @@
+/** The nodes' timers reach one outcome without losing each other, wherever the app dies and a node loses power. ADDRESS_SEEDS=1-200 runs more. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { withoutVersion } from '../../../agent/core/conf/index.ts';
+import { addLink, confOf, inventCluster, moveNode, moveSubnet, mustPlan } from './invented-nodes.ts';
+import { SimulatedTimers, type SimulatedNode } from './simulated-timers.ts';
+
+const [firstSeed = 1, lastSeed = firstSeed] = (process.env['ADDRESS_SEEDS'] ?? '1-8').split('-').map(Number);
+const ROUND_S = 4;
+
+function randomFrom(seed: number): (below: number) => number {
+  let state = (seed * 2654435761) % 2147483647;
+  return (below) => (state = (state * 48271) % 2147483647) % below;
+}
+
+/** The calls of address-steps.ts and AddressTrial.keep, each of which ends on all nodes before the next begins. */
+function listCalls(hasSpare: boolean): string[] {
+  const positions = hasSpare ? [1, 2, 3] : [3];
+  return [
+    'add_new_address',
+    'mark linked',
+    ...positions.flatMap((position) => [`move_to ${position}`, 'load_position; :']),
+    'drop_old_address',
+    'prepare_vote',
+    'vote',
+    'decide "$dir" confirmed; :',
+  ];
+}
+
+function simulate(seed: number, folder: string): void {
+  const random = randomFrom(seed);
+  const conf = [confOf(), confOf(['10.0.0', '10.0.1'])][random(2)] ?? '';
+  const cluster =
+    random(2) === 0
+      ? inventCluster([], conf)
+      : inventCluster([], random(2) === 0 ? conf : conf.replace(/ *config_version.*\n/, ''), 'plain');
+  const plan = mustPlan(
+    cluster,
+    [moveNode(), moveSubnet(), moveSubnet(), addLink(), moveNode('10.0.1.102', '10.0.1.2')][random(5)] ?? moveNode(),
+  );
+  const world = new SimulatedTimers(folder, cluster, plan);
+  const shuffled = (): SimulatedNode[] =>
+    world.nodes
+      .map((node) => ({ node, lot: random(100) }))
+      .sort((a, b) => a.lot - b.lot)
+      .map(({ node }) => node);
+  const calls = listCalls(plan.spare !== null).flatMap((call) => shuffled().map((node) => ({ call, node })));
+  // Half of the faults fall among the votes, where the nodes could disagree.
+  const faultAt = calls.length - random(random(2) === 0 ? calls.length : 8);
+  const [victim] = random(4) === 0 ? [] : shuffled();
+  const isAppKilled = victim === undefined || random(2) === 0;
+  const offRounds = [0, 2, 16][random(3)] ?? 0;
+
+  for (const [index, { call, node }] of calls.entries()) {
+    if (index === faultAt && victim !== undefined) victim.isOn = false;
+    if ((index >= faultAt && isAppKilled) || !node.isOn || !world.call(node, call)) break;
+    if (random(6) === 0)
+      for (const other of shuffled().filter(({ has, isOn }) => isOn && !has('outcome'))) world.call(other, 'run_round');
+  }
+  if (victim !== undefined) victim.isOn = false;
+  if (!isAppKilled) for (const node of world.nodes) if (node.isOn) node.write('revert', 'The app asked for it.\n');
+  const voters = world.nodes.filter(({ read }) => /vote|final/.test(read('position')));
+
+  for (
+    let round = 0;
+    round < offRounds + 22 && world.nodes.some(({ has, isOn }) => !isOn || !has('outcome'));
+    round += 1
+  ) {
+    if (round === offRounds && victim !== undefined) world.boot(victim);
+    for (const node of shuffled()) if (node.isOn && !node.has('outcome')) world.call(node, 'run_round');
+    world.clock += ROUND_S;
+  }
+  const states = world.nodes.map(({ read }) => ['position', 'decided', 'view'].map(read).join(' ')).join('\n');
+  const isKept = voters.length === world.nodes.length;
+  for (const { configured, has, read, running } of world.nodes) {
+    assert.match(read('outcome'), isKept ? /were kept/ : /are back/, states);
+    assert.equal(withoutVersion(running), withoutVersion(isKept ? plan.files.final : cluster.conf));
+    assert.deepEqual([running, read('local')], [world.nodes[0]?.running, running]);
+    if (cluster.manager === 'proxmox') assert.equal(read('tree'), running);
+    const present = [...new Set(configured.flat())].filter((address) => has(`has.${address}`));
+    assert.deepEqual(present.sort(), configured[isKept ? 1 : 0].toSorted());
+  }
+}
+
+for (let seed = firstSeed; seed <= lastSeed; seed += 1)
+  test(`all nodes keep the change exactly if all have voted: seed ${seed}`, () => {
+    const folder = mkdtempSync(join(tmpdir(), 'ringmaster-timers-'));
+    try {
+      simulate(seed, folder);
+    } finally {
+      rmSync(folder, { recursive: true, force: true });
+    }
+  });
