@@ -4,7 +4,7 @@ import { readNodeNetwork } from '../../../agent/core/changes/addresses/node-netw
 import { planAddressChange } from '../../../agent/core/changes/addresses/plan-address-change.ts';
 import type { AddressChangeRequest, KnownCluster } from '../../../agent/core/changes/addresses/plan-moves.ts';
 
-export const IDS = [1, 2, 3];
+const IDS = [1, 2, 3];
 
 export const confOf = (links: readonly string[] = ['10.0.0']): string => `nodelist {
 ${IDS.map((id) => `  node {\n    name: pve${id}\n    nodeid: ${id}\n${links.map((network, link) => `    ring${link}_addr: ${network}.${id}\n`).join('')}  }\n`).join('')}}
@@ -23,7 +23,7 @@ export const fileLine = (keyword: string, path: string, text: string): string =>
 const interfacesOf = (id: number): string =>
   `iface eno1 inet manual\n\niface eno3 inet manual\n\nauto eno2\niface eno2 inet static\n\taddress 10.0.1.${id}/24\n\nauto vmbr0\niface vmbr0 inet static\n\taddress 10.0.0.${id}/24\n\tgateway 10.0.0.254\n\tbridge-ports eno1\n`;
 
-const factsOf = (id: number): string[] => [
+export const factsOf = (id: number): string[] => [
   'link 1: lo: <LOOPBACK,UP,LOWER_UP> mtu 65536 qdisc noqueue state UNKNOWN \\    link/loopback 00:00:00:00:00:00',
   'link 2: eno1: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 qdisc mq master vmbr0 state UP \\    link/ether 02:00:00:00:00:01',
   'link 3: eno2: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 qdisc mq state UP \\    link/ether 02:00:00:00:00:02',

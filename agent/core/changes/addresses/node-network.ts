@@ -8,7 +8,7 @@ export interface NodeAddress extends Cidr {
   readonly isDynamic: boolean;
 }
 
-export interface Nic {
+interface Nic {
   readonly name: string;
   readonly isUp: boolean;
   /** It has no IPv4 address, belongs to no bridge or bond, and is no port of a guest. */

@@ -6,7 +6,7 @@ import type { KnownCluster, KnownNode, Move } from './plan-moves.ts';
 import { withSpare } from './spare-link.ts';
 
 /** Neighbors in the order 1, 2, 3, vote, final share a link that works, and so do 1 and the present file. */
-export type LinkFiles = Readonly<Record<'1' | '2' | '3' | 'vote' | 'final', string>>;
+type LinkFiles = Readonly<Record<'1' | '2' | '3' | 'vote' | 'final', string>>;
 
 export interface LinkPlan {
   /** The link that changes or is added. Null when Corosync uses none of the addresses. */

@@ -11,7 +11,7 @@ import {
 import { configures } from './interfaces-syntax.ts';
 import type { NodeNetwork } from './node-network.ts';
 
-export interface ManualEdit {
+interface ManualEdit {
   readonly program: string;
   readonly commands: readonly string[];
   /** The new address must appear below one of these paths, and the old one must leave all of `oldPaths`. */
