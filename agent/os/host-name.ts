@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { readFileOrNull, replaceFile } from './durable-file.ts';
 import type { NodeLayout } from './layout.ts';
+import { runProgramSync } from './run-program.ts';
 
 const HOSTS = '/etc/hosts';
 
@@ -18,13 +19,21 @@ export interface HostName {
   changeBack(from: string, to: string): void;
 }
 
+/** This also works where systemd does not run. A container mounts /proc/sys read-only, but allows the system call of hostname(1). */
+function setRunningName(name: string): void {
+  try {
+    writeFileSync('/proc/sys/kernel/hostname', name);
+  } catch {
+    runProgramSync('hostname', [name]);
+  }
+}
+
 export function hostNameOf({ home, hostname: known, root }: Pick<NodeLayout, 'home' | 'hostname' | 'root'>): HostName {
   const copy = join(home, 'hosts.before-rename');
   const read = (file: string): string | null => readFileOrNull(file)?.toString('utf8') ?? null;
   const beCalled = (name: string): void => {
     replaceFile('/etc/hostname', `${name}\n`);
-    // Sets the name as hostname(1) does, also where systemd does not run.
-    if (hostname() !== name) writeFileSync('/proc/sys/kernel/hostname', name);
+    if (hostname() !== name) setRunningName(name);
   };
   return {
     known,
