@@ -3,7 +3,6 @@ import { generatedParts, type Parts } from '../agent/cli/manual/generated.ts';
 import { allPrograms } from '../agent/cli/manual/programs.ts';
 import { entryOf } from '../agent/core/health/faults/catalogue.ts';
 import { listUnprovoked } from '../test/fixes/coverage.ts';
-import { WITHOUT_PROOF } from '../test/fixes/without-proof.ts';
 import { PROCEDURE_TABLE, procedureTable } from './procedure-table.ts';
 
 const escapeCell = (text: string): string => text.replace(/[\\*<`~|_[]/g, '\\$&');
@@ -12,15 +11,11 @@ const untestedFixes = (await listUnprovoked()).map(({ fault, reason, source }) =
   const cells = [entryOf({ id: fault }).explanation, reason, source].map(escapeCell);
   return `| \`${fault}\`: ${cells.join(' | ')} |\n`;
 });
-const withoutProof = WITHOUT_PROOF.map((id) => `- \`${id}\`: ${escapeCell(entryOf({ id }).explanation)}\n`);
 const UNTESTED_FIXES = `
 
 | Fault | Why it is untested | Checked against |
 |---|---|---|
 ${untestedFixes.join('')}
-No test runs the fixes of these faults either:
-
-${withoutProof.join('')}
 `;
 
 export const manualParts = (): Parts =>

@@ -10,6 +10,8 @@ import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
 import type { HaState } from '../../../agent/core/pacemaker/ha-state.ts';
 import { diskOf, readPulse, vmScript } from '../../../electron/lab/guests/tiny-guests.ts';
+import { INTERRUPTED_RENAME, TWO_NODES } from '../../fixes/proofs/agent-ha.ts';
+import { askDoctor, provePrinted } from '../../fixes/prove-printed.ts';
 import { appOn, installAgentOn } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
@@ -167,4 +169,7 @@ describe('services and guests that HA manages on hosts with systemd', { skip: wh
     assert.match(log, /VM 100 was stopped/);
     for (const host of hosts) assert.doesNotMatch((await host.attempt('cat /var/log/resets')).stdout, /hp1\n[^]*hp1/);
   });
+
+  for (const proof of [INTERRUPTED_RENAME, TWO_NODES])
+    test(`the fix works: ${proof.faults.join(', ')}`, () => provePrinted({ lab, nodes: hosts }, askDoctor, [proof]));
 });

@@ -13,6 +13,8 @@ import { unpackCeph } from '../../../build/test-run/prepare.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import { labPaths, readState } from '../../../electron/lab/state.ts';
 import { factsOf } from '../../../renderer/may-stop/facts-of.ts';
+import { NOOUT, toRig } from '../../fixes/proofs/ceph.ts';
+import { askDoctor, provePrinted } from '../../fixes/prove-printed.ts';
 import { LabCeph } from './lab-ceph.ts';
 import { LabNodes, until, whyNoLab } from '../lab-nodes.ts';
 
@@ -133,8 +135,7 @@ chmod +x /root/hook`,
     assert.deepEqual(await takeBackNoout(ceph.shell('pve1'), { run: 'first' }), { kind: 'yes' });
     assert.deepEqual(flagged(), ['store-pve3']);
     assert.doesNotMatch(lab.run('pve1', 'ceph config-key ls'), /ringmaster/);
-    lab.run('pve1', remedies[1] ?? '');
-    assert.deepEqual(flagged(), []);
+    await provePrinted(toRig(lab, 'pve1'), askDoctor, [NOOUT]);
   });
 
   test('Ceph refuses the last metadata server, and a monitor that its quorum needs', async () => {

@@ -3,17 +3,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CATALOGUE } from '../../../agent/core/health/faults/catalogue.ts';
 import { listProvedFaults, listUnprovoked } from '../../fixes/coverage.ts';
-import { WITHOUT_PROOF } from '../../fixes/without-proof.ts';
 
 const ids = CATALOGUE.map(({ id }) => id);
 const proved = new Set(await listProvedFaults());
 const unprovoked = await listUnprovoked();
 
 test('each entry of the catalogue has a proof, or is listed once as untested', (context) => {
-  context.diagnostic(
-    `${ids.length} entries: ${proved.size} proved, ${unprovoked.length} unprovoked, ${WITHOUT_PROOF.length} without a proof`,
-  );
-  const named = [...proved, ...unprovoked.map(({ fault }) => fault), ...WITHOUT_PROOF];
+  context.diagnostic(`${ids.length} entries: ${proved.size} proved, ${unprovoked.length} unprovoked`);
+  const named = [...proved, ...unprovoked.map(({ fault }) => fault)];
   assert.deepEqual(named.toSorted(), ids.toSorted());
 });
 
