@@ -24,6 +24,13 @@ export function refuseMixing(ids: readonly string[]): void {
   if (new Set(ids.map(isOfDemo)).size > 1) throw new Error('Simulated and real hosts cannot be in one cluster.');
 }
 
+export interface DemoOptions {
+  /** dist/demo; missing where the app offers no demo. */
+  readonly demoDirectory?: string;
+  /** A running thread for the first start. */
+  readonly demoThread?: Worker | undefined;
+}
+
 export class DemoRuns {
   readonly #directory: string | null;
   #firstThread: Worker | undefined;
@@ -34,10 +41,9 @@ export class DemoRuns {
     isStarting: boolean;
   } | null = null;
 
-  /** `directory`: dist/demo; null where the app offers no demo. `firstThread`: a running thread for the first start. */
-  constructor(directory: string | null, firstThread?: Worker) {
-    this.#directory = directory;
-    this.#firstThread = firstThread;
+  constructor({ demoDirectory, demoThread }: DemoOptions) {
+    this.#directory = demoDirectory ?? null;
+    this.#firstThread = demoThread;
   }
 
   get isOffered(): boolean {

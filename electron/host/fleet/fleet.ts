@@ -1,6 +1,5 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
 import { randomBytes } from 'node:crypto';
-import type { Worker } from 'node:worker_threads';
 import type { ClusterOperation } from '../../../agent/core/health/cluster/assess.ts';
 import { valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
@@ -23,7 +22,7 @@ import { TraySetting } from '../settings.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { isOld } from './cluster-view.ts';
 import { emptyClusters, wasRemoved } from './clusters.ts';
-import { DemoRuns, isOfDemo } from './demo-runs.ts';
+import { DemoRuns, isOfDemo, type DemoOptions } from './demo-runs.ts';
 import { FleetSettings, type ListedHosts } from './fleet-settings.ts';
 import { withoutDefaultName } from './host-names.ts';
 import { isSameHost, loginOfJump, wakeHostsBehind, wakeHostsOf } from './jump-hosts.ts';
@@ -37,14 +36,12 @@ import { connectionOf, findRoles, withAdopted, reportOf, findAdoptedNode } from 
 import { paceOf } from './pace.ts';
 import { RemoteHost } from './remote-host.ts';
 
-interface FleetOptions {
+interface FleetOptions extends DemoOptions {
   readonly settingsDirectory: string;
   readonly knownHostsFile: string;
   readonly bundleDirectory: string;
   readonly fetchRuntime?: FetchRuntime | undefined;
   readonly lab: Lab | null;
-  readonly demoDirectory?: string;
-  readonly demoThread?: Worker | undefined;
   readonly keychain?: Keychain;
   /** A capture has a fleet of its own, so its hosts never mix with real ones. Its id precedes those of its clusters. */
   readonly capture?: { readonly id: string; readonly hosts: readonly RemoteHost[] };
@@ -104,7 +101,7 @@ export class Fleet {
   constructor(options: FleetOptions, events: FleetEvents) {
     this.#options = options;
     this.#events = events;
-    this.demos = new DemoRuns(options.lab === null ? (options.demoDirectory ?? null) : null, options.demoThread);
+    this.demos = new DemoRuns(options.lab === null ? options : {});
     // Puts a damaged file of secrets aside, before they are read.
     this.#settings = new FleetSettings(options.settingsDirectory);
     this.remembered = new RememberedSecrets(options.settingsDirectory, options.keychain ?? null, (warning) =>
