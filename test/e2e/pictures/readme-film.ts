@@ -89,7 +89,7 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
   await page.locator('.view-line').first().waitFor();
   await shown('conf-editor').locator('.view-lines').click();
   await page.keyboard.press('Control+End');
-  await film.caption('Move Corosync to other ports. Nobody knows that the switches block them');
+  await film.caption('Edit corosync.conf next to its diagram. The switches block these ports');
   await film.hold(1200);
   for (const link of [0, 1]) {
     await film.click(
@@ -122,6 +122,8 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
   await film.hold(3000);
   await demo.waitFor('the rollback', () => cluster().health.isSound && cluster().apply === null);
   await waitUntilIdle(page, demo);
+  for (const toast of await page.getByRole('button', { name: 'Dismiss' }).all())
+    await toast.click({ timeout: 1000 }).catch(() => undefined);
   await film.caption('…and roll back by themselves. No node is fenced, and the guests keep running');
   await film.hold(4000);
   await page.getByRole('button', { name: 'Discard changes' }).click();
@@ -141,6 +143,7 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
   await page.locator('[data-testid="node-pve4"][data-state="member"]').waitFor();
   await film.hold(800);
   await waitUntilIdle(page, demo);
+  await page.getByRole('button', { name: 'Close details' }).click();
   await film.hold(3000);
 }
 
