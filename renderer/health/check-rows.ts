@@ -30,7 +30,8 @@ interface CheckRow {
   readonly answers: readonly string[];
 }
 
-function rate({ answer, id, results }: Check, problems: readonly Problem[], { health, members }: ClusterView) {
+function rate({ answer, id, results }: Check, problems: readonly Problem[], cluster: ClusterView) {
+  const { capabilities, health, members } = cluster;
   const faults = problems.filter(({ tone }) => tone !== 'quiet');
   const notes = problems.length === 0 ? '' : counted(problems.length, 'note');
   if (health.level === 'unreachable') return ['unknown', 'Unknown'] as const;
@@ -42,6 +43,9 @@ function rate({ answer, id, results }: Check, problems: readonly Problem[], { he
   // Without quorum the tools cannot list the workloads, so no results do not mean that there are none.
   const isEmpty = results.length === 0 && !(id === 'workloads' && members.some(({ guests }) => guests));
   if (isEmpty && faults.length === 0 && hasAllFacts(health)) return ['off', notes || 'Not used'] as const;
+  // A simulated machine has no units, SSH logins or processes to read, and "Unknown" would suggest a fault.
+  if (answer === 'unknown' && faults.length === 0 && health.isSound && !capabilities.realMachines)
+    return ['off', notes || 'Not simulated'] as const;
   if (answer === 'unknown' || faults.length > 0) return ['unknown', 'Unknown'] as const;
   return answer === 'off' ? (['off', notes || 'Off'] as const) : (['passed', notes] as const);
 }

@@ -115,6 +115,15 @@ test('the workloads do not pass while the state of a guest is unknown', () => {
   assert.deepEqual([row?.state, row?.summary], ['unknown', 'Not verified for lab.']);
 });
 
+test('a check that a healthy demo cannot answer is called not simulated', () => {
+  const healthy = findHealthyView('proxmox');
+  const results = [{ check: 'reboot', answer: 'unknown', subjects: ['hp1'] }] as const;
+  const health = { ...healthy.health, checks: [{ id: 'reboot', answer: 'unknown', results }] as const };
+  const describe = (realMachines: boolean): string | undefined =>
+    listCheckRows({ ...healthy, health, capabilities: { ...healthy.capabilities, realMachines } }, [], null)[0]?.status;
+  assert.deepEqual([describe(true), describe(false)], ['Unknown', 'Not simulated']);
+});
+
 test('a drained node of Proxmox VE is in maintenance mode, and any other is in standby', () => {
   const describe = (cluster: ClusterView): string[] => {
     const nodes = cluster.facts.nodes.map((node, index) =>
