@@ -24,7 +24,7 @@ describe('a host that is to join a cluster of Proxmox VE', () => {
     isMounted: true,
     paths: [],
     hasAuthkey: false,
-    guests: { stale: [], runningTwice: [], doubtful: [], own: [] },
+    guests: { stale: [], runningTwice: [], doubtful: [], clashing: [], own: [] },
   };
   const failed = (text: string, more: Partial<JoiningHost> = {}): string[] =>
     checkJoiningHost(text, { ...fresh, ...more }).flatMap(({ id, state }) => (state === 'fail' ? [id] : []));
@@ -32,7 +32,7 @@ describe('a host that is to join a cluster of Proxmox VE', () => {
   test('is refused for what pvecm refuses', () => {
     assert.deepEqual(failed(conf), []);
     assert.deepEqual(failed(conf, { version: null }), ['proxmox']);
-    assert.deepEqual(failed(conf, { guests: { ...fresh.guests, own: [100] } }), ['guests']);
+    assert.deepEqual(failed(conf, { guests: { ...fresh.guests, doubtful: [100] } }), ['guests']);
     assert.deepEqual(failed(conf, { hasAuthkey: true }), ['key']);
     assert.deepEqual(failed(conf, { runsCorosync: true }), ['running']);
   });

@@ -33,7 +33,7 @@ function kindOf(host: Files, cluster: Files, running: readonly number[] = []): s
   const guests = classify(host, cluster, running);
   const kinds = (['stale', 'runningTwice', 'doubtful', 'own'] as const).filter((kind) => guests[kind].length > 0);
   const { detail, state } = checkGuests('pve3', guests);
-  assert.equal(state, kinds.join() === 'stale' ? 'warn' : 'fail');
+  assert.equal(state, { stale: 'warn', own: 'pass' }[kinds.join()] ?? 'fail');
   assert.doesNotMatch(detail, /(?<!not )destroy|remove/i);
   if (kinds.join() !== 'own') assert.match(detail, /do not destroy/i);
   return kinds.join();

@@ -61,7 +61,7 @@ function listMoveSteps(facts: Facts, name: string, wrong: readonly string[]): Fi
 /** `inUse`: the wrong names that a service may have read at its start. */
 function restoreName(facts: Facts, node: LiveNode, required: string, inUse: readonly string[]): Remedy {
   const text =
-    'A node cannot be renamed while it is in a cluster. If cloud-init sets the name, it needs "preserve_hostname: true".';
+    'A new host name alone does not rename a node, so set the name back. If cloud-init sets the name, it needs "preserve_hostname: true".';
   if (!isProxmox(node.observation)) return { text, steps: [setHostNameStep(node, required)] };
   const steps = inUse.length > 0 ? listRestartSteps(facts, node.name) : listNameSteps(facts, node);
   if (steps === null)

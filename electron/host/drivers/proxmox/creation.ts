@@ -23,7 +23,8 @@ import { until } from '../adopted/wait.ts';
 import { checkCreation, formatCreateCommand } from './creation-rules.ts';
 import { planDisarmForCreation } from './disarm.ts';
 import { findPvecmError } from './pvecm-output.ts';
-import { connectTo, runSeparationScript } from './separation-script.ts';
+import { connectTo } from '../adopted/membership/node-job.ts';
+import { runSeparationScript } from './separation-script.ts';
 
 const ASK_MS = 30_000;
 const CREATE_MS = 300_000;

@@ -63,20 +63,29 @@ export function findLostKeys(host: HostState, cluster: PveContents): string[] {
   });
 }
 
-export function describeHostLosses(name: string, host: HostState, cluster: PveContents): string[] {
+/** `handled`: the files for which the import of the guests names the losses. */
+export function describeHostLosses(
+  name: string,
+  host: HostState,
+  cluster: PveContents,
+  handled: readonly string[] = [],
+): string[] {
   // A former member has copies of the other nodes' directories. The plan names its stale guest files separately.
   const guests = new Set(listGuestPaths(host).map(({ path }) => path));
   const isCopy = (path: string): boolean => {
     const [, node = name] = /^nodes\/([^/]+)\//.exec(path) ?? [];
     return guests.has(path) || (node !== name && hasFolder(cluster, node));
   };
-  const files = host.paths.filter((path) => !UNNAMED_FILES.test(path) && !isCopy(path)).sort();
+  const files = host.paths
+    .filter((path) => !UNNAMED_FILES.test(path) && !isCopy(path) && !handled.includes(path))
+    .sort();
+  const keepsStorages = handled.includes('storage.cfg');
   const hasCronJobs = /^\s*[\d*@]/m.test(host.texts.get('vzdump.cron') ?? '');
   const named = [...files, ...(hasCronJobs ? ['vzdump.cron'] : [])];
   const keys = findLostKeys(host, cluster);
   return [
-    `The cluster's /etc/pve replaces the one on ${name}, including the host's storages, users and TLS certificate. The host's /etc/pve and its database are first backed up to ${BACKUP_DIRECTORY} on ${name}.`,
-    ...describeStorages(name, host, cluster),
+    `The cluster's /etc/pve replaces the one on ${name}, including the host's ${keepsStorages ? '' : 'storages, '}users and TLS certificate. The host's /etc/pve and its database are first backed up to ${BACKUP_DIRECTORY} on ${name}.`,
+    ...(keepsStorages ? [] : describeStorages(name, host, cluster)),
     ...describeAccounts(name, host, cluster),
     ...(named.length === 0 ? [] : [`${name} loses these files in /etc/pve: ${formatList(named)}.`]),
     ...(keys.length === 0 ? [] : [`These SSH keys can no longer log in as root on ${name}: ${formatList(keys)}.`]),

@@ -1,10 +1,10 @@
 /** Plans the deletion of the stale guest files and of the HA configuration on a host that is about to join. Never touches a disk. */
+import { describeGuests } from '../../../../agent/core/changes/join/guest-import.ts';
 import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
 import type { Check, Confirmation } from '../../api.ts';
 import { STANDALONE_SHELL } from '../../node-scripts/scripts.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';
 import type { TrialHost } from '../adopted/trial/trial-host.ts';
-import { describeGuests } from './join-stale-guests.ts';
 import type { GuestFile, PveContents } from './pve-contents.ts';
 
 type Host = Pick<TrialHost, 'name' | 'shell'>;

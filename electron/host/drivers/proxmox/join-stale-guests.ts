@@ -2,7 +2,7 @@
  * Tells which guests of a joining host are stale copies of the cluster's guests. A former member has such copies, and destroying
  * one would delete the disks of the original on shared storage. A doubtful guest counts as the host's own. Pure.
  */
-import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { describeGuests, describeImport } from '../../../../agent/core/changes/join/guest-import.ts';
 import { readGuest } from '../../../../agent/core/guests/conf/guest-conf.ts';
 import { namedVolumes } from '../../../../agent/core/guests/conf/named-volumes.ts';
 import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
@@ -30,6 +30,9 @@ export interface HostGuests {
   readonly runningTwice: readonly number[];
   /** The cluster has the same VMID, or the file is not in the host's own directory. */
   readonly doubtful: readonly number[];
+  /** The doubtful ones that are in the host's own directory, each with a VMID that is free on both sides. */
+  readonly clashing: readonly { readonly vmid: number; readonly free: number }[];
+  /** The join imports these. */
   readonly own: readonly number[];
 }
 
@@ -81,7 +84,12 @@ export function classifyGuests(host: Host, cluster: Cluster): HostGuests {
   const rest = host.guests.filter((guest) => !stale.includes(guest) && !runningTwice.includes(guest.vmid));
   const isOwn = ({ node, vmid }: GuestFile): boolean =>
     node === host.name && !inCluster.some((guest) => guest.vmid === vmid);
+  const taken = [...inCluster, ...host.guests].map(({ vmid }) => vmid);
+  const firstFree = Math.max(0, ...taken) + 1;
   return {
+    clashing: rest
+      .filter((guest) => guest.node === host.name && !isOwn(guest))
+      .map(({ vmid }, index) => ({ vmid, free: firstFree + index })),
     stale,
     runningTwice,
     doubtful: rest.filter((guest) => !isOwn(guest)).map(({ vmid }) => vmid),
@@ -89,11 +97,8 @@ export function classifyGuests(host: Host, cluster: Cluster): HostGuests {
   };
 }
 
-export const describeGuests = (ids: readonly number[]): string =>
-  `${ids.length === 1 ? 'guest' : 'guests'} ${listed(ids.map(String))}`;
-
-/** pvecm joins only a host without guests. No sentence here may advise destroying a guest. */
-export function checkGuests(name: string, { doubtful, own, runningTwice, stale }: HostGuests): Check {
+/** No sentence here may advise destroying a guest. */
+export function checkGuests(name: string, { clashing, doubtful, own, runningTwice, stale }: HostGuests): Check {
   const describe = (ids: readonly number[], sentence: (guests: string) => string): string[] =>
     ids.length === 0 ? [] : [sentence(describeGuests(ids))];
   const move = `move the configuration files out of /etc/pve/nodes on ${name}`;
@@ -108,19 +113,18 @@ export function checkGuests(name: string, { doubtful, own, runningTwice, stale }
       (guests) =>
         `${name} has ${guests}, which ${isOrAre(doubtful.map(String))} in use there or cannot be identified as a stale copy. Do not destroy ${guests}: the cluster may be using the same disks. Shut down and back up what you need, and ${move}.`,
     ),
-    ...describe(
-      own,
-      (guests) =>
-        `${name} has ${guests}, and pvecm joins only a host without guests. Shut down and back up ${guests}, ${move}, and move them back after the join.`,
+    ...clashing.map(
+      ({ free, vmid }) =>
+        `The cluster has a guest ${vmid} too. To import the one on ${name}, first restore its backup there as guest ${free}.`,
     ),
   ];
   const check = passOrFail(
     'guests',
-    'It has no guests',
+    'Existing guests',
     reasons.length === 0 ? null : reasons.join(' '),
-    'It has no VMs or containers.',
+    own.length === 0 ? 'It has no VMs or containers.' : describeImport(name, own),
   );
   if (check.state === 'fail' || stale.length === 0) return check;
-  const detail = `${name} has stale copies of the cluster's ${describeGuests(stale.map(({ vmid }) => vmid))}. The join backs up and deletes these configuration files. Do not destroy the guests on ${name}: that would delete the cluster's disks.`;
+  const detail = `${own.length === 0 ? '' : `${check.detail} `}${name} has stale copies of the cluster's ${describeGuests(stale.map(({ vmid }) => vmid))}. The join backs up and deletes these configuration files. Do not destroy the guests on ${name}: that would delete the cluster's disks.`;
   return { ...check, title: 'Stale guest configurations', state: 'warn', detail };
 }

@@ -8,17 +8,22 @@ import { fullSentence } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { PROXMOX_DATABASE_SHELL } from '../../node-scripts/scripts.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
+import { connectTo } from '../adopted/membership/node-job.ts';
 import { commandStep, type HostAction, type HostStep } from '../adopted/membership/procedure.ts';
 import type { TrialHost } from '../adopted/trial/trial-host.ts';
 import { notSeen, until } from '../adopted/wait.ts';
 import { backupDatabaseStep } from './database-backup.ts';
+import type { GuestImport } from './join-import.ts';
 import { findPvecmError } from './pvecm-output.ts';
 import { deleteNode, deleteNodeCommand, SETTLE_MS, waitForWritable, type Member } from './pvecm-steps.ts';
 
 interface HostJoin {
   readonly host: TrialHost;
+  /** A host that imports guests may reboot during the join, and then has a new connection. */
+  readonly link: RemoteHost;
   /** Given explicitly, because pvecm would take the lowest free number, which may have been that of a removed node. */
   readonly nodeId: number;
   readonly addresses: readonly LinkAddress[];
@@ -36,6 +41,8 @@ interface HostJoin {
   readonly cleanup: readonly HostStep[];
   /** Steps that run after the backups and before pvecm, such as those for SSH trust. */
   readonly preparation: readonly HostStep[];
+  /** Null for a host without guests. */
+  readonly guests: GuestImport | null;
 }
 
 /** pvecm waits for quorum without a limit. */
@@ -117,7 +124,7 @@ function waitStep(join: HostJoin): HostStep {
 }
 
 /** pvecm installs the cluster's key before it changes anything else on the host (finish_join in PVE/Cluster/Setup.pm). */
-function restoreStep({ host, member }: HostJoin, database: Backup): HostAction {
+function restoreStep({ host, link, member }: HostJoin, database: Backup): HostAction {
   return {
     id: `undo-pvecm-${host.name}`,
     title: `Make ${host.name} a standalone host again`,
@@ -127,10 +134,10 @@ function restoreStep({ host, member }: HostJoin, database: Backup): HostAction {
       const archive = database.archive() ?? '';
       try {
         const readKey = (node: TrialHost): Promise<string> => node.shell('digest /etc/corosync/authkey', ASK_MS);
-        const key = await readKey(host);
+        const key = await readKey(connectTo(link));
         if (key === '' || key !== (await readKey(member.host)))
           return log('pvecm did not replace /etc/pve on the host, so there is nothing to restore.');
-        const output = await host.shell(
+        const output = await connectTo(link).shell(
           `${PROXMOX_DATABASE_SHELL}\nrestore_standalone ${quote(archive)} 2>&1`,
           RESTORE_MS,
         );
@@ -168,6 +175,7 @@ export function planHostJoin(join: HostJoin): HostStep[] {
   const { host, member, members, nodeId } = join;
   const { name } = host;
   const database = backupDatabaseStep(host, 'before-join');
+  const imported = join.guests?.planSteps(formatAddCommand(join), join.memberAddress);
   let failure: string | null = null;
   const add: HostStep = {
     id: `pvecm-${name}`,
@@ -195,7 +203,9 @@ export function planHostJoin(join: HostJoin): HostStep[] {
         );
       const findMissing = async (): Promise<string | null> =>
         (await notSeen(members, nodeId, name)) ??
-        ((await hasClusterFiles(join)) ? null : `/etc/pve on ${name} does not contain the cluster's files`);
+        ((await hasClusterFiles({ ...join, host: connectTo(join.link) }))
+          ? null
+          : `/etc/pve on ${name} does not contain the cluster's files`);
       await until(SETTLE_MS, findMissing).catch((error: unknown) => {
         const advice = `See "journalctl -u corosync -u pve-cluster" on the new node. To remove that node, power it off and run this command on a cluster member: ${deleteNodeCommand(name)}`;
         throw new Error(`pvecm has added ${name}, but ${messageOf(error)}. ${advice}`, { cause: error });
@@ -208,8 +218,8 @@ export function planHostJoin(join: HostJoin): HostStep[] {
     database,
     ...join.preparation,
     ...(join.isCorosyncMasked ? [unmaskStep(host)] : []),
-    waitStep(join),
-    add,
-    verify,
+    ...(imported === undefined
+      ? [waitStep(join), add, verify]
+      : [imported.upload, waitStep(join), { ...add, ...imported.add }, verify, imported.verify]),
   ];
 }

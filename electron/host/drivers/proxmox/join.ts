@@ -19,8 +19,9 @@ import { describeLostComments, failIf, refuse } from './checks.ts';
 import { OWN_KEYS } from './clean-up.ts';
 import { planDisarm } from './disarm.ts';
 import { predictConf, predictJoins, whyQuorumAtRisk } from './join-forecast.ts';
-import { hasFolder, listGuestPaths, readGuestFiles, readHostState, type HostState } from './pve-contents.ts';
+import { hasFolder, listGuestPaths, readFiles, readHostState, type HostState } from './pve-contents.ts';
 import { planRejoin, type KeysInUse } from './join-former-node.ts';
+import { planGuestImport, withoutPlaceholders, type GuestImport } from './join-import.ts';
 import { describeHostLosses, findLostKeys } from './join-losses.ts';
 import { reportProgress } from './join-progress.ts';
 import { checkJoiningHost, checkVotes, whyLinksRefused } from './join-rules.ts';
@@ -33,6 +34,8 @@ import { planQDeviceRenewal } from './qdevice-renewal.ts';
 interface JoiningNode extends NewNode {
   readonly state: HostState;
   readonly guests: HostGuests;
+  /** Null for a host without guests of its own. */
+  readonly imported: GuestImport | null;
 }
 
 interface Cluster {
@@ -52,6 +55,12 @@ function whyNotWithAbsent(survey: Survey): string | null {
   return away.length > 0 ? couldNotReturn(away.join(', '), away.length) : null;
 }
 
+/** The plan compares VMIDs and storages only with those of the present cluster. */
+function whyNotTogether(nodes: readonly JoiningNode[]): string | null {
+  const node = nodes.length > 1 ? nodes.find(({ imported }) => imported !== null) : undefined;
+  return node === undefined ? null : `${node.name} has guests. Join it separately from the other hosts.`;
+}
+
 /** Checks the last join, which has the longest timeouts. */
 async function checkSelfFencing(survey: Survey, nodes: readonly NewNode[]): Promise<Check[]> {
   const last = predictJoins(survey, nodes).at(-1);
@@ -65,16 +74,16 @@ async function readJoiningNode(
   const state = await readHostState(node.host);
   const paths = listGuestPaths(state);
   const originals = listGuestPaths(contents).filter(({ vmid }) => paths.some((guest) => guest.vmid === vmid));
-  const [onHost, inCluster] = await Promise.all([
-    readGuestFiles(node.host, paths),
-    readGuestFiles(member.host, originals),
-  ]);
+  const [onHost, inCluster] = await Promise.all([readFiles(node.host, paths), readFiles(member.host, originals)]);
   const members = model(parse(survey.present)).nodelist.flatMap((entry) => proxmoxName(entry) ?? []);
   const guests = classifyGuests(
     { ...state, name: node.name, guests: onHost },
     { ...contents, members, guests: inCluster },
   );
-  return { ...node, state, guests };
+  const own = onHost.filter(({ vmid }) => guests.own.includes(vmid));
+  const imported =
+    own.length === 0 ? null : await planGuestImport({ ...node, state, guests: own, member, cluster: contents });
+  return { ...node, state, guests, imported };
 }
 
 async function readKeysInUse({ nodes, status }: Survey, joining: readonly JoiningNode[]): Promise<KeysInUse> {
@@ -99,7 +108,7 @@ function checkAccess({ name, state }: JoiningNode, { contents }: Cluster): Check
 
 async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly JoiningNode[]) {
   const { contents, keys, member, survey } = cluster;
-  const { addresses, facts, host, name, nodeId, state } = node;
+  const { addresses, facts, host, imported, link, name, nodeId, state } = node;
   const entry = model(parse(survey.present)).nodelist.find((listedNode) => listedNode.nodeId === member.nodeId);
   const candidates = [member.link.entry.address, ...(entry?.addresses ?? []).map(({ address }) => address)];
   const found = await findSshAddress(host, member.host, candidates);
@@ -123,10 +132,17 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
   };
   return {
     checks: [login, ...trust.checks, ...checkAccess(node, cluster), ...rejoin.checks],
-    confirmations: staleFiles.confirmations,
-    losses: [...describeHostLosses(name, state, contents), ...staleFiles.losses, ...rejoin.losses],
+    confirmations: [...staleFiles.confirmations, ...(imported?.confirmations ?? [])],
+    losses: [
+      ...describeHostLosses(name, state, contents, imported?.handled),
+      ...(imported?.losses ?? []),
+      ...staleFiles.losses,
+      ...rejoin.losses,
+    ],
     steps: planHostJoin({
       host,
+      link,
+      guests: imported,
       nodeId,
       addresses,
       version: valueOf(facts?.observation.software)?.proxmox ?? null,
@@ -148,11 +164,12 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
   const outline = { places, apart: links.length > 1 ? ONE_BY_ONE : null };
   const [member] = survey.nodes;
   if (member === undefined) return { ...outline, ...refuse(described.checks) };
-  const contents = await readHostState(member.host);
+  const names = described.nodes.map(({ name }) => name);
+  const contents = await withoutPlaceholders(member.host, await readHostState(member.host), names);
   const nodes = await Promise.all(described.nodes.map((node) => readJoiningNode(node, { survey, member, contents })));
   const checks = [
     ...described.checks,
-    ...nodes.flatMap(({ facts, guests, name, state }) => {
+    ...nodes.flatMap(({ facts, guests, imported, name, state }) => {
       const host = {
         ...state,
         guests,
@@ -161,11 +178,12 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
         runsCorosync: facts !== null && runsCorosync(facts.observation),
       };
       return labelChecks(
-        [...checkJoiningHost(present, host), ...checkStaleHa(name, state, contents)],
+        [...checkJoiningHost(present, host), ...(imported?.checks ?? []), ...checkStaleHa(name, state, contents)],
         name,
         nodes.length,
       );
     }),
+    ...failIf('alone', 'A host with guests joins alone', whyNotTogether(nodes)),
     ...failIf('links', 'Every member has an address on every link', whyLinksRefused(present)),
   ];
   if (checks.some(({ state }) => state === 'fail')) return { ...outline, ...refuse(checks) };

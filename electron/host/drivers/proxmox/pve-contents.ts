@@ -84,19 +84,23 @@ export const listGuests = (contents: Pick<PveContents, 'paths'>, node: string): 
   listGuestPaths(contents).flatMap((guest) => (guest.node === node ? guest.vmid : []));
 
 /** The checksums come first, so a file that changes in between does not match its checksum later. */
-const READ_GUESTS = String.raw`files=$(cat)
+const READ_FILES = String.raw`files=$(cat)
 cd /etc/pve && printf 'start\n\fchecksums\n' && echo "$files" | limited 20 xargs -d '\n' sha256sum -- &&
   echo "$files" | limited 20 xargs -d '\n' awk 'FNR == 1 { printf "\f%s\n", FILENAME } { print }' && printf '\fend\n.'`;
 
-export async function readGuestFiles(host: TrialHost, guests: readonly GuestPath[]): Promise<GuestFile[]> {
-  if (guests.length === 0) return [];
-  const texts = filesIn(await host.shell(READ_GUESTS, ASK_MS, guests.map(({ path }) => `${path}\n`).join('')));
+/** The files must exist. Their paths are relative to /etc/pve. */
+export async function readFiles<File extends { readonly path: string }>(
+  host: TrialHost,
+  files: readonly File[],
+): Promise<(File & Pick<GuestFile, 'digest' | 'text'>)[]> {
+  if (files.length === 0) return [];
+  const texts = filesIn(await host.shell(READ_FILES, ASK_MS, files.map(({ path }) => `${path}\n`).join('')));
   const lines = texts.get('checksums')?.split('\n') ?? [];
   const digests = new Map(lines.map((line) => [line.slice(66), line.slice(0, 64)]));
-  return guests.map((guest) => ({
-    ...guest,
-    text: texts.get(guest.path) ?? '',
-    digest: digests.get(guest.path) ?? '',
+  return files.map((file) => ({
+    ...file,
+    text: texts.get(file.path) ?? '',
+    digest: digests.get(file.path) ?? '',
   }));
 }
 

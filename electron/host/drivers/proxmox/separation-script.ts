@@ -1,12 +1,10 @@
 /** Starts node-scripts/separate.sh on a node, and follows it across a lost SSH connection. */
-import { randomBytes } from 'node:crypto';
-import { until } from '../../../../agent/os/wait.ts';
 import type { Say } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
-import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { NODE_SHELL, SEPARATE_SHELL } from '../../node-scripts/scripts.ts';
 import { BACKUP_DIRECTORY } from '../adopted/membership/backup.ts';
-import { TrialHost } from '../adopted/trial/trial-host.ts';
+import { connectTo, followScript, newScriptDirectory } from '../adopted/membership/node-job.ts';
 
 /** The script's commands, as an administrator would type them. */
 export const SEPARATION_COMMANDS = `systemctl stop pve-ha-lrm pve-ha-crm pve-cluster corosync-qdevice corosync
@@ -19,16 +17,6 @@ kill "$(cat /run/pve-cluster.pid)"
 systemctl start pve-cluster pve-ha-lrm pve-ha-crm`;
 
 const ASK_MS = 30_000;
-const SCRIPT_MS = 600_000;
-const POLL_MS = 500;
-/** A login fails while pve-cluster is stopped, and the app then waits for minutes or for a password. fail2ban allows five failures. */
-const LOGIN_DELAYS_MS = [5000, 20_000, 60_000];
-
-/** The connection may be a new one each time. */
-export function connectTo(link: RemoteHost): TrialHost {
-  if (link.ssh === null) throw new Error(notConnected(link.entry.name));
-  return new TrialHost(link.entry.name, 0, link.ssh);
-}
 
 interface Options {
   /** The HA configuration on the node belongs to the cluster that it leaves. */
@@ -44,11 +32,7 @@ export async function runSeparationScript(
   { dropsHa = false, isOutdated = false }: Options = {},
 ): Promise<void> {
   const { name } = link.entry;
-  const stamp = new Date()
-    .toISOString()
-    .replaceAll(/[-:]|\..*/g, '')
-    .replace('T', '-');
-  const directory = `${BACKUP_DIRECTORY}/${stamp}-separation-${randomBytes(3).toString('hex')}`;
+  const directory = newScriptDirectory('separation');
   const script = `${NODE_SHELL}${SEPARATE_SHELL}`;
   const start = `cd / && (umask 077 && mkdir -p ${directory}) && cat > ${directory}/separate.sh || exit 1
 [ "$(wc -c < ${directory}/separate.sh)" -eq ${Buffer.byteLength(script)} ] || { echo 'The script did not arrive completely.'; exit 1; }
@@ -58,37 +42,7 @@ until [ -e ${directory}/log ]; do sleep 1; done`;
   const startError = await connectTo(link)
     .shell(start, ASK_MS, script)
     .then(() => null, messageOf);
-  const ask = `[ -e ${directory}/log ] || { echo not-started; exit 0; }
-cat ${directory}/outcome 2>/dev/null || echo running
-cat ${directory}/log`;
-  let outcome = 'running';
-  let lines: string[] = [];
-  const loginDelays = [...LOGIN_DELAYS_MS];
-  let lastLoginMs = Date.now();
-  const retryRefusedLogin = (): void => {
-    const { kind } = link.connection;
-    if (kind !== 'login-refused' && kind !== 'needs-credentials') lastLoginMs = Date.now();
-    else if (Date.now() - lastLoginMs >= (loginDelays[0] ?? Infinity)) {
-      loginDelays.shift();
-      lastLoginMs = Date.now();
-      link.reconnect();
-    }
-  };
-  const hasEnded = async (): Promise<boolean> => {
-    retryRefusedLogin();
-    const output =
-      link.ssh === null
-        ? null
-        : await connectTo(link)
-            .shell(ask, ASK_MS)
-            .catch(() => null);
-    if (output === null) return false;
-    const [first = '', ...rest] = output.split('\n');
-    for (const line of rest.slice(lines.length)) log(line);
-    [outcome, lines] = [first, rest];
-    return outcome !== 'running';
-  };
-  await until(hasEnded, SCRIPT_MS, POLL_MS);
+  const { lines, outcome } = await followScript(link, directory, log);
   if (outcome === 'separated') return log(`The backup is ${directory}/backup.tar.gz.`);
   const cause = lines.find((line) => line.startsWith('Failed: ')) ?? 'see the log of this step';
   const failures: Readonly<Record<string, string>> = {

@@ -4,6 +4,7 @@ import { messageOf } from '../../../../../agent/core/result.ts';
 import type { PlanAnswers, PlannedHostStep, ProcedurePlan } from '../../../api.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import type { Watch } from '../wait.ts';
+import type { Check } from '../../../api.ts';
 
 export interface StepContext {
   /** Adds a line to the step's output. */
@@ -50,6 +51,11 @@ export interface PreparedProcedure {
   readonly plan: ProcedurePlan;
   /** Rejects with a message that says what failed and in which state the hosts are. */
   run(watch: Watch, answers: PlanAnswers): Promise<void>;
+}
+
+/** A node goes on with the step by itself. An undo would work against it, so none runs. */
+export class OutcomeUnknown extends Error {
+  override readonly name = 'OutcomeUnknown';
 }
 
 export const NO_ANSWERS: PlanAnswers = { confirmed: [], passwords: {} };
@@ -128,6 +134,7 @@ async function runSteps(
     }
   } catch (error) {
     procedure.end();
+    if (error instanceof OutcomeUnknown) undos = [];
     const sentences = [fullSentence(error)];
     for (const undo of undos) {
       await runUncancelled(undo, perform(undo)).catch((failure: unknown) => {
@@ -179,3 +186,9 @@ export const commandStep = (host: TrialHost, { command, id, input, timeoutMs, ti
     for (const line of output.split('\n')) if (line.trim() !== '') context.log(line);
   },
 });
+
+/** One failed check with all reasons, or none. */
+export function failOn(id: string, title: string, reasons: readonly (string | false | null)[]): Check[] {
+  const detail = reasons.filter((reason) => typeof reason === 'string').join(' ');
+  return detail === '' ? [] : [{ id, title, state: 'fail', detail }];
+}

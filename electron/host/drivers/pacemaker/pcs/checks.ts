@@ -4,6 +4,7 @@ import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../../agent/core/counted.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 import { diskTextOf, type HostReading } from '../../../inspect/host-reading.ts';
+import { failOn } from '../../adopted/membership/procedure.ts';
 import { isAtLeast, type PcsHost } from './facts.ts';
 
 export interface NamedNode {
@@ -16,12 +17,6 @@ interface ClusterFiles {
   readonly present: string;
   readonly running: string;
   readonly nodes: readonly { readonly name: string; readonly facts: HostReading }[];
-}
-
-/** One failed check with all reasons, or none. */
-export function failOn(id: string, title: string, reasons: readonly (string | false | null)[]): Check[] {
-  const detail = reasons.filter((reason) => typeof reason === 'string').join(' ');
-  return detail === '' ? [] : [{ id, title, state: 'fail', detail }];
 }
 
 function findVersionProblem({ facts: { hasSystemd, version }, host: { name } }: PcsHost): string | null {

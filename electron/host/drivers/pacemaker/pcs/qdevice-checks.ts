@@ -4,7 +4,8 @@ import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { entryAt } from '../../../../../agent/core/conf/syntax.ts';
 import { isOrAre } from '../../../../../agent/core/counted.ts';
 import type { Check } from '../../../api.ts';
-import { failOn, type NamedNode } from './checks.ts';
+import { failOn } from '../../adopted/membership/procedure.ts';
+import type { NamedNode } from './checks.ts';
 import { isAtLeast, statusOf, type PcsHost } from './facts.ts';
 
 /** pcs removes these options for a QDevice, and does that only while the cluster is stopped. */

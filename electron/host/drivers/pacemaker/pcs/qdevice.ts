@@ -9,14 +9,20 @@ import { backupStep } from '../../adopted/membership/backup.ts';
 import { guardHealth } from '../../adopted/membership/health-guard.ts';
 import type { QDevicePlanners } from '../../adopted/membership/operations.ts';
 import { mergeInstallations } from '../../adopted/membership/packages.ts';
-import { commandStep, prepareProcedure, type HostAction, type HostStep } from '../../adopted/membership/procedure.ts';
+import {
+  commandStep,
+  prepareProcedure,
+  failOn,
+  type HostAction,
+  type HostStep,
+} from '../../adopted/membership/procedure.ts';
 import { compareTolerance } from '../../adopted/membership/tolerance.ts';
 import { checkWatchdogs } from '../../adopted/self-fencing.ts';
 import { absentOf, surveyCluster, whyNotChanged, type Survey } from '../../adopted/survey.ts';
 import type { TrialHost } from '../../adopted/trial/trial-host.ts';
 import { QDEVICE_CERTIFICATES } from '../membership/host-steps.ts';
 import { checkTieBreaker, findClusterSbd } from '../membership/sbd-checks.ts';
-import { checkConf, checkVersions, describeRewrite, failOn, skipOffline } from './checks.ts';
+import { checkConf, checkVersions, describeRewrite, skipOffline } from './checks.ts';
 import { collectNodes, collectServer, listUnreachable, PCS_PACKAGE, planPackages } from './collect.ts';
 import { planServerPackages, QDEVICE_PACKAGE } from './collect.ts';
 import type { PcsHost } from './facts.ts';

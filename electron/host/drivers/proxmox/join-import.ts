@@ -1,0 +1,195 @@
+/** Reads the facts for the import of a joining host's guests, and turns its plan into steps around node-scripts/join-guests.sh. */
+import { describeGuests } from '../../../../agent/core/changes/join/guest-import.ts';
+import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { guestFile } from '../../../../agent/core/firewall/conf/index.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
+import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { JOIN_GUESTS_SHELL, NODE_SHELL, RESERVE_GUESTS_SHELL } from '../../node-scripts/scripts.ts';
+import { checkNoJob, connectTo, newScriptDirectory, runJob, uploadJob } from '../adopted/membership/node-job.ts';
+import type { HostStep } from '../adopted/membership/procedure.ts';
+import { digestOf } from '../adopted/survey.ts';
+import type { TrialHost } from '../adopted/trial/trial-host.ts';
+import { until } from '../adopted/wait.ts';
+import { COMPARED_FILES, MERGED_FILES } from './join-definitions.ts';
+import { planImport, type ImportPlan } from './join-import-plan.ts';
+import { formatVolumeQuestions, isListed, listVolumes, readVolumeList, type GuestVolume } from './join-volumes.ts';
+import { hasFolder, listGuestPaths, readFiles, type GuestFile, type HostState } from './pve-contents.ts';
+import { SETTLE_MS, type Member } from './pvecm-steps.ts';
+
+const VOLUMES_MS = 300_000;
+const RELEASE_MS = 300_000;
+
+/** Proxmox VE reserves the VMID of a new guest in the same way. */
+const formatPlaceholder = (node: string): string => `#Reserved for a guest of ${node}, which is joining.\nlock: create`;
+
+/** An interrupted join may have left its placeholders in the cluster. They do not count as guests. */
+export async function withoutPlaceholders(member: TrialHost, cluster: HostState, names: readonly string[]) {
+  const files = await readFiles(
+    member,
+    listGuestPaths(cluster).filter(({ node }) => names.includes(node)),
+  );
+  const stale = files.flatMap(({ node, path, text }) => (text.trim() === formatPlaceholder(node) ? path : []));
+  return { ...cluster, paths: cluster.paths.filter((path) => !stale.includes(path)) };
+}
+
+interface Request {
+  readonly name: string;
+  readonly host: TrialHost;
+  readonly link: RemoteHost;
+  readonly state: HostState;
+  readonly guests: readonly GuestFile[];
+  readonly member: Member;
+  readonly cluster: HostState;
+}
+
+export interface ImportSteps {
+  /** Runs before anything changes in the cluster. */
+  readonly upload: HostStep;
+  /** Takes the place of "pvecm add". */
+  readonly add: Pick<HostStep, 'command' | 'run' | 'title' | 'outcome'>;
+  readonly verify: HostStep;
+}
+
+export interface GuestImport extends Pick<ImportPlan, 'checks' | 'confirmations' | 'losses'> {
+  /** The files of the host's /etc/pve that this plan accounts for. */
+  readonly handled: readonly string[];
+  planSteps(addCommand: string, memberAddress: string): ImportSteps;
+}
+
+type Files = ReadonlyMap<string, { readonly text: string; readonly digest: string }>;
+
+async function readSide(host: TrialHost, { paths }: HostState, wanted: readonly string[]): Promise<Files> {
+  const existing = wanted.filter((path) => paths.includes(path)).map((path) => ({ path }));
+  return new Map((await readFiles(host, existing)).map((file) => [file.path, file]));
+}
+
+const findVolumes = async (host: TrialHost, volumes: readonly GuestVolume[]) =>
+  readVolumeList(await host.shell(formatVolumeQuestions(volumes), VOLUMES_MS));
+
+/** The two scripts for a member. A failed reservation is released like any other. */
+function formatMemberScripts({ cluster, guests, name }: Request, { texts }: ImportPlan, before: Files) {
+  // shellcheck allow SC2034 placeholder: reserve-guests.sh reads it.
+  const head = `${NODE_SHELL}${RESERVE_GUESTS_SHELL}node=${quote(name)} placeholder=${quote(formatPlaceholder(name))}\n`;
+  const paths = quoteAll(guests.map(({ path }) => path));
+  const write = (action: string, path: string, digest: string, text: string): string => {
+    const file = quote(`/etc/pve/${path}`);
+    return `printf %s ${quote(text)} | with_lock ${file} ${action} ${file} ${quote(digest)}`;
+  };
+  const reserve = [
+    `reserve_guests ${paths}`,
+    ...[...texts].map(([path, text]) => write('swap_file', path, before.get(path)?.digest ?? '', text)),
+  ];
+  const release = [
+    'unlist_node',
+    `release_guests ${paths}`,
+    ...[...texts].map(([path, text]) => write('restore_file', path, digestOf(text), before.get(path)?.text ?? '')),
+    ...(hasFolder(cluster, name) ? [] : ['remove_node_directory']),
+  ];
+  // The shell reads the braces whole before it runs them, so a script that was cut off does nothing.
+  const format = (commands: readonly string[]): string => `${head}{\n${commands.join(' &&\n')}\n} </dev/null 2>&1\n`;
+  return { 'reserve.sh': format(reserve), 'release.sh': format(release) };
+}
+
+function verifyStep({ guests, link, member, name }: Request, { volumes }: ImportPlan): HostStep {
+  const findMissing = async (): Promise<string | null> => {
+    const inCluster = await readFiles(member.host, guests);
+    const changed = inCluster.filter(({ text }) => text.trim() === formatPlaceholder(name)).map(({ vmid }) => vmid);
+    if (changed.length > 0) return `${member.name} does not have the configuration of ${describeGuests(changed)}`;
+    const found = await findVolumes(connectTo(link), volumes);
+    const missing = volumes.filter((volume) => !isListed(found, volume)).map(({ volume }) => volume);
+    return missing.length === 0 ? null : `${name} no longer finds ${listed(missing)}`;
+  };
+  const storages = [...new Set(volumes.flatMap(({ storage }) => storage ?? []))];
+  return {
+    id: `verify-guests-${name}`,
+    title: 'Check the imported guests and each of their volumes',
+    where: name,
+    command: storages.map((id) => `pvesm list ${quote(id)}`).join('\n') || null,
+    ignoresCancel: true,
+    async run({ log }) {
+      await until(SETTLE_MS, findMissing).catch((error: unknown) => {
+        const advice = `No disk was changed. Check "pvesm status" on ${name} before you start these guests.`;
+        throw new Error(`${name} has joined, but ${messageOf(error)}. ${advice}`, { cause: error });
+      });
+      for (const { vmid, volume } of volumes) log(`Guest ${vmid}: ${volume}`);
+    },
+    outcome: () => `Imported ${describeGuests(guests.map(({ vmid }) => vmid))}.`,
+  };
+}
+
+export async function planGuestImport(request: Request): Promise<GuestImport> {
+  const { cluster, guests, host, link, member, name, state } = request;
+  const wanted = ['storage.cfg', ...MERGED_FILES, ...COMPARED_FILES, ...guests.map(({ vmid }) => guestFile(vmid))];
+  const [onHost, inCluster, clusterGuests, found, jobChecks] = await Promise.all([
+    readSide(host, state, wanted),
+    readSide(member.host, cluster, wanted),
+    readFiles(member.host, listGuestPaths(cluster)),
+    findVolumes(host, guests.flatMap(listVolumes)),
+    checkNoJob(host),
+  ]);
+  const textsOf = ({ texts }: HostState, files: Files) =>
+    new Map([...texts, ...[...files].map(([path, { text }]) => [path, text] as const)]);
+  const plan = planImport({
+    node: name,
+    guests,
+    host: textsOf(state, onHost),
+    cluster: textsOf(cluster, inCluster),
+    hostPaths: state.paths,
+    clusterPaths: cluster.paths,
+    clusterGuests,
+    running: state.runningGuests,
+    found,
+  });
+  const toLines = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
+  const compared = [
+    ...guests,
+    ...plan.companions.flatMap((path) => (onHost.has(path) ? { path, digest: onHost.get(path)?.digest } : [])),
+  ];
+  const scripts = formatMemberScripts(request, plan, inCluster);
+  const planSteps: GuestImport['planSteps'] = (addCommand, memberAddress) => {
+    const files = {
+      'job.sh': `${NODE_SHELL}${JOIN_GUESTS_SHELL}`,
+      settings: `member=${quote(member.name)} member_address=${quote(memberAddress)} add_command=${quote(addCommand)}\n`,
+      guests: toLines(guests.map(({ path }) => path)),
+      companions: toLines(plan.companions),
+      checksums: toLines(compared.map(({ digest, path }) => `${digest}  ${path}`)),
+      ...scripts,
+    };
+    const job = { directory: newScriptDirectory('join'), files };
+    let failures: readonly string[] = [];
+    return {
+      upload: {
+        id: `upload-${name}`,
+        title: 'Copy the script that completes or undoes the join without this app',
+        where: name,
+        command: null,
+        run: () => uploadJob(link, job),
+        undo: {
+          id: `undo-reserve-${name}`,
+          title: `Release the VMIDs and storage IDs of ${name}`,
+          where: member.name,
+          command: null,
+          run: () => member.host.shell('sh -s', RELEASE_MS, scripts['release.sh']),
+        },
+      },
+      add: {
+        title: `Join ${name} with pvecm, and import its guests`,
+        command: [
+          `# On ${member.name}: reserve the VMIDs${plan.texts.size === 0 ? '' : `, and extend ${listed([...plan.texts.keys()])}`}`,
+          `(cd /etc/pve && cp --parents ${quoteAll([...plan.companions, ...guests.map(({ path }) => path)])} SAVED && rm ${quoteAll(guests.map(({ path }) => path))})`,
+          addCommand,
+          'cp -r SAVED/. /etc/pve',
+        ].join('\n'),
+        async run({ log }) {
+          failures = await runJob(link, job, log, `${name} is standalone, and has all of its guests.`);
+        },
+        outcome: () => failures.join(' ') || null,
+      },
+      verify: verifyStep(request, plan),
+    };
+  };
+  const { checks, confirmations, losses } = plan;
+  const handled = ['storage.cfg', ...MERGED_FILES, ...plan.companions];
+  return { checks: [...jobChecks, ...checks], confirmations, losses, handled, planSteps };
+}

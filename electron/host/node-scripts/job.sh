@@ -1,0 +1,45 @@
+#!/bin/sh
+# Functions for a job: a script that a systemd unit runs on a node until it has an outcome. It does not need the app, and starts
+# again after a reboot, so each of its steps must be repeatable. Needs node.sh.
+#
+# The job's directory is its first argument. "log" there has its output, and "outcome" is done, undone or stuck.
+dir=$1
+job_unit=ringmaster-job.service
+
+# mark NAME: records progress, and puts all earlier writes on the disk first. pmxcfs does not sync its database by itself.
+mark() {
+  durable /var/lib/pve-cluster/config.db* /var/lib/pve-cluster /etc/corosync/* /etc/corosync /etc
+  find "$dir" -exec sync {} + 2>/dev/null
+  : > "$dir/mark.$1"
+  durable "$dir/mark.$1" "$dir"
+}
+is_marked() { [ -e "$dir/mark.$1" ]; }
+
+remove_unit() {
+  systemctl --quiet --no-reload disable "$job_unit"
+  rm -f "/etc/systemd/system/$job_unit"
+  systemctl daemon-reload
+}
+
+# A job that is stuck keeps its unit, so that the next boot or "systemctl start" continues it.
+finish() {
+  mark "$1"
+  [ "$1" = stuck ] || remove_unit
+  echo "$1" > "$dir/outcome.new" && mv "$dir/outcome.new" "$dir/outcome"
+  durable "$dir/outcome" "$dir"
+  exit 0
+}
+
+begin_job() {
+  cd / || exit 1
+  exec </dev/null >>"$dir/log" 2>&1
+  for outcome in 'done' undone; do ! is_marked "$outcome" || finish "$outcome"; done
+  rm -f "$dir/outcome"
+  ! is_marked begun || echo 'Continuing after an interruption'
+}
+
+# run TITLE COMMAND...
+run() {
+  echo "$1"
+  (shift && "$@") || { echo "Failed: $1"; return 1; }
+}
