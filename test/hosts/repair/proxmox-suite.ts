@@ -7,7 +7,12 @@ import { ProxmoxRig } from '../../fixes/proxmox-rig.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import { findDoubleStarts } from '../run-log.ts';
 
-export function describeProxmoxFixes(title: string, proofs: Parameters<typeof testProofs<ProxmoxRig>>[1]): void {
+/** `addMore` adds tests that run before the reboot. */
+export function describeProxmoxFixes(
+  title: string,
+  proofs: Parameters<typeof testProofs<ProxmoxRig>>[1],
+  addMore?: (getRig: () => ProxmoxRig) => void,
+): void {
   describe(title, { skip: whyNoHosts() }, () => {
     let rig: ProxmoxRig;
 
@@ -26,6 +31,7 @@ export function describeProxmoxFixes(title: string, proofs: Parameters<typeof te
     after(() => rig?.on.remove());
 
     testProofs(() => rig, proofs);
+    addMore?.(() => rig);
 
     test('the fixes last across a reboot of all nodes', () => rig.assertHealthyAfterReboot());
   });
