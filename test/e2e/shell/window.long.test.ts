@@ -42,10 +42,10 @@ test('the first screen offers an existing cluster first, and no page that would 
   await view.screenshot('look/welcome');
   assert.deepEqual(await page.locator('.welcome strong').allInnerTexts(), [
     'Connect to Proxmox VE or Pacemaker',
+    'Try the Proxmox VE demo',
+    'Try the demo',
     'Review without access',
     'Open a corosync.conf',
-    'Try the demo',
-    'Try the Proxmox VE demo',
     'Build a new cluster.',
   ]);
   const pages = await page.getByRole('navigation').locator('.text').allInnerTexts();
