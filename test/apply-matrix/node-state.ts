@@ -73,7 +73,10 @@ export function parseFacts(lines: readonly string[]): Facts {
   return Object.fromEntries(pairs.map(([name = '', value = '']) => [name, value]));
 }
 
-async function readNode({ factsScript, sharedConf }: Target, node: TargetNode): Promise<NodeState> {
+type AskedNode = Pick<TargetNode, 'attempt' | 'name'>;
+type AskedTarget = Pick<Target, 'factsScript' | 'sharedConf'> & { readonly nodes: readonly AskedNode[] };
+
+async function readNode({ factsScript, sharedConf }: AskedTarget, node: AskedNode): Promise<NodeState> {
   const paths = sharedConf === null ? [LOCAL_CONF] : [LOCAL_CONF, sharedConf];
   const patterns = sharedConf === null ? TRIAL_FILES : `${TRIAL_FILES} ${sharedConf}.*`;
   const script = [
@@ -100,12 +103,12 @@ async function readNode({ factsScript, sharedConf }: Target, node: TargetNode): 
   };
 }
 
-export const readNodes = (target: Target): Promise<NodeState[]> =>
+export const readNodes = (target: AskedTarget): Promise<NodeState[]> =>
   Promise.all(target.nodes.map((node) => readNode(target, node)));
 
 /** Resolves to one violation for each node whose Corosync has logged `text`. */
 async function findInLog(
-  nodes: readonly TargetNode[],
+  nodes: readonly AskedNode[],
   sinceMs: number,
   text: string,
   violation: string,
@@ -118,8 +121,8 @@ async function findInLog(
 }
 
 /** Finds nodes whose Corosync started with an outdated config_version. It then exits, but the others may still list it as a member. */
-export const findOutdatedStarts = (nodes: readonly TargetNode[], sinceMs: number): Promise<string[]> =>
+export const findOutdatedStarts = (nodes: readonly AskedNode[], sinceMs: number): Promise<string[]> =>
   findInLog(nodes, sinceMs, 'is different than my config version', 'started with an older config_version');
 
-export const findQuorumLosses = (nodes: readonly TargetNode[], sinceMs: number): Promise<string[]> =>
+export const findQuorumLosses = (nodes: readonly AskedNode[], sinceMs: number): Promise<string[]> =>
   findInLog(nodes, sinceMs, 'within the non-primary component', 'lost quorum');

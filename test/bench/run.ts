@@ -1,4 +1,5 @@
 /** `npm run bench -- NAME`: measures a part of Ringmaster and a comparable program in the same run. Prints figures only: no figure makes it fail. */
+import { benchAddress } from './address.ts';
 import { benchApply } from './apply.ts';
 import { benchDrag } from './drag.ts';
 import { benchEditor } from './editor.ts';
@@ -20,6 +21,7 @@ import { benchWatching } from './watching.ts';
 import { benchWindow } from './window.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
+  address: benchAddress,
   apply: benchApply,
   drag: benchDrag,
   editor: benchEditor,

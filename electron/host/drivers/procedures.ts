@@ -102,8 +102,8 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   },
   addressChange: {
     title: 'Change the address of a network interface',
-    reason: 'The app does not change network interfaces on this type of cluster.',
-    needless: [...AGENT, ...ADOPTED],
+    reason:
+      'The app does not change network interfaces on this type of cluster. Add the new address on the node, and move the link under Configuration.',
   },
   repair: { title: 'Repair a broken cluster' },
   engine: {

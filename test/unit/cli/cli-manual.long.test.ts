@@ -122,7 +122,7 @@ describe('the manual', () => {
   test('is on the servers, except the pages about the app itself', () =>
     assert.deepEqual(
       [...sources.keys()].filter((page) => !page.startsWith('guides/') && manual.programsWith(page).length === 0),
-      ['README.md', 'app.md', 'captures.md', 'demo.md', 'diagram.md', 'hosts.md', 'installing.md'],
+      ['README.md', 'addresses.md', 'app.md', 'captures.md', 'demo.md', 'diagram.md', 'hosts.md', 'installing.md'],
     ));
 
   test('gives --help its examples, notes and exit codes, also those of another page', () => {

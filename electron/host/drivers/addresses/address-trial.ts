@@ -30,6 +30,8 @@ const SILENT_MS = 45_000;
 
 export class AddressTrial {
   readonly nodes: readonly TrialNode[];
+  /** Every node has reported the end of its rollback. */
+  isRolledBack = false;
   readonly #id = randomUUID();
   readonly #fleet: Fleet;
   readonly #cluster: AddressCluster;
@@ -193,6 +195,7 @@ export class AddressTrial {
     };
     const open = states.flatMap(describe);
     if (open.length > 0) throw new Error(open.join(' '));
+    this.isRolledBack = true;
   }
 
   async #stopLease(): Promise<void> {

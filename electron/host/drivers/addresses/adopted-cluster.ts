@@ -4,6 +4,7 @@ import { compareHealth, describeLosses } from '../../../../agent/core/health/bas
 import { derivePromises } from '../../../../agent/core/health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../../../agent/core/health/baseline/timeouts.ts';
 import { USE_REPAIR } from '../../../../agent/core/conf/repair-advice.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { clusterTextOf, diskTextOf } from '../../inspect/host-reading.ts';
@@ -30,7 +31,9 @@ async function readHealth(
   const nodes = await Promise.all(
     members.map(async ({ hostId, name, nodeId, ssh }) => {
       const host = fleet.host(hostId);
-      const facts = await (host.ssh === ssh ? host.observe() : inspectOnce(ssh));
+      const facts = await (host.ssh === ssh ? host.observe() : inspectOnce(ssh)).catch((error: unknown) => {
+        throw new Error(`${name}: ${messageOf(error)}`, { cause: error });
+      });
       return {
         name,
         nodeId,

@@ -5,6 +5,7 @@ import {
   type AddressChangePlan,
 } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
+import { messageOf } from '../../../../agent/core/result.ts';
 import type { AddressChangeRequest, AddressProcedure, Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { startProcedure } from '../adopted/membership/operations.ts';
@@ -53,18 +54,23 @@ async function prepare(
   const blocking = plan.uses.flatMap(({ detail, id, title, verdict }): Check[] =>
     verdict === 'refuses' ? [{ id, title, state: 'fail', detail }] : [],
   );
+  const trial = new AddressTrial(fleet, cluster, plan);
   let signal: AbortSignal | undefined;
   const procedure = prepareProcedure({
     tool: null,
     checks: [...blocking, ...checkHosts(fleet, cluster, plan), ...(await cluster.check(plan))],
     confirmations: plan.uses.some(({ id }) => id === STORAGE_CONFIRMATION.id) ? [STORAGE_CONFIRMATION] : [],
-    steps: listAddressSteps(new AddressTrial(fleet, cluster, plan), cluster, plan, () => signal),
+    steps: listAddressSteps(trial, cluster, plan, () => signal),
   });
   return {
     plan: { ...procedure.plan, uses: plan.uses },
     run(watch, answers) {
       ({ signal } = watch);
-      return procedure.run(watch, answers);
+      return procedure.run(watch, answers).catch((error: unknown) => {
+        throw trial.isRolledBack
+          ? new Error(`${messageOf(error)} The change was rolled back on all nodes.`, { cause: error })
+          : error;
+      });
     },
   };
 }

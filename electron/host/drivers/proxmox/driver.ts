@@ -2,6 +2,8 @@
 import { sanitized } from '../../agent/received.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver } from '../driver.ts';
+import { openAdoptedCluster } from '../addresses/adopted-cluster.ts';
+import { changeAddressesWith } from '../addresses/change-addresses.ts';
 import { adoptedDriver } from '../adopted/driver.ts';
 import { changeQDeviceWith, joinWith, removeWith } from '../adopted/membership/operations.ts';
 import { expectVotesThrough } from '../adopted/operations.ts';
@@ -53,6 +55,7 @@ export const proxmoxDriver: ClusterDriver = {
   leftovers: { leftovers: ({ fleet }, clusterId) => removedNodes(fleet, clusterId), cleanUp },
   creation: proxmoxCreation,
   separation: proxmoxSeparation,
+  addressChange: changeAddressesWith(openAdoptedCluster),
   qdevice: changeQDeviceWith(proxmoxQDevice),
 
   bringBack,

@@ -1,0 +1,53 @@
+/** The cases of the apply matrix for a change of addresses: `CHANGE/FAULT/STEP/VICTIM`. Pure. */
+
+/** `node` and `subnet` are on link 0. `unused` is an address that no link has. */
+const CHANGES = ['node', 'subnet', 'unused', 'add-link'] as const;
+/** `all-rebooted` follows the kept change. `port-blocked` drops Corosync's packets from the new address. */
+const FAULTS = [
+  'none',
+  'all-rebooted',
+  'port-blocked',
+  'cancelled',
+  'app-killed',
+  'node-loses-power',
+  'node-rebooted',
+] as const;
+const AFTER_A_STEP = ['app-killed', 'node-loses-power'] as const;
+
+export interface AddressCase {
+  readonly change: (typeof CHANGES)[number];
+  readonly fault: (typeof FAULTS)[number];
+  /** The fault follows this step. */
+  readonly step: string;
+  /** hp2 is the node that changes. */
+  readonly victim: string;
+}
+
+export function parseCase(text: string): AddressCase {
+  const [first, second = 'none', step = '', victim = 'hp2'] = text.split('/');
+  const change = CHANGES.find((name) => name === first);
+  const fault = FAULTS.find((name) => name === second);
+  if (change === undefined || fault === undefined)
+    throw new Error(
+      `"${text}" is not CHANGE/FAULT/STEP/VICTIM, with one of ${CHANGES.join(', ')} and one of ${FAULTS.join(', ')}.`,
+    );
+  return { change, fault, step, victim };
+}
+
+/** `hasAgent`: our agent moves the link in one step. */
+export function listFaultCases(hasAgent: boolean): string[] {
+  const links = hasAgent ? [] : ['spare-link', 'old-link'];
+  const steps = [
+    'arm',
+    'add-address',
+    'login',
+    ...links,
+    'new-link',
+    'switch',
+    'health',
+    'remove-address',
+    'prove',
+    'keep',
+  ];
+  return steps.flatMap((step) => AFTER_A_STEP.map((fault) => `node/${fault}/${step}`));
+}

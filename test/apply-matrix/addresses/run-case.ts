@@ -1,0 +1,338 @@
+/** Changes addresses through the app under one fault, and checks the result with the nodes' own tools. */
+import assert from 'node:assert/strict';
+import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { until } from '../../../agent/os/wait.ts';
+import type { AddressChangeRequest, OperationView } from '../../../electron/host/api.ts';
+import { freeSubnet } from '../../../electron/lab/namespace/network.ts';
+import { must } from '../../../electron/lab/run.ts';
+import type { Host } from '../../hosts/lab/host.ts';
+import { PRIVATE_NETWORKS } from '../../hosts/lab/rack.ts';
+import { findDoubleStarts, findOutages } from '../../hosts/run-log.ts';
+import { compareFacts, findLeftovers, findRestarts } from '../invariant.ts';
+import { findOutdatedStarts, findQuorumLosses, readNodes, type Facts, type NodeState } from '../node-state.ts';
+import type { AddressTarget } from './address-target.ts';
+import { AppProcess } from './app-process.ts';
+import type { AddressCase } from './cases.ts';
+
+/** A lease, a boot, and the two minutes for which HA of Proxmox VE waits for the lock of a dead node. */
+const SETTLE_MS = 300_000;
+
+/** The timer keeps its report for two minutes unless an app has read it. */
+const READ_REPORT = '[ ! -s /var/lib/ringmaster-trial/outcome ] || touch /var/lib/ringmaster-trial/read';
+
+const NETWORK_FACTS = String.raw`
+ip -o -4 address show scope global | awk '{ all[$2] = all[$2] " " $4 } END { for (nic in all) print "address on " nic "=" substr(all[nic], 2) }'
+echo "gateway=$(ip route show default | awk '{ print $3 }' | xargs)"
+echo "stored=$(cat /etc/network/interfaces /etc/systemd/network/*.network 2>/dev/null | sed -n 's/^\s*[Aa]ddress[ =]\([0-9.]*\).*/\1/p' | sort | xargs)"
+echo "hosts=$(awk '/example.com/ { print $1 }' /etc/hosts | xargs)"
+echo "nodelist=$(sed -n 's/^\s*\(ring._addr\): */\1 /p' /etc/corosync/corosync.conf | sort | xargs)"
+echo "ballot=$(timeout 5 ls /etc/pve | grep ringmaster-address)"`;
+
+const sortWords = (text: string): string => text.split(' ').sort().join(' ');
+
+/** The facts of a node after these replacements of addresses. */
+function replaceAddresses(facts: Facts, replacements: ReadonlyMap<string, string>): Facts {
+  const replace = (value: string): string =>
+    value.replaceAll(/\d+(\.\d+){3}/g, (address) => replacements.get(address) ?? address);
+  return Object.fromEntries(Object.entries(facts).map(([name, value]) => [name, replace(value)]));
+}
+
+export class AddressMatrix {
+  readonly #target: AddressTarget;
+  readonly #settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
+  readonly #log: (line: string) => void;
+  #app: AppProcess;
+  #clusterId = '';
+  #otherNetwork: string | null = null;
+
+  private constructor(target: AddressTarget, log: (line: string) => void) {
+    this.#target = target;
+    this.#log = log;
+    copyFileSync(target.lab.knownHostsFile, join(this.#settings, 'known_hosts'));
+    this.#app = this.#startApp();
+  }
+
+  static async connect(target: AddressTarget, log: (line: string) => void): Promise<AddressMatrix> {
+    const matrix = new AddressMatrix(target, log);
+    const { identityFile } = target.lab;
+    for (const { address, name } of target.hosts)
+      await matrix.#app.call('addHost', { name, address, port: 22, user: 'root', identityFile });
+    return matrix;
+  }
+
+  #startApp(): AppProcess {
+    return new AppProcess(
+      this.#settings,
+      join(this.#settings, 'known_hosts'),
+      this.#target.bundleDirectory ?? this.#settings,
+    );
+  }
+
+  async restartApp(): Promise<void> {
+    await this.#app.kill();
+    this.#app = this.#startApp();
+  }
+
+  /** Nobody is locked out: the app reaches every host at the address in its list. */
+  async #waitForApp(): Promise<void> {
+    let seen = '';
+    const isConnected = async (): Promise<boolean> => {
+      const { clusters, hosts } = await this.#app.call('snapshot');
+      seen = JSON.stringify(hosts.map(({ connection, host }) => [host.address, connection]));
+      this.#clusterId = clusters[0]?.id ?? '';
+      const hasAgents = this.#target.bundleDirectory === null || hosts.every(({ agent }) => agent.kind === 'running');
+      const isWhole = clusters.length === 1 && clusters[0]?.members.every(({ state }) => state === 'member') === true;
+      return (
+        hasAgents &&
+        isWhole &&
+        hosts.every(({ clusterId, connection }) => clusterId !== null && connection.kind === 'connected')
+      );
+    };
+    assert.ok(await until(isConnected, 120_000, 500), `the app does not reach all hosts: ${seen}`);
+  }
+
+  get #nodes() {
+    return this.#target.hosts.map((host) => ({
+      name: host.name,
+      attempt: (script: string) => host.attemptOnConsole(script),
+    }));
+  }
+
+  #read(): Promise<NodeState[]> {
+    const { addressScript, factsScript, sharedConf } = this.#target;
+    return readNodes({
+      nodes: this.#nodes,
+      sharedConf,
+      factsScript: [READ_REPORT, factsScript, NETWORK_FACTS, addressScript].join('\n'),
+    });
+  }
+
+  /** This machine is the gateway of the hosts, so it gets an address in the other subnet too. */
+  async #openOtherNetwork(first: string): Promise<string> {
+    if (this.#otherNetwork !== null) return this.#otherNetwork;
+    const uplink = (await must('ip', ['-o', 'address', 'show', 'to', `${first}.254`])).split(/\s+/)[1] ?? '';
+    this.#otherNetwork = await freeSubnet(uplink.slice(-6));
+    await must('ip', ['address', 'add', `${this.#otherNetwork}.254/24`, 'dev', uplink]);
+    return this.#otherNetwork;
+  }
+
+  /** Each change goes back and forth, so the cases need no reset between them. */
+  async #makeRequest({ change }: AddressCase, before: readonly NodeState[]): Promise<AddressChangeRequest> {
+    const { device, hosts } = this.#target;
+    if (change === 'add-link')
+      return {
+        kind: 'add-link',
+        nodes: hosts.map(({ number }) => ({
+          nodeId: number,
+          device: 'net20',
+          to: `${PRIVATE_NETWORKS.net20}.${number}/24`,
+        })),
+      };
+    const present = before.map(
+      ({ facts }) => facts[`address on ${change === 'unused' ? 'net10' : device}`]?.replace(/\/.*/, '') ?? '',
+    );
+    if (change !== 'subnet') {
+      const from = present[1] ?? '';
+      return {
+        kind: 'change',
+        nodes: [{ nodeId: 2, from, to: from.replace(/\d+$/, (last) => (last === '2' ? '102' : '2')) }],
+        gateway: null,
+      };
+    }
+    const first = hosts[0]?.address.replace(/\.\d+$/, '') ?? '';
+    const network = present[0]?.startsWith(`${first}.`) === true ? await this.#openOtherNetwork(first) : first;
+    const nodes = present.map((from, index) => ({
+      nodeId: index + 1,
+      from,
+      to: `${from.replace(/.*(?=\.)/, network)}/24`,
+    }));
+    return { kind: 'change', nodes, gateway: `${network}.254` };
+  }
+
+  /** Follows the operation until it has ended or has done this step. It runs the commands that the app prints, as a person would. */
+  async #follow(id: string, step: string | null, seen: Set<string>): Promise<OperationView> {
+    for (;;) {
+      const view =
+        (await this.#app.call('snapshot')).operations.find((operation) => operation.id === id) ?? assert.fail();
+      for (const { command, id: stepId, output, state } of view.steps) {
+        if (state === 'waiting' || state === 'skipped' || seen.has(`${stepId} ${state}`)) continue;
+        seen.add(`${stepId} ${state}`);
+        if (state !== 'running') this.#log(`${stepId}: ${state} ${output.join(' | ')}`);
+        if (stepId === 'store' && state === 'running') await this.#runPrinted(command ?? '');
+      }
+      if (view.state !== 'running' || seen.has(`${step} done`)) return view;
+      await new Promise((resolve) => setTimeout(resolve, step === null ? 500 : 100));
+    }
+  }
+
+  async #runPrinted(command: string): Promise<void> {
+    for (const part of (command.startsWith('# ') ? command : `# hp2\n${command}`).split(/^# /m).slice(1)) {
+      const host = this.#host(part.slice(0, part.indexOf('\n')));
+      if (host.isOn) await host.runOnConsole(`set -e\n# ${part}`);
+    }
+  }
+
+  #host(name: string): Host {
+    return this.#target.hosts.find((host) => host.name === name) ?? assert.fail(`there is no host ${name}`);
+  }
+
+  async #runWithFault({ fault, step, victim }: AddressCase, request: AddressChangeRequest): Promise<OperationView> {
+    const target = this.#target;
+    const plan = await this.#app.call('planAddressChange', this.#clusterId, request);
+    this.#log(`planned: ${[...plan.uses, ...plan.checks].map(({ detail }) => detail).join(' | ')}`);
+    assert.ok(step === '' || plan.steps.some(({ id }) => id === step), `the plan has no step ${step}`);
+    const rule = `ip saddr ${request.nodes[0]?.to.replace(/\/.*/, '')} meta l4proto udp drop`;
+    if (fault === 'port-blocked')
+      await this.#host('hp3').runOnConsole(
+        `nft 'table inet matrix { chain input { type filter hook input priority 0; ${rule}; }; }'`,
+      );
+    const { operation } = await this.#app.call('changeAddresses', this.#clusterId, request, {
+      confirmed: [],
+      passwords: {},
+    });
+    const seen = new Set<string>();
+    const reached = await this.#follow(operation, step === '' ? null : step, seen);
+    if (fault === 'port-blocked') await this.#host('hp3').runOnConsole('nft delete table inet matrix');
+    if (step === '') return reached;
+    assert.ok(seen.has(`${step} done`), `the change has ended before the fault: ${JSON.stringify(reached.error)}`);
+    this.#log(`fault: ${fault}`);
+    if (fault === 'app-killed') await this.#app.kill();
+    else if (fault === 'cancelled') await this.#app.call('cancel', operation);
+    else await target.setPower(this.#host(victim), false);
+    if (fault === 'node-rebooted') await target.setPower(this.#host(victim), true);
+    const ended =
+      fault === 'app-killed'
+        ? reached
+        : await this.#follow(operation, fault === 'node-loses-power' ? 'finish' : null, seen);
+    if (fault === 'node-loses-power') await target.setPower(this.#host(victim), true);
+    // A person still has the plan with the commands.
+    const printed = plan.steps.find(({ id }) => id === 'store')?.command ?? null;
+    if (printed !== null && seen.has('keep done') && !seen.has('store done')) await this.#runPrinted(printed);
+    return ended;
+  }
+
+  #expectFacts(before: readonly NodeState[], request: AddressChangeRequest, isKept: boolean): Facts[] {
+    return before.map(({ facts }, index) => {
+      if (!isKept) return facts;
+      if (request.kind === 'change') {
+        const replacements = new Map(request.nodes.map(({ from, to }) => [from, to.replace(/\/.*/, '')]));
+        if (request.gateway !== null) replacements.set(facts['gateway'] ?? '', request.gateway);
+        return replaceAddresses(facts, replacements);
+      }
+      const own = `${PRIVATE_NETWORKS.net20}.${index + 1}`;
+      const added = request.nodes.map(({ to }) => `ring1_addr ${to.replace(/\/.*/, '')}`).join(' ');
+      return {
+        ...facts,
+        'address on net20': `${own}/24`,
+        stored: `${facts['stored']} ${own}`,
+        nodelist: `${facts['nodelist']} ${added}`,
+        ...(facts['link 0'] !== undefined && { 'link 1': facts['link 0'], ports: '5405 5406' }),
+      };
+    });
+  }
+
+  async #waitForFacts(expected: readonly Facts[]): Promise<NodeState[]> {
+    const sorted = (facts: Facts): Facts => ({
+      ...facts,
+      stored: sortWords(facts['stored'] ?? ''),
+      nodelist: sortWords(facts['nodelist'] ?? ''),
+    });
+    let nodes: NodeState[] = [];
+    let violations: string[] = [];
+    const isSettled = async (): Promise<boolean> => {
+      nodes = await this.#read();
+      const now = nodes.flatMap((node, index) => {
+        const absent = Object.fromEntries(Object.keys(node.facts).map((fact) => [fact, '']));
+        return compareFacts({ ...node, facts: sorted(node.facts) }, sorted({ ...absent, ...expected[index] }));
+      });
+      if (new Set(nodes.flatMap(({ files }) => files.map(({ text }) => text))).size > 1)
+        now.push('the copies of corosync.conf differ');
+      if (new Set(nodes.map(({ configVersion }) => configVersion)).size > 1)
+        now.push('the nodes run different versions');
+      now.push(...findLeftovers(nodes));
+      if (now.join() !== violations.join()) this.#log(`waiting: ${now.length} differences, first: ${now[0] ?? 'none'}`);
+      violations = now;
+      return violations.length === 0;
+    };
+    await until(isSettled, SETTLE_MS, 4000);
+    assert.deepEqual(violations, []);
+    return nodes;
+  }
+
+  /** Resolves to the outcome, and to the seconds from the plan to the end of the operation. */
+  async run(testCase: AddressCase): Promise<{ isKept: boolean; seconds: number }> {
+    const { fault, step, victim } = testCase;
+    const target = this.#target;
+    await this.#waitForApp();
+    const before = await this.#read();
+    const request = await this.#makeRequest(testCase, before);
+    const earlierResets = target.listResets().length;
+    const startedMs = Date.now();
+    const view = await this.#runWithFault(testCase, request);
+    const seconds = (Date.now() - startedMs) / 1000;
+    this.#log(`the operation is ${view.state}: ${JSON.stringify(view.error ?? view.result)}`);
+
+    const isUndisturbed = fault === 'none' || fault === 'all-rebooted';
+    if (isUndisturbed) assert.equal(view.state, 'done');
+    // The fault follows "prove" so closely that the nodes may have voted, or not. Either way all must agree.
+    const isKept =
+      isUndisturbed || step === 'keep' || step === 'finish' || (step === 'prove' && (await this.#wasKept()));
+    const expected = this.#expectFacts(before, request, isKept);
+    const after = await this.#waitForFacts(expected);
+    const areRunning = async (): Promise<boolean> => {
+      const open = (await target.lab.readRuns()).filter(({ endMs }) => endMs === null);
+      return target.workloads.every((workload) => open.some(({ id }) => id === workload));
+    };
+    assert.ok(await until(areRunning, SETTLE_MS, 1000), 'a guest or resource has not started again');
+    const hit = fault.startsWith('node-') ? [victim] : [];
+    const others = this.#nodes.filter(({ name }) => !hit.includes(name));
+    const runs = await target.lab.readRuns();
+    const outages = target.workloads.flatMap((id) => findOutages(runs, id, startedMs, Date.now()));
+    assert.deepEqual(
+      [
+        ...findRestarts(after, before, hit),
+        ...(await findQuorumLosses(others, startedMs + 1000)),
+        ...(await findOutdatedStarts(this.#nodes, startedMs)),
+        ...target
+          .listResets()
+          .slice(earlierResets)
+          .flatMap((name) => (hit.includes(name) ? [] : `${name} was reset`)),
+        ...outages.flatMap(({ node }) => (hit.includes(node ?? '') ? [] : `a guest or resource stopped on ${node}`)),
+        ...findDoubleStarts(runs).flatMap(([{ id }]) => (target.workloads.includes(id) ? `${id} ran twice` : [])),
+      ],
+      [],
+    );
+    if (fault === 'all-rebooted') {
+      await Promise.all(target.hosts.map((host) => target.setPower(host, false)));
+      await Promise.all(target.hosts.map((host) => target.setPower(host, true)));
+      await this.#waitForFacts(expected);
+    }
+    if (fault === 'app-killed') await this.restartApp();
+    await this.#waitForApp();
+    return { isKept, seconds };
+  }
+
+  async #wasKept(): Promise<boolean> {
+    let line = '';
+    const hasEnded = async (): Promise<boolean> => {
+      line = (
+        await this.#host('hp1').attemptOnConsole(
+          'cat /var/lib/ringmaster-trial/decided || journalctl -t ringmaster -o cat | tail -n 1',
+        )
+      ).stdout;
+      return (
+        (await this.#host('hp1').attemptOnConsole('cd /var/lib/ringmaster-trial && test ! -e decided')).code !== 0 &&
+        line !== ''
+      );
+    };
+    await until(hasEnded, SETTLE_MS, 2000);
+    return /confirmed|were kept/.test(line);
+  }
+
+  async close(): Promise<void> {
+    await this.#app.kill();
+    rmSync(this.#settings, { recursive: true, force: true, maxRetries: 3 });
+  }
+}

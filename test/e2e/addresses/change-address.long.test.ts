@@ -1,0 +1,90 @@
+/** The dialog for new addresses, with the real plan on invented nodes. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { contains } from '../../../agent/core/changes/addresses/cidr.ts';
+import type { AddressChangeRequest, BackendApi } from '../../../electron/host/api.ts';
+import { inventCluster, mustPlan } from '../../unit/addresses/invented-nodes.ts';
+import { openPage, type OpenPage } from '../app.ts';
+import { snapshotOfType } from '../invented-types.ts';
+import { serveInvented } from '../serve-invented.ts';
+
+const cluster = inventCluster(['file 10.0.0.2 /etc/pve/firewall/cluster.fw']);
+const started: AddressChangeRequest[] = [];
+
+const calls: Partial<BackendApi> = {
+  nodeInterfaces: async () =>
+    cluster.nodes.map(({ name, network, nodeId }) => ({
+      nodeId,
+      name,
+      freeNics: ['eno3'],
+      addresses: network.addresses.map((own) =>
+        contains(own, '10.0.0.254')
+          ? { ...own, link: 0, gateway: '10.0.0.254' }
+          : { ...own, link: null, gateway: null },
+      ),
+    })),
+  async planAddressChange(_, request) {
+    const steps = [{ id: 'add-address', title: 'Add the new address', where: 'pve2', command: null }];
+    const { uses } = mustPlan(cluster, request);
+    return { tool: null, checks: [], steps, losses: [], tolerance: null, confirmations: [], passwords: [], uses };
+  },
+  async changeAddresses(_, request) {
+    started.push(request);
+    return { operation: 'change' };
+  },
+};
+
+let served: Awaited<ReturnType<typeof serveInvented>>;
+let view: OpenPage;
+before(async () => {
+  served = await serveInvented(snapshotOfType('proxmox'));
+  Object.assign(served.api, calls);
+  view = await openPage(served.address());
+  view.page.setDefaultTimeout(30_000);
+});
+after(async () => {
+  await view?.close();
+  await served?.close();
+});
+
+async function reviewAndStart(picture: string): Promise<AddressChangeRequest | undefined> {
+  const { page } = view;
+  await view.screenshot(`${picture}-form`);
+  await page.getByTestId('review-address-change').click();
+  await page.getByTestId('dependent-answers').waitFor();
+  await view.screenshot(`${picture}-plan`);
+  await page.getByTestId('start-address-change').click();
+  await page.getByTestId('change-address-dialog').waitFor({ state: 'detached' });
+  return started.at(-1);
+}
+
+test('the menu of a node changes its address, and a refusal keeps the form', async () => {
+  const { page } = view;
+  await page.locator('[data-node="2"]').first().click({ button: 'right' });
+  await page.getByTestId('menu-change-address').click();
+  await page.getByLabel('New address of pve2').fill('10.0.0.3');
+  await page.getByTestId('review-address-change').click();
+  assert.match((await page.getByTestId('address-refused').textContent()) ?? '', /pve3 already has 10.0.0.3/);
+  await page.getByLabel('New address of pve2').fill('10.0.0.102');
+  assert.deepEqual((await reviewAndStart('address'))?.nodes, [{ nodeId: 2, from: '10.0.0.2', to: '10.0.0.102' }]);
+});
+
+test('a new subnet fills in all addresses and the gateway', async () => {
+  const { page } = view;
+  await page.getByTestId('open-palette').click();
+  await page.getByRole('combobox', { name: 'Search or run a command' }).fill('Change subnet of link 0');
+  await page.getByRole('option').filter({ hasText: 'Change subnet of link 0' }).first().click();
+  await page.getByTestId('new-subnet').fill('10.9.0.0/24');
+  const nodes = [1, 2, 3].map((nodeId) => ({ nodeId, from: `10.0.0.${nodeId}`, to: `10.9.0.${nodeId}/24` }));
+  assert.deepEqual(await reviewAndStart('subnet'), { kind: 'change', nodes, gateway: '10.9.0.254' });
+});
+
+test('Add link gives free interfaces their addresses', async () => {
+  const { page } = view;
+  await page.evaluate("location.hash = '#/configuration'");
+  await page.getByRole('button', { name: 'Add link' }).first().click();
+  await page.getByTestId('assign-nics').click();
+  await page.getByTestId('new-subnet').fill('10.5.0.0/24');
+  const nodes = [1, 2, 3].map((nodeId) => ({ nodeId, device: 'eno3', to: `10.5.0.${nodeId}/24` }));
+  assert.deepEqual(await reviewAndStart('new-link'), { kind: 'add-link', nodes });
+});

@@ -1,0 +1,4 @@
+import { describeAddressMatrix } from '../../apply-matrix/addresses/suite.ts';
+import { openProxmox } from './targets.ts';
+
+describeAddressMatrix('proxmox', openProxmox);
