@@ -1,6 +1,8 @@
 /** The drivers of clusters that run Corosync with Pacemaker, or alone. */
 import { askFailureForecast, askForecast } from '../../inspect/ask-forecast.ts';
 import type { ClusterDriver } from '../driver.ts';
+import { openAdoptedCluster } from '../addresses/adopted-cluster.ts';
+import { changeAddressesWith } from '../addresses/change-addresses.ts';
 import { adoptedDriver } from '../adopted/driver.ts';
 import { membersOf } from '../adopted/members.ts';
 import { changeQDeviceWith, joinWith, removeWith } from '../adopted/membership/operations.ts';
@@ -57,6 +59,7 @@ export const pacemakerDriver: ClusterDriver = {
 export const pcsDriver: ClusterDriver = {
   ...pacemakerDriver,
   type: 'pcs',
+  addressChange: changeAddressesWith(openAdoptedCluster),
   qdevice: changeQDeviceWith(pcsQDevicePlanners),
 };
 

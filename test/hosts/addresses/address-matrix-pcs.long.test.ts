@@ -1,0 +1,4 @@
+import { describeAddressMatrix } from '../../apply-matrix/addresses/suite.ts';
+import { openPcs } from './targets.ts';
+
+describeAddressMatrix('pcs', openPcs);
