@@ -181,6 +181,7 @@ export type OperationKind =
   | 'download-image'
   | 'keep-running'
   | 'wake-node'
+  | 'finish-change'
   | 'install-agent'
   | 'upgrade-agents'
   | 'uninstall-agent';

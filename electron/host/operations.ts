@@ -75,6 +75,7 @@ const EFFECTS: Readonly<Record<OperationKind, readonly ChangeEffect[]>> = {
   'live-change': CHANGES_MEMBERS,
   'apply-conf': ['files', 'ha'],
   'keep-running': ['ha'],
+  'finish-change': ['files'],
   'wake-node': [],
   'create-bridge': [],
   'apply-firewall': [],

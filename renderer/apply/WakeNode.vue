@@ -33,7 +33,10 @@ const wake = (): Promise<boolean> =>
     <template v-if="isWaiting">Waiting for {{ member.name }} to boot and rejoin.</template>
     <template v-else>
       {{ member.name }} is off on purpose.
-      {{ error ?? (plan?.kind === 'missing' ? `${plan.reason} Or power it on by hand.` : 'You can wake it first.') }}
+      {{
+        error ??
+        (plan?.kind === 'missing' ? `${plan.reason} You can also power it on by hand.` : 'You can wake it first.')
+      }}
     </template>
     <template #action>
       <Button size="s" :busy="isWaiting || call.busy.value" data-testid="wake-node" @click="wake()">

@@ -11,6 +11,7 @@ const toKnownMember = (member: ClusterMember): KnownMember => ({
   votes: member.votes,
   state: member.state,
   ...(isCutOff(member) && { isCutOff: true }),
+  ...(member.offMark?.isOff === true && { isOff: true }),
   guests: member.guests,
   links: member.links.map(({ link, peers }) => ({
     link,

@@ -16,6 +16,8 @@ export interface KnownMember {
   readonly state: 'member' | 'absent';
   /** It is absent, but runs in another partition. */
   readonly isCutOff?: boolean;
+  /** It is off on purpose. The plan of an apply decides whether it could return (refusals/off-nodes.ts). */
+  readonly isOff?: boolean;
   /** The number of its guests. */
   readonly guests?: number | null;
   /** Its links to the others. A peer that is not listed is reached. */

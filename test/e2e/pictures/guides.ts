@@ -84,6 +84,19 @@ export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
     await scene.capture();
     await scene.page.keyboard.press('Escape');
   },
+  async 'off-node'({ capture, demo, page }) {
+    await demo.api.labKill('demo3');
+    await page.locator('[data-testid="node-demo3"][data-status="offline"]').click({ button: 'right' });
+    await page.getByRole('menuitem', { name: 'Mark as off on purpose…' }).click();
+    await click(page, 'Mark as off');
+    await page.locator('[data-testid="node-demo3"][data-status="off"]').waitFor();
+    await page.getByTestId('cluster-trouble').waitFor({ state: 'detached' });
+    await capture();
+    await demo.api.labStart('demo3');
+    await demo.waitFor('the end of the mark', () =>
+      demo.cluster().members.every(({ offMark }) => offMark === undefined),
+    );
+  },
   async 'token-timeout'(scene) {
     const { page } = scene;
     await open(scene, 'Configuration');

@@ -8,6 +8,7 @@ import { statusOf } from '../../../agent/core/health/observation/observation.ts'
 import { findMissedChanges, noteVersions } from '../../../electron/host/drivers/adopted/missed-changes.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
+import { assess, read } from '../health/proxmox-scenes.ts';
 import { conf, digest, facts, NAMES, recorded, said } from './recorded-cluster.ts';
 
 test('the plan says how to bring an offline node back, and a finding says so until it is back, also after restarts', (t) => {
@@ -39,6 +40,37 @@ test('the plan says how to bring an offline node back, and a finding says so unt
   assert.match(found?.remedy?.text ?? '', copy);
   noteVersions(history(), facts('db3', { conf: said(plan.value.text) }));
   assert.deepEqual(findMissedChanges(history(), cluster, [changed]), []);
+});
+
+test('Proxmox VE takes an edit without a node only if that is marked as off, and the online nodes have the fix', () => {
+  const status = statusOf(facts('db1').observation) ?? assert.fail();
+  const members = status.members.map((node) => (node.nodeId === 3 ? { ...node, state: 'absent' as const } : node));
+  const [, , db3 = assert.fail()] = assess(read(() => ({}))).members;
+  const edit = { text: setValue(conf, 'totem', 'token', '5000'), baseDigest: digest(conf), editedMs: null };
+  const plan = (packages: readonly string[], version: number | null): string => {
+    const nodes = packages.map((installed, index) => {
+      const name = `db${index + 1}`;
+      return {
+        name,
+        nodeId: index + 1,
+        facts: facts(name, { packages: said(`corosync ${installed} install ok installed\n`) }),
+      };
+    });
+    const off = version === null ? [] : [{ ...db3, offMark: { isOff: true, objection: null, sinceMs: 0, version } }];
+    const planned = planAdopted(
+      { manager: 'proxmox', nodes, off, present: conf, status: { ...status, members } },
+      edit,
+      [],
+      digest,
+    );
+    return planned.ok ? (planned.value.nodes[2]?.effect ?? '') : planned.error;
+  };
+  const fixed = '3.1.10-pve3';
+  assert.match(plan([fixed, fixed], 1), /^is off on purpose/);
+  assert.match(plan([fixed, fixed], null), /db3 is offline and could not rejoin.*mark it/);
+  assert.match(plan([fixed, '3.1.10-pve2'], 1), /ghost member.*db2 is not known to have it\. Start db3/);
+  assert.match(plan([fixed], 1), /db2 is not known to have it/);
+  assert.match(plan([fixed, fixed], 0), /its corosync\.conf is unknown/);
 });
 
 test('hosts that disagree do not make the history grow with each inspection', (t) => {

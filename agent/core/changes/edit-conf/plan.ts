@@ -105,6 +105,8 @@ export interface Known {
   readonly hasTree?: boolean;
   readonly watchdog?: ConfFacts['watchdog'];
   readonly fencing?: ConfFacts['fencing'];
+  /** The IDs of the nodes that are off on purpose. The caller checks that they can return. */
+  readonly off?: readonly number[];
 }
 
 export interface Wanted extends PlanRequest {
@@ -174,14 +176,14 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   });
 }
 
-function confFactsOf({ fencing, hasTree, pacemaker = false, proxmox = false, status, watchdog }: Known) {
+function confFactsOf({ fencing, hasTree, off = [], pacemaker = false, proxmox = false, status, watchdog }: Known) {
   const dialect = dialectOfEngine(status.engine);
   return {
     dialect,
     hasTree: !proxmox && hasTree !== false,
     pacemaker,
     proxmox,
-    ring: status,
+    ring: { ...status, members: status.members.map((member) => ({ ...member, isOff: off.includes(member.nodeId) })) },
     watchdog,
     fencing,
   } as const;

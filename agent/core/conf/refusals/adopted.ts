@@ -11,7 +11,7 @@ export const couldNotReturn = (names: string, count: number): string =>
 
 /** Corosync exits on a node whose file is older than that of the others (seen with 3.1.7). */
 export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmox, ring } }) => {
-  const away = ring?.members.filter(({ state }) => state === 'absent') ?? [];
+  const away = ring?.members.filter(({ isOff, state }) => state === 'absent' && isOff !== true) ?? [];
   if (proxmox !== true || away.length === 0) return null;
   const findAddresses = (conf: typeof before, id: number) =>
     model(conf).nodelist.find(({ nodeId }) => nodeId === id)?.addresses ?? [];
@@ -24,7 +24,7 @@ export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmo
     nodes.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
   const reason =
     moved.length === 0
-      ? couldNotReturn(listNames(away), away.length)
+      ? `${couldNotReturn(listNames(away), away.length)} If a node is off on purpose, mark it so in its menu: the app then allows the changes that it can finish later.`
       : `Applying a file cannot change the address of an offline node (${listNames(moved)}): the node would not receive the new file. ${USE_REPAIR} By hand: ${CHANGE_ADDRESS_ON_PROXMOX}`;
   return { rule: 'proxmox-node-away', reason, causes: [] };
 };

@@ -17,6 +17,7 @@ import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import type { DriverContext } from '../driver.ts';
 import { isApplyingConf } from '../follow-trial.ts';
+import { listOffMembers } from '../off-nodes/check-change.ts';
 import type { Fencing } from './active-ha.ts';
 import { askFencing, withSbd } from './fencing.ts';
 import { nextVersionOf, planAdopted } from './plan.ts';
@@ -96,7 +97,10 @@ export async function planAdoptedConf(
   const machines = await machinesOf(fleet, clusterId, [
     ...new Set([wanted.text, survey.running].flatMap((text) => namesToResolve(parse(text)))),
   ]);
-  const plan = planAdopted({ ...survey, machines }, { ...wanted, editedMs: null }, records, digestOf);
+  // The survey has just read the nodes again. The demo does not simulate the update of a node that returns.
+  const off =
+    survey.view.simulated === true || survey.manager !== 'proxmox' ? [] : listOffMembers(fleet.cluster(clusterId));
+  const plan = planAdopted({ ...survey, machines, off }, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
   const step = stepOf(survey, plan.value);
   const timers = checkTimers(survey, step);

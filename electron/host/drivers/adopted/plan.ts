@@ -8,7 +8,7 @@ import {
 } from '../../../../agent/core/changes/edit-conf/plan.ts';
 import { waitingEdits, whyNoReload } from '../../../../agent/core/changes/edit-conf/waiting-edits.ts';
 import { versionOf } from '../../../../agent/core/conf/read-model.ts';
-import { warnOfOfflineNodes } from '../../../../agent/core/health/cluster/missed-change.ts';
+import { hasGhostMemberBug, warnOfOfflineNodes } from '../../../../agent/core/health/cluster/missed-change.ts';
 import { statusOf } from '../../../../agent/core/health/observation/observation.ts';
 import {
   addressesOf,
@@ -27,8 +27,9 @@ import { whyLastLinkLost } from '../../../../agent/core/rollout/links.ts';
 import { findDrift } from '../../../../agent/core/conf/running-conf.ts';
 import { pmxcfsVersionOf } from '../../../../agent/core/conf/pmxcfs-version.ts';
 import { err, ok, type Result } from '../../../../agent/core/result.ts';
-import type { AdoptedManager, ApplyPlan, ClusterState } from '../../api.ts';
+import type { AdoptedManager, ApplyPlan, ClusterMember, ClusterState } from '../../api.ts';
 import { runningKeysWithSecret, clusterTextOf, diskTextOf, type HostReading } from '../../inspect/host-reading.ts';
+import { whyOffMembersRefuse } from '../off-nodes/check-change.ts';
 
 export interface PlanSurvey {
   readonly manager: AdoptedManager;
@@ -40,6 +41,8 @@ export interface PlanSurvey {
   readonly view?: Pick<ClusterState, 'fencing' | 'watchdog'>;
   /** Without them only the addresses of the nodes are known. */
   readonly machines?: readonly Machine[];
+  /** The members that are off on purpose. Only a procedure whose change finish-change.ts can complete passes them. */
+  readonly off?: readonly ClusterMember[];
 }
 
 /** The plan, or why it cannot be done: ready for a person. `digest` gives SHA-256 in hexadecimal. */
@@ -49,7 +52,7 @@ export function planAdopted(
   history: readonly PastApply[],
   digest: (text: string) => string,
 ): Result<ApplyPlan, string> {
-  const { manager, nodes, status, present, running = present } = survey;
+  const { manager, nodes, off = [], status, present, running = present } = survey;
   const facts = factsOf(nodes, digest);
   const proxmox = manager === 'proxmox';
   const { fencing, watchdog } = survey.view ?? {};
@@ -66,6 +69,7 @@ export function planAdopted(
       hasTree: proxmox,
       watchdog,
       fencing,
+      off: off.map(({ nodeId }) => nodeId),
     },
     wanted,
   );
@@ -84,6 +88,15 @@ export function planAdopted(
   });
   if (!planned.ok) return planned;
   const { method, text } = planned.value;
+  const unsafe = whyOffMembersRefuse(off, {
+    dialect: 'corosync3',
+    history,
+    members: status.members,
+    running,
+    text,
+    unfixed: listUnfixed(survey),
+  });
+  if (unsafe !== null) return err(unsafe);
   const statuses = nodes.flatMap((node) => statusOf(node.facts.observation) ?? []);
   const refusal = method === 'reload' ? whyLastLinkLost(running, text, statuses) : whyNotRestarted(survey);
   if (refusal !== null) return err(refusal);
@@ -91,25 +104,42 @@ export function planAdopted(
     ...planned.value.warnings,
     ...(running === present ? [] : [describeFileOnDisk(survey, facts)]),
     ...describeOfflineNodes(survey, text),
+    ...off.flatMap(({ hostId, name }) =>
+      hostId === null ? `${name} is not in the list of hosts. Add it, so that the app can give it the new file.` : [],
+    ),
     ...ofManager(manager, planned.value, nodes),
   ];
   const [oldName, newName] = [running, text].map((conf) => model(parse(conf)).totem.clusterName);
   if (proxmox && oldName !== newName)
     warnings.push('According to the Proxmox VE documentation, a cluster cannot be renamed after it is created.');
+  const kept = model(parse(text)).nodelist.map(({ nodeId }) => nodeId);
   const nodesOf = planned.value.nodes.map((node) =>
-    node.state === 'absent' && manager !== 'proxmox'
-      ? { ...node, effect: 'is offline and keeps its old file. Copy the new file there before Corosync starts.' }
-      : node,
+    off.some(({ nodeId }) => nodeId === node.nodeId) && kept.includes(node.nodeId)
+      ? { ...node, effect: 'is off on purpose. This app gives it the file when both are running.' }
+      : node.state === 'absent' && manager !== 'proxmox'
+        ? { ...node, effect: 'is offline and keeps its old file. Copy the new file there before Corosync starts.' }
+        : node,
   );
   return ok({ ...planned.value, warnings, nodes: nodesOf });
 }
 
+/** The version of Corosync is unknown on a member to which the app has no connection. */
+const listUnfixed = ({ nodes, status }: PlanSurvey): string[] =>
+  status.members.flatMap((member) => {
+    const host = nodes.find(({ nodeId }) => nodeId === member.nodeId)?.facts.observation;
+    const installed = host === undefined ? null : packageOf(host, 'corosync');
+    return member.state === 'member' && hasGhostMemberBug(installed) ? nameOrId(member) : [];
+  });
+
 export function describeOfflineNodes(
-  { manager, nodes, present, running = present, status }: PlanSurvey,
+  { manager, nodes, off = [], present, running = present, status }: PlanSurvey,
   conf: string,
 ): string[] {
   const kept = model(parse(conf)).nodelist.map(({ nodeId }) => nodeId);
-  const names = status.members.filter(({ nodeId, state }) => state === 'absent' && kept.includes(nodeId)).map(nameOrId);
+  const isOff = (id: number): boolean => off.some(({ nodeId }) => nodeId === id);
+  const names = status.members
+    .filter(({ nodeId, state }) => state === 'absent' && kept.includes(nodeId) && !isOff(nodeId))
+    .map(nameOrId);
   const online = nodes
     .filter(({ facts }) => runsCorosync(facts.observation))
     .map(({ facts, nodeId }) => ({ nodeId, corosyncPackage: packageOf(facts.observation, 'corosync') }));

@@ -12,6 +12,7 @@ import { machinesOf } from '../../fleet/machines.ts';
 import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial, isApplyingConf } from '../follow-trial.ts';
+import { listOffMembers, whyOffMembersRefuse } from '../off-nodes/check-change.ts';
 import { agentOn, cancellable, memberOf } from './members.ts';
 
 /** In a cluster with mixed releases, prefers a quorate member whose agent takes a baseline and compares with it. */
@@ -111,6 +112,19 @@ async function planOnMember(
   return held.value;
 }
 
+/** Our agent asks the others for their version before it starts Corosync, so it leaves no ghost member. */
+async function checkOffMembers(fleet: Fleet, clusterId: string, text: string): Promise<void> {
+  const cluster = fleet.cluster(clusterId);
+  const off = listOffMembers(cluster);
+  if (off.length === 0) return;
+  const member = verifyingMember(fleet, clusterId);
+  const [{ tree }, history] = await Promise.all([member.readConf(), member.confHistory()]);
+  const { engine, members } = cluster;
+  const change = { dialect: dialectOfEngine(engine), history, members, running: tree?.text ?? '', text, unfixed: [] };
+  const reason = whyOffMembersRefuse(off, change);
+  if (reason !== null) throw new Error(reason);
+}
+
 /** Plans the change, and tests the links that it adds or changes. */
 export async function planConf(
   context: DriverContext,
@@ -120,6 +134,7 @@ export async function planConf(
 ): Promise<ConfPlan> {
   const { fleet } = context;
   const plan = await planOnMember(context, clusterId, text, baseDigest);
+  await checkOffMembers(fleet, clusterId, plan.text);
   const { members, simulated } = fleet.cluster(clusterId);
   if (simulated === true) return plan;
   const running = (await verifyingMember(fleet, clusterId).readConf()).tree?.text ?? plan.text;
@@ -146,6 +161,7 @@ export function applyConf(context: DriverContext, clusterId: string, request: Ap
       clusterId,
     },
     async (running) => {
+      await checkOffMembers(fleet, clusterId, request.text);
       const [earlier] = await history();
       await cancellable(running, [member], () => member.applyConf(running.id, { ...request, author: author() }));
       void followTrial(context, clusterId, running.id, ended, earlier?.id ?? null);
