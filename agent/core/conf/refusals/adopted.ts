@@ -68,7 +68,7 @@ export const renamesProxmoxNode: RefusalRule = ({ before, after, changes, facts 
 };
 
 export const PROXMOX_RENAME =
-  'Proxmox VE identifies a node by its host name. Remove the node, rename the host, and join it again.';
+  'Proxmox VE identifies a node by its host name. Choose "Rename…" in the menu of the node on the running cluster.';
 export const PACEMAKER_RENAME =
   'Pacemaker would treat the renamed node as a new node, and existing constraints and fence devices would not apply to it. Remove the node, rename the host, and join it again.';
 

@@ -7,6 +7,7 @@ import { changeAddressesWith } from '../addresses/change-addresses.ts';
 import { adoptedDriver } from '../adopted/driver.ts';
 import { changeQDeviceWith, joinWith, removeWith } from '../adopted/membership/operations.ts';
 import { expectVotesThrough } from '../adopted/operations.ts';
+import { renameWith } from '../adopted/rename.ts';
 import { AdoptedEdge } from '../adopted/rolling/edge.ts';
 import { standbyThrough } from '../adopted/standby.ts';
 import { bringBack } from './bring-back.ts';
@@ -25,6 +26,7 @@ import { readGuestsPage, readHaPage } from './pages.ts';
 import { proxmoxQDevice } from './qdevice.ts';
 import { recoverGuests } from './recover-guests.ts';
 import { planProxmoxRemoval } from './remove-node.ts';
+import { planProxmoxRename } from './rename.ts';
 import { proxmoxWorkloads } from './rolling.ts';
 import { proxmoxSeparation } from './separation.ts';
 import { requestProxmoxStandby } from './standby.ts';
@@ -56,6 +58,7 @@ export const proxmoxDriver: ClusterDriver = {
   creation: proxmoxCreation,
   separation: proxmoxSeparation,
   addressChange: changeAddressesWith(openAdoptedCluster),
+  rename: renameWith(planProxmoxRename),
   qdevice: changeQDeviceWith(proxmoxQDevice),
 
   bringBack,

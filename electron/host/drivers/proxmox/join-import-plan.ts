@@ -43,7 +43,7 @@ const warnIf = (id: string, title: string, detail: string | null): Check[] =>
   detail === null ? [] : [{ id, title, state: 'warn', detail }];
 
 /** A task that holds a lock writes the guest's file when it ends. A hibernated guest has no task. */
-const listLocked = (guests: readonly Pick<GuestFile, 'text' | 'vmid'>[]): { vmid: number; lock: string }[] =>
+export const listLocked = (guests: readonly Pick<GuestFile, 'text' | 'vmid'>[]): { vmid: number; lock: string }[] =>
   guests.flatMap(({ text, vmid }) => {
     const lock = readGuest(text).options.get('lock');
     return lock === undefined || lock === 'suspended' ? [] : { vmid, lock };

@@ -97,7 +97,7 @@ describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () =>
     assert.doesNotMatch(await hosts.run('hp1', 'cat /etc/pve/corosync.conf'), /token: 4000|nodeid: 7/);
   });
 
-  test('the rest of that draft is kept, and a node cannot be renamed', async () => {
+  test('the rest of that draft is kept, and a new name opens the rename dialog', async () => {
     await openScreen('Configuration');
     await at('apply').and(page.locator(':enabled')).waitFor();
     await at('review-tab')
@@ -106,7 +106,9 @@ describe('Proxmox VE membership through the page', { skip: whyNoHosts() }, () =>
     await page.getByRole('button', { name: 'Discard changes' }).click();
     await at('draft-node-hp3').getByRole('button').first().press('Enter');
     await page.getByLabel('Node name').fill('hp9');
-    await at('part-editor').getByText('identifies a node by its host name').waitFor();
+    await page.getByLabel('Node name').press('Enter');
+    await at('review-name').click();
+    await at('procedure-plan').getByText('These get the name hp9').waitFor();
     await inAllLooks(view, 'pvecm-rename');
     await page.keyboard.press('Escape');
     await openScreen('Topology');

@@ -98,7 +98,7 @@ sha256sum --check --strict --quiet sums && durable ./* . ..`;
 }
 
 /** The lines of a job's log that report a failed step, each with the line before it unless that is the step's title. */
-const listFailures = (lines: readonly string[]): string[] =>
+export const listFailures = (lines: readonly string[]): string[] =>
   lines.flatMap((line, index) => {
     const title = /^Failed: (.*)/.exec(line)?.[1];
     const reason = lines.slice(0, index).findLast((earlier) => earlier.trim() !== '');

@@ -1,0 +1,167 @@
+#!/bin/sh
+# The job that renames this Proxmox VE node while its guests run. It undoes its steps until corosync.conf has the new name, and
+# completes the rename from then on. Needs job.sh, standalone.sh, edit-files.sh and rename-traces.sh.
+#
+# Files in the job's directory:
+#   settings                 old, new, new_hostname; address: the node's own; hosts_line; conf_digest: of the planned corosync.conf
+#   corosync.conf            with the new name
+#   resources                the node's HA resources, each with its requested state
+#   shared-edits, own-edits  for apply_edits: in /etc/pve, and elsewhere on this node
+#   peers, peer-NAME.sh      the other nodes with their addresses, and the script for each
+# shellcheck disable=SC2154,SC2317 # The settings and job.sh set the variables. run and wait_until call the functions.
+begin_job
+. "$dir/settings"
+nodes=/etc/pve/nodes
+
+wait_for_quorum() {
+  is_quorate || echo 'Waiting for quorum'
+  # The kernel caches the read-only modes for another second.
+  until is_quorate && sleep 1 && is_quorate; do sleep 2; done
+}
+
+is_committed() { grep -qx "[[:space:]]*name: *${new}[[:space:]]*" /etc/pve/corosync.conf; }
+
+has_no_lock() {
+  for file in "$nodes/$old"/qemu-server/*.conf "$nodes/$old"/lxc/*.conf; do
+    [ ! -f "$file" ] || ! sed '/^\[/q' "$file" | grep '^lock:' | grep -qv suspended || { echo "$file is locked."; return 1; }
+  done
+  ! grep -ls '^lock: migrate' "$nodes"/*/qemu-server/*.conf "$nodes"/*/lxc/*.conf | sed 's/$/ is being migrated./' | grep .
+}
+
+# The manager keeps the node of each resource in its status, and would fence the old name. It forgets an ignored resource, and
+# reads its node again when the resource returns (manage in PVE/HA/Manager.pm).
+is_unknown_to_ha() { ! grep -qsE "\"(node|target)\" *: *\"$old\"" /etc/pve/ha/manager_status; }
+
+ignore_resources() {
+  while read -r resource _; do limited 200 ha-manager set "$resource" --state ignored </dev/null || return; done < "$dir/resources"
+  wait_until 200 is_unknown_to_ha
+}
+
+# The watchdog would reset the node if pve-cluster did not start again.
+stop_ha() {
+  for unit in pve-ha-lrm pve-ha-crm; do limited 200 systemctl stop "$unit" || return; done
+  wait_until 20 is_watchdog_closed && is_unknown_to_ha
+}
+
+# This unit is ordered before the HA services, so they start when it has ended.
+resume_ha() {
+  failed=''
+  while read -r resource state; do
+    limited 200 ha-manager set "$resource" --state "$state" </dev/null || ! grep -qx "${resource%%:*}: ${resource#*:}" /etc/pve/ha/resources.cfg || failed=yes
+  done < "$dir/resources"
+  xargs -r systemctl start --no-block < "$dir/ha-units" && [ -z "$failed" ]
+}
+
+# pmxcfs starts only if the host name resolves, so both names resolve until the end.
+add_hosts_line() {
+  grep -qxF "$hosts_line" /etc/hosts || { awk 1 /etc/hosts && echo "$hosts_line"; } | write_file /etc/hosts || return
+  [ "$(getent ahosts "$new" | awk '$1 !~ /^(127\.|::1$)/ { print $1; exit }')" = "$address" ]
+}
+
+write_conf() { with_lock /etc/pve/corosync.conf swap_file /etc/pve/corosync.conf "$conf_digest" < "$dir/corosync.conf"; }
+
+prepare() {
+  run 'Check that no guest is locked' has_no_lock &&
+    run "Add $new to /etc/hosts" add_hosts_line &&
+    run "Set the node's HA resources to ignored" ignore_resources &&
+    run 'Stop the HA services on this node' stop_ha &&
+    run 'Check again that no guest is locked' has_no_lock &&
+    mark prepared &&
+    run 'Write the new name to corosync.conf' write_conf
+}
+
+undo() {
+  mark undoing
+  printf '/etc/hosts\n%s\n\n' "$hosts_line" | run 'Restore /etc/hosts' apply_edits
+  run 'Return the resources to HA' resume_ha || finish stuck
+  finish undone
+}
+
+is_in_member_list() { grep -q "\"$new\": { \"id\"" /etc/pve/.members; }
+
+# Only the node that has written the file asks for the reload, and it may have lost its power before that.
+load_conf() { wait_until 15 is_in_member_list || { limited 20 corosync-cfgtool -R; wait_until 30 is_in_member_list; }; }
+
+# The firewall and the web interface need these files as soon as the node has its new name.
+copy_node_files() {
+  is_marked copied && return
+  mkdir -p "$nodes/$new/qemu-server" "$nodes/$new/lxc" "$nodes/$new/openvz" "$nodes/$new/priv" && cd "$nodes/$old" || return
+  find . -type f ! -name '[0-9]*.conf' ! -name 'lrm_status*' ! -name ssh_known_hosts | while IFS= read -r file; do
+    write_file "$nodes/$new/${file#./}" < "$file" || exit
+  done && mark copied
+}
+
+set_host_name() { echo "$new_hostname" | write_file /etc/hostname && hostname "$new_hostname"; }
+
+# pmxcfs renames only empty directories, and refuses a copy of a guest.
+move_guests() {
+  for file in "$nodes/$old"/*/[0-9]*.conf; do
+    [ ! -e "$file" ] || mv "$file" "$nodes/$new/${file#"$nodes/$old/"}" || return
+  done
+}
+
+restart_pmxcfs() {
+  grep -q "\"nodename\": \"$new\"" /etc/pve/.members && return
+  systemctl reset-failed pve-cluster
+  limited 100 systemctl restart pve-cluster && wait_until 60 is_quorate
+}
+
+edit_shared_files() { apply_edits < "$dir/shared-edits"; }
+edit_own_files() { rename_traces "$old" "$new" < "$dir/own-edits"; }
+
+remove_old_directory() {
+  rmdir "/etc/pve/priv/lock/ha_agent_${old}_lock" 2>/dev/null
+  [ ! -e "$nodes/$old" ] || { move_guests && find "$nodes/$old" -depth ! -name '[0-9]*.conf' -delete; }
+}
+
+# After a boot, a service that is still starting may have read the old name too.
+reload() {
+  failed=''
+  for unit; do
+    case $(systemctl is-active "$unit") in
+      active | reloading) limited 100 systemctl reload-or-restart "$unit" || failed=yes ;;
+      activating) limited 100 systemctl restart "$unit" || failed=yes ;;
+    esac
+  done
+  [ -z "$failed" ]
+}
+
+# on_peer NAME ADDRESS: logs in as Proxmox VE does (PVE/SSHInfo.pm).
+on_peer() {
+  keys=$nodes/$1/ssh_known_hosts
+  [ -f "$keys" ] || keys=/etc/ssh/ssh_known_hosts
+  limited 120 ssh -o BatchMode=yes -o ConnectTimeout=20 -o "HostKeyAlias=$1" -o "UserKnownHostsFile=$keys" "root@$2" sh -s < "$dir/peer-$1.sh"
+}
+
+# must TITLE COMMAND...: the node cannot do without this step. A loss of quorum only delays it.
+must() {
+  run "$@" && return
+  ! is_mounted || wait_for_quorum
+  run "$@" || finish stuck
+}
+
+if ! is_marked begun; then active_ha_units > "$dir/ha-units"; mark begun; fi
+wait_for_quorum
+! is_marked undoing || undo
+if ! is_committed; then
+  prepare
+  # A write that has reported a failure may still have reached the other nodes.
+  wait_for_quorum
+  is_committed || undo
+fi
+mark committed
+must 'Wait until Corosync has loaded the new name' load_conf
+must "Copy the node's files to $nodes/$new" copy_node_files
+must 'Set the host name' set_host_name
+must "Move the guests to $nodes/$new" move_guests
+must 'Restart pve-cluster' restart_pmxcfs
+run 'Reload the firewall' reload pve-firewall
+wait_for_quorum
+must 'Rename the node in storages, jobs and HA rules' edit_shared_files
+run "Renew the node's certificate and SSH host key entry" limited 100 pvecm updatecerts --force
+run 'Rename the node in its own files' edit_own_files
+run 'Reload the services that have read the host name' reload pvedaemon pveproxy pvestatd pvescheduler spiceproxy postfix
+run "Remove $nodes/$old" remove_old_directory
+while read -r peer peer_address; do run "Rename the node in the files of $peer" on_peer "$peer" "$peer_address"; done < "$dir/peers"
+must 'Return the resources to HA' resume_ha
+finish 'done'
