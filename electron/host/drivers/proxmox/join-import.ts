@@ -43,7 +43,7 @@ interface Request {
   readonly cluster: HostState;
 }
 
-export interface ImportSteps {
+interface ImportSteps {
   /** Runs before anything changes in the cluster. */
   readonly upload: HostStep;
   /** Takes the place of "pvecm add". */
