@@ -66,7 +66,7 @@ const FORMER_ROOMS: Readonly<Record<string, string>> = {
   engine: 'totem quorum move-engine lab changes',
   'file-system': 'pmxcfs replica files',
   configuration: 'conf edit-conf rollout last-good addresses-and-names replace-key apply repair',
-  members: 'join remove qdevice changes',
+  members: 'join remove qdevice changes addresses off-nodes',
   witness: 'qdevice',
   guests: 'rolling bridge storage',
   ha: 'pacemaker gate container changes',
