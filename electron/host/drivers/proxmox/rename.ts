@@ -123,7 +123,7 @@ limited 30 ssh -n ${options} "root@$address" true 2>&1`;
             .shell(script, ASK_MS)
             .then(() => null);
         await until(SETTLE_MS, logIn).catch((error: unknown) => {
-          const advice = `Migrations to it will fail. Run on ${to}: pvecm updatecerts --force`;
+          const advice = `If migrations to it fail, run on ${to}: pvecm updatecerts --force`;
           throw new Error(`The node was renamed, but the login failed. ${fullSentence(error)} ${advice}`, {
             cause: error,
           });
