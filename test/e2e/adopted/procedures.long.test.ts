@@ -102,7 +102,8 @@ for (const { heading, type } of TABLE_COLUMNS) {
     }
     for (const id of PROCEDURE_IDS) {
       const { unavailable } = procedures[id];
-      if (unavailable !== undefined && unavailable.isNeedless !== true)
+      // Only an existing cluster has the list of operations. With our agent, the menu entry gives the reason.
+      if (type !== 'agent' && unavailable !== undefined && unavailable.isNeedless !== true)
         assertExplains(await page.getByTestId(`procedure-${id}`).textContent(), unavailable);
       const way = WAYS[id];
       if (unavailable !== undefined && way.reasonOn === undefined) continue;
