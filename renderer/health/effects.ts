@@ -98,7 +98,7 @@ function describeConfigurationRisk(found: Finding, cluster: ClusterView, guests:
     : `Changes to /etc/pve may fail${where}, and so may a restart or migration of ${listNames(running)}.`;
 }
 
-/** `stays down until this is fixed`, for the workloads of a finding; null when it names none. */
+/** Says what a finding means for the workloads that it names. Returns null if it names none. */
 function describeOutage(found: Finding, cluster: ClusterView, guests: readonly GuestView[]): string | null {
   const workloads = listWorkloadsOf(found, cluster);
   if (describeUnfenced(found, cluster) !== null)

@@ -64,7 +64,7 @@ export interface HostForm {
   name: string;
 }
 
-/** What the dialog for new addresses is about. `link` selects the network, and `typed` is a value from the diagram. */
+/** The options of the dialog for new addresses. `link` selects the network, and `typed` is a value from the diagram. */
 export type AddressSubject =
   | { readonly kind: 'node'; readonly nodeId: number; readonly link?: number; readonly typed?: string }
   | { readonly kind: 'subnet'; readonly link: number; readonly typed?: string }

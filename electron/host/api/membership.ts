@@ -82,7 +82,7 @@ export interface AddressProcedure extends ProcedurePlan {
 }
 
 interface AddressCalls {
-  /** Rejects unless every node is online and connected. Changes nothing. */
+  /** Reads the network interfaces of all nodes. It fails if a node is offline, or if the app is not connected to it. */
   nodeInterfaces(clusterId: string): Promise<NodeInterfaces[]>;
   /** Rejects with the reason when the request cannot work. Changes nothing. */
   planAddressChange(clusterId: string, request: AddressChangeRequest): Promise<AddressProcedure>;

@@ -57,7 +57,10 @@ export const TIMER_FILES: Readonly<Record<string, string>> = {
 
 export const ADDRESS_FACTS_SHELL = readScript('address-facts.sh');
 
-/** The further files of the timer in a change of addresses. After a boot it adds an address, so its unit waits for the interfaces. */
+/**
+ * The additional files that the rollback timer needs for an address change. It has its own systemd unit, which waits for the
+ * network interfaces, because the timer must add the new address again after a reboot.
+ */
 export const ADDRESS_TIMER_FILES: Readonly<Record<string, string>> = {
   'address-change.sh': readScript('address-change.sh'),
   'address-facts.sh': ADDRESS_FACTS_SHELL,

@@ -1,6 +1,6 @@
 /** The cases of the apply matrix for a change of addresses: `CHANGE/FAULT/STEP/VICTIM`. Pure. */
 
-/** `node` and `subnet` are on link 0. `unused` is an address that no link has. */
+/** The cases `node` and `subnet` change addresses of link 0. The case `unused` changes an address that Corosync does not use. */
 const CHANGES = ['node', 'subnet', 'unused', 'add-link'] as const;
 /** `all-rebooted` follows the kept change. `port-blocked` drops Corosync's packets from the new address. */
 const FAULTS = [

@@ -1,4 +1,4 @@
-/** The fixes that `pvecm doctor` advises for Ceph, on a lab of test/node. */
+/** Proves the fixes that `pvecm doctor` advises for Ceph. The tests in test/node provide the cluster. */
 import assert from 'node:assert/strict';
 import type { LabNodes } from '../../node/lab-nodes.ts';
 import type { Proof } from '../proof.ts';

@@ -1,6 +1,9 @@
 /**
- * Provokes the ghost member on the installed Corosync, which is why a change is refused without Proxmox's fix. A node with an old
- * config_version sends its CPG members and exits. If another node needs the token twice to send its own, the round is aborted.
+ * Reproduces a Corosync bug: a node that has exited stays in the CPG member list of the others, as a "ghost member". The app
+ * refuses a change with an absent node unless Corosync has Proxmox's fix for it.
+ *
+ * A node with an old config_version sends its CPG members and then exits. If another node needs two token rotations to send its own
+ * members, the synchronization is aborted, and the entries of the first node remain.
  */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';

@@ -24,7 +24,7 @@ export interface AddressChangePlan extends LinkPlan {
   readonly uses: readonly DependentAnswer[];
 }
 
-/** Replaces only the address at the start of a line. */
+/** Updates the text of /etc/hosts. Names, comments and spacing stay as they are. */
 const editHosts = (text: string, moves: readonly Move[]): string =>
   text.replaceAll(/^([ \t]*)([\d.]+)(?=[ \t])/gm, (line, indent: string, address: string) => {
     const move = moves.find(({ from }) => from?.address === address);

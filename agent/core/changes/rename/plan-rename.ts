@@ -24,7 +24,7 @@ export interface Rename {
   readonly addressKeys: readonly string[];
 }
 
-/** `from`: the name or the ID of the node. */
+/** Plans the rename of a node. `from` is its current name or its node ID. */
 export function planRename(
   { filesOf, members, present }: RenameFacts,
   from: string,

@@ -36,7 +36,10 @@ export const listResourceStops = (
   { node, title: 'Stop Pacemaker', command: 'systemctl stop pacemaker' },
 ];
 
-/** Null unless the cluster is split, and a partition with quorum can be kept. A stray may have guests of its own with the same IDs. */
+/**
+ * Returns the commands that stop the copies outside the best partition with quorum, or null if there is no such partition.
+ * It also returns null when a listed node has left the cluster, because that host may run different guests under the same IDs.
+ */
 export function stopCopiesOutside(facts: Facts, starts: readonly Pick<Placement, 'id' | 'nodes'>[]): Remedy | null {
   if (facts.partitions.length < 2 || isAgentCluster(facts) || facts.nodes.some(({ stray }) => stray !== undefined))
     return null;

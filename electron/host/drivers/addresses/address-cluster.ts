@@ -1,4 +1,4 @@
-/** What a change of addresses needs of a type of cluster. */
+/** Each type of cluster implements this interface to support an address change. */
 import type { AddressChangePlan } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
 import type { KnownCluster } from '../../../../agent/core/changes/addresses/plan-moves.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';

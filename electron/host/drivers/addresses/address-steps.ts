@@ -19,7 +19,7 @@ type Move = NonNullable<TrialNode['move']>;
 
 const namesOf = (nodes: readonly TrialNode[]): string => listed(nodes.map(({ name }) => name));
 
-/** The commands of each node, with its name where there are several. */
+/** Formats the commands for display. With several nodes, a comment with the node's name precedes its commands. */
 function formatCommands(nodes: readonly TrialNode[], commands: (move: Move) => readonly string[]): string {
   return nodes
     .flatMap(({ move, name }) => (move === null ? [] : [...(nodes.length > 1 ? [`# ${name}`] : []), ...commands(move)]))

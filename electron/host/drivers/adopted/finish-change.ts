@@ -97,7 +97,7 @@ function listBootUnits({ node, survey }: Return): string[] {
 
 /**
  * The node may still be booting, so its Corosync may have read either file, and may yet exit. Each round therefore looks again.
- * Resolves to false when Corosync is stopped, and is not meant to start by itself.
+ * Returns false without starting Corosync if the administrator has not enabled it at boot.
  */
 async function rejoin(found: Return, log: Say): Promise<boolean> {
   const { node, source, text } = found;

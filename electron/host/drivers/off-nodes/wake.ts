@@ -113,7 +113,7 @@ function isNotStartedAtBoot({ adopted, adoptedLive }: RemoteHost): boolean {
   );
 }
 
-/** Resolves to the end of the sentence that begins with the node's name. */
+/** Waits for the node to return. The result describes its state, and the caller prints it after the node's name. */
 async function waitForNode(
   fleet: Fleet,
   clusterId: string,

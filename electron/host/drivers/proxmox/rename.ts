@@ -27,7 +27,7 @@ const ASK_MS = 45_000;
 const HA_MS = 240_000;
 const OWN_FILES = [...HOST_NAME_FILES, '/root/.ssh/id_rsa.pub'];
 
-/** Leaves out secrets, status files, and the files that the job writes anew. */
+/** Lists the files that may contain the old name. It skips secrets, status files, and files that the rename regenerates. */
 const LIST_FILES = String.raw`${listPaths([...OWN_FILES, '/etc/pve/priv/known_hosts', '/etc/pve/priv/authorized_keys'])}
 limited 30 find /etc/pve \( -name priv -o -path '/etc/pve/.*' \) -prune -o -type f ! -name '*.key' ! -name '*.pem' ! -name '*.pub' \
   ! -name 'corosync.conf*' ! -name '*_status*' ! -name crm_commands ! -name ssh_known_hosts ! -name '*.tmp.*' -print`;
