@@ -46,11 +46,12 @@ nft 'table ip nfs { chain in { type nat hook prerouting priority -100; tcp dport
   },
 };
 
-const rename = (
-  from: string,
-  to: string,
-): string => `ip link set ${from} down && ip link set ${from} name ${to} && ip link set ${to} up
-ip address replace 10.10.10.3/24 dev ${to}`;
+/** systemd-networkd removes the address of a NIC that no file matches, so the file gets both names first. */
+const rename = (from: string, to: string): string => `set -e
+sed -i 's/^Name=net10$/& eno2/' /etc/systemd/network/20-net10.network
+networkctl reload
+ip link set ${from} down && ip link set ${from} name ${to} && ip link set ${to} up
+networkctl reconfigure ${to}`;
 
 /** On a cluster with two links. */
 export const NIC_NAMES: NetworkProof = {
