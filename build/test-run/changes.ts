@@ -1,9 +1,7 @@
 /** Asks git which files a landing changes. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-
-/** A landing takes 35 minutes, so the commits of two landings lie further apart than this. */
-const PAUSE_S = 45 * 60;
+import { RELEASES } from '../releases.ts';
 
 export interface Base {
   readonly commit: string;
@@ -14,14 +12,22 @@ export interface Base {
 /** Empty outside a repository. */
 export const presentCommit = (): string => git('rev-parse', 'HEAD')?.trim() ?? '';
 
-/** The commit that the landing builds on. Null when the history shows none, as in a shallow clone. */
-export function baseOfLanding(): Base | null {
+/** The last pushed commit, or the last release in a fresh clone, which does not know what was pushed. Null in a shallow clone. */
+export function baseOfLanding(releases: readonly string[] = RELEASES): Base | null {
   const pushed = git('merge-base', 'HEAD', '@{upstream}')?.trim();
   if (pushed !== undefined && pushed !== presentCommit()) return { commit: pushed, why: 'the last pushed commit' };
-  // A fresh clone does not know what was pushed last.
-  const history = (git('log', '--first-parent', '--format=%H %ct') ?? '').split('\n').map((line) => line.split(' '));
-  const [commit] = history.find(([, time], index) => Number(history[index - 1]?.[1]) - Number(time) > PAUSE_S) ?? [];
-  return commit === undefined ? null : { commit, why: `the last commit before a pause of ${PAUSE_S / 60} minutes` };
+  const release = releases.findLast((commit) => git('merge-base', '--is-ancestor', commit, 'HEAD') !== null);
+  return release === undefined ? null : { commit: release, why: 'the last release' };
+}
+
+/** Maps each file that was committed since the base to the number of commits that have followed its last change. */
+export function readAges(base: string): Map<string, number> {
+  const log = git('log', '--format=%x01', '--name-only', '--no-renames', '-z', '--end-of-options', `${base}..HEAD`);
+  const commits = (log ?? '').split('\x01').slice(1);
+  const entries = commits.flatMap((paths, age) => paths.split(/\0\n?/).map((path) => [path, age] as const));
+  for (const path of (git('diff', '--name-only', '--no-renames', '-z', 'HEAD') ?? '').split('\0'))
+    entries.unshift([path, 0]);
+  return new Map(entries.filter(([path]) => path !== '').toReversed());
 }
 
 /** Uncommitted changes count too. Null when git does not know the base. */

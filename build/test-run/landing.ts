@@ -1,7 +1,7 @@
 /** Chooses the long tests of `.ci/run`. The commit, its history and test/seconds.json decide; the clock does not. */
 import { posix } from 'node:path';
 import { CORE, distanceBetween, GENERATED } from './areas.ts';
-import { changedSince, type Base } from './changes.ts';
+import { changedSince, readAges, type Base } from './changes.ts';
 import { importersInProduct, reachedFrom } from './imports.ts';
 import { notedSeconds } from './seconds.ts';
 import { lotOf, SHARES } from './turns.ts';
@@ -12,12 +12,16 @@ export const LANDING_SECONDS = 4_500;
 const MAX_IMPORTERS = 3;
 /** An import counts as so many folders of distance. */
 const IMPORT_DISTANCE = 3;
+/** The tests of a change wait one more round for every so many commits that have followed it. */
+const COMMITS_PER_ROUND = 10;
 
 export interface LandingFacts {
   readonly commit: string;
   /** The long test files. */
   readonly files: readonly string[];
   readonly changed: readonly string[];
+  /** The number of commits since the last change of a file. An uncommitted file has no entry. */
+  readonly ages: ReadonlyMap<string, number>;
   /** The test file and all that it imports. */
   readonly importsOf: (file: string) => ReadonlySet<string>;
   /** The files of the product that import this one directly. */
@@ -63,16 +67,17 @@ function claimsOf(path: string, { files, importsOf, importersOf }: LandingFacts)
   return [...claims, ...simulations];
 }
 
-/** Each changed folder gets its most direct and cheapest test, then each gets its second, and so on. Pure. */
+/** Each changed folder gets its most direct and cheapest test, then each gets its second, and so on. Newer changes go first. Pure. */
 export function chooseForLanding(facts: LandingFacts): Choice {
-  const { commit, files, changed, secondsOf } = facts;
+  const { ages, commit, files, changed, secondsOf } = facts;
   const bestFirst = (a: Claim, b: Claim): number =>
     a.distance - b.distance || secondsOf(a.file) - secondsOf(b.file) || a.file.localeCompare(b.file);
   const claims = [...Map.groupBy(changed.toSorted(), (path) => posix.dirname(path)).values()]
     .flatMap((paths) => {
       const all = paths.flatMap((path) => claimsOf(path, facts)).sort(bestFirst);
       const once = [...Map.groupBy(all, ({ file }) => file).values()].flatMap((same) => same.slice(0, 1));
-      return once.map((claim, round) => ({ ...claim, round }));
+      const age = Math.min(...paths.map((path) => ages.get(path) ?? 0));
+      return once.map((claim, index) => ({ ...claim, round: index + Math.floor(age / COMMITS_PER_ROUND) }));
     })
     .sort((a, b) => a.round - b.round || bestFirst(a, b));
 
@@ -91,7 +96,7 @@ export function chooseForLanding(facts: LandingFacts): Choice {
 }
 
 /** The facts that do not depend on the commit. In a landing, some files run only a share of their cases. */
-export function factsOfProject(files: readonly string[]): Omit<LandingFacts, 'commit' | 'changed'> {
+export function factsOfProject(files: readonly string[]): Omit<LandingFacts, 'ages' | 'commit' | 'changed'> {
   const noted = notedSeconds();
   const imports = new Map(
     files.map((file) => [file, new Set([...reachedFrom(file, 'with types')].map((source) => source.file))]),
@@ -117,7 +122,8 @@ export function landingAt(commit: string, base: Base | null, files: readonly str
   const facts = factsOfProject(files);
   const { secondsOf } = facts;
   const changed = base === null ? null : changedSince(base.commit);
-  const { chosen, due } = chooseForLanding({ ...facts, commit, changed: changed ?? [] });
+  const ages = base === null ? new Map<string, number>() : readAges(base.commit);
+  const { chosen, due } = chooseForLanding({ ...facts, ages, commit, changed: changed ?? [] });
   const tooMany = [...due].filter((file) => !chosen.has(file)).length;
   const lines = [
     base === null || changed === null

@@ -1,9 +1,10 @@
 /** Applies in a cluster in which only pve2 has the present agent. The others steer the rollout, and report no health. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { RELEASES } from '../../../build/releases.ts';
 import { apply, edit } from './apply-suite.ts';
 import { until, whyNoLab } from '../lab-nodes.ts';
-import { RELEASES, whyNoRelease } from '../released-agent.ts';
+import { whyNoRelease } from '../released-agent.ts';
 import { ReleasedLab } from '../released-lab.ts';
 
 /** d93dd647, the last release whose apply records no health baseline. These tests check how today's agent copes with that. */

@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { EndedApply } from '../../../agent/rpc/api.ts';
 import { project, versionOf } from '../../../build/project.ts';
+import { RELEASES } from '../../../build/releases.ts';
 import { inTurn } from '../../turns.ts';
 import { brokenAgent, otherAgent } from './broken-agent.ts';
 import { until, whyNoLab } from '../lab-nodes.ts';
-import { RELEASES, whyNoRelease } from '../released-agent.ts';
+import { whyNoRelease } from '../released-agent.ts';
 import { ReleasedLab } from '../released-lab.ts';
 import { NODES, Writers } from './upgrade-writers.ts';
 

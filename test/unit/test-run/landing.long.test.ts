@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { CORE, testsOfRoom } from '../../../build/test-run/areas.ts';
-import { baseOfLanding, changedSince } from '../../../build/test-run/changes.ts';
+import { baseOfLanding, changedSince, readAges } from '../../../build/test-run/changes.ts';
 import { chooseForLanding, factsOfProject, LANDING_SECONDS, type Choice } from '../../../build/test-run/landing.ts';
 import { SHARES, shareOf } from '../../../build/test-run/turns.ts';
 
@@ -17,7 +17,7 @@ const facts = factsOfProject(files);
 const long = (name: string): string => `test/${name}.long.test.ts`;
 
 const choose = (commit: string, changed: readonly string[] = [], among = files): Choice =>
-  chooseForLanding({ ...facts, commit, files: among, changed });
+  chooseForLanding({ ...facts, ages: new Map(), commit, files: among, changed });
 /** In the order of their choice. */
 function chosenFor(...paths: string[]): string[] {
   const { chosen, due } = choose('a', paths);
@@ -103,6 +103,18 @@ test('a folder with many cheap tests leaves time for another, and no change make
   assert.ok(secondsIn(choice) <= LANDING_SECONDS);
 });
 
+test('the tests of a new change go before those of an old one', () => {
+  const changed = ['agent/changes/remove/plan.ts', 'agent/guests/vm/vm-runner.ts'];
+  const firstAfterOld = (old: string): string | undefined => {
+    const { chosen } = chooseForLanding({ ...facts, ages: new Map([[old, 50]]), commit: 'a', files, changed });
+    return [...chosen.values()].find((why) => why !== 'core');
+  };
+  assert.deepEqual(
+    changed.map(firstAfterOld),
+    changed.toReversed().map((path) => `${path} changed`),
+  );
+});
+
 test('each turn has the first seeds, and all turns together have every seed', () => {
   for (const length of [1, 3, 5, 10, 700]) {
     const seeds = Array.from({ length }, (_, index) => index);
@@ -122,36 +134,37 @@ test('git tells the base of a landing, and which files have changed, committed o
     rmSync(folder, { recursive: true, force: true });
   });
   const git = (...args: string[]): string => execFileSync('git', args, { encoding: 'utf8' }).trim();
-  const commit = (time: string, ...paths: string[]): string => {
-    for (const path of paths) writeFileSync(path, time);
-    const env = { ...process.env, GIT_COMMITTER_DATE: `2026-01-01T${time}:00Z` };
+  let count = 0;
+  const commit = (...paths: string[]): string => {
+    for (const path of paths) writeFileSync(path, String((count += 1)));
     const identity = ['-c', 'user.name=test', '-c', 'user.email=test@example.org', '-c', 'commit.gpgsign=false'];
     git('add', '.');
-    execFileSync('git', [...identity, 'commit', '-q', '-m', 'test'], { env });
+    execFileSync('git', [...identity, 'commit', '-q', '-m', 'test']);
     return git('rev-parse', 'HEAD');
   };
   git('init', '-q');
-  const base = commit('01:00', 'same', 'old', 'edited');
+  const base = commit('same', 'old', 'edited');
   assert.equal(baseOfLanding(), null);
-  const pushed = commit('02:00', 'old', 'twice');
+  const pushed = commit('old', 'twice');
   git('branch', 'pushed');
-  commit('02:40', 'twice', 'with space');
-  assert.equal(baseOfLanding()?.commit, base);
+  commit('twice', 'with space');
+  assert.equal(baseOfLanding([base, '0'.repeat(40)])?.commit, base);
   git('branch', '-q', '--set-upstream-to', 'pushed');
   assert.equal(baseOfLanding()?.commit, pushed);
 
   for (const path of ['edited', 'untracked']) writeFileSync(path, 'new');
   assert.deepEqual(changedSince(base), ['edited', 'old', 'twice', 'with space', 'untracked']);
   assert.equal(changedSince('0'.repeat(40)), null);
+  assert.deepEqual(Object.fromEntries(readAges(base)), { edited: 0, 'with space': 0, twice: 0, old: 1 });
 
   const source = (from: string, last = ''): string => `import { a } from '${from}';\n${'a();\n'.repeat(40)}${last}`;
   mkdirSync('test');
   for (const name of ['test/imports.ts', 'test/body.ts', 'product.ts']) writeFileSync(name, source('./old.ts', name));
-  const beforeMove = commit('06:00');
+  const beforeMove = commit();
   writeFileSync('test/moved.ts', source('./new.ts', 'test/imports.ts'));
   rmSync('test/imports.ts');
   writeFileSync('test/body.ts', source('./new.ts', 'b();'));
   writeFileSync('product.ts', source('./new.ts', 'product.ts'));
-  commit('07:00');
+  commit();
   assert.deepEqual(changedSince(beforeMove), ['product.ts', 'test/body.ts', 'test/imports.ts']);
 });
