@@ -2,7 +2,10 @@
 # Functions for a job: a script that a systemd unit runs on a node until it has an outcome. It does not need the app, and starts
 # again after a reboot, so each of its steps must be repeatable. Needs node.sh.
 #
-# The job's directory is its first argument. "log" there has its output, and "outcome" is done, undone or stuck.
+# The job's directory is its first argument. "log" there has its output, and "outcome" is one of these:
+#   done, undone   the job has ended
+#   half-undone    this node is as it was before, but the job could not undo its changes on the other nodes
+#   stuck          a step has failed that the job cannot do without
 dir=$1
 job_unit=ringmaster-job.service
 
@@ -21,10 +24,10 @@ remove_unit() {
   systemctl daemon-reload
 }
 
-# A job that is stuck keeps its unit, so that the next boot or "systemctl start" continues it.
+# A job that has not ended keeps its unit, so that the next boot or "systemctl start" continues it.
 finish() {
   mark "$1"
-  [ "$1" = stuck ] || remove_unit
+  case $1 in 'done' | undone) remove_unit ;; esac
   echo "$1" > "$dir/outcome.new" && mv "$dir/outcome.new" "$dir/outcome"
   durable "$dir/outcome" "$dir"
   exit 0

@@ -9,6 +9,7 @@
 #   checksums                of the guests and firewall files, as the plan has read them
 #   reserve.sh, release.sh   run on the member
 #   saved/, database.tar.gz  the copies of these files, and the host's database with its guests
+#   attempted/               a file for each path that the import has begun to write
 # shellcheck disable=SC2154,SC2317 # The settings and job.sh set the variables. run and wait_until call the functions.
 begin_job
 . "$dir/settings"
@@ -41,20 +42,47 @@ add_node() {
 # A host has the directories of the other nodes only when it has received the cluster's database.
 has_cluster_files() { is_quorate && [ -s /etc/pve/corosync.conf ] && [ -d "/etc/pve/nodes/$member" ]; }
 
-# Each guest replaces its placeholder. Its firewall file and its storage are there before it.
+# record_attempt PATH: saves the digest that the file has before the first attempt to write it.
+record_attempt() {
+  record=$dir/attempted/$1
+  [ ! -e "$record" ] || return 0
+  mkdir -p "${record%/*}" && digest "/etc/pve/$1" > "$record.new" && durable "$record.new" && mv "$record.new" "$record" || return
+  find "$dir/attempted" "$dir" -type d -exec sync {} +
+}
+
+install_file() {
+  record_attempt "$1" && write_file "/etc/pve/$1" < "$dir/saved/$1" && return
+  rm -f "$dir/attempted/$1"
+  echo "Cannot write /etc/pve/$1. Its copy is $dir/saved/$1."
+  return 1
+}
+
+install_companion() {
+  record_attempt "$1" || return
+  [ "$(digest "/etc/pve/$1")" != "$(cat "$dir/attempted/$1")" ] || install_file "$1"
+}
+
+# The import replaces only a placeholder, which has no settings. After an interruption, a guest that was imported before it may have
+# been changed, migrated or destroyed.
+install_guest() {
+  if grep -qsv -e '^#' -e '^lock:' -e '^$' "/etc/pve/$1"; then
+    [ -e "$dir/attempted/$1" ] || cmp -s "/etc/pve/$1" "$dir/saved/$1" && return
+    echo "/etc/pve/$1 belongs to another guest. The copy of this host's guest is $dir/saved/$1."
+    return 1
+  fi
+  [ ! -e "/etc/pve/$1" ] && [ -e "$dir/attempted/$1" ] || install_file "$1"
+}
+
+# The firewall file and the storage of a guest are there before it.
 install_files() {
-  cat "$dir/companions" "$dir/guests" | {
-    failed=''
-    while read -r path; do
-      # A guest that was imported before an interruption may have been changed or migrated since.
-      grep -qsxF "$path" "$dir/installed" && continue
-      if write_file "/etc/pve/$path" < "$dir/saved/$path"; then echo "$path" >> "$dir/installed.new"
-      else failed=yes; echo "Cannot write /etc/pve/$path. Its copy is $dir/saved/$path."; fi
-    done
-    mark installing
-    [ ! -e "$dir/installed.new" ] || cp "$dir/installed.new" "$dir/installed"
-    [ -z "$failed" ]
-  }
+  if ! is_marked companions; then
+    while read -r path; do install_companion "$path" || return; done < "$dir/companions"
+    is_quorate && mark companions || return
+  fi
+  failed=''
+  while read -r path; do install_guest "$path" || failed=yes; done < "$dir/guests"
+  # Every file seems to be missing while pmxcfs is down.
+  [ -z "$failed" ] && is_quorate
 }
 
 renew_certificate() { limited 100 pvecm updatecerts --force && limited 100 systemctl reload-or-restart pvedaemon pveproxy; }
@@ -77,23 +105,37 @@ restore_guests() {
   done < "$dir/guests"
 }
 
+# A host that was joined by hand in the meantime would remove itself.
+release_vmids() {
+  is_standalone || { echo 'This host is no longer standalone.'; return 1; }
+  wait_until 40 on_member release.sh
+}
+
 # pvecm installs the cluster's key before it changes anything else on the host (finish_join in PVE/Cluster/Setup.pm).
+# The marks keep a later run from restoring the database and the guests again, over what has changed since.
 undo_join() {
-  if is_marked removing; then
-    if [ -e /etc/corosync/authkey ] || is_marked restoring; then
+  if is_marked removing && ! is_marked restored; then
+    if ! is_marked standalone && { [ -e /etc/corosync/authkey ] || is_marked restoring; }; then
       mark restoring
       run 'Make the host standalone again' restore_standalone "$dir/database.tar.gz" || finish stuck
+      mark standalone
     fi
     run 'Restore the guests on the standalone host' restore_guests || finish stuck
   fi
-  run 'Release the VMIDs in the cluster' wait_until 40 on_member release.sh
-  finish undone
+  mark restored
+  is_marked reserving && ! is_marked released || finish undone
+  run 'Release the VMIDs in the cluster' release_vmids && finish undone
+  echo "This host has its guests, but the cluster may still list it, its VMIDs and its storages. To try again, run: systemctl start $job_unit"
+  echo "If the cluster needs no cleanup, first run: touch $dir/mark.released"
+  finish half-undone
 }
 
+! is_marked restored || undo_join
 if ! is_marked begun; then
   mark begun
   run 'Copy the files of the guests' save_files &&
     run 'Back up the database of /etc/pve' back_up_database "$dir/database.tar.gz" &&
+    mark reserving &&
     run 'Reserve the VMIDs and add the storages in the cluster' on_member reserve.sh &&
     run 'Take the guest configurations out of /etc/pve' remove_guests &&
     run 'Join the cluster' add_node

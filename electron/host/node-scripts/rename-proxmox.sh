@@ -1,11 +1,12 @@
 #!/bin/sh
 # The job that renames this Proxmox VE node while its guests run. It undoes its steps until corosync.conf has the new name, and
-# completes the rename from then on. Needs job.sh, standalone.sh, edit-files.sh and rename-traces.sh.
+# completes the rename from then on. Needs job.sh, standalone.sh, edit-files.sh, node-list.sh and rename-traces.sh.
 #
 # Files in the job's directory:
-#   settings                 old, new, new_hostname; address: the node's own; hosts_line; conf_digest: of the planned corosync.conf
+#   settings                 node_id, old, new, new_hostname; address: the node's own; hosts_line; conf_digest: of the planned corosync.conf
 #   corosync.conf            with the new name
-#   resources                the node's HA resources, each with its requested state
+#   resources                the node's HA resources
+#   state.RESOURCE           the state that was requested before the job set the resource to ignored
 #   shared-edits, own-edits  for apply_edits: in /etc/pve, and elsewhere on this node
 #   peers, peer-NAME.sh      the other nodes with their addresses, and the script for each
 # shellcheck disable=SC2154,SC2317 # The settings and job.sh set the variables. run and wait_until call the functions.
@@ -19,7 +20,12 @@ wait_for_quorum() {
   until is_quorate && sleep 1 && is_quorate; do sleep 2; done
 }
 
-is_committed() { grep -qx "[[:space:]]*name: *${new}[[:space:]]*" /etc/pve/corosync.conf; }
+is_committed() { has_node /etc/pve/corosync.conf "nodeid=$node_id" "name=$new"; }
+
+# Another host may have joined under the old name while this node was off. The job would take its guests and delete its files.
+is_old_name_free() {
+  ! has_node /etc/pve/corosync.conf "name=$old" || { echo "Another node is named $old now. Migrate its guests away, and remove it."; return 1; }
+}
 
 has_no_lock() {
   for file in "$nodes/$old"/qemu-server/*.conf "$nodes/$old"/lxc/*.conf; do
@@ -32,8 +38,21 @@ has_no_lock() {
 # reads its node again when the resource returns (manage in PVE/HA/Manager.pm).
 is_unknown_to_ha() { ! grep -qsE "\"(node|target)\" *: *\"$old\"" /etc/pve/ha/manager_status; }
 
+# requested_state RESOURCE: prints nothing for a guest that HA no longer manages.
+requested_state() {
+  awk -v id="$1" '/^[a-z]+:/ { is_own = $1 $2 == id; if (is_own) state = "started" } is_own && $1 == "state" { state = $2 }
+    END { print state }' /etc/pve/ha/resources.cfg
+}
+
+# While this node was off, the administrator may have requested another state, and HA may have recovered a guest elsewhere.
 ignore_resources() {
-  while read -r resource _; do limited 200 ha-manager set "$resource" --state ignored </dev/null || return; done < "$dir/resources"
+  while read -r resource; do
+    state=$(requested_state "$resource") || return
+    case $state in '' | ignored) continue ;; esac
+    ls "$nodes/$old"/*/"${resource#*:}.conf" >/dev/null 2>&1 || continue
+    echo "$state" > "$dir/state.$resource" && durable "$dir/state.$resource" "$dir" &&
+      limited 200 ha-manager set "$resource" --state ignored </dev/null || return
+  done < "$dir/resources"
   wait_until 200 is_unknown_to_ha
 }
 
@@ -46,8 +65,10 @@ stop_ha() {
 # This unit is ordered before the HA services, so they start when it has ended.
 resume_ha() {
   failed=''
-  while read -r resource state; do
-    limited 200 ha-manager set "$resource" --state "$state" </dev/null || ! grep -qx "${resource%%:*}: ${resource#*:}" /etc/pve/ha/resources.cfg || failed=yes
+  while read -r resource; do
+    [ -s "$dir/state.$resource" ] || continue
+    state=$(requested_state "$resource") || failed=yes
+    [ "$state" != ignored ] || limited 200 ha-manager set "$resource" --state "$(cat "$dir/state.$resource")" </dev/null || failed=yes
   done < "$dir/resources"
   xargs -r systemctl start --no-block < "$dir/ha-units" && [ -z "$failed" ]
 }
@@ -150,6 +171,7 @@ if ! is_committed; then
   is_committed || undo
 fi
 mark committed
+must "Check that no other node is named $old" is_old_name_free
 must 'Wait until Corosync has loaded the new name' load_conf
 must "Copy the node's files to $nodes/$new" copy_node_files
 must 'Set the host name' set_host_name

@@ -1,6 +1,10 @@
 #!/bin/sh
-# Functions for a member of a Proxmox VE cluster, which reserve the VMIDs of a joining host. Needs node.sh and edit-files.sh.
-# The caller sets node, and placeholder: the text of a locked guest configuration.
+# Functions for a member of a Proxmox VE cluster, which reserve the VMIDs of a joining host. Needs node.sh, edit-files.sh and node-list.sh.
+# The caller sets these variables:
+#   node          the host's name
+#   entry         its node ID and addresses, as arguments of has_node
+#   known_keys    its public SSH keys, and the host key that a former node of that name has left in /etc/pve
+#   placeholder   the text of a locked guest configuration
 # shellcheck disable=SC2154 # See above.
 
 is_placeholder() { [ "$(cat "$1" 2>/dev/null)" = "$placeholder" ]; }
@@ -23,9 +27,19 @@ release_guests() {
 # restore_file PATH DIGEST: standard input has the former text. A file that somebody has changed again keeps the new entries.
 restore_file() { [ "$(digest "$1")" != "$2" ] || write_file "$1"; }
 
-is_listed() { grep -qsx "[[:space:]]*name: $node" /etc/pve/corosync.conf; }
+require_quorum() { is_quorate || { echo "$(uname -n) has no quorum, so /etc/pve is read-only."; return 1; }; }
 
-# A host that undoes its join days later must not remove another host that has joined under its name since.
+is_listed() { has_node /etc/pve/corosync.conf "name=$node"; }
+
+# A host may undo its join days later. A replacement may even have its node ID and addresses by then, but has another SSH host key.
+is_name_taken() {
+  key=$(awk '{ print $3; exit }' "/etc/pve/nodes/$node/ssh_known_hosts" 2>/dev/null)
+  case $known_keys in
+    *"$key"*) is_listed && ! has_node /etc/pve/corosync.conf "name=$node" "$entry" || return 1 ;;
+  esac
+  echo "Another host has joined as $node, so that node, its files and its storages stay."
+}
+
 unlist_node() {
   is_listed || return 0
   end=$(( $(now) + 60 ))

@@ -32,13 +32,14 @@ export const STANDALONE_SHELL = `${STACK_SHELL}print_watchdog() { ${WATCHDOG_SHE
 list_running_guests() { ${RUNNING_GUESTS_SHELL}; }
 ${readScript('standalone.sh')}`;
 export const SEPARATE_SHELL = `${STANDALONE_SHELL}${readScript('separate.sh')}`;
+const NODE_LIST_SHELL = readScript('node-list.sh');
 const JOB_SHELL = readScript('job.sh');
 export const EDIT_FILES_SHELL = readScript('edit-files.sh');
 export const JOB_UNIT = readScript('ringmaster-job.service');
-export const RESERVE_GUESTS_SHELL = `${EDIT_FILES_SHELL}${readScript('reserve-guests.sh')}`;
+export const RESERVE_GUESTS_SHELL = `${EDIT_FILES_SHELL}${NODE_LIST_SHELL}${readScript('reserve-guests.sh')}`;
 export const JOIN_GUESTS_SHELL = `${STANDALONE_SHELL}${PROXMOX_DATABASE_SHELL}${EDIT_FILES_SHELL}${JOB_SHELL}${readScript('join-guests.sh')}`;
 export const RENAME_TRACES_SHELL = `${EDIT_FILES_SHELL}${readScript('rename-traces.sh')}`;
-export const RENAME_PROXMOX_SHELL = `${STANDALONE_SHELL}${RENAME_TRACES_SHELL}${JOB_SHELL}${readScript('rename-proxmox.sh')}`;
+export const RENAME_PROXMOX_SHELL = `${STANDALONE_SHELL}${RENAME_TRACES_SHELL}${NODE_LIST_SHELL}${JOB_SHELL}${readScript('rename-proxmox.sh')}`;
 
 /** The files of the rollback timer, by their names in the trial's directory. Earlier apps also read `unit` and `init`. */
 export const TIMER_FILES: Readonly<Record<string, string>> = {

@@ -5,23 +5,21 @@ import { guestFile } from '../../../../agent/core/firewall/conf/index.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
-import { JOIN_GUESTS_SHELL, NODE_SHELL, RESERVE_GUESTS_SHELL } from '../../node-scripts/scripts.ts';
+import { JOIN_GUESTS_SHELL, NODE_SHELL } from '../../node-scripts/scripts.ts';
 import { checkNoJob, connectTo, newScriptDirectory, runJob, uploadJob } from '../adopted/membership/node-job.ts';
+import { endHalfUndoneJob } from '../adopted/membership/node-job.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';
-import { digestOf } from '../adopted/survey.ts';
 import type { TrialHost } from '../adopted/trial/trial-host.ts';
 import { until } from '../adopted/wait.ts';
 import { COMPARED_FILES, MERGED_FILES } from './join-definitions.ts';
 import { planImport, type ImportPlan } from './join-import-plan.ts';
+import { formatMemberScripts, formatPlaceholder, type NodeEntry } from './join-reservation.ts';
 import { formatVolumeQuestions, isListed, listVolumes, readVolumeList, type GuestVolume } from './join-volumes.ts';
 import { hasFolder, listGuestPaths, readFiles, type GuestFile, type HostState } from './pve-contents.ts';
 import { SETTLE_MS, type Member } from './pvecm-steps.ts';
 
 const VOLUMES_MS = 300_000;
 const RELEASE_MS = 300_000;
-
-/** Proxmox VE reserves the VMID of a new guest in the same way. */
-const formatPlaceholder = (node: string): string => `#Reserved for a guest of ${node}, which is joining.\nlock: create`;
 
 /** An interrupted join may have left its placeholders in the cluster. They do not count as guests. */
 export async function withoutPlaceholders(member: TrialHost, cluster: HostState, names: readonly string[]) {
@@ -54,7 +52,7 @@ interface ImportSteps {
 export interface GuestImport extends Pick<ImportPlan, 'checks' | 'confirmations' | 'losses'> {
   /** The files of the host's /etc/pve that this plan accounts for. */
   readonly handled: readonly string[];
-  planSteps(addCommand: string, memberAddress: string): ImportSteps;
+  planSteps(addCommand: string, memberAddress: string, entry: NodeEntry): ImportSteps;
 }
 
 type Files = ReadonlyMap<string, { readonly text: string; readonly digest: string }>;
@@ -66,30 +64,6 @@ async function readSide(host: TrialHost, { paths }: HostState, wanted: readonly 
 
 const findVolumes = async (host: TrialHost, volumes: readonly GuestVolume[]) =>
   readVolumeList(await host.shell(formatVolumeQuestions(volumes), VOLUMES_MS));
-
-/** The two scripts for a member. A failed reservation is released like any other. */
-function formatMemberScripts({ cluster, guests, name }: Request, { texts }: ImportPlan, before: Files) {
-  // shellcheck allow SC2034 placeholder: reserve-guests.sh reads it.
-  const head = `${NODE_SHELL}${RESERVE_GUESTS_SHELL}node=${quote(name)} placeholder=${quote(formatPlaceholder(name))}\n`;
-  const paths = quoteAll(guests.map(({ path }) => path));
-  const write = (action: string, path: string, digest: string, text: string): string => {
-    const file = quote(`/etc/pve/${path}`);
-    return `printf %s ${quote(text)} | with_lock ${file} ${action} ${file} ${quote(digest)}`;
-  };
-  const reserve = [
-    `reserve_guests ${paths}`,
-    ...[...texts].map(([path, text]) => write('swap_file', path, before.get(path)?.digest ?? '', text)),
-  ];
-  const release = [
-    'unlist_node',
-    `release_guests ${paths}`,
-    ...[...texts].map(([path, text]) => write('restore_file', path, digestOf(text), before.get(path)?.text ?? '')),
-    ...(hasFolder(cluster, name) ? [] : ['remove_node_directory']),
-  ];
-  // The shell reads the braces whole before it runs them, so a script that was cut off does nothing.
-  const format = (commands: readonly string[]): string => `${head}{\n${commands.join(' &&\n')}\n} </dev/null 2>&1\n`;
-  return { 'reserve.sh': format(reserve), 'release.sh': format(release) };
-}
 
 function verifyStep({ guests, link, member, name }: Request, { volumes }: ImportPlan): HostStep {
   const findMissing = async (): Promise<string | null> => {
@@ -121,9 +95,10 @@ function verifyStep({ guests, link, member, name }: Request, { volumes }: Import
 export async function planGuestImport(request: Request): Promise<GuestImport> {
   const { cluster, guests, host, link, member, name, state } = request;
   const wanted = ['storage.cfg', ...MERGED_FILES, ...COMPARED_FILES, ...guests.map(({ vmid }) => guestFile(vmid))];
+  const keyFile = `nodes/${name}/ssh_known_hosts`;
   const [onHost, inCluster, clusterGuests, found, jobChecks] = await Promise.all([
     readSide(host, state, wanted),
-    readSide(member.host, cluster, wanted),
+    readSide(member.host, cluster, [...wanted, keyFile]),
     readFiles(member.host, listGuestPaths(cluster)),
     findVolumes(host, guests.flatMap(listVolumes)),
     checkNoJob(host),
@@ -146,8 +121,16 @@ export async function planGuestImport(request: Request): Promise<GuestImport> {
     ...guests,
     ...plan.companions.flatMap((path) => (onHost.has(path) ? { path, digest: onHost.get(path)?.digest } : [])),
   ];
-  const scripts = formatMemberScripts(request, plan, inCluster);
-  const planSteps: GuestImport['planSteps'] = (addCommand, memberAddress) => {
+  const planSteps: GuestImport['planSteps'] = (addCommand, memberAddress, entry) => {
+    const scripts = formatMemberScripts({
+      name,
+      entry,
+      knownKeys: `${state.publicKeys}\n${inCluster.get(keyFile)?.text ?? ''}`,
+      paths: guests.map(({ path }) => path),
+      texts: plan.texts,
+      before: inCluster,
+      hasFolder: hasFolder(cluster, name),
+    });
     const files = {
       'job.sh': `${NODE_SHELL}${JOIN_GUESTS_SHELL}`,
       settings: `member=${quote(member.name)} member_address=${quote(memberAddress)} add_command=${quote(addCommand)}\n`,
@@ -170,7 +153,11 @@ export async function planGuestImport(request: Request): Promise<GuestImport> {
           title: `Release the VMIDs and storage IDs of ${name}`,
           where: member.name,
           command: null,
-          run: () => member.host.shell('sh -s', RELEASE_MS, scripts['release.sh']),
+          async run({ log }) {
+            const output = await member.host.shell('sh -s', RELEASE_MS, scripts['release.sh']);
+            if (output !== '') log(output);
+            await endHalfUndoneJob(link, job, 'released');
+          },
         },
       },
       add: {

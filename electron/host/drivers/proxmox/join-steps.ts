@@ -70,7 +70,7 @@ const unmaskStep = (host: TrialHost): HostStep => ({
 });
 
 function unlistStep(
-  { hasFolder, host: { name }, member, members }: HostJoin,
+  { addresses, hasFolder, host: { name }, member, members, nodeId }: HostJoin,
   votesBefore: () => number | null,
 ): HostAction {
   const folder = quote(`/etc/pve/nodes/${name}`);
@@ -81,8 +81,11 @@ function unlistStep(
     command: deleteNodeCommand(name),
     async run({ log }) {
       const conf = await member.host.shell(`limited 10 cat ${TREE_CONF}`, ASK_MS);
-      if (!model(parse(conf)).nodelist.map(proxmoxName).includes(name))
-        return log(`The cluster does not list ${name}.`);
+      const entry = model(parse(conf)).nodelist.find((node) => proxmoxName(node) === name);
+      if (entry === undefined) return log(`The cluster does not list ${name}.`);
+      const hasAddress = ({ address }: LinkAddress): boolean => entry.addresses.some((own) => own.address === address);
+      if (entry.nodeId !== nodeId || !addresses.every(hasAddress))
+        return log(`Another host has joined as ${name}, so that node stays.`);
       try {
         // The new entry costs a cluster of one node its quorum. With all former votes present, no other part can have one.
         const quorum = valueOf((await member.link.inspect())?.observation.engine)?.quorum;
@@ -175,7 +178,7 @@ export function planHostJoin(join: HostJoin): HostStep[] {
   const { host, member, members, nodeId } = join;
   const { name } = host;
   const database = backupDatabaseStep(host, 'before-join');
-  const imported = join.guests?.planSteps(formatAddCommand(join), join.memberAddress);
+  const imported = join.guests?.planSteps(formatAddCommand(join), join.memberAddress, join);
   let failure: string | null = null;
   const add: HostStep = {
     id: `pvecm-${name}`,

@@ -52,6 +52,7 @@ function renameStep(survey: Survey, node: SurveyedNode, facts: ProxmoxRenameFact
   const resources = listResources(facts);
   const newHostname = to + hostname.slice(from.length);
   const settings = {
+    node_id: String(node.nodeId),
     old: from,
     new: to,
     new_hostname: newHostname,
@@ -65,7 +66,7 @@ function renameStep(survey: Survey, node: SurveyedNode, facts: ProxmoxRenameFact
       .map(([key, value]) => `${key}=${quote(value)}\n`)
       .join(''),
     'corosync.conf': setConfigVersion(after, (versionOf(survey.present) ?? 0) + 1),
-    resources: resources.map((resource) => `${resource.join(' ')}\n`).join(''),
+    resources: resources.map(([id]) => `${id}\n`).join(''),
     'shared-edits': formatEdits(uses.edits.filter(isShared)),
     'own-edits': formatEdits([...own, ...hosts.edits]),
     peers: peers.map((peer) => `${peer.node.name} ${addressOf(node, peer.node.nodeId) ?? peer.node.name}\n`).join(''),

@@ -97,6 +97,13 @@ sha256sum --check --strict --quiet sums && durable ./* . ..`;
   await connectTo(link).shell(script, ASK_MS, input);
 }
 
+/** Ends a half-undone job with this mark, once the app has undone the rest. Leaves any other job alone. */
+export const endHalfUndoneJob = (link: RemoteHost, { directory }: NodeJob, mark: string): Promise<string> =>
+  connectTo(link).shell(
+    `grep -qsx half-undone ${directory}/outcome || exit 0\n: > ${directory}/mark.${mark} && systemctl start ${UNIT}`,
+    4 * ASK_MS,
+  );
+
 /** The lines of a job's log that report a failed step, each with the line before it unless that is the step's title. */
 export const listFailures = (lines: readonly string[]): string[] =>
   lines.flatMap((line, index) => {
@@ -126,7 +133,8 @@ systemctl --quiet disable ${UNIT}; rm -f ${UNIT_FILE} ${directory}/log; exit 1`;
   if (outcome === 'done') return failures;
   if (outcome === 'not-started') throw new Error(`The job could not be started on ${name}. ${startError}`);
   const cause = failures.length === 0 ? `The change was interrupted on ${name}.` : failures.join(' ');
-  if (outcome === 'undone') throw new Error(`${cause} ${undone}`);
+  // The undo steps of the procedure do the rest.
+  if (outcome === 'undone' || outcome === 'half-undone') throw new Error(`${cause} ${undone}`);
   throw new OutcomeUnknown(
     outcome === 'stuck'
       ? `${cause} Read ${directory}/log on ${name}, fix the cause, and run there: systemctl start ${UNIT}`
