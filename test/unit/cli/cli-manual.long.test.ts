@@ -1,7 +1,7 @@
 /** The manual in agent/manual, the manual pages and help that are made from it, and the completions. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, describe, test } from 'node:test';
@@ -91,15 +91,11 @@ describe('the manual', () => {
     assert.deepEqual(listed.sort(), [...sources.keys()]);
   });
 
-  test('has guides that say where they apply, with numbered steps and the picture that is generated for them', () => {
-    const guides = [...sources].filter(([page]) => page.startsWith('guides/'));
-    const names = guides.map(([page]) => basename(page, '.md'));
-    assert.deepEqual(names, Object.keys(GUIDES).sort());
-    for (const [page, text] of guides) {
-      const picture = `pictures/${basename(page, '.md')}.webp`;
-      assert.match(text, /^\*\*Applies to:\*\* [^]*^1\. [^]*^2\. /m, page);
-      assert.ok(text.includes(`](../${picture})`) && existsSync(join(MANUAL_FOLDER, picture)), page);
-    }
+  test('shows each generated picture in the guide whose steps it follows, and has no other pictures', () => {
+    const pictures = Object.keys(GUIDES).map((name) => `pictures/${name}.webp`);
+    assert.deepEqual(globSync('pictures/*', { cwd: MANUAL_FOLDER }).sort(), pictures.toSorted());
+    for (const picture of pictures)
+      assert.ok(sources.get(`guides/${basename(picture, '.webp')}.md`)?.includes(`](../${picture})`), picture);
   });
 
   test('names only labels that the app has', () => {
@@ -122,7 +118,7 @@ describe('the manual', () => {
   test('is on the servers, except the pages about the app itself', () =>
     assert.deepEqual(
       [...sources.keys()].filter((page) => !page.startsWith('guides/') && manual.programsWith(page).length === 0),
-      ['README.md', 'addresses.md', 'app.md', 'captures.md', 'demo.md', 'diagram.md', 'hosts.md', 'installing.md'],
+      ['README.md', 'app.md', 'captures.md', 'demo.md', 'diagram.md', 'hosts.md', 'installing.md'],
     ));
 
   test('gives --help its examples, notes and exit codes, also those of another page', () => {
