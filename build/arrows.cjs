@@ -10,7 +10,7 @@ const pureFloors = [
   'engine',
   'repair|rolling|support-report',
   'may-stop|incidents',
-  'ceph|updates',
+  'ceph|intake|updates',
   'health|firewall',
   'conf|replica',
   'quorum|task-log|tree',

@@ -1,11 +1,7 @@
 /** Opens and saves captures. */
 import { Camera } from '@lucide/vue';
 import { ref } from 'vue';
-import {
-  CAPTURE_TOO_LARGE,
-  looksLikeCapture,
-  MAX_CAPTURE_BYTES,
-} from '../../agent/core/support-report/capture-format.ts';
+import { CAPTURE_TOO_LARGE, looksLikeCapture, MAX_CAPTURE_BYTES } from '../../agent/core/intake/capture-format.ts';
 import { decodeText } from '../../agent/core/text-encoding.ts';
 import type { CaptureFile, ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';

@@ -1,7 +1,7 @@
 /** The saved logs that the user has dropped or chosen. They stay open while other pages are shown. */
 import { shallowRef } from 'vue';
 import type { LinesAround, WantedLine } from '../../agent/core/incidents/lines/lines-around.ts';
-import { MAX_FILES } from '../../agent/core/incidents/lines/unpack.ts';
+import { MAX_FILES } from '../../agent/core/intake/unpack.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import { visibleLine } from '../../agent/core/visible-text.ts';
 import { isCapture, openCaptureFiles } from '../captures/captures.ts';

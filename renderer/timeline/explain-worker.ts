@@ -1,9 +1,9 @@
 /** Explains dropped files in a thread of its own, so that the page stays quick. The files never leave this computer. */
 import { explainFiles } from '../../agent/core/incidents/explain-files.ts';
 import type { Explanation } from '../../agent/core/incidents/incident.ts';
-import { chunksOf } from '../../agent/core/incidents/lines/gunzip.ts';
+import { chunksOf } from '../../agent/core/intake/gunzip.ts';
 import { LineFinder, type LinesAround, type WantedLine } from '../../agent/core/incidents/lines/lines-around.ts';
-import { Unpacker } from '../../agent/core/incidents/lines/unpack.ts';
+import { Unpacker } from '../../agent/core/intake/unpack.ts';
 import { messageOf } from '../../agent/core/result.ts';
 
 export interface DroppedFile {

@@ -11,7 +11,7 @@ import {
   type Explanation,
   type Incident,
 } from '../../core/incidents/incident.ts';
-import { MAX_FILES } from '../../core/incidents/lines/unpack.ts';
+import { MAX_FILES } from '../../core/intake/unpack.ts';
 import { explainNodes } from '../../core/incidents/nodes/read-nodes.ts';
 import { visibleLine } from '../../core/visible-text.ts';
 import type { JsonOption, PvecmContext } from '../pvecm-context.ts';

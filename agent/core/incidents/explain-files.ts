@@ -7,12 +7,12 @@ import { explain, REFUSALS } from './explain.ts';
 import type { Explanation } from './incident.ts';
 import { EVENT_LOG } from './lines/parse-lines.ts';
 import { unquoted } from './lines/pasted-text.ts';
-import { damaged, TooLarge, Unpacker, type SavedFile, type TextHandlers } from './lines/unpack.ts';
+import { damaged, TooLarge, Unpacker, type SavedFile, type TextHandlers } from '../intake/unpack.ts';
 import { LogFile, type Track } from './log-file.ts';
 import { KNOWN_PROGRAMS } from './signs/read-sign.ts';
 import type { Sample } from './unusual/samples.ts';
 
-export type { SavedFile } from './lines/unpack.ts';
+export type { SavedFile } from '../intake/unpack.ts';
 
 export interface Unexplained {
   readonly code: 'no-logs' | 'unreadable';

@@ -1,6 +1,6 @@
 /** Packs a tar archive as a stream, with what browsers and Node both have. */
 import { createTarPacker } from 'modern-tar';
-import { chunksOf, type Chunks } from '../incidents/lines/gunzip.ts';
+import { chunksOf, type Chunks } from '../intake/gunzip.ts';
 
 export interface PackedFile {
   /** With forward slashes. */

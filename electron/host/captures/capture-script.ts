@@ -7,7 +7,7 @@ import { HIDE_KEY_SED } from '../../../agent/core/conf/inline-key.ts';
 import { NO_FILE, type Question } from '../../../agent/core/health/readers/sections.ts';
 import { questionsFor, QUESTION_S } from '../../../agent/core/inspect/checkup/questions.ts';
 import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/core/inspect/observation/questions.ts';
-import { CAPTURE_HEADER } from '../../../agent/core/support-report/capture-format.ts';
+import { CAPTURE_HEADER } from '../../../agent/core/intake/capture-format.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import packageFile from '../../../package.json' with { type: 'json' };
 import { listNetworkQuestions } from '../../../agent/core/inspect/checkup/network-questions.ts';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { within } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/core/result.ts';
-import { CAPTURE_HEADER } from '../../../agent/core/support-report/capture-format.ts';
+import { CAPTURE_HEADER } from '../../../agent/core/intake/capture-format.ts';
 import { reportName } from '../../../agent/core/support-report/collect.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
 import type { Fleet } from '../fleet/fleet.ts';

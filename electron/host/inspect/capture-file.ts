@@ -4,11 +4,7 @@
  */
 import { gunzipSync } from 'node:zlib';
 import { readSections, textOf, type Answers, type Question } from '../../../agent/core/health/readers/sections.ts';
-import {
-  CAPTURE_HEADER,
-  CAPTURE_TOO_LARGE,
-  MAX_CAPTURE_BYTES,
-} from '../../../agent/core/support-report/capture-format.ts';
+import { CAPTURE_HEADER, CAPTURE_TOO_LARGE, MAX_CAPTURE_BYTES } from '../../../agent/core/intake/capture-format.ts';
 import { decodeText } from '../../../agent/core/text-encoding.ts';
 import { visibleLine } from '../../../agent/core/visible-text.ts';
 import type { CaptureFile } from '../api.ts';

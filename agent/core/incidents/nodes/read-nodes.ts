@@ -2,7 +2,7 @@
 import { messageOf } from '../../result.ts';
 import { explain, type ExplainOptions } from '../explain.ts';
 import type { Explanation } from '../incident.ts';
-import { gunzipped } from '../lines/gunzip.ts';
+import { gunzipped } from '../../intake/gunzip.ts';
 import { LogFile } from '../log-file.ts';
 import { END_MARK, filesScript, journalScript, MAX_LINES, READ_SECONDS } from './log-scripts.ts';
 

@@ -3,7 +3,7 @@
  * Each library loads when a file needs it.
  */
 import { createTarDecoder } from 'modern-tar';
-import { messageOf } from '../../result.ts';
+import { messageOf } from '../result.ts';
 import { chunksOf, type Chunks } from './gunzip.ts';
 
 export interface SavedFile {
