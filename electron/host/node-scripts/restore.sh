@@ -9,17 +9,17 @@ skew=3
 
 roll_back() {
   result='The old file is back'
-  note_joins
+  note_joins # only: rolling-restart
   if ! can_restore; then leave_incomplete 'The new file was kept, because Corosync would not work with the old one.'
   elif restore_file; then
     # After a reboot Corosync starts with the old file.
     if [ -e "$dir/restarted" ] && ! runs_version "$version"; then :
     elif [ "$method" = reload ]; then reload_old_file; restart_qdevice
-    elif [ "$method" = rolling-restart ]; then reload_old_file; restart_in_turn
-    elif [ -e "$dir/loaded" ]; then restart_together
+    elif [ "$method" = rolling-restart ]; then reload_old_file; restart_in_turn # only: rolling-restart
+    elif [ -e "$dir/loaded" ]; then restart_together # only: whole-restart
     else reload_old_file; fi
   fi
-  restore_timers
+  restore_timers # only: timers
   restore_stack
 }
 
@@ -28,7 +28,7 @@ leave_incomplete() { result=${1%.}; echo "$1" > "$dir/incomplete"; }
 can_restore() {
   # If only some nodes returned to the lower config_version, their Corosync would exit at its next start. So where one node
   # cannot return, all keep the new file for as long as it works.
-  if [ "$safe_rollback" = no ]; then
+  if [ "$safe_rollback" = no ]; then # only: unsafe-rollback
     [ ! -e "$dir/restarted" ] || return 1
     case $(ring) in yes*) [ "$(wait_for_token "$grace" rotation)" = 'token no' ] || return 1 ;; esac
   fi
@@ -59,7 +59,7 @@ restore_at_boot() {
     "$after") can_restore && install_local_file "$dir/back.conf" ;;
     "$original") [ -e "$dir/installed" ] && can_restore && install_local_file "$dir/back.conf" ;;
   esac
-  hide_version
+  hide_version # only: local-file
 }
 
 # Fails with 2 for a file that somebody else has written meanwhile, and with 1 while /etc/pve cannot be written.
@@ -83,14 +83,14 @@ write_shared_file() {
 restore_file() {
   state=0
   # An administrator has copied the cluster's later file to this node, which was off. Corosync must not start with an older one.
-  if [ "$manager" = proxmox ] && [ "$(file_version "$local")" -gt "$back_version" ]; then state=2
-  elif [ "$manager" = proxmox ]; then
+  if [ "$manager" = proxmox ] && [ "$(file_version "$local")" -gt "$back_version" ]; then state=2 # only: proxmox
+  elif [ "$manager" = proxmox ]; then # only: proxmox
     temporary="$conf.rollback.$(uname -n)"
     write_shared_file
     state=$?
     [ "$state" != 1 ] || shared_pending=yes
-  elif is_version_hidden; then return 0
-  else
+  elif is_version_hidden; then return 0 # only: local-file
+  else # only: local-file
     case $(digest "$conf") in "$after" | "$original" | "$(digest "$dir/back.conf")") ;; *) state=2 ;; esac
   fi
   if [ "$state" = 2 ]; then
@@ -193,9 +193,9 @@ is_missing() { ran_before "$1" && ! is_running "$1"; }
 find_missing() {
   ring_lacks "$before" "$(ring)" "$quorum_later" | grep . && return
   for unit in corosync-qdevice pacemaker; do ! is_missing "$unit" || { echo "$unit is not running."; return; }; done
-  if [ -e "$dir/start.conf" ]; then echo 'Corosync has not reloaded its config_version.'; return; fi
-  if [ -e "$dir/qdevice-vote" ] && ! has_qdevice_vote; then echo 'The QDevice is not voting.'; return; fi
-  [ ! -s "$dir/pacemaker-nodes" ] ||
+  if [ -e "$dir/start.conf" ]; then echo 'Corosync has not reloaded its config_version.'; return; fi # only: local-file
+  if [ -e "$dir/qdevice-vote" ] && ! has_qdevice_vote; then echo 'The QDevice is not voting.'; return; fi # only: qdevice
+  [ ! -s "$dir/pacemaker-nodes" ] || # only: pacemaker
     grep -vxF -e "$(pacemaker_nodes)" "$dir/pacemaker-nodes" | sed -n '1s/.*/Pacemaker is not running on node &./p'
 }
 
@@ -222,49 +222,49 @@ start_missing() {
   # At a boot, systemd may be starting Corosync already. start_service then waits until it has read the file.
   if is_missing corosync || is_version_hidden; then
     [ "$(now)" -ge "$next_start" ] || return
-    hide_version
+    hide_version # only: local-file
     start_service corosync
-    ! is_version_hidden || install_local_file "$dir/back.conf"
+    ! is_version_hidden || install_local_file "$dir/back.conf" # only: local-file
     started=$(now) next_start=$(( $(now) + skew + 2 ))
   fi
   has_process corosync && reload_version || return
-  ! is_missing corosync-qdevice || start_service corosync-qdevice
-  is_missing pacemaker || return
-  if [ $(( $(now) - started )) -lt $(( grace * 2 )) ]; then
+  ! is_missing corosync-qdevice || start_service corosync-qdevice # only: qdevice
+  is_missing pacemaker || return # only: pacemaker
+  if [ $(( $(now) - started )) -lt $(( grace * 2 )) ]; then # only: pacemaker
     [ -z "$(ring_lacks "$before" "$(ring)" "$quorum_later")" ] || return
     [ -e "$dir/incomplete" ] || ! member_versions | grep -q " $version\$" || return
   fi
-  start_service pacemaker
-  pacemaker_starts=$(( pacemaker_starts + 1 ))
+  start_service pacemaker # only: pacemaker
+  pacemaker_starts=$(( pacemaker_starts + 1 )) # only: pacemaker
 }
 
 restore_stack() {
   begun=$(now) started=$(now) next_start=0 pacemaker_starts=0 reported='' complete_since=''
   # The time that the other nodes get to return.
-  rejoin=$(( grace * 3 ))
-  [ "$method" != reload ] || rejoin=$grace
-  start_delay=$(sbd_start_delay)
+  rejoin=$(( grace * 3 )) # only: ha
+  [ "$method" != reload ] || rejoin=$grace # only: ha
+  start_delay=$(sbd_start_delay) # only: sbd
   while is_current; do
     if is_outdated; then
       stop_stack
-      ! is_version_hidden || install_local_file "$dir/back.conf"
-      rm -f "$dir/start.conf"
+      ! is_version_hidden || install_local_file "$dir/back.conf" # only: local-file
+      rm -f "$dir/start.conf" # only: local-file
       leave_incomplete "The cluster has a newer corosync.conf. Copy it from another node to $local before you start Corosync here."
       report "$result."; break
     fi
-    if [ -n "$qdevice_pending" ]; then
+    if [ -n "$qdevice_pending" ]; then # only: qdevice-change
       restart_qdevice
       [ -n "$qdevice_pending" ] || begun=$(now)
     fi
     start_missing
     elapsed=$(( $(now) - begun ))
-    if [ -n "$shared_pending" ]; then
+    if [ -n "$shared_pending" ]; then # only: proxmox
       write_shared_file
       [ $? = 1 ] || shared_pending=''
     fi
     missing=$(find_missing)
-    [ -z "$qdevice_pending" ] || missing="${missing:+$missing }The QDevice client keeps the new settings until Corosync reports quorum without its vote."
-    if [ -n "$shared_pending" ]; then
+    [ -z "$qdevice_pending" ] || missing="${missing:+$missing }The QDevice client keeps the new settings until Corosync reports quorum without its vote." # only: qdevice-change
+    if [ -n "$shared_pending" ]; then # only: proxmox
       # A state, not a message: every release reads the prefix "waits " as an unfinished rollback.
       echo 'waits until /etc/pve can be written' > "$dir/outcome"
       if [ "$elapsed" -ge "$linger" ]; then
@@ -277,7 +277,7 @@ restore_stack() {
       if [ "$method" != rolling-restart ] || [ -z "$ha" ] || [ $(( $(now) - complete_since )) -ge 15 ]; then
         report "$result, and all nodes are online."; break
       fi
-    elif [ "$pacemaker_starts" -ge 5 ] && is_missing pacemaker && [ -e "$dir/restarted" ] && can_leave "$votes"; then
+    elif [ "$pacemaker_starts" -ge 5 ] && is_missing pacemaker && [ -e "$dir/restarted" ] && can_leave "$votes"; then # only: pacemaker
       # A member without Pacemaker stays "pending", which blocks failover.
       stop_stack
       leave_incomplete "$result. Pacemaker did not start, so Corosync was stopped too."
@@ -286,13 +286,13 @@ restore_stack() {
       [ -z "$complete_since" ] || begun=$(now) elapsed=0
       complete_since=''
       # sbd may delay Pacemaker on the other nodes. A node that is gone gets no extra time.
-      case $missing in [Pp]acemaker*) elapsed=$(( elapsed - start_delay )) ;; esac
-      [ "$elapsed" -lt "$rejoin" ] || allow_failover
+      case $missing in [Pp]acemaker*) elapsed=$(( elapsed - start_delay )) ;; esac # only: sbd
+      [ "$elapsed" -lt "$rejoin" ] || allow_failover # only: ha
       if [ "$elapsed" -ge $(( grace * 3 )) ]; then
         [ "$reported" = "$missing" ] || report "$result. $missing"
         reported=$missing
         if [ -z "$qdevice_pending" ]; then [ "$elapsed" -lt $(( grace * 3 + 300 )) ] || break
-        elif [ "$elapsed" -ge "$linger" ]; then
+        elif [ "$elapsed" -ge "$linger" ]; then # only: qdevice-change
           leave_incomplete "$result, but the QDevice client still has the new settings. When all nodes are online, stop corosync-qdevice on all of them, and then start it."
           report "$result."; break
         fi
@@ -301,6 +301,6 @@ restore_stack() {
     sleep 1
   done
   # No other node has appeared.
-  [ ! -e "$dir/start.conf" ] || ! is_current || limited 10 corosync-cfgtool -R >/dev/null 2>&1
-  [ -z "$temporary" ] || limited 5 rm -f "$temporary" 2>/dev/null
+  [ ! -e "$dir/start.conf" ] || ! is_current || limited 10 corosync-cfgtool -R >/dev/null 2>&1 # only: local-file
+  [ -z "$temporary" ] || limited 5 rm -f "$temporary" 2>/dev/null # only: proxmox
 }

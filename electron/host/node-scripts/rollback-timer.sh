@@ -8,6 +8,8 @@
 #   rollback-timer.sh DIRECTORY [boot]
 #   rollback-timer.sh DIRECTORY step|ask FUNCTION...   the app calls a function of a change of addresses
 #
+# A line that ends in "only: FEATURE" has no effect without that feature, so a copied script omits it (trim-libraries.ts).
+#
 # Files in DIRECTORY:
 #   settings               shell variables; settingsFile() in the app's timer-settings.ts describes them
 #   back.conf, after.conf  the file that a rollback restores, and the file on trial
@@ -46,7 +48,7 @@ linger_for_app() {
   done
 }
 
-if [ "$subject" = address ]; then
+if [ "$subject" = address ]; then # only: address
   . "$dir/address-change.sh"
   case $2 in
     boot) boot_addresses; exit 0 ;;
@@ -89,7 +91,7 @@ while [ ! -e "$dir/decided" ]; do
   [ "$subject" = ha ] || lacks=$(ring_lacks "$before" "$(ring)" "$quorum_later")
   if [ -z "$lacks" ]; then since=''; [ ! -e "$dir/due" ] || rm -f "$dir/due"
   elif [ -z "$since" ]; then since=$(now); echo $(( since + grace )) > "$dir/due"; fi
-  [ "$subject" = firewall ] || ! is_confirm_phase || note_joins
+  [ "$subject" = firewall ] || ! is_confirm_phase || note_joins # only: rolling-restart
   why=$(rollback_reason)
   if [ -n "$why" ]; then echo "$why" > "$dir/why"; decide "$dir" reverted; else sleep 1; fi
 done
@@ -97,19 +99,19 @@ done
 if [ "$subject" != ha ] && [ "$(decided)" = reverted ] && ! is_over; then
   why=$(cat "$dir/why" 2>/dev/null)
   if [ ! -e "$dir/installed" ] && [ ! -e "$dir/restarted" ]; then restore_timers; report 'The new file was not installed yet.'
-  elif [ "$subject" = firewall ]; then put_back_firewall
+  elif [ "$subject" = firewall ]; then put_back_firewall # only: firewall
   else roll_back; fi
 fi
 
 end=$(( $(now) + linger ))
 # Proxmox VE may be without quorum for longer than that. Pacemaker may have been stopped on this node for good.
-until ! is_current || arm_ha || { [ "$ha" = pacemaker ] && [ "$(now)" -ge "$end" ]; }; do sleep 2; done
-! is_current || rm -f "$dir/disarmed"
+until ! is_current || arm_ha || { [ "$ha" = pacemaker ] && [ "$(now)" -ge "$end" ]; }; do sleep 2; done # only: ha
+! is_current || rm -f "$dir/disarmed" # only: ha
 # Pacemaker may not have been running when the rollback first tried this.
-if [ "$(decided)" = reverted ]; then
+if [ "$(decided)" = reverted ]; then # only: timers
   until ! is_current || restore_fencing_timeout || [ "$(now)" -ge "$end" ]; do sleep 2; done
 fi
-if [ "$subject" = ha ]; then log 'Requested that HA is armed again.'
+if [ "$subject" = ha ]; then log 'Requested that HA is armed again.' # only: ha-alone
 elif [ "$(decided)" = confirmed ]; then log "The new $subject was confirmed."
 else
   [ ! -e "$dir/incomplete" ] || keep=$linger

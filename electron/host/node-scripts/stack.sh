@@ -65,11 +65,11 @@ sbd_start_delay() (
 start_service() {
   if has_systemd; then
     limit=90
-    [ "$1" != pacemaker ] || limit=$(( limit + $(sbd_start_delay) ))
+    [ "$1" != pacemaker ] || limit=$(( limit + $(sbd_start_delay) )) # only: sbd
     # Several starts within ten seconds count as a failure of the unit.
     systemctl reset-failed "$1" 2>/dev/null
     limited "$limit" systemctl start "$1"
-  else
+  else # only: sysvinit
     limited 60 service "$1" start >/dev/null 2>&1
   fi
 }

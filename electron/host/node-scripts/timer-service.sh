@@ -14,7 +14,7 @@ start_rollback_timer() {
     # While the timer of the previous trial is still exiting, systemd loads the new unit only with a reload.
     systemctl restart --no-block ringmaster-trial.service ||
       { systemctl daemon-reload && systemctl restart --no-block ringmaster-trial.service; }
-  else
+  else # only: sysvinit
     cp "$timer_dir/init" "$timer_init" && chmod 755 "$timer_init" || return 1
     for level in 2 3 4 5; do
       [ ! -d "/etc/rc$level.d" ] || ln -sf ../init.d/ringmaster-trial "/etc/rc$level.d/S01ringmaster-trial"

@@ -102,6 +102,8 @@ export async function checkTokenCommands(setting: Setting, foreign: RegExp): Pro
   assert.ok(lines.length <= 15, lines.join('\n'));
   assert.equal(lines.filter((line) => line === 'corosync-cfgtool -R').length, 2);
   assert.doesNotMatch(script, foreign);
+  const scriptLines = script.split('\n').length;
+  assert.ok(scriptLines < 900, `the script has ${scriptLines} lines`);
 }
 
 /** Runs the copied text as it is. The variable SSH gives it the lab's host keys. */

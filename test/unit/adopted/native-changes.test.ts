@@ -13,7 +13,7 @@ import {
   describeServices,
 } from '../../../electron/host/drivers/adopted/trial/native-changes.ts';
 import { TrialHost } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
-import { listStubs, type TrialNeeds } from '../../../electron/host/drivers/adopted/trial/unused-functions.ts';
+import { planTrimming, type TrialNeeds } from '../../../electron/host/drivers/adopted/trial/unused-functions.ts';
 import { abbreviateLibraries, TIMER_FILES } from '../../../electron/host/node-scripts/scripts.ts';
 import { trimLibraries } from '../../../electron/host/node-scripts/trim-libraries.ts';
 import type { SshConnection } from '../../../electron/host/ssh/connection.ts';
@@ -150,53 +150,77 @@ const PLAIN: TrialNeeds = {
   disarmedBy: null,
   raisesTimers: false,
   changesQDevice: false,
+  hasSafeRollback: true,
   mayRunPacemaker: false,
   mayRunSbd: false,
+  mayRunQDevice: false,
+  mayLackSystemd: false,
 };
 const trim = (needs: Partial<TrialNeeds>): string =>
-  Object.values(trimLibraries(LIBRARIES, [], listStubs({ ...PLAIN, ...needs }))).join('\n');
+  Object.values(trimLibraries(LIBRARIES, [], planTrimming({ ...PLAIN, ...needs }))).join('\n');
 
-test('trimmed libraries define every function that they call', () => {
+test('trimmed libraries are valid, have only lines of the whole ones, and define every function that they call', () => {
   const whole = Object.values(LIBRARIES).join('\n');
   const known = new Set(listDefined(whole));
   assert.deepEqual(
-    Object.keys(listStubs(PLAIN)).filter((name) => !known.has(name)),
+    Object.keys(planTrimming({ ...PLAIN, proxmox: true }).stubs).filter((name) => !known.has(name)),
     [],
   );
-  const lines = new Set(whole.split('\n'));
-  for (const method of ['reload', 'rolling-restart', 'whole-restart'] as const)
-    for (const disarmedBy of [null, 'proxmox', 'proxmox-services', 'pacemaker'] as const)
-      for (const has of [false, true]) {
-        const proxmox = disarmedBy?.startsWith('proxmox') ?? !has;
-        const text = trim({
-          method,
-          disarmedBy,
-          proxmox,
-          raisesTimers: has,
-          changesQDevice: has,
-          mayRunPacemaker: has,
-          mayRunSbd: has,
-        });
-        const defined = new Set(listDefined(text));
-        const words = text.replace(/^\s*#.*/gm, '').match(/\w+/g) ?? [];
-        assert.deepEqual(
-          words.filter((word) => known.has(word) && !defined.has(word)),
-          [],
-        );
-        assert.deepEqual(
-          text.split('\n').filter((line) => !lines.has(line) && !line.includes('# Not needed')),
-          [],
-        );
-        assert.equal(spawnSync('sh', ['-n'], { input: text }).status, 0);
-      }
+  const lines = new Set(whole.split('\n').map((line) => line.replace(/ # only: .*/, '')));
+  const isOriginal = (line: string): boolean => lines.has(line) || lines.has(line.replace('if', 'elif'));
+  const flags = Object.entries(PLAIN).flatMap(([name, value]) =>
+    typeof value === 'boolean' ? { [name]: !value } : [],
+  );
+  const others: Partial<TrialNeeds>[] = [
+    { method: 'rolling-restart' },
+    { method: 'whole-restart' },
+    { disarmedBy: 'proxmox' },
+    { disarmedBy: 'proxmox-services' },
+    { disarmedBy: 'pacemaker' },
+  ];
+  const single = [{}, ...flags, ...others];
+  for (const base of [{}, { proxmox: true }, Object.assign({}, ...flags) as Partial<TrialNeeds>])
+    for (const needs of single) {
+      const text = trim({ ...base, ...needs });
+      const defined = new Set(listDefined(text));
+      const words = text.replace(/^\s*#.*/gm, '').match(/\w+/g) ?? [];
+      assert.deepEqual(
+        words.filter((word) => known.has(word) && !defined.has(word)),
+        [],
+      );
+      assert.deepEqual(
+        text.split('\n').filter((line) => !isOriginal(line) && !line.includes('# Not needed')),
+        [],
+      );
+      assert.equal(spawnSync('sh', ['-n'], { input: text }).status, 0, JSON.stringify({ base, needs }));
+    }
 });
 
-test('trimmed libraries have nothing of another type of cluster', () => {
+test('a marked line goes with the lines below it, and the next branch takes its place', () => {
+  const library = `if a; then # only: off
+  b
+elif c; then d # only: on
+else # only: off
+  e
+fi
+if f; then # only: off
+  g
+fi
+h || # only: off
+  i
+j
+`;
+  const trimming = { features: { on: true, off: false }, stubs: {} };
+  assert.deepEqual(trimLibraries({ library }, [], trimming), { library: 'if c; then d\nfi\nj\n' });
+  assert.throws(() => trimLibraries({ library: 'a # only: typo\n' }, [], trimming), /Unknown feature/);
+});
+
+test('trimmed libraries have nothing of another type of cluster, or of another change', () => {
   const ofPcs = trim({ disarmedBy: 'pacemaker', mayRunPacemaker: true });
-  assert.match(ofPcs, /crm_attribute/);
-  assert.doesNotMatch(ofPcs, /pve-firewall|iptables|ha-manager|pve-ha-|SBD_/);
+  assert.match(ofPcs, /start_service pacemaker[^]*crm_attribute/);
+  assert.doesNotMatch(ofPcs, /\/etc\/pve|iptables|ha-manager|pve-ha-|SBD_|address|QDevice|service "\$1" start/);
   const ofProxmox = trim({ proxmox: true, disarmedBy: 'proxmox' });
-  assert.match(ofProxmox, /ha-manager/);
+  assert.match(ofProxmox, /write_shared_file[^]*ha-manager/);
   assert.doesNotMatch(ofProxmox, /runs_version 0|^ +#/m);
-  assert.doesNotMatch(ofProxmox, /pve-firewall|iptables|crm_attribute|cibadmin|SBD_/);
+  assert.doesNotMatch(ofProxmox, /pve-firewall|iptables|crm_attribute|cibadmin|SBD_|Pacemaker|QDevice/);
 });

@@ -3,7 +3,7 @@
  * connection that could send them.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { runsCorosync, runsDaemon } from '../../../../../agent/core/health/observation/host-state.ts';
+import { hasSystemd, runsCorosync, runsDaemon } from '../../../../../agent/core/health/observation/host-state.ts';
 import { Procedure, type Say } from '../../../../../agent/core/procedure.ts';
 import { currentChange, runChange } from '../../../command-scope.ts';
 import { NODE_SHELL } from '../../../node-scripts/scripts.ts';
@@ -148,6 +148,9 @@ export async function rehearseTrial(survey: Survey, request: TrialRequest): Prom
       disarmedBy: disarm?.by ?? null,
       raisesTimers: (request.timers?.size ?? 0) > 0,
       changesQDevice: [...trial.settings.values()].some(({ changesQDevice }) => changesQDevice),
+      hasSafeRollback: [...trial.settings.values()].every(({ hasSafeRollback }) => hasSafeRollback),
+      mayRunQDevice: taking.some(({ observation }) => runsDaemon(observation, 'corosync-qdevice') !== false),
+      mayLackSystemd: taking.some(({ observation }) => !hasSystemd(observation)),
       mayRunPacemaker: taking.some(({ observation }) => runsDaemon(observation, 'pacemakerd') !== false),
       mayRunSbd: taking.some(({ observation: { sbd } }) =>
         sbd.state === 'known' ? sbd.value.runs || sbd.value.isEnabled : sbd.state !== 'absent',

@@ -8,7 +8,7 @@ import { readNote } from '../../../task-log/change-notes.ts';
 import { describeRearming } from './native-changes.ts';
 import type { RehearsedCommand, Rehearsal, Round } from './rehearsal.ts';
 import { formatSums } from './trial-host.ts';
-import { listStubs } from './unused-functions.ts';
+import { planTrimming, type TrialNeeds } from './unused-functions.ts';
 
 /** `turns`: the nodes that make a change at the same time, in the order of these groups. */
 function describeNodes(turns: readonly (readonly string[])[], nodeCount: number): string {
@@ -47,13 +47,22 @@ function trimForTrial({ apply, countdown, keep, needs, renew, rollBack }: Rehear
   const trimmed = trimLibraries(
     Object.fromEntries(shell),
     [...new Set(callers)].map(abbreviateLibraries),
-    listStubs(needs),
+    planTrimming(needs),
   );
   return { ...LIBRARIES, ...trimmed };
 }
 
-function withLibraries({ sums, ...files }: RehearsedCommand['files'], libraries: Libraries): RehearsedCommand['files'] {
-  const own = Object.fromEntries(Object.entries(files).map(([name, text]) => [name, libraries[name] ?? text]));
+function trimFiles(
+  { sums, ...files }: RehearsedCommand['files'],
+  { libraries, needs }: Texts,
+): RehearsedCommand['files'] {
+  const trim = (name: string, text: string): string =>
+    // Only a rolling restart needs the order of the nodes. Without it, nodes with equal votes share one text.
+    name === 'settings' && needs.method !== 'rolling-restart'
+      ? text.replace(/^earlier=.*\n/m, '')
+      : (libraries[name] ?? text);
+  const needed = Object.entries(files).filter(([name]) => name !== 'init' || needs.mayLackSystemd);
+  const own = Object.fromEntries(needed.map(([name, text]) => [name, trim(name, text)]));
   return sums === undefined ? own : { ...own, sums: formatSums(own) };
 }
 
@@ -62,14 +71,17 @@ const comment = (text: string): string => `# ${text.replace(/[^\w .,:/-]/g, ' ')
 /** Writes each text once, as a function that prints it. */
 class Texts {
   readonly libraries: Libraries;
+  readonly needs: TrialNeeds;
   readonly #names = new Map<string, string>();
 
-  constructor(libraries: Libraries) {
-    this.libraries = libraries;
+  constructor(rehearsal: Rehearsal) {
+    this.libraries = trimForTrial(rehearsal);
+    this.needs = rehearsal.needs;
   }
 
-  /** Returns the name of the function. */
+  /** Returns the command that prints the text. */
   add(label: string, text: string): string {
+    if (text === '') return ':';
     const base = `text_${label.replace(/\W/g, '_')}`;
     const isTaken = [...this.#names.values()].includes(base);
     const name = this.#names.get(text) ?? (isTaken ? `${base}_${this.#names.size + 1}` : base);
@@ -91,7 +103,7 @@ function formatPrint(text: string): string {
 
 function formatRound({ commands, isWait }: Round, texts: Texts): string {
   const formatInput = ({ files }: RehearsedCommand): string =>
-    Object.entries(withLibraries(files, texts.libraries))
+    Object.entries(trimFiles(files, texts))
       .map(([name, text]) => `${name}=${texts.add(name, text)}`)
       .join(' ');
   return [...Map.groupBy(commands, ({ script }) => script)]
@@ -104,9 +116,10 @@ function formatRound({ commands, isWait }: Round, texts: Texts): string {
           return library === undefined ? formatPrint(`${part.trimEnd()}\n`) : texts.add(part.slice(2), library);
         });
       const how = isWait ? 'wait_for' : 'run';
-      const starts = same.every((command) => formatInput(command) === '')
-        ? [`start_each ${how} ${same.map(({ node }) => quote(node)).join(' ')}`]
-        : same.map((command) => `start ${how} ${quote(command.node)} ${formatInput(command)}`.trim());
+      const starts = [...Map.groupBy(same, formatInput)].flatMap(([input, group]) => [
+        ...(input === '' ? [] : [`files=${quote(input)}`]),
+        `start ${how} ${group.map(({ node }) => quote(node)).join(' ')}`,
+      ]);
       return `script() {\n${parts.join('\n')}\n}\n${starts.join('\n')}`;
     })
     .join('\n')
@@ -125,7 +138,7 @@ function formatRounds(rounds: readonly Round[], texts: Texts, isAnnounced = true
 // shellcheck skip: Its functions and case items exist only at run time. test/hosts/security runs the script.
 function formatScript(cluster: string, version: number, rehearsal: Rehearsal): string {
   const { apply, countdown, keep, nodes, renew, rollBack } = rehearsal;
-  const texts = new Texts(trimForTrial(rehearsal));
+  const texts = new Texts(rehearsal);
   const [arm = { step: '', isWait: false, commands: [] }, ...rest] = apply;
   const cases = nodes.map(({ link, name }) => `    ${quote(name)}) ${formatSshCommand(link, "sh -c '$quoted'")} ;;`);
   const steps = `apply() {\n${formatRounds([arm], texts)}
@@ -145,7 +158,7 @@ roll_back() {\n${formatRounds(rollBack, texts, false)}\n}
 
 renew() {\n${formatRounds(renew, texts, false)}\n}`;
   return `${comment(`Applies corosync.conf version ${version} to the cluster ${cluster}. Run it once, on a machine that can log in to the nodes.`)}
-# It starts the same rollback timers as the app, without comments and without the functions that this change does not need.
+# It starts the same rollback timers as the app, without comments and without the parts that this change does not need.
 # It refuses a file that has changed since the plan.
 # It checks membership and quorum, but does not compare links and resources. Check those before you keep the change.
 (
@@ -158,19 +171,17 @@ ${cases.join('\n')}
   esac
 }
 run() {
-  node=$1; shift
-  for file; do printf '%s %s\\n' "\${file%%=*}" "$("\${file#*=}" | base64 | tr -d '\\n')"; done | on "$node"
+  for file in $(echo "$files"); do printf '%s %s\\n' "\${file%%=*}" "$("\${file#*=}" | base64 | tr -d '\\n')"; done | on "$1"
 }
 wait_for() {
   tries=0
   until run "$1"; do [ $((tries += 1)) -lt 120 ] || { echo "Timed out on $1." >&2; return 1; }; sleep 1; done
 }
-start() { "$@" & started="$started $!"; }
-start_each() { how=$1; shift; for target; do start "$how" "$target"; done; }
+start() { how=$1; shift; for target; do "$how" "$target" & started="$started $!"; done; files=; }
 finish() { failed=0; for job in $(echo "$started"); do wait "$job" || failed=1; done; started=; return "$failed"; }
 
 ${texts.format()}
-started= renewer= kept=
+files= started= renewer= kept=
 end() {
   [ -z "$renewer" ] || kill "$renewer"
   [ -z "$kept" ] || return 0
