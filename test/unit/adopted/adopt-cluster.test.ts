@@ -140,6 +140,16 @@ describe('what is said of an adopted cluster', () => {
     const [down] = FINDINGS([{ name: 'db1', facts: facts('db1', { stats: said(stats) }) }]);
     assert.equal(down, 'Link 0 between db1 and db2 is down.');
   });
+  test('an interface that is down, and not a missing address', () => {
+    const addresses = said('3: eth1    inet 192.0.2.1/24 scope global eth1\n');
+    const findWith = (flags: readonly string[]): string | undefined => {
+      const eth0 = { ifname: 'eth0', flags, addr_info: [{ local: '10.243.114.1', scope: 'global' }] };
+      return FINDINGS([{ name: 'db1', facts: facts('db1', { addresses, cabling: said(JSON.stringify([eth0])) }) }])[0];
+    };
+    assert.equal(findWith([]), 'The interface eth0 on db1 is down, so link 0 cannot use 10.243.114.1.');
+    // This cabling was read before the address was removed.
+    assert.match(findWith(['UP', 'LOWER_UP']) ?? '', /does not have that address/);
+  });
   test('a file that lies on the disk and was never loaded', () => {
     const newer = said(setConfigVersion(conf, 2));
     const found = FINDINGS(three((name) => facts(name, { conf: newer })));

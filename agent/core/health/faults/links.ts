@@ -21,7 +21,7 @@ import {
   engineAgeOf,
   hasAgent,
 } from '../observation/host-state.ts';
-import { valueOf } from '../observation/observation.ts';
+import { valueOf, type Observation } from '../observation/observation.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import { flappingLinks } from '../cluster/flaps.ts';
 import { manyRetransmits } from '../cluster/retransmits.ts';
@@ -46,8 +46,17 @@ function listStrangeAddresses({ name, nodeId, observation }: HostFacts, { nodes 
   // A node that is stopped may have missed the change of its address, which another finding reports.
   const current = nodes.find((node) => node.nodeId === nodeId)?.addresses.map(({ address }) => address) ?? [];
   return addresses.flatMap(({ address, link }) =>
-    isStrange(address) && (isRunning || current.includes(address)) ? { name, nodeId, link, address, own } : [],
+    isStrange(address) && (isRunning || current.includes(address))
+      ? { name, nodeId, link, address, own, downInterface: findDownInterface(observation, address) }
+      : [],
   );
+}
+
+/** The addresses of a host are those of the interfaces that are up. Its cabling also has the others. */
+function findDownInterface({ cabling }: Observation, address: string): string | undefined {
+  const { addresses = [], devices = [] } = valueOf(cabling) ?? {};
+  const device = addresses.find((own) => own.address === plainAddress(address))?.device;
+  return devices.find(({ hasCarrier, name }) => name === device && !hasCarrier)?.name;
 }
 
 const nameIn = ({ cluster }: Facts, id: number): string =>
@@ -133,17 +142,29 @@ export const LINK_FAULTS: readonly Fault[] = [
     severity: 'error',
     during: ['files'],
     explains: ['link-down', 'link-flaps'],
-    explanation: 'A node does not have the address that corosync.conf lists for one of its links.',
+    explanation:
+      'A node does not have the address that corosync.conf lists for one of its links, or its interface is down.',
     find: (hosts, facts) =>
       hosts
         .flatMap((host) => listStrangeAddresses(host, facts))
-        .map(({ name, nodeId, link, address, own }) => ({
-          message: `corosync.conf lists ${address} for ${name} on link ${link}, but ${name} does not have that address.`,
-          nodes: [name],
-          subjects: [linkSubject(link)],
-          evidence: [{ node: name, text: `"ip address" lists ${listed(own)}.` }],
-          remedy: `${name} has ${listed(own)}. If the node should keep ${address}, assign that address to one of its interfaces. ${describeAddressFix(facts, nodeId)}`,
-        })),
+        .map(({ name, nodeId, link, address, own, downInterface }): Occurrence => {
+          const about = { nodes: [name], subjects: [linkSubject(link)] };
+          if (downInterface !== undefined)
+            return {
+              ...about,
+              message: `The interface ${downInterface} on ${name} is down, so link ${link} cannot use ${address}.`,
+              evidence: [{ node: name, text: `"ip address" lists ${address} on ${downInterface}, which is not up.` }],
+              fix: 'diagnosis',
+              // The diagnosis knows whether a node must stop before its partition may meet the others.
+              remedy: `Bring ${downInterface} up again. ${USE_DIAGNOSIS}`,
+            };
+          return {
+            ...about,
+            message: `corosync.conf lists ${address} for ${name} on link ${link}, but ${name} does not have that address.`,
+            evidence: [{ node: name, text: `"ip address" lists ${listed(own)}.` }],
+            remedy: `${name} has ${listed(own)}. If the node should keep ${address}, assign that address to one of its interfaces. ${describeAddressFix(facts, nodeId)}`,
+          };
+        }),
   },
   {
     ...LINK,
