@@ -34,6 +34,11 @@ const NODE_FILES_ONLY = [
   'agent/guests/vm/{apparmor,change-disc,libvirt-daemon,start-hook,vm-runner}.ts',
 ];
 
+const CLUSTER_TYPE =
+  ':matches(BinaryExpression, SwitchCase) > Literal[value=/^(proxmox|pacemaker|pcs|crm)$/], ' +
+  "MemberExpression[property.name='manager']:matches([object.name='adopted'], [object.property.name='adopted'])";
+const USE_CAPABILITIES = 'Decide by cluster.capabilities. If none fits, add one to electron/host/api/capabilities.ts.';
+
 const LOCAL_RULES = {
   'no-blocking-storage': forbidden(
     "ImportDeclaration[source.value=/^node:fs/] > :not(ImportSpecifier[imported.name='constants'], Literal), " +
@@ -70,6 +75,7 @@ const LOCAL_RULES = {
     'A command or a call changes a guest through an operation of agent/guests/, which passes the gate.',
   ),
   'no-storage-kind': noNameOf(STORAGE_KINDS, 'Ask what the kind of storage can do: agent/core/conf/storage-kinds.ts.'),
+  'no-cluster-type': forbidden(CLUSTER_TYPE, USE_CAPABILITIES),
   'no-literal-spread': noLiteralSpread,
   'no-parallel-declaration': noParallelDeclaration,
   'no-own-message': forbidden(
@@ -147,6 +153,20 @@ const config: Linter.Config[] = [
     rules: {
       'vue/multi-word-component-names': 'off',
       'no-undef': 'off',
+    },
+  },
+  {
+    files: ['renderer/**/*.{ts,vue}'],
+    // These ask for the program that a file is validated for, the history rule of one file, and the chosen demo.
+    ignores: [
+      'renderer/configuration/{LocalConf.vue,document/*}',
+      'renderer/files/{Delete,FileHistory}Dialog.vue',
+      'renderer/demo/*',
+    ],
+    rules: {
+      'local/no-cluster-type': 'error',
+      // The rule above does not see templates.
+      'vue/no-restricted-syntax': ['error', { selector: CLUSTER_TYPE, message: USE_CAPABILITIES }],
     },
   },
   {

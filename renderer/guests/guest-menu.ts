@@ -44,29 +44,23 @@ export function ableTo(
 }
 
 /** Opens the question that clears HA's error of a guest, or that takes it out of HA. */
-export function askOfHa(
-  clusterId: string,
-  kind: 'clear' | 'remove',
-  guest: GuestView,
-  by: 'pacemaker' | 'proxmox',
-): void {
+export function askOfHa(clusterId: string, kind: 'clear' | 'remove', guest: GuestView): void {
   const about = { name: `${guest.kind === 'vm' ? 'vm' : 'ct'}:${guest.vmid}`, title: nameOf(guest) };
-  useDialogs().open({ kind: 'ha', clusterId, ask: kind === 'clear' ? { kind, about, by } : { kind, about } });
+  useDialogs().open({ kind: 'ha', clusterId, ask: { kind, about } });
 }
 
 function haEntries({ capabilities, id: clusterId, isHost, writability }: GuestPlace, guest: GuestView): Item[] {
   if (isHost === true || guest.isTemplate || !capabilities.realMachines) return [];
-  const by = capabilities.editGuests ? 'pacemaker' : 'proxmox';
   const item = { kind: 'item', ...(writability === 'read-only' && { disabled: true, why: READ_ONLY }) } as const;
   const clear: Item = {
     ...item,
     text: 'Clear HA error…',
     icon: RotateCcw,
-    run: () => askOfHa(clusterId, 'clear', guest, by),
+    run: () => askOfHa(clusterId, 'clear', guest),
   };
   const member: Item =
     guest.isInHa === true
-      ? { ...item, text: 'Remove from HA…', icon: Unlink, run: () => askOfHa(clusterId, 'remove', guest, by) }
+      ? { ...item, text: 'Remove from HA…', icon: Unlink, run: () => askOfHa(clusterId, 'remove', guest) }
       : {
           ...item,
           text: 'Add to HA…',

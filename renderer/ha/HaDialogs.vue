@@ -15,7 +15,8 @@ const { clusterId } = defineProps<{ clusterId: string; ask: HaQuestion }>();
 const emit = defineEmits<{ close: [] }>();
 const drawer = useDrawer();
 const fleet = useFleet();
-const words = computed(() => disarmWords(fleet.clusters.find(({ id }) => id === clusterId)));
+const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId));
+const words = computed(() => disarmWords(cluster.value));
 const removeFromHa = async (name: string): Promise<void> =>
   drawer.follow(await backend.removeFromHa(clusterId, [name]));
 async function clear(name: string): Promise<void> {
@@ -55,7 +56,7 @@ async function clear(name: string): Promise<void> {
     :act="() => clear(ask.kind === 'clear' ? ask.about.name : '')"
     @close="emit('close')"
   >
-    <p v-if="ask.by === 'proxmox'">
+    <p v-if="cluster?.capabilities.keepsHaFailures === false">
       Proxmox VE HA clears the error by disabling the guest. Make sure that none of its processes is still running on
       any node. The guest then stays stopped until you start it.
     </p>

@@ -54,17 +54,19 @@ const lacking = computed(() => state.value?.checks.filter((check) => check.state
 const verdict = computed(() => (state.value === null ? null : haVerdict(state.value, cluster.health.haGaps)));
 /** An installed Pacemaker that nobody has set up is no fault. */
 const isStopped = computed(() => state.value?.pacemaker === 'stopped' && state.value.isSetUp !== false);
+const MANAGER_NAMES = { pacemaker: 'Pacemaker', proxmox: 'Proxmox VE HA' };
 const empty = computed(() => {
   const seen = state.value;
   if (seen === null || seen.resources.length > 0 || isStopped.value) return null;
-  if (seen.by === 'proxmox')
-    return {
-      title: 'No guests are managed by Proxmox VE HA',
-      words:
-        'HA restarts a guest on another node when its node fails. Add guests in the Proxmox VE web interface, or with "ha-manager add vm:100".',
-    };
-  return seen.canChange
-    ? { title: 'No guests are managed by HA yet', words: 'HA restarts a guest when the guest or its node fails.' }
+  if (seen.canChange)
+    return { title: 'No guests are managed by HA yet', words: 'HA restarts a guest when the guest or its node fails.' };
+  const { procedures, runsWorkloads } = cluster.capabilities;
+  const tool = procedures.haSetup.unavailable?.command;
+  return runsWorkloads
+    ? {
+        title: `${MANAGER_NAMES[seen.by]} has no resources`,
+        words: `HA restarts a resource on another node when its node fails.${tool === undefined ? '' : ` Add resources with “${tool}”.`}`,
+      }
     : {
         title: 'No resource manager',
         words:
@@ -113,14 +115,11 @@ function entries(resource: HaResource, title: string): MenuEntry[] {
   ];
 }
 function clear({ id: name }: HaResource, title: string): void {
-  const by = state.value?.by ?? 'pacemaker';
-  dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'clear', about: { name, title }, by } });
+  dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'clear', about: { name, title } } });
 }
 const deviceWords = ({ agent, targets }: HaView['fencing']['devices'][number]): string =>
   `${agent} fences ${targets.length === 0 ? 'all nodes' : targets.join(', ')}`;
 const keyOf = ({ id }: HaRule): string => id;
-
-const MANAGER_NAMES = { pacemaker: 'Pacemaker', proxmox: 'Proxmox VE HA' };
 
 const nodeStateLabels = computed(() => ({
   online: 'Online',
@@ -167,7 +166,7 @@ const RESET_WORDS = {
       <Banner v-if="error !== null" tone="warn">This page is outdated. {{ error }}</Banner>
       <Banner v-if="verdict !== null" :tone="verdict.tone" data-testid="ha-verdict">{{ verdict.text }}</Banner>
       <Banner v-if="state.isPaused" tone="warn" data-testid="ha-paused">
-        <template v-if="state.by === 'pacemaker' && state.fencing.kind === 'watchdog'">
+        <template v-if="!cluster.capabilities.disarmsHa && state.fencing.kind === 'watchdog'">
           HA is in maintenance mode: nothing is started or stopped until you end it. sbd ignores this mode and still
           resets a node that loses quorum.
         </template>
@@ -201,7 +200,11 @@ const RESET_WORDS = {
             <td>
               <Badge :tone="tone" dot>{{ label }}</Badge>
               <span v-if="words !== ''" class="sub" :class="{ bad: tone === 'bad' }">{{ words }}</span>
-              <Button v-if="hasError(resource, state.by)" size="s" class="clear" @click="clear(resource, title)"
+              <Button
+                v-if="hasError(resource, cluster.capabilities)"
+                size="s"
+                class="clear"
+                @click="clear(resource, title)"
                 >Clear error…</Button
               >
             </td>

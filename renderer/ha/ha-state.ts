@@ -7,8 +7,8 @@ import { asError } from '../connection/call.ts';
 import { useFleet } from '../stores/fleet.ts';
 
 const EVERY_MS = 4_000;
-/** On Proxmox VE the snapshot tells of most changes. */
-const PROXMOX_EVERY_MS = 15_000;
+/** For a cluster whose snapshot signals most changes. */
+const SIGNALLED_EVERY_MS = 15_000;
 
 export function useHaState(clusterId: string): {
   /** Null before the first answer. */
@@ -19,6 +19,9 @@ export function useHaState(clusterId: string): {
 } {
   const state = shallowRef<HaView | null>(null);
   const error = shallowRef<string | null>(null);
+  const fleet = useFleet();
+  const shown = () => fleet.clusters.find(({ id }) => id === clusterId);
+  const isSignalled = (): boolean => shown()?.capabilities.signalsHaChanges === true;
   let timer: ReturnType<typeof setTimeout> | undefined;
   let isShown = true;
   async function ask(): Promise<void> {
@@ -30,13 +33,12 @@ export function useHaState(clusterId: string): {
       error.value = asError(thrown).message;
     }
     clearTimeout(timer);
-    if (isShown) timer = setTimeout(() => void ask(), state.value?.by === 'proxmox' ? PROXMOX_EVERY_MS : EVERY_MS);
+    if (isShown) timer = setTimeout(() => void ask(), isSignalled() ? SIGNALLED_EVERY_MS : EVERY_MS);
   }
   // This page may see a gap in the setup come or go before the next check-up does, and the verdict on the cluster must follow it.
-  const fleet = useFleet();
   watch(
     () => {
-      const cluster = fleet.clusters.find(({ id }) => id === clusterId);
+      const cluster = shown();
       const last = cluster?.checkup.last ?? null;
       if (
         cluster === undefined ||
@@ -51,10 +53,9 @@ export function useHaState(clusterId: string): {
     },
     (differing) => void (differing !== null && backend.checkUp(clusterId).catch(() => undefined)),
   );
-  const shown = () => fleet.clusters.find(({ id }) => id === clusterId);
   watch(
     [() => shown()?.health.headline, () => shown()?.adopted?.guestsDigest],
-    () => void (state.value?.by === 'proxmox' && ask()),
+    () => void (state.value !== null && isSignalled() && ask()),
   );
   onMounted(() => void ask());
   onBeforeUnmount(() => {

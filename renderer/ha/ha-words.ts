@@ -1,11 +1,11 @@
 /** High availability in words: resources, nodes and rules. Pure. */
 import type {
+  Capabilities,
   GuestView,
   HaNode,
   HaResource,
   HaRule,
   HaRuleRequest,
-  HaView,
   ShownResource,
   ShownRule,
 } from '../../electron/host/api.ts';
@@ -33,9 +33,9 @@ const NODE_TONES: Readonly<Record<HaNode['state'], Tone>> = {
 
 export const nodeTone = ({ isOutside, state }: HaNode): Tone => (isOutside === true ? 'warn' : NODE_TONES[state]);
 
-/** HA of Proxmox VE has an error only when it has given up. Pacemaker keeps each failure until it is cleared. */
-export const hasError = ({ failures, state }: HaResource, by: HaView['by'] | undefined): boolean =>
-  state === 'blocked' || (by === 'pacemaker' && (state === 'failed' || failures.length > 0));
+/** The resource has an error that an administrator can clear. */
+export const hasError = ({ failures, state }: HaResource, { keepsHaFailures }: Capabilities): boolean =>
+  state === 'blocked' || (keepsHaFailures && (state === 'failed' || failures.length > 0));
 
 const WAYS: Readonly<Record<string, string>> = {
   choose: 'Select…',

@@ -15,8 +15,8 @@ import { survivableFailures } from '../../agent/core/quorum/failures.ts';
 import type { AdoptedCluster, ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
 
-type Joined = Pick<ClusterView, 'facts' | 'members' | 'quorum'> & {
-  readonly adopted: Pick<AdoptedCluster, 'manager' | 'tool'> | null;
+type Joined = Pick<ClusterView, 'capabilities' | 'facts' | 'members' | 'quorum'> & {
+  readonly adopted: Pick<AdoptedCluster, 'tool'> | null;
 };
 
 export interface Gain {
@@ -64,15 +64,16 @@ function toConf({ members, quorum: { flags, witness } }: Joined, hasDevice: bool
   return isLms ? removeKey(device, 'quorum.device', 'votes') : setValue(device, 'quorum.device', 'votes', '1');
 }
 
-function fitAfterJoin({ adopted }: Joined, before: string, after: string): string {
-  if (adopted === null) return fitVotes(after);
-  if (adopted.manager === 'proxmox') return renewDevice(before, after);
-  return fitPacemakerVotes(after, adopted.manager === 'pacemaker' || Boolean(adopted.tool));
+function fitAfterJoin({ adopted, capabilities }: Joined, before: string, after: string): string {
+  if (capabilities.adjustsQDeviceVotes) return fitVotes(after);
+  if (capabilities.renewsQDevice) return renewDevice(before, after);
+  // pcs and crmsh set two_node even on a cluster without Pacemaker.
+  return fitPacemakerVotes(after, capabilities.pacemakerConfRules || Boolean(adopted?.tool));
 }
 
 /** Each host brings one vote. `hasQDeviceJoining`: one of them is the cluster's QDevice host, and stops being that. */
 export function gainOf(cluster: Joined, hosts: number, hasQDeviceJoining = false): Gain {
-  const { adopted, facts, members, quorum } = cluster;
+  const { capabilities, facts, members, quorum } = cluster;
   const highest = Math.max(0, ...members.map((one) => one.nodeId));
   const before = toConf(cluster, !hasQDeviceJoining);
   const added = addNodes(
@@ -97,7 +98,7 @@ export function gainOf(cluster: Joined, hosts: number, hasQDeviceJoining = false
       const helped = hasHalves(after) ? forecastVotes(withDevice(after, 'q'), absent, reader).tolerated : 0;
       return helped > survived ? `With a QDevice, the cluster would tolerate ${failures(helped)}.` : null;
     }
-    if (adopted !== null && deviceOf(after) === null)
+    if (!capabilities.adjustsQDeviceVotes && deviceOf(after) === null)
       return 'The QDevice will be removed, because there will be an odd number of nodes.';
     if (given === 0 && witness.votes > 0)
       return 'The QDevice will stop voting, because the nodes will have an odd number of votes.';

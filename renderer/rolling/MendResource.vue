@@ -12,11 +12,11 @@ const { cluster, ids } = defineProps<{ cluster: ClusterView; ids: readonly strin
 
 const { state } = useHaState(cluster.id);
 const failed = computed(() =>
-  ids.filter((id) => state.value?.resources.some((one) => one.id === id && hasError(one, state.value?.by))),
+  ids.filter((id) => state.value?.resources.some((one) => one.id === id && hasError(one, cluster.capabilities))),
 );
 
 function clear(name: string): void {
-  const ask = { kind: 'clear', about: { name, title: name }, by: state.value?.by ?? 'pacemaker' } as const;
+  const ask = { kind: 'clear', about: { name, title: name } } as const;
   useDialogs().open({ kind: 'ha', clusterId: cluster.id, ask });
 }
 </script>

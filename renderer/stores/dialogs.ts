@@ -44,8 +44,7 @@ export type HaQuestion =
   | { readonly kind: 'pause' | 'fencing'; readonly guest: null }
   /** `alarm`: the sentence that names the frozen guests. */
   | { readonly kind: 'recover'; readonly nodeId: number; readonly name: string; readonly alarm: string }
-  | { readonly kind: 'remove'; readonly about: NamedResource }
-  | { readonly kind: 'clear'; readonly about: NamedResource; readonly by: 'pacemaker' | 'proxmox' }
+  | { readonly kind: 'clear' | 'remove'; readonly about: NamedResource }
   | {
       readonly kind: 'rule';
       readonly about: NamedResource;

@@ -54,6 +54,8 @@ export interface DriverTraits {
   readonly realMachines: boolean;
   /** The votes of a QDevice are adjusted whenever a node joins or leaves. */
   readonly adjustsQDeviceVotes: boolean;
+  /** A join removes the QDevice, and sets it up again if the number of nodes is even. */
+  readonly renewsQDevice: boolean;
   /** Hosts of Proxmox VE, which never get our agent, can join. */
   readonly joinProxmoxHosts: boolean;
   /** Dead nodes can be removed while the rest has no quorum. */
@@ -80,6 +82,10 @@ export interface DriverTraits {
   readonly corosyncStatistics: boolean;
   /** HA is paused by disarming it, and not by a maintenance mode. */
   readonly disarmsHa: boolean;
+  /** HA keeps each failure until it is cleared. Otherwise it has an error only after it has given up, and clearing disables the guest. */
+  readonly keepsHaFailures: boolean;
+  /** Most changes of HA also change the snapshot, so the page of HA needs to poll less often. */
+  readonly signalsHaChanges: boolean;
   /** Each node lists its own guests, at little cost. Otherwise one node gives the whole list or none. */
   readonly listGuestsByNode: boolean;
   /** The name of the software that empties a node in standby; null when that is not known beforehand. */

@@ -188,6 +188,7 @@ const source = computed(() => {
       <HaPart
         v-if="!place.isHost && !guest.isTemplate && place.capabilities.realMachines"
         :cluster-id="place.id"
+        :capabilities="place.capabilities"
         :guest="guest"
         :can-change="place.writability !== 'read-only'"
       />

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import type { GuestView } from '../../../electron/host/api.ts';
+import type { Capabilities, GuestView } from '../../../electron/host/api.ts';
 import { useHaState } from '../../ha/ha-state.ts';
 import { hasError, resourceWords } from '../../ha/ha-words.ts';
 import { goTo } from '../../routing/route.ts';
@@ -13,12 +13,17 @@ import { askOfHa } from '../guest-menu.ts';
 import { READ_ONLY } from '../why-not.ts';
 import Part from './Part.vue';
 
-const { clusterId, guest } = defineProps<{ clusterId: string; guest: GuestView; canChange: boolean }>();
+const { capabilities, clusterId, guest } = defineProps<{
+  clusterId: string;
+  capabilities: Capabilities;
+  guest: GuestView;
+  canChange: boolean;
+}>();
 const dialogs = useDialogs();
 const { error, state } = useHaState(clusterId);
 const shown = computed(() => {
   const resource = state.value?.resources.find(({ vmid }) => vmid === guest.vmid);
-  return resource === undefined ? null : { ...resourceWords(resource), canClear: hasError(resource, state.value?.by) };
+  return resource === undefined ? null : { ...resourceWords(resource), canClear: hasError(resource, capabilities) };
 });
 </script>
 
@@ -29,7 +34,7 @@ const shown = computed(() => {
         v-if="shown?.canClear"
         size="s"
         :why="canChange ? null : READ_ONLY"
-        @click="askOfHa(clusterId, 'clear', guest, state?.by ?? 'pacemaker')"
+        @click="askOfHa(clusterId, 'clear', guest)"
       >
         Clear error…
       </GuardedButton>

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { AdoptedManager, QuorumStatus } from '../../../electron/host/api.ts';
+import type { QuorumStatus } from '../../../electron/host/api.ts';
+import { capabilitiesOf } from '../../../electron/host/drivers/capabilities.ts';
+import { DRIVERS } from '../../../electron/host/drivers/pick-driver.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';
 import { gainOf } from '../../../renderer/join/gain.ts';
 import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
@@ -9,7 +11,7 @@ interface Given {
   readonly off?: readonly number[];
   readonly quorum?: Partial<QuorumStatus>;
   readonly isOurs?: boolean;
-  readonly manager?: AdoptedManager;
+  readonly manager?: 'pacemaker' | 'proxmox';
   readonly isWitness?: boolean;
 }
 
@@ -23,8 +25,9 @@ function told(
   const joined = {
     ...cluster,
     facts,
+    capabilities: capabilitiesOf(DRIVERS[isOurs ? 'agent' : manager]),
     quorum: { ...cluster.quorum, ...quorum },
-    adopted: isOurs ? null : { manager, tool: null },
+    adopted: isOurs ? null : { tool: null },
   };
   const { survives, votes, witness } = gainOf(joined, hosts, isWitness);
   return `${votes}: ${survives}. ${witness ?? ''}`.trim();

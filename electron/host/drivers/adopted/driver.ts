@@ -15,6 +15,7 @@ export const adoptedDriver: Omit<
   traits: {
     realMachines: true,
     adjustsQDeviceVotes: false,
+    renewsQDevice: false,
     joinProxmoxHosts: false,
     removeWithoutQuorum: false,
     removal: 'stops-corosync',
@@ -28,6 +29,8 @@ export const adoptedDriver: Omit<
     rollBackWithoutQuorum: true,
     corosyncStatistics: true,
     disarmsHa: false,
+    keepsHaFailures: true,
+    signalsHaChanges: false,
     listGuestsByNode: false,
     standbyBy: null,
   },

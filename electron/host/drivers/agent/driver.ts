@@ -44,6 +44,7 @@ export const agentDriver: ClusterDriver = {
   traits: {
     realMachines: true,
     adjustsQDeviceVotes: true,
+    renewsQDevice: false,
     joinProxmoxHosts: false,
     removeWithoutQuorum: true,
     removal: 'leaves',
@@ -57,6 +58,8 @@ export const agentDriver: ClusterDriver = {
     rollBackWithoutQuorum: false,
     corosyncStatistics: false,
     disarmsHa: false,
+    keepsHaFailures: true,
+    signalsHaChanges: false,
     listGuestsByNode: true,
     standbyBy: null,
   },

@@ -37,12 +37,15 @@ export const proxmoxDriver: ClusterDriver = {
   type: 'proxmox',
   traits: {
     ...adoptedDriver.traits,
+    renewsQDevice: true,
     joinProxmoxHosts: true,
     removal: 'must-be-off',
     shareFiles: true,
     proxmoxConfRules: true,
     runsWorkloads: true,
     disarmsHa: true,
+    keepsHaFailures: false,
+    signalsHaChanges: true,
     standbyBy: 'Proxmox VE',
   },
 
