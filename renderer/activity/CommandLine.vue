@@ -13,7 +13,7 @@ const open = ref(false);
 const result = computed(() => {
   const { endedMs, exitCode, kind } = entry;
   if (kind === 'terminal') return { tone: 'quiet', text: 'console' } as const;
-  if (exitCode !== null) return { tone: exitCode === 0 ? 'good' : 'warn', text: `exit ${exitCode}` } as const;
+  if (exitCode !== null) return { tone: exitCode === 0 ? 'quiet' : 'warn', text: `exit ${exitCode}` } as const;
   return endedMs === null
     ? ({ tone: 'quiet', text: 'no result' } as const)
     : ({ tone: 'warn', text: 'failed' } as const);

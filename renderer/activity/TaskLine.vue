@@ -13,7 +13,7 @@ const { task } = defineProps<{ task: Task }>();
 /** These are past, and red is for what is wrong now. */
 const RESULT: Readonly<Record<TaskOutcome, { tone: Tone; text: string }>> = {
   running: { tone: 'accent', text: 'running' },
-  done: { tone: 'good', text: 'done' },
+  done: { tone: 'quiet', text: 'done' },
   failed: { tone: 'warn', text: 'failed' },
   cancelled: { tone: 'quiet', text: 'canceled' },
   undone: { tone: 'quiet', text: 'rolled back' },

@@ -43,7 +43,7 @@ function showLog(): void {
 }
 
 const OUTCOME = {
-  confirmed: { tone: 'good', words: 'confirmed' },
+  confirmed: { tone: 'accent', words: 'confirmed' },
   reverted: { tone: 'warn', words: 'rolled back' },
   refused: { tone: 'bad', words: 'refused' },
 } as const;

@@ -93,7 +93,7 @@ const drift = computed(() => {
   flex: none;
   width: 16px;
   height: 16px;
-  color: var(--good);
+  color: var(--accent);
 }
 
 .diff {

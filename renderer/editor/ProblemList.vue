@@ -30,7 +30,7 @@ const LABEL = { error: 'Error', warning: 'Warning', info: 'Note' } as const;
   <div class="problems" data-testid="problems">
     <p v-if="problems.length === 0 && hasWeaknesses" class="muted">No errors or warnings.</p>
     <p v-else-if="problems.length === 0" class="row-2 muted">
-      <CircleCheck :size="16" class="good" aria-hidden="true" />
+      <CircleCheck :size="16" class="valid" aria-hidden="true" />
       No problems found.
     </p>
     <ul v-else class="stack-3">
@@ -95,8 +95,8 @@ const LABEL = { error: 'Error', warning: 'Warning', info: 'Note' } as const;
   text-decoration: underline;
 }
 
-.good {
+.valid {
   flex: none;
-  color: var(--good);
+  color: var(--accent);
 }
 </style>

@@ -64,12 +64,14 @@ async function ask(): Promise<void> {
   });
 }
 
-const tone = computed(() => (answer.value === null ? 'quiet' : answer.value.action === 'ACCEPT' ? 'good' : 'bad'));
-const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad: Ban })[tone.value]);
+const verdict = computed(() =>
+  answer.value === null ? 'open' : answer.value.action === 'ACCEPT' ? 'allowed' : 'blocked',
+);
+const icon = computed(() => ({ open: CircleQuestionMark, allowed: CircleCheck, blocked: Ban })[verdict.value]);
 </script>
 
 <template>
-  <section class="ask" :class="tone" aria-label="Connection check" data-testid="firewall-question">
+  <section class="ask" :class="verdict" aria-label="Connection check" data-testid="firewall-question">
     <div class="row-2 wraps">
       <span>Can</span>
       <TextInput
@@ -144,8 +146,8 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
   color: var(--text-muted);
 }
 
-.good .answer,
-.bad .answer {
+.allowed .answer,
+.blocked .answer {
   color: var(--text);
   font-weight: 500;
 }
@@ -157,12 +159,12 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
   color: var(--quiet);
 }
 
-.good .icon {
-  color: var(--good);
+.allowed .icon {
+  color: var(--accent);
 }
 
-.bad .icon {
-  color: var(--bad);
+.blocked .icon {
+  color: var(--text);
 }
 
 .show {

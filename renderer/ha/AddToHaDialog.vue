@@ -109,7 +109,7 @@ const STEP_TITLES = { fencing: 'Fencing', storage: 'Storage', confirm: 'Confirm'
         >
           HA cannot be set up yet. {{ detail }}
         </Banner>
-        <Banner v-if="isDone" tone="good">This guest is already managed by HA.</Banner>
+        <Banner v-if="isDone" tone="done">This guest is already managed by HA.</Banner>
         <template v-if="step === 'fencing'">
           <FencingStep v-model="form" :ways="ways" :fields="fields" :nodes="nodes" :faults="faults" />
           <Banner v-for="{ id, detail } in refusals" :key="id" tone="bad" :data-testid="`check-${id}`">

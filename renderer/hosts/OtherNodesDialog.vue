@@ -26,7 +26,7 @@ const adding = useCall();
 const name = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.name ?? '');
 
 const KEYS = {
-  confirmed: { tone: 'good', text: 'Key confirmed by the cluster' },
+  confirmed: { tone: 'accent', text: 'Key confirmed by the cluster' },
   unknown: { tone: 'quiet', text: 'Host key unknown to the cluster' },
   differs: { tone: 'bad', text: 'Wrong host key' },
   unreachable: { tone: 'warn', text: 'Unreachable' },

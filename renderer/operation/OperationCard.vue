@@ -48,7 +48,7 @@ const parts = computed(() => {
   const { attention, done, running, skipped, waiting } = steps.value;
   const all = [
     { state: 'attention', list: attention, fold: null },
-    { state: 'done', list: done, fold: { text: 'done', icon: Check, tone: 'good' } },
+    { state: 'done', list: done, fold: { text: 'done', icon: Check, tone: 'accent' } },
     { state: 'running', list: running, fold: null },
     { state: 'waiting', list: waiting, fold: { text: 'waiting', icon: Ellipsis, tone: 'quiet' } },
     { state: 'skipped', list: skipped, fold: { text: 'skipped', icon: Minus, tone: 'quiet' } },
@@ -98,7 +98,7 @@ const dismiss = (): void =>
     </header>
 
     <div v-if="open" class="body">
-      <Banner v-if="operation.state === 'done'" tone="good" data-testid="operation-done">{{ operation.result }}</Banner>
+      <Banner v-if="operation.state === 'done'" tone="done" data-testid="operation-done">{{ operation.result }}</Banner>
       <Banner v-else-if="operation.state === 'failed' && !isExplained" tone="bad" data-testid="operation-failed">
         {{ operation.error }}
       </Banner>

@@ -24,7 +24,7 @@ const { state } = defineProps<{ state: OperationView['state'] }>();
 }
 
 .done {
-  color: var(--good);
+  color: var(--accent);
 }
 
 .failed {

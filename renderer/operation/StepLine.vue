@@ -100,7 +100,7 @@ button.head {
 }
 
 .done .disc {
-  color: var(--good);
+  color: var(--accent);
 }
 
 .failed .disc {

@@ -215,7 +215,7 @@ function choose(choice: Choice): void {
 }
 
 .done .icon {
-  color: var(--good);
+  color: var(--accent);
 }
 
 .choice {

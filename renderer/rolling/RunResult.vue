@@ -20,7 +20,7 @@ const ledger = computed(() => ledgerOf(run));
 const updated = computed(() =>
   ledger.value.turns.flatMap(({ node, packages }) => (packages ? { node, packages } : [])),
 );
-const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind === 'done' ? 'good' : 'quiet'));
+const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind === 'done' ? 'done' : 'quiet'));
 </script>
 
 <template>

@@ -163,7 +163,7 @@ const arrows = computed(() => {
 }
 
 .done {
-  border-color: var(--good);
-  color: var(--good);
+  border-color: var(--accent);
+  color: var(--accent);
 }
 </style>

@@ -45,7 +45,7 @@ const about = computed(() =>
   height: 6px;
   flex: none;
   border-radius: 50%;
-  background: var(--good);
+  background: var(--accent);
 }
 
 .old {

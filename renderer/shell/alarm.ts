@@ -95,7 +95,7 @@ export function useAlarm(): void {
         const words = isGood ? health.headline : describeAlarm(cluster, { hosts: fleet.hosts, guests: [] }, Date.now());
         // The strip above the page tells the trouble of the cluster that is shown.
         if (isGood || id !== fleet.cluster?.id)
-          toasts.show(isGood ? 'good' : isWorse(health.level, before.level) ? 'bad' : 'warn', name, words, id);
+          toasts.showHealth(isGood ? 'good' : isWorse(health.level, before.level) ? 'bad' : 'warn', name, words, id);
         else toasts.withdraw(id);
         notify(name, words, id);
       }

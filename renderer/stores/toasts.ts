@@ -6,6 +6,8 @@ import { ref } from 'vue';
 interface ToastMessage {
   readonly id: number;
   readonly tone: 'good' | 'warn' | 'bad';
+  /** It reports the health of a cluster. Only such a message is green, amber or red. */
+  readonly isHealth: boolean;
   readonly title: string;
   readonly detail: string | null;
   /** A newer message about the same thing replaces this one. */
@@ -16,14 +18,22 @@ export const useToasts = defineStore('toasts', () => {
   const messages = ref<ToastMessage[]>([]);
   let next = 1;
 
+  function add(message: Omit<ToastMessage, 'id'>): void {
+    const others = messages.value.filter(({ about }) => about === null || about !== message.about);
+    messages.value = [...others.slice(-3), { id: next++, ...message }];
+  }
+
   function show(
     tone: ToastMessage['tone'],
     title: string,
     detail: string | null = null,
     about: string | null = null,
   ): void {
-    const others = messages.value.filter((message) => about === null || message.about !== about);
-    messages.value = [...others.slice(-3), { id: next++, tone, title, detail, about }];
+    add({ tone, isHealth: false, title, detail, about });
+  }
+
+  function showHealth(tone: ToastMessage['tone'], title: string, detail: string, clusterId: string): void {
+    add({ tone, isHealth: true, title, detail, about: clusterId });
   }
 
   function remove(id: number): void {
@@ -46,5 +56,5 @@ export const useToasts = defineStore('toasts', () => {
     }
   }
 
-  return { messages, show, remove, withdraw, attempt };
+  return { messages, show, showHealth, remove, withdraw, attempt };
 });

@@ -102,7 +102,7 @@ function startingWords(host: HostView): string {
 }
 
 .mark.up {
-  color: var(--good);
+  color: var(--accent);
   animation: none;
 }
 

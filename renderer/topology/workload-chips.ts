@@ -30,7 +30,13 @@ function withFault(chip: Plain, node: string, { down, failing, twice }: Workload
   const { key, name, note } = chip;
   const copies = twice[key] ?? [];
   if (copies.includes(node))
-    return { ...chip, note: 'twice', tone: 'bad', isAlarm: true, title: `${name}: active on ${copies.join(' and ')}` };
+    return {
+      ...chip,
+      note: `×${Math.max(2, copies.length)}`,
+      tone: 'bad',
+      isAlarm: true,
+      title: `${name}: active on ${copies.join(' and ')}`,
+    };
   if (down.includes(key)) return { ...chip, note: note === 'failed' ? note : 'down', tone: 'bad', isAlarm: true };
   return { ...chip, isAlarm: false, ...(failing.includes(key) && { tone: 'bad' }) };
 }

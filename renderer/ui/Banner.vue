@@ -3,9 +3,11 @@ import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import type { Tone } from '../words/host-words.ts';
 
-const { tone = 'quiet' } = defineProps<{ tone?: Tone }>();
+/** `done` reports the success of an action. `good` is green, and so only for a healthy state. */
+const { tone = 'quiet' } = defineProps<{ tone?: Tone | 'done' }>();
 const icon = computed(
-  () => ({ good: CircleCheck, warn: TriangleAlert, bad: CircleAlert, quiet: Info, accent: Info })[tone],
+  () =>
+    ({ good: CircleCheck, done: CircleCheck, warn: TriangleAlert, bad: CircleAlert, quiet: Info, accent: Info })[tone],
 );
 </script>
 
@@ -68,12 +70,14 @@ const icon = computed(
   color: var(--bad);
 }
 
-.accent {
+.accent,
+.done {
   border-color: var(--accent-line);
   background: var(--accent-soft);
 }
 
-.accent .icon {
+.accent .icon,
+.done .icon {
   color: var(--accent);
 }
 </style>

@@ -10,7 +10,7 @@ const {
 } = defineProps<{
   text: string;
   icon: Component;
-  tone?: 'good' | 'quiet';
+  tone?: 'accent' | 'quiet';
 }>();
 const open = ref(false);
 </script>
@@ -46,8 +46,8 @@ const open = ref(false);
   color: var(--text);
 }
 
-.good {
-  color: var(--good);
+.accent {
+  color: var(--accent);
 }
 
 .quiet {

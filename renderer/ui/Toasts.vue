@@ -26,7 +26,7 @@ const toasts = useToasts();
       <component
         :is="message.tone === 'good' ? CircleCheck : CircleAlert"
         class="icon"
-        :class="message.tone"
+        :class="message.isHealth ? message.tone : { done: message.tone === 'good' }"
         aria-hidden="true"
       />
       <div class="words fills breaks">
@@ -49,6 +49,10 @@ const toasts = useToasts();
   height: 16px;
   margin-top: 2px;
   flex: none;
+}
+
+.done {
+  color: var(--accent);
 }
 
 .good {

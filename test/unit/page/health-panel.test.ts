@@ -163,7 +163,7 @@ test('a guest that runs twice has its name in the alarm, and an alarm on both no
     const chips = listChips(node, { resources: [], failures: [] }, guests, faults);
     assert.deepEqual(
       chips.map(({ isAlarm, isInHa, name, note }) => [name, note, isAlarm, isInHa]),
-      [['shop', 'twice', true, true]],
+      [['shop', '×2', true, true]],
     );
   }
 });
