@@ -39,9 +39,11 @@ describe('the footprint of the app on a pcs cluster', { skip: whyNoHosts() }, ()
   });
 
   test('reading and planning change no file', () => checkReading(setting));
-  test('a token change shows few commands, and a script for this cluster only', () =>
-    checkTokenCommands(setting, /pve-firewall|iptables|ha-manager|pve-ha-/));
+  test('a token change shows few commands, and a script for this cluster only', (context) =>
+    checkTokenCommands(context, setting, /pve-firewall|iptables|ha-manager|pve-ha-/));
   test('an apply sends the commands that it has shown', () => checkApply(setting));
+  test('the copied commands roll back unless the change is kept', () =>
+    checkCopiedApply(setting, 'window_size', '60', 'no'));
   test('the copied commands restart all nodes', () => checkCopiedApply(setting, 'netmtu', '1400', 'yes'));
 
   test('a join', async () => {

@@ -27,8 +27,8 @@ describe('the footprint of the app on Proxmox VE', { skip: whyNoHosts() }, () =>
   after(() => on.remove());
 
   test('reading and planning change no file', () => checkReading(setting));
-  test('a token change shows few commands, and a script for this cluster only', () =>
-    checkTokenCommands(setting, /pve-firewall|iptables|crm_attribute|cibadmin|SBD_/));
+  test('a token change shows few commands, and a script for this cluster only', (context) =>
+    checkTokenCommands(context, setting, /pve-firewall|iptables|crm_attribute|cibadmin|SBD_/));
   test('an apply sends the commands that it has shown', () => checkApply(setting));
   test('the copied commands roll back unless the change is kept', () =>
     checkCopiedApply(setting, 'window_size', '60', 'no'));

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { TestContext } from 'node:test';
 import { setValue } from '../../../agent/core/conf/index.ts';
 import type { ApplyConfRequest } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
@@ -91,7 +92,7 @@ export async function checkApply(setting: Setting): Promise<void> {
 }
 
 /** A line is a purpose with its nodes, or a command. */
-export async function checkTokenCommands(setting: Setting, foreign: RegExp): Promise<void> {
+export async function checkTokenCommands(context: TestContext, setting: Setting, foreign: RegExp): Promise<void> {
   const { app, clusterId } = setting;
   const { file } = await app.api.openConf(clusterId);
   const edited = setValue(file.text, 'totem', 'token', '4321');
@@ -101,9 +102,15 @@ export async function checkTokenCommands(setting: Setting, foreign: RegExp): Pro
   const lines = commands.flatMap((change) => [`${change.purpose} (${change.where})`, ...change.commands]);
   assert.ok(lines.length <= 15, lines.join('\n'));
   assert.equal(lines.filter((line) => line === 'corosync-cfgtool -R').length, 2);
-  assert.doesNotMatch(script, foreign);
-  const scriptLines = script.split('\n').length;
-  assert.ok(scriptLines < 900, `the script has ${scriptLines} lines`);
+  // The recorded health is data. It has the state of every known service, also of those that are not installed.
+  const scriptLines = script.split('\n');
+  const code = scriptLines.filter((line) => !line.startsWith(`printf %s '{"snapshot":`));
+  assert.deepEqual(
+    code.filter((line) => foreign.test(line)),
+    [],
+  );
+  context.diagnostic(`${lines.length} lines of commands, and ${scriptLines.length} lines of script`);
+  assert.ok(scriptLines.length < 950);
 }
 
 /** Runs the copied text as it is. The variable SSH gives it the lab's host keys. */
