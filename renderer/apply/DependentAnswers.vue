@@ -34,6 +34,10 @@ dl {
   font: var(--type-s);
 }
 
+dl:not(:first-child) {
+  margin-top: var(--gap-2);
+}
+
 dt {
   font-weight: 600;
 }

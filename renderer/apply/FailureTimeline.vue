@@ -29,6 +29,10 @@ const rows = computed(() =>
 
 <template>
   <div :style="{ '--interval': percent(ticks[1] ?? 1) }" data-testid="failure-timeline">
+    <!-- The axis comes first, because a small window shows only the first rows. -->
+    <div class="axis faint small-text" aria-hidden="true" data-testid="timeline-axis">
+      <span v-for="tick in ticks" :key="tick" :style="{ left: percent(tick) }">{{ tick }} s</span>
+    </div>
     <ol>
       <li v-for="{ step, before, after, limit } in rows" :key="step.id" :data-testid="`timeline-${step.id}`">
         <span class="row-2 spread">
@@ -53,9 +57,6 @@ const rows = computed(() =>
         </span>
       </li>
     </ol>
-    <div class="axis faint small-text" aria-hidden="true" data-testid="timeline-axis">
-      <span v-for="tick in ticks" :key="tick" :style="{ left: percent(tick) }">{{ tick }} s</span>
-    </div>
     <p class="muted small-text" data-testid="timeline-basis">
       <span v-if="timeline.watchdog !== null" class="legend" :class="{ 'at-risk': timeline.watchdog.isAtRisk }"
         >{{ timeline.watchdog.text }}{{ ' ' }}</span
@@ -124,7 +125,8 @@ li + li {
 .axis {
   position: relative;
   height: 18px;
-  margin-top: 2px;
+  margin-bottom: 2px;
+  border-bottom: 1px solid var(--line);
   font-variant-numeric: tabular-nums;
   white-space: nowrap;
 }

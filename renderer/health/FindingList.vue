@@ -3,6 +3,7 @@ import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import { splitManualSteps } from '../../agent/core/conf/repair-advice.ts';
 import { listEffects, type Finding } from '../../agent/core/health/finding.ts';
+import type { Found } from '../palette/match.ts';
 import { SEVERITY_WORDS } from '../words/health-words.ts';
 
 /** Shows findings, whichever rule has made them. Nothing when there are none. */
@@ -49,8 +50,10 @@ const OUTCOME_WORDS = { error: 'failed', warning: 'warning', info: 'passed' };
         <component :is="icons[finding.severity]" v-if="!plain" class="icon" aria-hidden="true" />
         <div class="words fills breaks">
           <p class="message">
+            <!-- Many titles state what should be true. Without these words a failed one would say the opposite. -->
+            <span v-if="ofChecks && finding.severity === 'error'">Check failed: </span>
             <span>{{ ofChecks ? finding.summary : finding.message }}</span>
-            <span v-if="!plain" class="unseen">
+            <span v-if="!plain && !(ofChecks && finding.severity === 'error')" class="unseen">
               ({{ (ofChecks ? OUTCOME_WORDS : SEVERITY_WORDS)[finding.severity] }})</span
             >
           </p>

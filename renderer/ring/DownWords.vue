@@ -2,11 +2,11 @@
 import { useNow } from '../design/environment.ts';
 import { duration } from '../words/time.ts';
 
-/** Says how long a node is down; only these words change every second. `label`: `Down` or `Cut off`. */
-const { sinceMs } = defineProps<{ sinceMs: number; label: string }>();
+/** Says how long a node is down; only these words change every second. `label`: `Down` or `Cut off`, unless that stands beside it. */
+const { sinceMs, label = '' } = defineProps<{ sinceMs: number; label?: string }>();
 const now = useNow();
 </script>
 
 <template>
-  <span>{{ label }} for {{ duration(Math.max(0, now - sinceMs)) }}.</span>
+  <span>{{ label === '' ? 'For' : `${label} for` }} {{ duration(Math.max(0, now - sinceMs)) }}.</span>
 </template>

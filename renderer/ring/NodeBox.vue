@@ -209,6 +209,11 @@ const badge = computed(() => {
   background: var(--good-soft);
 }
 
+.chip.apart .online {
+  border-color: var(--bad);
+  background: var(--bad-soft);
+}
+
 .node-box .warning,
 .node-box .degraded {
   border-color: var(--warn);

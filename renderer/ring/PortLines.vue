@@ -47,13 +47,17 @@ const areas = computed(() =>
   partitions.flatMap((own, place) => {
     const card = layout.places[place];
     if (!own || card === undefined) return [];
-    const margin = card.height < 40 ? 3 : 8;
     const { height, width, x, y } = card;
+    const isChip = height < 40;
+    // Narrow cards stand close together.
+    const margin = isChip ? 3 : width < 150 ? 4 : 8;
     const signY = tracePort(layout, place, 0)?.signY ?? y;
+    // The label of the partition is at the top of a card, where a short line has no room for the sign.
+    const coversLabel = !isChip && signY < y && layout.stub < 28;
     return {
       isSound: own.isSound,
       box: { x: x - margin, y: y - margin, width: width + 2 * margin, height: height + 2 * margin, rx: margin + 8 },
-      cut: own.index === 0 ? null : { left: `${x + width / 2}px`, top: `${signY}px` },
+      cut: own.index === 0 || coversLabel ? null : { left: `${x + width / 2}px`, top: `${signY}px` },
     };
   }),
 );

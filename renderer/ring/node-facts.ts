@@ -148,7 +148,7 @@ function stateOf(
   if (machineFault !== undefined)
     return fact('warn', 'Attention', sentence(machineFault), sentence(causeIn(machineFault)));
   if (maintenanceMs !== null) return fact('quiet', standby.label, `In ${standby.name}`);
-  return fact('good', 'Good', 'Online');
+  return fact('good', 'Online', 'Online');
 }
 
 /** Cuts the details and the step that helps, because a card has no room for them. */

@@ -261,11 +261,11 @@ button:hover {
 }
 
 .dead {
-  border: 1px dashed var(--warn);
+  border: 1px dashed var(--bad);
 }
 
 .dead .detail {
-  color: var(--warn);
+  color: var(--bad);
 }
 
 [aria-pressed='true'] {

@@ -121,6 +121,7 @@ function press(key: string, event: PointerEvent): void {
           v-for="contents in listContents(node)"
           :key="contents.node.nodeId"
           v-bind="contents"
+          :is-failed="node.status === 'failed'"
           :lines="lines"
         />
       </template>

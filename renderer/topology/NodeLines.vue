@@ -10,7 +10,12 @@ import { count } from '../words/time.ts';
 import { fitChips, listChips } from './workload-chips.ts';
 
 /** The lower part of a node's card: what it runs, and in the last line its problem, or else how it is fenced or its load. */
-const { lines, node, services } = defineProps<{ node: NodeFacts; services: NodeServices; lines: number }>();
+const { lines, node, services } = defineProps<{
+  node: NodeFacts;
+  services: NodeServices;
+  lines: number;
+  isFailed: boolean;
+}>();
 
 const guests = useGuests();
 const health = useHealth();
@@ -42,7 +47,7 @@ const percent = (part: number): string => `${Math.round(part * 100)} %`;
     </span>
     <span v-if="rest.length > 0" class="rest" :title="rest.map(({ name }) => name).join(', ')">+{{ rest.length }}</span>
   </span>
-  <span class="last row-1">
+  <span class="last row-1" :class="{ failed: isFailed }">
     <span v-if="node.tone !== 'good'" class="words truncate" :class="node.tone">
       <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" :label="node.label" />
       <template v-else>{{ node.brief }}</template>
@@ -63,6 +68,11 @@ const percent = (part: number): string => `${Math.round(part * 100)} %`;
 </template>
 
 <style scoped>
+/* A node that fails in What if has no load and no watchdog. The line keeps its room. */
+.failed {
+  visibility: hidden;
+}
+
 .chips {
   display: flex;
   flex: 1;

@@ -37,7 +37,8 @@ const BADGE: Readonly<Record<Tone, string>> = {
     </span>
     <span role="cell"><span class="state" :class="BADGE[node.tone]">{{ node.label }}</span></span>
     <span role="cell" class="words truncate" :title="node.words">
-      <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" :label="node.label" /> {{ node.words }}
+      <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" />
+      {{ node.words === node.label ? '' : node.words }}
     </span>
     <span role="cell" class="number">{{ node.latencyUs === null ? '–' : latency(node.latencyUs) }}</span>
     <span role="cell" class="number">{{ percent(node.cpu) }}</span>

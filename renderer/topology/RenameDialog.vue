@@ -59,7 +59,7 @@ async function start(to: string): Promise<void> {
 
 <template>
   <Dialog
-    :title="`Rename ${nodeId === null ? 'cluster' : 'node'} ${from}`"
+    :title="`Rename ${nodeId === null ? 'cluster' : 'node'} ${from}${planned === null ? '' : ` to ${planned.to}`}`"
     :width="600"
     data-testid="rename-dialog"
     @close="emit('close')"

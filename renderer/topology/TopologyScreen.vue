@@ -127,7 +127,7 @@ const subtitle = computed(() => {
     `${count(shown.members.length, 'node')}${links > 1 ? ` on ${links} links` : ''}`,
     engine,
     ...(shown.configVersion === 0 ? [] : [`config version ${shown.configVersion}`]),
-  ].join(' · ');
+  ].join('\u00a0· '); // The first space does not break, so no line begins with a dot.
 });
 
 const left = useTemplateRef<HTMLElement>('left');

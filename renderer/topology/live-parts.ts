@@ -130,10 +130,13 @@ export function listLiveLinks(
   const { members, topology } = cluster;
   const machines = members.map((member) => machineOf(member, cluster, hosts));
   const links = linksOf(cluster).map((link) => ({ link, isUsable: link !== failure?.link }));
-  return predictRoles(topology.policy, links, listPartitions(cluster)[0] ?? [], broken).map((predicted) => {
+  const running = listPartitions(cluster)[0] ?? [];
+  const isAlone = failure !== null && running.filter((nodeId) => !failure.nodeIds.includes(nodeId)).length < 2;
+  return predictRoles(topology.policy, links, running, broken).map((predicted) => {
     const { link } = predicted;
     return {
       ...applyEvidence(predicted, cluster, (failure?.link ?? null) === null),
+      ...(isAlone && { role: 'unused' }),
       key: linkKey(link),
       mark: null,
       subnet: describeSubnet(link, machines),

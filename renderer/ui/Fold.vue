@@ -10,7 +10,7 @@ const {
 } = defineProps<{
   text: string;
   icon: Component;
-  tone?: 'accent' | 'quiet';
+  tone?: 'accent' | 'good' | 'quiet';
 }>();
 const open = ref(false);
 </script>
@@ -44,6 +44,10 @@ const open = ref(false);
 
 .head:hover {
   color: var(--text);
+}
+
+.good {
+  color: var(--good);
 }
 
 .accent {
