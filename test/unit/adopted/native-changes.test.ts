@@ -168,7 +168,7 @@ test('trimmed libraries are valid, have only lines of the whole ones, and define
   );
   const lines = new Set(whole.split('\n').map((line) => line.replace(/ # only: .*/, '')));
   const isOriginal = (line: string): boolean => lines.has(line) || lines.has(line.replace('if', 'elif'));
-  const flags = Object.entries(PLAIN).flatMap(([name, value]) =>
+  const flags = Object.entries(PLAIN).flatMap(([name, value]): Partial<TrialNeeds> | [] =>
     typeof value === 'boolean' ? { [name]: !value } : [],
   );
   const others: Partial<TrialNeeds>[] = [
