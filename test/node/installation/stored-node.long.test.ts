@@ -59,6 +59,27 @@ describe('a node of the first release', { skip: process.platform !== 'linux' }, 
   });
 });
 
+test('a node of release ca6ff8d6 has its applies, its file history and its tasks', async () => {
+  const node = new StoredNode(undefined, 'ca6ff8d6/node');
+  try {
+    await node.start();
+    const { ended } = JSON.parse(node.run('pvecm', 'conf', 'history', '--json').out) as { ended: EndedApply[] };
+    assert.deepEqual(
+      ended.map(({ outcome, version }) => `${version} ${outcome}`),
+      ['8 confirmed', '7 confirmed', '6 reverted', '5 confirmed', '4 confirmed'],
+    );
+    // That release stored the version that its restore has replaced.
+    assert.match(
+      node.run('pvecm', 'history', 'nodes/pve1/qemu-server/100.conf').out,
+      /^626185dec7 .*\n +- memory: 1024$/m,
+    );
+    assert.match(node.run('pvecm', 'log').out, /Restore version cd93fc7cff of a file/);
+    assert.match(node.run('pvecm', 'conf', 'revert', '7', '--yes').out, /Version 9 is confirmed/);
+  } finally {
+    await node.remove();
+  }
+});
+
 test('every command still prints the fields that the first release printed with --json', async () => {
   const node = new StoredNode();
   try {

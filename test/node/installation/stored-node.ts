@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const STORED = join(import.meta.dirname, '../../fixtures/formats/node');
+const FORMATS = join(import.meta.dirname, '../../fixtures/formats');
 const START_MS = 60_000;
 const COMMAND_MS = 30_000;
 
@@ -22,9 +22,9 @@ export class StoredNode {
   #supervisor: ChildProcess | null = null;
 
   /** `checkout`: the folder of the release whose agent runs; this one unless given. */
-  constructor(checkout = join(import.meta.dirname, '../../..')) {
+  constructor(checkout = join(import.meta.dirname, '../../..'), fixture = 'node') {
     this.#program = join(checkout, 'agent/cli/main.ts');
-    cpSync(STORED, this.root, { recursive: true });
+    cpSync(join(FORMATS, fixture), this.root, { recursive: true });
     writeFileSync(join(this.root, 'etc/corosync/authkey'), randomBytes(256), { mode: 0o400 });
   }
 

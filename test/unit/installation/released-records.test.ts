@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { endTrial, trialFolder, trialState } from '../../../agent/changes/bridge/trial.ts';
 import { askNodes, PLANS } from '../../../agent/changes/edit-conf/ask-nodes.ts';
@@ -28,7 +28,7 @@ import { ClusterLock } from '../../../agent/rollout/cluster-lock.ts';
 import { removedNodes } from '../../../agent/rollout/news/removed-nodes.ts';
 import { clusterTag, decode, encode } from '../../../agent/core/totem/packet.ts';
 import { ServedMount } from '../file-system/served-mount.ts';
-import { memoryNode, type MemoryNode } from '../members/memory-node.ts';
+import { nodeWith } from './node-with-tree.ts';
 import { MESSAGES, PACKETS } from './wire-samples.ts';
 
 const WRITTEN_MS = 1_798_120_000_000;
@@ -39,16 +39,6 @@ after(() => rmSync(work, { recursive: true, force: true }));
 function filesOf(release: string): string {
   cpSync(join(import.meta.dirname, '../../fixtures/formats', release), join(work, release), { recursive: true });
   return join(work, release);
-}
-
-function nodeWith(folder: string): MemoryNode {
-  const node = memoryNode('pve1');
-  const tree = join(folder, 'tree');
-  for (const entry of readdirSync(tree, { recursive: true, withFileTypes: true })) {
-    const path = join(entry.parentPath, entry.name);
-    if (entry.isFile()) node.tree?.set(relative(tree, path), readFileSync(path, 'utf8'));
-  }
-  return node;
 }
 
 describe('release 8b31de8', () => {
