@@ -19,7 +19,7 @@ export interface LinkPlan {
   readonly rollbackVersion: number;
 }
 
-const NO_KNET =
+export const NO_KNET =
   'The addresses of a running cluster can only change with the knet transport. Set it under Configuration first.';
 const NO_NAME = 'Every node needs a name in corosync.conf. Add the missing names under Configuration first.';
 const NO_SPARE = 'All links are in use, and this change needs a free one. Remove a link first.';

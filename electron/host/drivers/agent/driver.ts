@@ -7,6 +7,8 @@ import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { Member } from '../../inspect/ask-members.ts';
 import { askFailureForecast, askForecast } from '../../inspect/ask-forecast.ts';
+import { openAgentCluster } from '../addresses/agent-cluster.ts';
+import { changeAddressesWith } from '../addresses/change-addresses.ts';
 import type { ClusterDriver, HostFiles } from '../driver.ts';
 import { hostOfNode } from '../guest-operation.ts';
 import { join, preflightJoin } from './add-nodes.ts';
@@ -103,6 +105,7 @@ export const agentDriver: ClusterDriver = {
   },
 
   rename: renameThroughAgent,
+  addressChange: changeAddressesWith(openAgentCluster),
   liveChange: { planLiveChange, changeLive },
   emergencyConf: repairWithFile,
   engine: { planMove, moveEngine, restartEngine },

@@ -4,6 +4,7 @@ import type { ClusterDriver } from '../driver.ts';
 import { agentDriver } from './driver.ts';
 
 const {
+  addressChange: _addressChange,
   agentUpgrade: _agentUpgrade,
   bridges: _bridges,
   engine: _engine,
