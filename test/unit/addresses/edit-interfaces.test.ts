@@ -93,6 +93,30 @@ test('what is not understood is refused with its line', () => {
   for (const [text, reason] of cases) assert.match(move(text, NEW_SUBNET), reason);
 });
 
+test('a comment may name the old address, and a name server on the node follows it', () => {
+  const text = (own: string): string =>
+    `iface vmbr0 inet static\n address ${own}/24\n bridge-ports eno1 # cable of 10.0.0.2\n dns-nameservers ${own} 10.0.0.20\n`;
+  assert.equal(move(text('10.0.0.2')), text('10.0.0.102'));
+});
+
+test('a stanza without an address takes one: with a comment, as static, and as an internal port of Open vSwitch', () => {
+  assert.equal(
+    add('iface eno3 inet manual # spare\n'),
+    'auto eno3\niface eno3 inet static # spare\n\taddress 10.5.0.2/24\n',
+  );
+  assert.equal(
+    add('auto eno3\niface eno3 inet static\n'),
+    'auto eno3\niface eno3 inet static\n\taddress 10.5.0.2/24\n',
+  );
+  const port = (stanza: string, type: string): string =>
+    `allow-vmbr1 eno3\n${stanza}\n ovs_type ${type}\n ovs_bridge vmbr1\niface vmbr1 inet manual\n ovs_ports eno3\n`;
+  assert.equal(
+    add(port('iface eno3 inet manual', 'OVSIntPort')),
+    port('iface eno3 inet static\n address 10.5.0.2/24', 'OVSIntPort'),
+  );
+  assert.match(add(port('iface eno3 inet manual', 'OVSPort')), /already uses eno3/);
+});
+
 test('a free interface gets a static stanza and starts at boot', () => {
   assert.equal(
     add('iface eno3 inet manual\r\n  mtu 9000\r\n'),

@@ -157,11 +157,13 @@ function listOwnUses(move: Move, conf: string): Use[] {
   ];
 }
 
+/** The edit of a file changes only the node's own address, and not a subnet or another node's address in a route or a rule. */
 function listMentions({ name: node, network }: KnownNode, edited: readonly string[]): Use[] {
   return network.mentions.flatMap(({ kind, name, text }): Use[] => {
     if (kind !== 'file') return [[kind === 'fence' ? FENCE : RESOURCE, `${name} uses ${text}`]];
     const [, found = OTHER] = FILE_RULES.find(([pattern]) => pattern.test(name)) ?? [];
-    if (found === null || edited.includes(name)) return [];
+    if (found === null || (edited.includes(name) && network.addresses.some(({ address }) => address === text)))
+      return [];
     return [[found, `${name}${name.startsWith('/etc/pve/') ? '' : ` on ${node}`} has ${text}`]];
   });
 }

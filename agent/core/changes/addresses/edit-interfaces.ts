@@ -40,6 +40,8 @@ function listLines(files: readonly NetworkFile[]): PlacedLine[] {
 const placeOf = ({ file, number }: PlacedLine): string => `line ${number} of ${file.path}`;
 const quoteLine = (line: PlacedLine, fault: string): string => `${placeOf(line)} ${fault}: ${line.words.join(' ')}`;
 
+const withoutComment = ({ raw }: Line): string => raw.replace(/\s#.*/, '');
+
 /** ifupdown2 runs Mako templates. These and the other keywords choose interfaces by a script, a pattern or a range. */
 function findUnknownSyntax(lines: readonly PlacedLine[]): string | null {
   const unknown = lines.find(({ raw, words: [keyword = '', name = ''] }) => {
@@ -128,22 +130,36 @@ export function moveInterfacesAddress(files: readonly NetworkFile[], move: Addre
     for (const line of named) values.set(line, gateway.to);
   }
 
+  const changes = new Map([...values].map(([{ number }, value]) => [number, withValue(value)]));
   for (const line of lines) {
     const [key = '', , comment = '#'] = line.words;
+    const code = withoutComment(line);
+    const isNameServer = /^dns[-_]/.test(key);
     const isEdited = values.has(line);
     if (isEdited && line.file !== file) return err(quoteLine(line, 'is in a different file than the address'));
     if (isEdited && (line.raw.includes('\n') || !comment.startsWith('#')))
       return err(quoteLine(line, 'is not a single value on one line'));
     if (isEdited) continue;
-    if (mentions(line.raw, from.address)) return err(quoteLine(line, `also uses ${from.address}`));
-    if (mentions(line.raw, to.address)) return err(quoteLine(line, `already uses ${to.address}`));
-    // A name server may stay behind the new gateway.
-    if (gateway !== null && !/^dns[-_]/.test(key) && mentions(line.raw, gateway.from))
-      return err(quoteLine(line, 'also uses the old gateway'));
+    if (isNameServer) {
+      // A name server on this node follows its address. Another one may stay behind the new gateway.
+      if (!mentions(code, from.address)) continue;
+      if (line.file === file && !line.raw.includes('\n')) {
+        changes.set(line.number, (text) =>
+          text.replaceAll(/\S+/g, (word) => (word === from.address ? to.address : word)),
+        );
+        continue;
+      }
+    }
+    const used = [from.address, ...(gateway === null ? [] : [gateway.from])].find((address) => mentions(code, address));
+    // The rule, route or tunnel that such a line has created would keep the old address until the next boot.
+    if (used !== undefined)
+      return err(
+        `${quoteLine(line, `also uses ${used === from.address ? used : 'the old gateway'}`)}. Comment out that line first. After the change, update it and put it into effect`,
+      );
+    if (mentions(code, to.address)) return err(quoteLine(line, `already uses ${to.address}`));
   }
   const untouchable = whyUntouchable(file);
   if (untouchable !== null) return err(untouchable);
-  const changes = new Map([...values].map(([{ number }, value]) => [number, withValue(value)]));
   return ok({ before: file, text: editLines(file, changes), stanza: head.words[1] ?? device });
 }
 
@@ -157,20 +173,18 @@ export function addInterfacesAddress(files: readonly NetworkFile[], device: stri
   if (unknown !== null) return err(unknown);
   const isPortOf = ({ words: [key = '', ...names] }: PlacedLine): boolean =>
     PORTS.test(key) && names.some((name) => name === device || /^(all|regex|glob)$/.test(name));
+  const options = optionsOf(lines, device);
+  // An internal port of Open vSwitch belongs to a bridge, and exists to have an address.
+  const isInternal = options.some(({ words }) => words[0] === 'ovs_type' && words[1] === 'OVSIntPort');
   const taken =
-    lines.find(isPortOf) ??
-    optionsOf(lines, device).find(
-      ({ words: [key = '', value = ''] }) => MASTER.test(key) || (key === 'address' && !value.includes(':')),
-    );
+    (isInternal ? undefined : (lines.find(isPortOf) ?? options.find(({ words: [key = ''] }) => MASTER.test(key)))) ??
+    options.find(({ words: [key, value = ''] }) => key === 'address' && !value.includes(':'));
   if (taken !== undefined) return err(quoteLine(taken, `already uses ${device}`));
   const [head, second] = lines.filter(
     (line) => line.words[0] === 'iface' && line.words[1] === device && isIpv4Head(line),
   );
   if (second !== undefined) return err(quoteLine(second, `is a second stanza of ${device}`));
-  if (
-    head !== undefined &&
-    (head.raw.includes('\n') || !/^(manual)?$/.test(head.words[3] ?? '') || head.words.length > 4)
-  )
+  if (head !== undefined && !/^\s*iface\s+\S+([ \t]+inet([ \t]+(manual|static))?)?[ \t]*$/.test(withoutComment(head)))
     return err(quoteLine(head, `already configures ${device}`));
   const file = head?.file ?? files[0];
   if (file === undefined) return err('/etc/network/interfaces does not exist');
@@ -179,11 +193,12 @@ export function addInterfacesAddress(files: readonly NetworkFile[], device: stri
 
   const end = file.text.includes('\r\n') ? '\r\n' : '\n';
   const indent = lines.flatMap((line) => (line.file === file && line.head ? (/^[ \t]+/.exec(line.raw) ?? []) : []))[0];
+  // Open vSwitch starts a port with its bridge: "allow-vmbr0 PORT".
   const isAuto = ({ words: [key = '', ...names] }: Line): boolean =>
-    /^(allow-)?auto$/.test(key) && names.includes(device);
+    STARTS.test(key) && key !== 'allow-hotplug' && names.includes(device);
   const stanza = [
     ...(lines.some(isAuto) ? [] : [`auto ${device}`]),
-    `iface ${device} inet static`,
+    `iface ${device} inet static${head?.raw.slice(withoutComment(head).length) ?? ''}`,
     `${indent ?? '\t'}address ${formatCidr(to)}`,
   ].join(end);
   const text =

@@ -54,6 +54,11 @@ function planChange(node: KnownNode, wanted: { from: string; to: string }, gatew
   const from = network.addresses.find(({ address }) => address === wanted.from);
   if (from === undefined) return err(`${name} does not have the IPv4 address ${wanted.from}.`);
   if (from.isDynamic) return err(`${name} gets ${from.address} from DHCP. Give it a static address first.`);
+  const devices = network.addresses.flatMap(({ address, device }) => (address === from.address ? device : []));
+  if (from.prefix === 32 || devices.length > 1)
+    return err(
+      `${name} has ${from.address} ${devices.length > 1 ? `on ${listed(devices)}` : 'as a /32 or point-to-point address'}, so its routes are set by hand. The app can only change an address in a subnet on one interface.`,
+    );
   const to = readHostCidr(wanted.to, from.prefix);
   if (!to.ok) return to;
   const { device } = from;
