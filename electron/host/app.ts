@@ -27,6 +27,7 @@ import { Checkups } from './fleet/checkups.ts';
 import { withCheckup } from './fleet/cluster-view.ts';
 import { isOfDemo } from './fleet/demo-runs.ts';
 import { Fleet } from './fleet/fleet.ts';
+import { MovingHosts } from './fleet/moving-hosts.ts';
 import { OffMarks } from './fleet/off-marks.ts';
 import type { RemoteHost } from './fleet/remote-host.ts';
 import { Screens } from './guests/screens.ts';
@@ -74,6 +75,7 @@ export class HostApp {
   readonly #renderers: Renderers;
   readonly #operations: Operations;
   readonly #fleet: Fleet;
+  readonly #movingHosts: MovingHosts;
   readonly #captures: OpenCaptures;
   readonly #checkups: Checkups;
   readonly #applyChecks: ApplyChecks;
@@ -156,6 +158,7 @@ export class HostApp {
           void runChange({ title: 'Remove the files of a rollback' }, () => releaseEnded(history, ssh, facts));
       },
     });
+    this.#movingHosts = new MovingHosts(options.settingsDirectory, this.#fleet, warn);
     this.#networkTests = new NetworkTests(this.#fleet, this.#operations, changed);
     this.#linkHistories = new LinkHistories(this.#fleet);
     options.warnings?.forEach(warn);
@@ -185,6 +188,7 @@ export class HostApp {
     const context: CallContext = {
       ...this.#opened,
       fleet: this.#fleet,
+      movingHosts: this.#movingHosts,
       captures: this.#captures,
       commandLog,
       checkups: this.#checkups,
@@ -268,6 +272,7 @@ export class HostApp {
     this.#linkHistories.close();
     this.#rolling.close();
     this.#returning?.close();
+    this.#movingHosts.close();
     this.#fleet.close();
   }
 

@@ -23,19 +23,16 @@ const VERSION = 2;
 export const SECRETS_VERSION = 1;
 export const EMPTY: Saved = { hosts: [], marks: [], maintenance: {} };
 
-const hosts = z.array(
-  z.object({
-    id: z.string().min(1),
-    host: z.object({
-      name: z.string(),
-      address: z.string().min(1),
-      port: z.number().int().min(1).max(65535),
-      user: z.string(),
-      identityFile: z.string().nullable(),
-      jump: z.string().optional(),
-    }) satisfies z.ZodType<HostAddress>,
-  }),
-);
+export const savedAddress = z.object({
+  name: z.string(),
+  address: z.string().min(1),
+  port: z.number().int().min(1).max(65535),
+  user: z.string(),
+  identityFile: z.string().nullable(),
+  jump: z.string().optional(),
+}) satisfies z.ZodType<HostAddress>;
+
+const hosts = z.array(z.object({ id: z.string().min(1), host: savedAddress }));
 
 const marks = z.array(
   z.object({

@@ -6,12 +6,21 @@
 ballot=/etc/pve/ringmaster-address-change.$id
 
 # Each node deletes its own file when it knows the outcome, and the last one deletes the outcome.
-open_ballot() { for name in $node_id $peers open; do limited 10 sh -c ': > "$1"' sh "$ballot.$name" || return 1; done; }
+open_ballot() {
+  # A node that was removed during an earlier change has left its file.
+  limited 10 sh -c 'rm -f "$1".*' sh "${ballot%.*}"
+  for name in $node_id $peers open; do limited 10 sh -c ': > "$1"' sh "$ballot.$name" || return 1; done
+}
+
+is_listed() { grep -qE "^[[:space:]]*nodeid:[[:space:]]*$1[[:space:]]*\$" "$local"; }
+
+# Prints a space and the id for each node that is offline.
+list_offline_nodes() { limited 5 cat /etc/pve/.members 2>/dev/null | sed -n 's/.*"id": *\([0-9]*\), *"online": *0.*/ \1/p' | tr -d '\n'; }
 
 close_ballot() {
   limited 10 rm -f "$ballot.$node_id" 2>/dev/null && limited 5 test -e "$conf" || return 1
-  for peer in $peers; do ! limited 5 test -e "$ballot.$peer" || return 0; done
-  limited 10 rm -f "$ballot.open" "$ballot.confirmed" "$ballot.reverted"
+  for peer in $peers; do ! is_listed "$peer" || ! limited 5 test -e "$ballot.$peer" || return 0; done
+  limited 10 sh -c 'rm -f "$1".*' sh "$ballot"
 }
 
 # settle_ballot [WISH]: prints the outcome, or nothing while it is open or /etc/pve has no quorum.
@@ -25,6 +34,14 @@ links_use_new_addresses() {
   return 1
 }
 
+# The administrator may have removed a node that has failed.
+undo_agent_links() {
+  set --
+  for entry in $old_link_addresses; do ! is_listed "${entry%=*}" || set -- "$@" "$entry"; done
+  if [ -z "$old_link_addresses" ]; then limited 180 pvecm link remove "$changed_link"
+  else limited 180 pvecm readdress --link "$changed_link" "$@"; fi
+}
+
 # Every node tries it, because any of them may be the one that is gone. The agent refuses while it is busy or a node is offline. The
 # wait covers a change that the agent has accepted, and not yet written.
 roll_back_agent_links() {
@@ -32,7 +49,7 @@ roll_back_agent_links() {
   if links_use_new_addresses; then
     calm=''
     sleep $(( turn * 2 ))
-    ! links_use_new_addresses || limited 180 sh -c "$undo_links" >/dev/null 2>&1
+    ! links_use_new_addresses || undo_agent_links >/dev/null
     return 1
   fi
   calm=${calm:-$(now)}

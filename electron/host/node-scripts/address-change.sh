@@ -5,12 +5,14 @@
 # Further files in the directory:
 #   added, linked, ready   this node may have the new address; the links may have changed; some node may have voted
 #   position, conf.*       see address-links.sh
+#   obstacle, commands     why the change does not end, and the commands that save the address; the app's findings show both
+#   lost-nodes             the ids of the nodes that the administrator has given up
 #   NAME.new, NAME.old     a file that the change replaces, and what it was
 # shellcheck disable=SC2154,SC2034 # The settings and the included scripts share their variables with this one.
 for part in address-facts.sh address-network.sh address-links.sh address-agent.sh; do . "$dir/$part"; done
 
 # The app's steps and the timer's rounds exclude each other, so no step runs into a rollback.
-lock() { exec 9> "$dir/lock" && flock 9; }
+lock() { exec 9>> "$dir/lock" && flock 9; }
 unlock() { flock -u 9; }
 
 # run_step COMMAND...: exits with 78 after a rollback, as the steps of every trial do.
@@ -26,6 +28,7 @@ mark() { touch "$dir/$1" && durable "$dir/$1" "$dir"; }
 print_state() {
   if is_over; then echo "over $(decided) $(cat "$dir/outcome" "$dir/incomplete" 2>/dev/null | tr '\n' ' ')"
   elif [ -e "$dir/settled" ]; then echo settled
+  elif grep -qs ^nodes "$dir/obstacle"; then echo stuck
   elif [ -e "$dir/decided" ]; then decided
   elif [ "$(position)" = vote ]; then echo voted
   else echo open; fi
@@ -121,6 +124,26 @@ boot_addresses() {
   prepare_corosync_start
 }
 
+# Prints what keeps this node from ending the change, or nothing while the app is still in charge.
+find_obstacle() {
+  ! is_over && [ -n "$(decided)$(find_reason)" ] || return 0
+  if [ -e "$dir/settled" ] && ! is_stored; then echo commands; return; fi
+  awaited=''
+  if [ "$(decided)" = confirmed ]; then :
+  elif [ "$manager" = agent ]; then awaited=$(list_offline_nodes)
+  else awaited=$(list_awaited_nodes); fi
+  if [ -n "$awaited" ]; then echo "nodes$awaited"; else echo other; fi
+}
+
+# A rollback takes some time, so an obstacle counts only when it has lasted.
+note_obstacle() {
+  found=$(find_obstacle)
+  [ "$found" = "$obstacle" ] || obstacle=$found obstacle_since=$(now)
+  case $obstacle in other) delay=300 ;; commands) delay=0 ;; *) delay=20 ;; esac
+  if [ -z "$obstacle" ] || [ $(( $(now) - obstacle_since )) -lt "$delay" ]; then rm -f "$dir/obstacle"
+  elif ! grep -qsx "$obstacle" "$dir/obstacle"; then echo "$obstacle" > "$dir/obstacle"; fi
+}
+
 run_round() {
   [ -e "$dir/decided" ] || decide_addresses
   is_started=yes
@@ -132,11 +155,12 @@ run_round() {
     reverted) roll_back_addresses && [ "$is_started" = yes ] && report 'The old addresses are back.' ;;
     confirmed) keep_addresses && [ "$is_started" = yes ] && report 'The new addresses were kept.' ;;
   esac
+  note_obstacle
 }
 
 run_address_timer() {
   echo $$ > "$timer_pid.new" && mv "$timer_pid.new" "$timer_pid"
-  since='' lacks='' calm='' begun=$(now)
+  since='' lacks='' calm='' obstacle='' begun=$(now)
   while is_current && ! is_over; do
     lock
     run_round

@@ -9,6 +9,7 @@
 #
 # Each file has its own config_version, which Corosync announces to the other nodes. That is how they agree without the app: a node
 # that has voted never rolls back on its own, a node that rolls back never votes, and a change is kept only when all have voted.
+# The administrator can give up a node that stays away. The others then roll back, unless one of them has already kept the change.
 # shellcheck disable=SC2154 # The settings of the change set the variables.
 
 position() { cat "$dir/position" 2>/dev/null || echo 0; }
@@ -24,23 +25,41 @@ move_to() {
 }
 
 # Prints a word for each other node: its position, "away", or "rest" for one that has not begun, has rolled back, or has just booted.
+# "lost" replaces these two for a node that the administrator has given up.
 list_peers() {
   versions=$(member_versions)
   for peer in $peers; do
     case $(echo "$versions" | awk -v id="$peer" -v first="$first_version" '$1 == id { print $2 - first + 1 }') in
-      '') echo away ;; 1) echo 1 ;; 2) echo 2 ;; 3) echo 3 ;; 4) echo vote ;; *) echo rest ;;
+      1) echo 1; continue ;; 2) echo 2; continue ;; 3) echo 3; continue ;; 4) echo vote; continue ;; 5) echo final; continue ;;
+      '') state=away ;;
+      *) state=rest ;;
     esac
+    if grep -qsw "$peer" "$dir/lost-nodes"; then echo lost; else echo "$state"; fi
+  done
+}
+
+# Prints a space and the id for each node without which the vote or the rollback cannot go on.
+list_awaited_nodes() {
+  [ -e "$dir/ready" ] || return 0
+  # shellcheck disable=SC2046 # A list of words.
+  set -- $(list_peers)
+  for peer in $peers; do
+    case $1:$(decided) in away:* | rest:) printf ' %s' "$peer" ;; esac
+    shift
   done
 }
 
 # count_votes PEER...: prints what a node that has voted must do, or nothing while that is open. All nodes were at position 3 before
 # the first vote, so a lower position means a rollback.
 count_votes() {
-  result=confirmed
-  for peer; do
-    case $peer in 1 | 2) echo reverted; return ;; vote) ;; *) result='' ;; esac
-  done
-  echo "$result"
+  case " $* " in
+    *' final '*) echo confirmed ;;
+    *' 1 '* | *' 2 '*) echo reverted ;;
+    *' away '* | *' rest '*) ;;
+    *' lost '*) echo reverted ;;
+    *' 3 '*) ;;
+    *) echo confirmed ;;
+  esac
 }
 
 # may_drop_spare READY PEER...: no node needs the temporary link any more. A node that is away returns at position 1, which does not
@@ -92,13 +111,16 @@ prepare_corosync_start() {
 # Succeeds when Corosync runs the file of this node's position. Corosync checks the version when it first meets another node.
 load_position() {
   if [ -e "$dir/starting" ]; then
-    case $(ring) in *' '*' '*) ;; *) [ -z "$peers" ] && has_process corosync || return 1 ;; esac
+    case $(ring) in *' '*' '*) ;; *) ! list_peers | grep -qvx lost && has_process corosync || return 1 ;; esac
     rm -f "$dir/starting"
   fi
   install_local_file "$dir/conf.$(position)" || return 1
   wanted=$(file_version "$local")
   runs_version "$wanted" || { reload_corosync; runs_version "$wanted"; }
 }
+
+# A Corosync that is starting needs its file until it has met another node.
+is_past_start() { [ ! -e "$dir/starting" ] || load_position; }
 
 reload_position() {
   ! is_foreign "$local" || { echo "$local has changed in the meantime"; return 1; }
@@ -110,13 +132,13 @@ reload_position() {
 shared_digest() { limited 5 sha256sum "$conf" 2>/dev/null | cut -c 1-64; }
 
 read_votes() {
-  load_position || return 0
+  is_past_start || return 0
   case $manager:$(shared_digest) in
     "proxmox:$(digest "$dir/conf.final")") echo confirmed ;;
     "proxmox:$(digest "$dir/conf.back")") echo reverted ;;
     *)
       # shellcheck disable=SC2046 # A list of words.
-      count_votes $(list_peers) ;;
+      ! load_position || count_votes $(list_peers) ;;
   esac
 }
 
@@ -152,9 +174,8 @@ roll_back_links() {
   fi
 }
 
-# conf.final has the version of conf.vote, so that a node which looks later still counts this vote.
 keep_links() {
   if is_foreign "$local"; then note_foreign_file; return 0; fi
-  if [ "$(position)" != final ]; then load_position && move_to final || return 1; fi
-  load_position && reload_corosync && publish "$dir/conf.final"
+  if [ "$(position)" != final ]; then is_past_start && move_to final || return 1; fi
+  load_position && publish "$dir/conf.final"
 }

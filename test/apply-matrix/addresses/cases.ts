@@ -17,7 +17,7 @@ const AFTER_A_STEP = ['app-killed', 'node-loses-power'] as const;
 export interface AddressCase {
   readonly change: (typeof CHANGES)[number];
   readonly fault: (typeof FAULTS)[number];
-  /** The fault follows this step. */
+  /** The fault follows this step. With `vote` it comes after the app has saved the new address, and before the victim has voted. */
   readonly step: string;
   /** hp2 is the node that changes. */
   readonly victim: string;
@@ -49,5 +49,7 @@ export function listFaultCases(hasAgent: boolean): string[] {
     'prove',
     'keep',
   ];
-  return steps.flatMap((step) => AFTER_A_STEP.map((fault) => `node/${fault}/${step}`));
+  // The first node of our agent votes for all.
+  const vote = hasAgent ? 'vote/hp1' : 'vote/hp3';
+  return [...steps, vote].flatMap((step) => AFTER_A_STEP.map((fault) => `node/${fault}/${step}`));
 }

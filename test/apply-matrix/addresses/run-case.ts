@@ -15,6 +15,7 @@ import { findOutdatedStarts, findQuorumLosses, readNodes, type Facts, type NodeS
 import type { AddressTarget } from './address-target.ts';
 import { AppProcess } from './app-process.ts';
 import type { AddressCase } from './cases.ts';
+import { holdVote } from './hold-vote.ts';
 
 /** A lease, a boot, and the two minutes for which HA of Proxmox VE waits for the lock of a dead node. */
 const SETTLE_MS = 300_000;
@@ -182,7 +183,10 @@ export class AddressMatrix {
     const target = this.#target;
     const plan = await this.#app.call('planAddressChange', this.#clusterId, request);
     this.#log(`planned: ${[...plan.uses, ...plan.checks].map(({ detail }) => detail).join(' | ')}`);
-    assert.ok(step === '' || plan.steps.some(({ id }) => id === step), `the plan has no step ${step}`);
+    assert.ok(
+      step === '' || step === 'vote' || plan.steps.some(({ id }) => id === step),
+      `the plan has no step ${step}`,
+    );
     const rule = `ip saddr ${request.nodes[0]?.to.replace(/\/.*/, '')} meta l4proto udp drop`;
     if (fault === 'port-blocked')
       await this.#host('hp3').runOnConsole(
@@ -193,10 +197,12 @@ export class AddressMatrix {
       passwords: {},
     });
     const seen = new Set<string>();
-    const reached = await this.#follow(operation, step === '' ? null : step, seen);
+    const held = step === 'vote' ? holdVote(this.#host(victim)) : null;
+    const last = step === 'vote' ? 'prove' : step;
+    const [reached] = await Promise.all([this.#follow(operation, step === '' ? null : last, seen), held]);
     if (fault === 'port-blocked') await this.#host('hp3').runOnConsole('nft delete table inet matrix');
     if (step === '') return reached;
-    assert.ok(seen.has(`${step} done`), `the change has ended before the fault: ${JSON.stringify(reached.error)}`);
+    assert.ok(seen.has(`${last} done`), `the change has ended before the fault: ${JSON.stringify(reached.error)}`);
     this.#log(`fault: ${fault}`);
     if (fault === 'app-killed') await this.#app.kill();
     else if (fault === 'cancelled') await this.#app.call('cancel', operation);
@@ -207,10 +213,19 @@ export class AddressMatrix {
         ? reached
         : await this.#follow(operation, fault === 'node-loses-power' ? 'finish' : null, seen);
     if (fault === 'node-loses-power') await target.setPower(this.#host(victim), true);
-    // A person still has the plan with the commands.
-    const printed = plan.steps.find(({ id }) => id === 'store')?.command ?? null;
-    if (printed !== null && seen.has('keep done') && !seen.has('store done')) await this.#runPrinted(printed);
     return ended;
+  }
+
+  /** After an interruption, a finding has the commands that save the address. */
+  async #followFinding(): Promise<void> {
+    const { clusters } = await this.#app.call('snapshot');
+    const found = clusters
+      .flatMap(({ findings }) => findings)
+      .find(({ fix, id }) => id === 'address-change-stuck' && fix === 'commands');
+    for (const { command, node } of found?.remedy?.steps ?? []) {
+      this.#log(`${node}# ${command}`);
+      await this.#host(node).runOnConsole(command);
+    }
   }
 
   #expectFacts(before: readonly NodeState[], request: AddressChangeRequest, isKept: boolean): Facts[] {
@@ -242,6 +257,7 @@ export class AddressMatrix {
     let nodes: NodeState[] = [];
     let violations: string[] = [];
     const isSettled = async (): Promise<boolean> => {
+      await this.#followFinding();
       nodes = await this.#read();
       const now = nodes.flatMap((node, index) => {
         const absent = Object.fromEntries(Object.keys(node.facts).map((fact) => [fact, '']));
@@ -280,6 +296,8 @@ export class AddressMatrix {
     const isKept =
       isUndisturbed || step === 'keep' || step === 'finish' || (step === 'prove' && (await this.#wasKept()));
     const expected = this.#expectFacts(before, request, isKept);
+    // The nodes must decide without an app.
+    if (fault === 'app-killed') await this.#wasKept().then(() => this.restartApp());
     const after = await this.#waitForFacts(expected);
     const areRunning = async (): Promise<boolean> => {
       const open = (await target.lab.readRuns()).filter(({ endMs }) => endMs === null);
@@ -309,11 +327,11 @@ export class AddressMatrix {
       await Promise.all(target.hosts.map((host) => target.setPower(host, true)));
       await this.#waitForFacts(expected);
     }
-    if (fault === 'app-killed') await this.restartApp();
     await this.#waitForApp();
     return { isKept, seconds };
   }
 
+  /** Waits for the decision of the first node. */
   async #wasKept(): Promise<boolean> {
     let line = '';
     const hasEnded = async (): Promise<boolean> => {

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe } from 'node:test';
 import { LEFT_OUT } from '../../../build/test-run/environment.ts';
 import type { CorosyncCluster, CorosyncProof, CorosyncRig } from '../../fixes/corosync-rig.ts';
+import { NODE_LOST_IN_VOTE } from '../../fixes/proofs/address-change.ts';
 import * as cabling from '../../fixes/proofs/cabling.ts';
 import * as changes from '../../fixes/proofs/changes.ts';
 import * as files from '../../fixes/proofs/corosync-files.ts';
@@ -45,6 +46,7 @@ const ROUNDS: readonly (readonly [readonly ClusterType[], readonly ClusterType[]
   [PCS, TRIOS, changes.UNFINISHED_ROLLBACK],
   [PROXMOX, TRIOS, changes.UNVERIFIED_ROLLBACK],
   [PCS, TRIOS, changes.SLOW_RESTART],
+  [PROXMOX, PROXMOX, NODE_LOST_IN_VOTE],
   [PROXMOX, TRIOS, missing.NODE_NOT_ADDED],
   [PROXMOX, TRIOS, missing.ONLY_STOPPED_NODE_ADDED],
   [PCS, TRIOS, members.MAJORITY_STOPPED],

@@ -4,6 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import type { AddressChangePlan } from '../../../agent/core/changes/addresses/plan-address-change.ts';
+import type { KnownCluster } from '../../../agent/core/changes/addresses/plan-moves.ts';
 import { withoutVersion } from '../../../agent/core/conf/index.ts';
 import { addLink, confOf, inventCluster, moveNode, moveSubnet, mustPlan } from './invented-nodes.ts';
 import { SimulatedTimers, type SimulatedNode } from './simulated-timers.ts';
@@ -73,24 +75,84 @@ function simulate(seed: number, folder: string): void {
     for (const node of shuffled()) if (node.isOn && !node.has('outcome')) world.call(node, 'run_round');
     world.clock += ROUND_S;
   }
-  const states = world.nodes.map(({ read }) => ['position', 'decided', 'view'].map(read).join(' ')).join('\n');
-  const isKept = voters.length === world.nodes.length;
-  for (const { configured, has, read, running } of world.nodes) {
+  expectOutcome(world.nodes, cluster, plan, voters.length === world.nodes.length);
+}
+
+function expectOutcome(
+  nodes: readonly SimulatedNode[],
+  cluster: KnownCluster,
+  plan: AddressChangePlan,
+  isKept: boolean,
+): void {
+  const states = nodes.map(({ read }) => ['position', 'decided', 'view'].map(read).join(' ')).join('\n');
+  for (const { configured, has, read, running } of nodes) {
     assert.match(read('outcome'), isKept ? /were kept/ : /are back/, states);
     assert.equal(withoutVersion(running), withoutVersion(isKept ? plan.files.final : cluster.conf));
-    assert.deepEqual([running, read('local')], [world.nodes[0]?.running, running]);
+    assert.deepEqual([running, read('local'), read('obstacle')], [nodes[0]?.running, running, '']);
     if (cluster.manager === 'proxmox') assert.equal(read('tree'), running);
     const present = [...new Set(configured.flat())].filter((address) => has(`has.${address}`));
     assert.deepEqual(present.sort(), configured[isKept ? 1 : 0].toSorted());
   }
 }
 
+function inFolder(work: (folder: string) => void): void {
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-timers-'));
+  try {
+    work(folder);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
 for (let seed = firstSeed; seed <= lastSeed; seed += 1)
-  test(`all nodes keep the change exactly if all have voted: seed ${seed}`, () => {
-    const folder = mkdtempSync(join(tmpdir(), 'ringmaster-timers-'));
-    try {
-      simulate(seed, folder);
-    } finally {
-      rmSync(folder, { recursive: true, force: true });
-    }
-  });
+  test(`all nodes keep the change exactly if all have voted: seed ${seed}`, () =>
+    inFolder((folder) => simulate(seed, folder)));
+
+/** The app dies and node 3 fails for good, after the nodes with these ids have voted. `isDecided`: node 1 has learned of all votes. */
+function loseNodeInVote(
+  folder: string,
+  manager: KnownCluster['manager'],
+  voters: readonly number[],
+  isDecided: boolean,
+): void {
+  const cluster = inventCluster([], confOf(), manager);
+  const plan = mustPlan(cluster, moveSubnet());
+  const world = new SimulatedTimers(folder, cluster, plan);
+  const [first, second, lost] = world.nodes;
+  assert.ok(first && second && lost);
+  const survivors = [first, second];
+  const runRounds = (nodes: readonly SimulatedNode[]): void => {
+    for (let round = 0; round < 8; round += 1, world.clock += 15)
+      for (const node of nodes) if (!node.has('outcome')) world.call(node, 'run_round');
+  };
+  for (const call of listCalls(true).slice(0, -2)) for (const node of world.nodes) world.call(node, call);
+  for (const node of world.nodes) if (voters.includes(node.id)) world.call(node, 'vote');
+  if (isDecided) for (const call of ['load_position', 'decide_addresses']) world.call(first, call);
+  lost.isOn = false;
+  runRounds(survivors);
+  if (isDecided) return expectOutcome(survivors, cluster, plan, true);
+
+  for (const { read } of survivors) assert.deepEqual([read('obstacle'), read('outcome')], ['nodes 3\n', '']);
+  for (const node of survivors) node.write('lost-nodes', '3\n');
+  runRounds(survivors);
+  expectOutcome(survivors, cluster, plan, false);
+  // The administrator has promised otherwise, but the node returns. If it has voted, it is cut off, and the finding advises a reboot.
+  world.boot(lost);
+  runRounds([lost]);
+  if (voters.includes(lost.id)) {
+    assert.equal(lost.read('obstacle'), 'nodes 1 2\n');
+    lost.write('decided', 'reverted\n');
+    world.boot(lost);
+    runRounds([lost]);
+  }
+  expectOutcome(world.nodes, cluster, plan, false);
+}
+
+for (const [manager, voters, isDecided] of [
+  ['proxmox', [1, 2], false],
+  ['plain', [1], false],
+  ['proxmox', [1, 2, 3], false],
+  ['plain', [1, 2, 3], true],
+] as const)
+  test(`the others end the change without a lost node: ${manager}, votes of ${voters.join()}${isDecided ? ', decided' : ''}`, () =>
+    inFolder((folder) => loseNodeInVote(folder, manager, voters, isDecided)));

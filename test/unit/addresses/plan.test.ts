@@ -19,7 +19,7 @@ test('a link moves over a temporary one, and every file is valid', () => {
     ['0=10.0.0.102'],
   ]);
   for (const text of Object.values(files)) assert.deepEqual(findEngineErrors(text, { dialect: 'corosync3' }), []);
-  assert.equal(files.final, confOf().replace('10.0.0.2', '10.0.0.102').replace('version: 7', 'version: 11'));
+  assert.equal(files.final, confOf().replace('10.0.0.2', '10.0.0.102').replace('version: 7', 'version: 12'));
 });
 
 test('/etc/hosts and pmxcfs follow only the address that they have', () => {
@@ -67,6 +67,16 @@ test('a request that cannot work is refused with the reason', () => {
     [inventCluster(), moveSubnet('10.0.0.254'), /Enter the gateway/],
     [inventCluster(), addLink('eno1'), /no free interface eno1/],
     [inventCluster(), addLink('eno3', '10.0.1'), /already has/],
+    [
+      inventCluster(['address 4: eno3 inet 10.4.0.2 peer 10.4.0.1/32 scope global']),
+      moveNode('10.4.0.9', '10.4.0.2'),
+      /point-to-point/,
+    ],
+    [
+      inventCluster(['address 4: eno3 inet 10.0.1.2/24 scope global']),
+      moveNode('10.0.1.9', '10.0.1.2'),
+      /on eno2 and eno3/,
+    ],
     [inventCluster(['taken']), moveNode(), /Another host responds/],
     [inventCluster(['staged']), moveNode(), /interfaces\.new/],
     [inventCluster(['trial']), moveNode(), /earlier change has not ended on pve2/],
@@ -153,4 +163,14 @@ test('our agent moves the link itself, also without knet', () => {
   const conf = confOf().replace('  version: 2', '  transport: udpu\n  version: 2');
   const { isNewLink, link, spare } = mustPlan(inventCluster([], conf, 'agent'), moveNode());
   assert.deepEqual([link, isNewLink, spare], [0, false, null]);
+});
+
+test('a route or a rule in the edited file gets a warning when it has the old subnet or another node', () => {
+  const warningOf = (text: string) =>
+    mustPlan(inventCluster([`file ${text} /etc/network/interfaces`]), moveSubnet()).uses.find(
+      ({ id }) => id === 'files',
+    );
+  assert.equal(warningOf('10.0.0.2'), undefined);
+  for (const text of ['10.0.0.0/24', '10.0.0.3'])
+    assert.ok(warningOf(text)?.detail.includes(`interfaces on pve2 has ${text}`));
 });

@@ -31,11 +31,11 @@ is_taken() { false; }
 for name in durable log sleep ip systemctl set_route gateway_responds check_interfaces renew_certificate restart_pmxcfs is_stored; do
   eval "$name() { :; }"
 done
-since='' lacks='' calm='' begun=0
+since='' lacks='' calm='' obstacle='' begun=0
 [ ! -e "$dir/memory" ] || . "$dir/memory"
 eval "$2"
 status=$?
-echo "since='$since' calm='$calm'" > "$dir/memory"
+echo "since='$since' calm='$calm' obstacle='$obstacle' obstacle_since='$obstacle_since'" > "$dir/memory"
 exit $status`;
 
 const TIMER = TIMER_FILES['rollback-timer.sh']?.replace(

@@ -36,7 +36,9 @@ function planNode(node: KnownNode, moves: readonly Move[], { manager }: KnownClu
   if (network.missingTools.length > 0)
     return err(`${name} is missing ${listed(network.missingTools)}, which the automatic rollback needs.`);
   if (network.hasOpenTrial)
-    return err(`An earlier change has not ended on ${name}. Wait until it is kept or rolled back.`);
+    return err(
+      `An earlier change has not ended on ${name}. Wait until it is kept or rolled back, or fix what Health reports about it.`,
+    );
   const before = network.hosts?.text ?? '';
   const edited = editHosts(before, moves);
   const hosts = edited === before ? null : edited;

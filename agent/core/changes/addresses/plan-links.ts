@@ -91,13 +91,13 @@ export function planLinks(cluster: KnownCluster, moves: readonly Move[]): Result
     2: setConfigVersion(second, firstVersion + 1),
     3: setConfigVersion(third, firstVersion + 2),
     vote: setConfigVersion(third, firstVersion + 3),
-    final: setConfigVersion(final, firstVersion + 3),
+    final: setConfigVersion(final, firstVersion + 4),
   };
   return ok({
     link,
     isNewLink: moves.every(({ from }) => from === null),
     spare,
     files,
-    rollbackVersion: firstVersion + 4,
+    rollbackVersion: firstVersion + 5,
   });
 }

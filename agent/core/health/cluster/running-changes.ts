@@ -19,15 +19,24 @@ export function listReportedChanges(nodes: readonly AssessedNode[]): RunningChan
       ? [...ofAgent(host.observation), ...ofTrial(host.observation, nodes), ...ofProxmoxHa(host.observation, name)]
       : [],
   );
-  return changing.length === 0
-    ? reported
-    : [...reported, { title: null, effects: [...ALL_EFFECTS, 'host'], nodes: changing }];
+  const all = [...reported, ...ofAddressChange(nodes)];
+  return changing.length === 0 ? all : [...all, { title: null, effects: [...ALL_EFFECTS, 'host'], nodes: changing }];
 }
 
 function ofAgent({ agent }: Observation): RunningChange[] {
   const { isLoading = false, underWay = null } = valueOf(agent) ?? {};
   const effects = ALL_EFFECTS.filter((effect) => isLoading || effect !== 'restart');
   return underWay === null ? [] : [{ title: null, effects, nodes: null }];
+}
+
+/** One node that is stuck holds up all of them. */
+function ofAddressChange(nodes: readonly AssessedNode[]): RunningChange[] {
+  const open = nodes.flatMap(({ host }) =>
+    host?.isLive === true ? (valueOf(host.observation.addressChange) ?? []) : [],
+  );
+  const isRunning =
+    open.length > 0 && open.every(({ isTimerDown, obstacle }) => obstacle === null && isTimerDown !== true);
+  return isRunning ? [{ title: 'An address change is in progress', effects: ['files'], nodes: null }] : [];
 }
 
 /** A timer that has reported on its rollback arms HA in its next round. One that waits for a node may wait for ever, and explains nothing. */

@@ -8,6 +8,7 @@ import type { ChangeEffect, Facts } from '../cluster/facts.ts';
 import { listAnswering } from '../cluster/hosts.ts';
 import { TIMER_STOPPED_FAULT } from '../cluster/stopped-trial.ts';
 import type { Finding } from '../finding.ts';
+import { ADDRESS_CHANGE_STUCK } from './address-change.ts';
 import { AGENT_FAULTS } from './agent.ts';
 import { NODE_DELETED } from './deleted-node.ts';
 import { PACEMAKER_FAULTS } from './pacemaker.ts';
@@ -54,6 +55,7 @@ export const CATALOGUE: readonly Fault[] = [
   ...MANAGEMENT_FAULTS,
   NOT_ENABLED,
   TIMER_STOPPED_FAULT,
+  ADDRESS_CHANGE_STUCK,
   ...AGENT_FAULTS,
   ...SERVICE_FAULTS,
   ...CONF_FAULTS,

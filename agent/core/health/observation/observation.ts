@@ -12,6 +12,7 @@ import type { InterfaceAddress, LoadCounters, MachineLoad } from '../readers/mac
 import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
 import type { Cabling } from '../topology/cabling.ts';
+import type { AddressChange } from './address-change.ts';
 import type { EngineStatus } from './engine-status.ts';
 import type { Constraints, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
 import type { CibSettings, PcsdStates } from './pacemaker-settings.ts';
@@ -240,6 +241,8 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
 
   /** The apply or firewall change for which the app has started a rollback timer on this host. */
   readonly trial: Fact<TrialState>;
+  /** An address change that has not ended on this host. Only a shell collects it. */
+  readonly addressChange?: Fact<AddressChange>;
   /** The state of our agent's installation, read through a shell. Missing in older recordings. */
   readonly installation?: Fact<Installation>;
   /** Unreadable where the agent is installed, but does not report. */

@@ -1,4 +1,5 @@
 /** The shell commands that collect the observation of a host. They change nothing. Pure. */
+import { ADDRESS_CHANGE_SHELL } from '../../health/observation/address-change.ts';
 import { hasAgent } from '../../health/observation/host-state.ts';
 import type { Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
@@ -70,7 +71,9 @@ export const TOOL_SIGNS = `for tool in pcs crm; do ! command -v $tool >/dev/null
 ! grep -qs '^[[:space:]]*transport:[[:space:]]*udpu' ${LOCAL_CONF} || echo udpu
 [ ! -e /etc/corosync/qdevice/net/nssdb/cert9.db ] || echo qdevice-certificates`;
 
-const TRIAL = `cd ${TRIAL_DIRECTORY} 2>/dev/null && [ -e meta.json ] || exit ${NO_FILE}
+const TRIAL = `cd ${TRIAL_DIRECTORY} 2>/dev/null || exit ${NO_FILE}
+${ADDRESS_CHANGE_SHELL}
+[ -e meta.json ] || exit ${NO_FILE}
 cat meta.json && echo && cat deadline phase && { cat decided 2>/dev/null || echo open; } || exit 0
 for name in why due incomplete; do [ ! -e "$name" ] || sed "s/^/$name /" "$name"; done
 [ ! -e outcome ] || cat outcome

@@ -1,5 +1,6 @@
 /** Turns the answers of a host into its observation. An answer that did not come makes a fact unreadable, never absent. Pure. */
 import { hideInlineKey } from '../../conf/inline-key.ts';
+import { readAddressChange } from '../../health/observation/address-change.ts';
 import { readConfiguredCluster } from '../../health/observation/configured-cluster.ts';
 import { hasLostProvider } from '../../health/observation/host-state.ts';
 import {
@@ -119,6 +120,7 @@ export function readObservation(
     sbdDetails: read.fact('sbd-details', readSbdDetails),
     hostSettings: read.fact('host-settings', readHostSettings),
     cabling: read.fact('cabling', readCabling),
+    addressChange: withTimerState(read, read.fact('trial', readAddressChange, 'address-change')),
     scheduler: read.fact('scheduler', readSchedulerForecast),
     pcsd: read.fact('pcsd', readPcsdStates),
     ...readOutcomes(read, previous === null),
@@ -245,12 +247,8 @@ const isStopped = ({ processes }: Host, daemon: string): boolean => valueOf(proc
 
 const isTimerDown = (read: Reader): boolean => read.text('trial-timer')?.trim() === 'down';
 
-function readTrial(read: Reader): Observation['trial'] {
-  const trial = read.fact('trial', readTrialState);
-  return trial.state === 'known' && isTimerDown(read)
-    ? known({ ...trial.value, isTimerDown: true }, trial.atMs)
-    : trial;
-}
+const withTimerState = <T extends { readonly isTimerDown?: true }>(read: Reader, fact: Fact<T>): Fact<T> =>
+  fact.state === 'known' && isTimerDown(read) ? known({ ...fact.value, isTimerDown: true }, fact.atMs) : fact;
 
 type Files = Pick<Observation, 'cib' | 'configured' | 'diskConf' | 'keyDigest' | 'sharedConf' | 'trial'>;
 
@@ -293,7 +291,7 @@ function readFiles(read: Reader, host: Host): Files {
     cib,
     configured: cluster === null && diskConf.state === 'unreadable' ? diskConf : knownOrAbsent(cluster, diskConf.atMs),
     keyDigest,
-    trial: readTrial(read),
+    trial: withTimerState(read, read.fact('trial', readTrialState)),
   };
 }
 

@@ -3,7 +3,7 @@ import { formatCidr } from '../../../../agent/core/changes/addresses/cidr.ts';
 import type { AddressChangePlan, NodePlan } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
 import { setConfigVersion } from '../../../../agent/core/conf/index.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../agent/core/inspect/observation/questions.ts';
-import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import { digestOf } from '../adopted/survey.ts';
 import { asVariables } from '../adopted/trial/timer-settings.ts';
 import type { AddressCluster } from './address-cluster.ts';
@@ -32,13 +32,6 @@ function moveVariables({ changesNodeAddress, move, node }: NodePlan) {
     old_stored_in: edit?.before.path ?? manual?.oldPaths.join('\n') ?? '',
     renews_certificate: changesNodeAddress ? 'yes' : 'no',
   };
-}
-
-/** The command of our agent that takes the change of the link back. */
-function formatUndo({ isNewLink, link, moves }: AddressChangePlan): string {
-  if (link === null) return '';
-  const addresses = moves.map(({ from, node }) => `${node.nodeId}=${from?.address}`);
-  return isNewLink ? `pvecm link remove ${link}` : `pvecm readdress --link ${link} ${quoteAll(addresses)}`;
 }
 
 function listConfFiles(
@@ -76,7 +69,11 @@ export function listTimerFiles(
     // The link that must work again before the temporary one goes.
     link: plan.spare === null ? '' : (plan.link ?? ''),
     link_addresses: plan.link === null ? '' : plan.moves.map(({ to }) => to.address).join(' '),
-    undo_links: formatUndo(plan),
+    // Our agent takes the change of the link back with these two.
+    changed_link: plan.link ?? '',
+    old_link_addresses: plan.moves
+      .flatMap(({ from, node: { nodeId } }) => (from === null ? [] : `${nodeId}=${from.address}`))
+      .join(' '),
     hosts_digest: digestOf(node.network.hosts?.text ?? ''),
     known_hosts_edit: plan.moves
       .flatMap(({ from, to }) =>
@@ -91,5 +88,6 @@ export function listTimerFiles(
     ...listConfFiles(cluster, plan, node.nodeId),
     ...(hosts !== null && { 'hosts.new': hosts }),
     ...(move?.storing.kind === 'edit' && { 'interfaces.new': move.storing.text }),
+    ...(move?.storing.kind === 'manual' && { commands: `${move.storing.commands.join('\n')}\n` }),
   };
 }

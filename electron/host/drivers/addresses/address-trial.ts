@@ -6,12 +6,14 @@ import type { Say } from '../../../../agent/core/procedure.ts';
 import type { NativeChange } from '../../api/commands.ts';
 import { runReading } from '../../command-scope.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
+import { MovingHosts } from '../../fleet/moving-hosts.ts';
 import { whyNoNewLogin } from '../../fleet/new-connection.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 import { onAll } from '../adopted/on-nodes.ts';
 import { LEASE_S, renewLease } from '../adopted/trial/lease.ts';
 import { TrialHost, TrialOver } from '../adopted/trial/trial-host.ts';
 import { until } from '../adopted/wait.ts';
+import type { DriverContext } from '../driver.ts';
 import type { AddressCluster, AddressMember, ReachedMember } from './address-cluster.ts';
 import { listTimerFiles } from './address-settings.ts';
 import { MovedHost } from './moved-host.ts';
@@ -19,7 +21,7 @@ import { MovedHost } from './moved-host.ts';
 export interface TrialNode extends AddressMember, NodePlan {}
 
 /** `print_state` of address-change.sh, and two states that only the app can tell. */
-type NodeState = 'open' | 'voted' | 'confirmed' | 'reverted' | 'settled' | 'over' | 'gone' | 'unreachable';
+type NodeState = 'open' | 'voted' | 'stuck' | 'confirmed' | 'reverted' | 'settled' | 'over' | 'gone' | 'unreachable';
 
 const STEP_MS = 120_000;
 const ASK_MS = 15_000;
@@ -34,6 +36,7 @@ export class AddressTrial {
   isRolledBack = false;
   readonly #id = randomUUID();
   readonly #fleet: Fleet;
+  readonly #movingHosts: MovingHosts;
   readonly #cluster: AddressCluster;
   readonly #plan: AddressChangePlan;
   readonly #moved = new Map<TrialNode, MovedHost>();
@@ -41,8 +44,9 @@ export class AddressTrial {
   readonly #connections = new Map<TrialNode, SshConnection>();
   #endLease: (() => Promise<void>) | null = null;
 
-  constructor(fleet: Fleet, cluster: AddressCluster, plan: AddressChangePlan) {
+  constructor({ fleet, movingHosts }: DriverContext, cluster: AddressCluster, plan: AddressChangePlan) {
     this.#fleet = fleet;
+    this.#movingHosts = movingHosts;
     this.#cluster = cluster;
     this.#plan = plan;
     this.nodes = cluster.members.flatMap((member) =>
@@ -113,14 +117,13 @@ export class AddressTrial {
 
   /** Rejects unless every node has agreed. From then on the nodes finish the change, with or without the app. */
   async keep(): Promise<void> {
-    for (const moved of this.#moved.values()) await moved.saveCredentials();
+    for (const moved of this.#moved.values()) await moved.saveCredentials(this.#movingHosts);
     if (this.#plan.link === null) {
       // No link changes, but the nodes still vote with the versions of corosync.conf.
       await this.beginLinks();
       if (this.#cluster.manager !== 'agent') await this.run('move_to 3');
     }
     await this.run('prepare_vote');
-    // The list changes at the last moment, so that it is right whichever way the nodes decide if the app ends here.
     for (const moved of this.#moved.values()) moved.useAddress('new');
     await this.run('vote', this.#cluster.manager === 'agent' ? this.nodes.slice(0, 1) : this.nodes);
     await Promise.allSettled(this.nodes.map(async (node) => this.#host(node).confirm(this.#id)));
@@ -178,7 +181,7 @@ export class AddressTrial {
     this.#closeConnections();
     for (const moved of this.#moved.values()) moved.useAddress('old');
     for (const { hostId } of this.nodes) this.#fleet.host(hostId).reconnect();
-    const states = await this.#waitFor(['over'], END_MS);
+    const states = await this.#waitFor(['over', 'stuck'], END_MS);
     for (const { node, report } of states) if (report !== '') log(`${node.name}: ${report}`);
     if (states.some(({ isKept, state }) => isKept || state === 'confirmed' || state === 'settled')) {
       for (const moved of this.#moved.values()) moved.useAddress('new');
@@ -186,8 +189,7 @@ export class AddressTrial {
     }
     const describe = ({ node: { move, name }, state }: (typeof states)[number]): string[] => {
       if (state === 'over' || state === 'gone') return [];
-      if (state === 'voted')
-        return [`${name} has both addresses, and decides with the other nodes when all are online.`];
+      if (state === 'voted' || state === 'stuck') return [`${name} ends the change when all nodes are online.`];
       if (state !== 'unreachable') return [`${name} is still rolling back, and has both addresses until that is safe.`];
       return [
         `${name} is not responding${move?.from ? ` at ${move.from.address}` : ''}, and follows the other nodes when it is back.`,

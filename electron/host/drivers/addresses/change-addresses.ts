@@ -54,7 +54,7 @@ async function prepare(
   const blocking = plan.uses.flatMap(({ detail, id, title, verdict }): Check[] =>
     verdict === 'refuses' ? [{ id, title, state: 'fail', detail }] : [],
   );
-  const trial = new AddressTrial(fleet, cluster, plan);
+  const trial = new AddressTrial(context, cluster, plan);
   let signal: AbortSignal | undefined;
   const procedure = prepareProcedure({
     tool: null,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { readFileOrNull } from '../../../../agent/os/durable-file.ts';
 import type { HostAddress, LastingQuestion } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
+import { MovingHosts, moveHost } from '../../fleet/moving-hosts.ts';
 import { reasonIn } from '../../fleet/reconnect.ts';
 import { saveLine } from '../../saving.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
@@ -86,22 +87,17 @@ export class MovedHost {
     }
   }
 
-  /** Saves all that a login at the new address needs. The old address keeps working. */
-  async saveCredentials(): Promise<void> {
+  /** Saves all that a login at the new address needs. The old address keeps working, and the app tries both. */
+  async saveCredentials(movingHosts: MovingHosts): Promise<void> {
     const { knownHostsFile, remembered } = this.#fleet;
     const known = readFileOrNull(knownHostsFile)?.toString().split('\n') ?? [];
     for (const line of this.#keyLines) if (!known.includes(line)) saveLine(knownHostsFile, line);
     for (const { question, value } of remembered.isAvailable ? await remembered.of(this.#id) : [])
       remembered.keep(this.#id, this.#forNewAccount(question), await remembered.seal(value));
+    movingHosts.add(this.#id, [this.#oldEntry, this.#newEntry]);
   }
 
   useAddress(which: 'old' | 'new'): void {
-    const { entered, nodeName, secrets } = this.#fleet.host(this.#id);
-    const entry = which === 'old' ? this.#oldEntry : this.#newEntry;
-    if (entered.address === entry.address) return;
-    this.#fleet.change(this.#id, entry);
-    const host = this.#fleet.host(this.#id);
-    host.nodeName = nodeName;
-    for (const { question, value } of secrets.all()) host.secrets.give(question, value);
+    moveHost(this.#fleet, this.#id, which === 'old' ? this.#oldEntry : this.#newEntry);
   }
 }

@@ -1,0 +1,66 @@
+/** The app finds a host at whichever address the nodes have decided on. The other address is an SSH server on loopback. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import ssh2 from 'ssh2';
+import { until } from '../../../agent/os/wait.ts';
+import { HostApp } from '../../../electron/host/app.ts';
+import { saveSettings, EMPTY } from '../../../electron/host/settings.ts';
+
+const makeKey = () => ssh2.utils.generateKeyPairSync('rsa', { bits: 2048 });
+
+/** Hosts has the new address, where nothing responds. The server at the old one asks for a password. */
+async function startApp(t: TestContext, isKeyKnown: boolean) {
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-moving-'));
+  const key = makeKey();
+  const state = { connections: 0 };
+  const server = new ssh2.Server({ hostKeys: [key.private] }, (connection) => {
+    connection.on('authentication', (login) => login.reject(['password'])).on('error', () => undefined);
+    connection.on('close', () => (state.connections += 1));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
+  const entries = ['127.0.0.1', '127.0.0.2'].map((address) => ({
+    name: 'pve2',
+    address,
+    port,
+    user: 'root',
+    identityFile: null,
+  }));
+  const knownHostsFile = join(folder, 'known_hosts');
+  writeFileSync(knownHostsFile, isKeyKnown ? `[127.0.0.1]:${port} ${key.public}\n` : '');
+  saveSettings(folder, { ...EMPTY, hosts: [{ id: 'host-1', host: entries[1] ?? assert.fail() }] }, EMPTY);
+  const file = join(folder, 'moving-hosts.json');
+  writeFileSync(file, JSON.stringify({ version: 1, hosts: [{ id: 'host-1', entries, sinceMs: 0 }] }));
+  const app = new HostApp({
+    settingsDirectory: folder,
+    bundleDirectory: folder,
+    knownHostsFile,
+    lab: null,
+    shell: 'browser',
+  });
+  t.after(() => {
+    app.close();
+    server.close();
+    rmSync(folder, { recursive: true });
+  });
+  return { app, file, state, addressOf: () => app.snapshot().hosts[0]?.host.address };
+}
+
+test('the entry moves to the address that has the known host key, and its record goes with the host', async (t) => {
+  const { addressOf, app, file } = await startApp(t, true);
+  assert.ok(await until(() => addressOf() === '127.0.0.1', 20_000, 50));
+  await app.api.removeHost('host-1');
+  assert.ok(await until(() => !readFileSync(file, 'utf8').includes('host-1'), 20_000, 50));
+});
+
+test('a server with an unknown key at the other address changes nothing', async (t) => {
+  const { addressOf, state } = await startApp(t, false);
+  // The second attempt shows that the first one has ended.
+  assert.ok(await until(() => state.connections >= 2, 20_000, 50));
+  assert.equal(addressOf(), '127.0.0.2');
+});
