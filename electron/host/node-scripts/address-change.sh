@@ -27,7 +27,7 @@ mark() { touch "$dir/$1" && durable "$dir/$1" "$dir"; }
 # Prints how far the change is on this node.
 print_state() {
   if is_over; then echo "over $(decided) $(cat "$dir/outcome" "$dir/incomplete" 2>/dev/null | tr '\n' ' ')"
-  elif [ -e "$dir/settled" ]; then echo settled
+  elif [ -e "$dir/settled" ]; then echo "settled confirmed $(cat "$dir/incomplete" 2>/dev/null)"
   elif grep -qs ^nodes "$dir/obstacle"; then echo stuck
   elif [ -e "$dir/decided" ]; then decided
   elif [ "$(position)" = vote ]; then echo voted

@@ -15,8 +15,10 @@
 position() { cat "$dir/position" 2>/dev/null || echo 0; }
 reload_corosync() { limited 10 corosync-cfgtool -R >/dev/null 2>&1; }
 
+# Reads the file only once, because pmxcfs may replace it with another file of the chain at any moment.
 is_foreign() {
-  for file in "$dir"/conf.*; do ! cmp -s "$file" "$1" || return 1; done
+  seen=$(digest "$1")
+  ! sha256sum "$dir"/conf.* | grep -q "^$seen "
 }
 
 move_to() {

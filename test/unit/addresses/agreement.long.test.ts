@@ -156,3 +156,13 @@ for (const [manager, voters, isDecided] of [
 ] as const)
   test(`the others end the change without a lost node: ${manager}, votes of ${voters.join()}${isDecided ? ', decided' : ''}`, () =>
     inFolder((folder) => loseNodeInVote(folder, manager, voters, isDecided)));
+
+test('a file that pmxcfs replaces while it is checked does not count as edited', () =>
+  inFolder((folder) => {
+    const cluster = inventCluster();
+    const world = new SimulatedTimers(folder, cluster, mustPlan(cluster, moveNode()));
+    const node = world.nodes[0] ?? assert.fail();
+    // A pipe has other contents at each read.
+    assert.ok(world.call(node, 'cat "$dir/conf.vote" | { ! is_foreign /dev/stdin; }'));
+    assert.ok(world.call(node, 'echo edited | is_foreign /dev/stdin'));
+  }));
