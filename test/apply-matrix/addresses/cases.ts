@@ -2,7 +2,10 @@
 
 /** The cases `node` and `subnet` change addresses of link 0. The case `unused` changes an address that Corosync does not use. */
 const CHANGES = ['node', 'subnet', 'unused', 'add-link'] as const;
-/** `all-rebooted` follows the kept change. `port-blocked` drops Corosync's packets from the new address. */
+/**
+ * `all-rebooted` follows the kept change. `port-blocked` drops Corosync's packets from the new address. `node-removed` removes the
+ * victim from a cluster of our agent after its power cut, so no case can follow it.
+ */
 const FAULTS = [
   'none',
   'all-rebooted',
@@ -11,6 +14,7 @@ const FAULTS = [
   'app-killed',
   'node-loses-power',
   'node-rebooted',
+  'node-removed',
 ] as const;
 const AFTER_A_STEP = ['app-killed', 'node-loses-power'] as const;
 

@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Finding } from '../../../agent/core/health/finding.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { AddressChangeRequest, OperationView } from '../../../electron/host/api.ts';
 import { freeSubnet } from '../../../electron/lab/namespace/network.ts';
 import { must } from '../../../electron/lab/run.ts';
+import { waitFor } from '../../broken-states/fault.ts';
 import type { Host } from '../../hosts/lab/host.ts';
 import { PRIVATE_NETWORKS } from '../../hosts/lab/rack.ts';
 import { findDoubleStarts, findOutages } from '../../hosts/run-log.ts';
@@ -216,12 +218,14 @@ export class AddressMatrix {
     return ended;
   }
 
+  async #listStuck(): Promise<Finding[]> {
+    const { clusters } = await this.#app.call('snapshot');
+    return clusters.flatMap(({ findings }) => findings).filter(({ id }) => id === 'address-change-stuck');
+  }
+
   /** After an interruption, a finding has the commands that save the address. */
   async #followFinding(): Promise<void> {
-    const { clusters } = await this.#app.call('snapshot');
-    const found = clusters
-      .flatMap(({ findings }) => findings)
-      .find(({ fix, id }) => id === 'address-change-stuck' && fix === 'commands');
+    const found = (await this.#listStuck()).find(({ fix }) => fix === 'commands');
     for (const { command, node } of found?.remedy?.steps ?? []) {
       this.#log(`${node}# ${command}`);
       await this.#host(node).runOnConsole(command);
@@ -290,6 +294,10 @@ export class AddressMatrix {
     const seconds = (Date.now() - startedMs) / 1000;
     this.#log(`the operation is ${view.state}: ${JSON.stringify(view.error ?? view.result)}`);
 
+    if (fault === 'node-removed') {
+      await this.#removeLostNode(victim, before);
+      return { isKept: false, seconds };
+    }
     const isUndisturbed = fault === 'none' || fault === 'all-rebooted';
     if (isUndisturbed) assert.equal(view.state, 'done');
     // The fault follows "prove" so closely that the nodes may have voted, or not. Either way all must agree.
@@ -329,6 +337,24 @@ export class AddressMatrix {
     }
     await this.#waitForApp();
     return { isKept, seconds };
+  }
+
+  /** Follows the advice of the finding. The other nodes then return to their old addresses. */
+  async #removeLostNode(victim: string, before: readonly NodeState[]): Promise<void> {
+    const isAdvised = async (): Promise<boolean> =>
+      (await this.#listStuck()).some(({ remedy }) => remedy?.text.includes('Remove a node from the cluster') === true);
+    assert.ok(await until(isAdvised, 90_000, 1000), 'no finding advises the removal');
+    const others = this.#target.hosts.filter(({ name }) => name !== victim);
+    await others[0]?.runOnConsole(`pvecm delnode ${victim}`);
+    for (const host of others) {
+      const address = before[host.number - 1]?.facts[`address on ${this.#target.device}`] ?? assert.fail();
+      await host.runOnConsole(`set -e
+${waitFor(`${READ_REPORT}; [ ! -e /var/lib/ringmaster-trial ]`, 180)}
+[ "$(ip -o -4 address show ${this.#target.device} | awk '{ print $4 }')" = ${address} ]
+grep -x ' *ring0_addr: ${address.replace(/\/.*/, '')}' /etc/corosync/corosync.conf
+pvecm status | grep '^Quorate: *Yes'
+[ -z "$(ls /etc/pve | grep ringmaster-address)" ]`);
+    }
   }
 
   /** Waits for the decision of the first node. */

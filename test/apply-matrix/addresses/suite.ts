@@ -11,6 +11,7 @@ import { AddressMatrix } from './run-case.ts';
 function selectCases(name: string): string[] {
   const only = process.env['ADDRESS_MATRIX_ONLY'] ?? '';
   const faults = listFaultCases(name === 'agent');
+  const last = name === 'agent' ? ['subnet/node-removed/switch/hp3'] : [];
   if (only === 'all')
     return [
       ...faults,
@@ -19,11 +20,13 @@ function selectCases(name: string): string[] {
       'subnet/app-killed/remove-address',
       'subnet/all-rebooted',
       'add-link',
+      'node',
+      ...last,
     ];
   if (only !== '') return only.split(',');
-  // A power cut takes minutes, until HA has recovered the guests.
+  // A power cut takes minutes, until HA has recovered the guests. The cases after add-link have two links.
   const quick = faults.filter((text) => text.includes('app-killed'));
-  return [quick[lotOf(process.env[COMMIT] ?? '', name) % quick.length] ?? '', 'node', 'subnet', 'add-link'];
+  return [quick[lotOf(process.env[COMMIT] ?? '', name) % quick.length] ?? '', 'node', 'add-link', 'subnet', ...last];
 }
 
 export function describeAddressMatrix(name: 'agent' | 'pcs' | 'proxmox', open: () => Promise<AddressTarget>): void {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../../../agent/os/wait.ts';
 import type { AddressTarget } from '../../apply-matrix/addresses/address-target.ts';
-import { installOnHosts } from '../agent-target.ts';
+import { installOnHosts, COROSYNC_PACKAGES } from '../agent-target.ts';
 import { presentAgent } from '../app-on-host.ts';
 import { HostLab } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
@@ -109,21 +109,22 @@ const AGENT_FACTS = String.raw`
 echo "pvecm status=$(timeout 20 pvecm status | awk '/^(Quorate|Nodes):/ { print $2 }' | xargs)"
 echo "links that are down=$(timeout 20 pvecm link status | grep -c down)"`;
 
-/** On the bundled engine, with ifupdown and a netmask line. */
+/** With ifupdown and a netmask line. It runs the bundled engine, unless ADDRESS_MATRIX_ENGINE is `corosync`. */
 export async function openAgent(): Promise<AddressTarget> {
-  const lab = await HostLab.up(3, ['ifupdown']);
+  const hasCorosync = process.env['ADDRESS_MATRIX_ENGINE'] === 'corosync';
+  const lab = await HostLab.up(3, ['ifupdown', ...(hasCorosync ? COROSYNC_PACKAGES : [])]);
   try {
     const { hosts } = lab;
     await Promise.all(hosts.map(useIfupdown));
-    await installOnHosts(lab, hosts, false);
+    await installOnHosts(lab, hosts, hasCorosync);
     const [first, ...others] = hosts;
     assert.ok(first);
-    await first.run(`pvecm create lab --link0 ${first.address}`);
+    await first.run(`pvecm create lab ${hasCorosync ? '--engine corosync' : ''} --link0 ${first.address}`);
     for (const host of others) {
       await lab.allowLogin(host, first);
       await host.run(`pvecm add ${first.address} --link0 ${host.address}`);
     }
-    const units = 'ringmaster-engine ringmaster-pmxcfs';
+    const units = `${hasCorosync ? 'corosync' : 'ringmaster-engine'} ringmaster-pmxcfs`;
     return {
       lab,
       hosts,
