@@ -70,7 +70,7 @@ install_guest() {
     echo "/etc/pve/$1 belongs to another guest. The copy of this host's guest is $dir/saved/$1."
     return 1
   fi
-  [ ! -e "/etc/pve/$1" ] && [ -e "$dir/attempted/$1" ] || install_file "$1"
+  if [ -e "/etc/pve/$1" ] || [ ! -e "$dir/attempted/$1" ]; then install_file "$1"; fi
 }
 
 # The firewall file and the storage of a guest are there before it.
@@ -123,7 +123,7 @@ undo_join() {
     run 'Restore the guests on the standalone host' restore_guests || finish stuck
   fi
   mark restored
-  is_marked reserving && ! is_marked released || finish undone
+  if ! is_marked reserving || is_marked released; then finish undone; fi
   run 'Release the VMIDs in the cluster' release_vmids && finish undone
   echo "This host has its guests, but the cluster may still list it, its VMIDs and its storages. To try again, run: systemctl start $job_unit"
   echo "If the cluster needs no cleanup, first run: touch $dir/mark.released"
