@@ -3,8 +3,8 @@ import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import { splitManualSteps } from '../../agent/core/conf/repair-advice.ts';
 import { listEffects, type Finding } from '../../agent/core/health/finding.ts';
-import type { Found } from '../palette/match.ts';
 import { SEVERITY_WORDS } from '../words/health-words.ts';
+import ManualLink from './ManualLink.vue';
 
 /** Shows findings, whichever rule has made them. Nothing when there are none. */
 const {
@@ -71,6 +71,7 @@ const OUTCOME_WORDS = { error: 'failed', warning: 'warning', info: 'passed' };
             <p v-for="({ node, text }, line) in finding.evidence" :key="line"><b>{{ node }}:</b> {{ text }}</p>
           </details>
           <slot name="remedy" :finding="finding" />
+          <ManualLink v-if="!plain && finding.fault !== undefined" :fault="finding.fault" />
         </div>
         <slot name="action" :finding="finding" />
       </li>

@@ -4,6 +4,7 @@ import { splitManualSteps, USE_DIAGNOSIS, USE_REPAIR } from '../../agent/core/co
 import type { ClusterView } from '../../electron/host/api.ts';
 import { canFix, canRepair } from '../stores/repair-offer.ts';
 import { omitAlarmWords } from './harm-headline.ts';
+import ManualLink from './ManualLink.vue';
 import type { Problem } from './problems.ts';
 import RemedyButtons from './RemedyButtons.vue';
 import { useHealth } from './store.ts';
@@ -68,6 +69,7 @@ const label = computed(() =>
         <p v-for="({ node, text }, line) in problem.finding.evidence" :key="line"><b>{{ node }}:</b> {{ text }}</p>
       </details>
     </div>
+    <ManualLink v-if="problem.finding.fault !== undefined" :fault="problem.finding.fault" />
   </article>
 </template>
 

@@ -1,19 +1,20 @@
 /** The six checks as the rows of their panel. Pure. */
 import { counted } from '../../agent/core/counted.ts';
 import type { Check } from '../../agent/core/health/checks/check.ts';
-import type { CheckId } from '../../agent/core/health/finding.ts';
+import { CHECK_TITLES, type CheckId } from '../../agent/core/health/finding.ts';
+import { CHECKS } from '../../agent/core/health/link-causes/checks.ts';
 import type { ClusterView, GuestView } from '../../electron/host/api.ts';
 import { findGuest, nameGuests, nameOf } from '../words/guest-facts.ts';
 import { listNames } from '../words/health-words.ts';
 import type { Problem } from './problems.ts';
 
-const CHECKS: Readonly<Record<CheckId, readonly [title: string, question: string]>> = {
-  quorum: ['Quorum and links', 'Does one partition have quorum, with all nodes and links?'],
-  configuration: ['Shared configuration', 'Does the shared configuration work on each node?'],
-  workloads: ['Workloads', 'Does each guest or resource that should run, run exactly once?'],
-  recovery: ['Failover', 'Would HA recover each workload if its node failed?'],
-  management: ['Node management', 'Can the nodes manage each other?'],
-  reboot: ['Reboot safety', 'Would each node come back after a reboot?'],
+const QUESTIONS: Readonly<Record<CheckId, string>> = {
+  quorum: 'Does one partition have quorum, with all nodes and links?',
+  configuration: 'Does the shared configuration work on each node?',
+  workloads: 'Does each guest or resource that should run, run exactly once?',
+  recovery: 'Would HA recover each workload if its node failed?',
+  management: 'Can the nodes manage each other?',
+  reboot: 'Would each node come back after a reboot?',
 };
 
 interface CheckRow {
@@ -100,7 +101,8 @@ export function listCheckRows(
   const unseen = listUnseenGuests(cluster, guests);
   const rows = cluster.health.checks.map((check): CheckRow => {
     const { id } = check;
-    const [title, question] = CHECKS[id];
+    const title = CHECK_TITLES[id];
+    const question = QUESTIONS[id];
     const problems = all.filter(({ checks }) => checks.includes(id));
     const faults = problems.filter(({ tone }) => tone !== 'quiet');
     const homeOf = ({ checks }: Problem): CheckId =>
@@ -116,7 +118,7 @@ export function listCheckRows(
       first !== undefined
         ? `${first.brief}${more}`
         : faults[0] !== undefined
-          ? `Same cause as in ${CHECKS[homeOf(faults[0])][0]}.`
+          ? `Same cause as in ${CHECK_TITLES[homeOf(faults[0])]}.`
           : state === 'unknown'
             ? doubt && nameGuests(doubt, guests)
             : id === 'quorum'

@@ -61,7 +61,7 @@ function goBack(): void {
       />
     </div>
     <div v-if="results !== null" class="body" data-testid="manual-results">
-      <p v-if="results.length === 0" class="muted" role="status">The manual has no section with all of these words.</p>
+      <p v-if="results.length === 0" class="muted" role="status">Nothing in the manual matches these words.</p>
       <button
         v-for="{ page, anchor, title, text } in results"
         :key="`${page}#${anchor}`"

@@ -5,6 +5,8 @@ import { anchorOf } from '../../agent/cli/manual/links.ts';
 
 export interface HtmlPage {
   readonly title: string;
+  /** The words of the page's comment `keywords:`, which only the search uses. */
+  readonly keywords: string;
   /** The text between the title and the first heading. */
   readonly lead: string;
   readonly sections: readonly {
@@ -39,21 +41,22 @@ class ManualRenderer extends Renderer {
   override heading: Renderer['heading'] = ({ depth, text, tokens }) =>
     `<h${depth} data-anchor="${anchorOf(text)}">${this.parser.parseInline(tokens)}</h${depth}>`;
 
-  // The manual's only HTML is the comments around its generated parts.
+  // The manual's only HTML is its comments.
   override html: Renderer['html'] = () => '';
 }
 
-function htmlPage(markdown: string): HtmlPage {
+export function htmlPage(markdown: string): HtmlPage {
   const html = (tokens: Token[]): string => parser(tokens, { renderer: new ManualRenderer() });
   const parts: { title: string; heading: Token; body: Token[] }[] = [];
   for (const token of lexer(markdown)) {
-    if (token.type === 'heading' && token.depth <= 2) parts.push({ title: token.text, heading: token, body: [] });
+    if (token.type === 'heading' && token.depth <= 3) parts.push({ title: token.text, heading: token, body: [] });
     else parts.at(-1)?.body.push(token);
   }
   const [top, ...rest] = parts;
   if (top === undefined) throw new Error('internal error: a page of the manual has no title');
   return {
     title: top.title,
+    keywords: /<!-- keywords: (.*?) -->/.exec(markdown)?.[1] ?? '',
     lead: html(top.body),
     sections: rest.map(({ body, heading, title }) => ({
       title,

@@ -24,4 +24,10 @@ export function showManual(): void {
   manualAt.value = { page: null, anchor: '' };
 }
 
+/** `fault` is an id of the catalogue of faults. */
+export function explainFinding(fault: string): void {
+  helpOpen.value = true;
+  manualAt.value = { page: 'findings.md', anchor: fault };
+}
+
 export const toggleHelp = (): void => void (helpOpen.value = !helpOpen.value);

@@ -30,7 +30,7 @@ export function addDoctorCommand(program: Command, context: PvecmContext): void 
     });
 }
 
-const findingLines = ({ effects = [], evidence, message, remedy, severity }: Finding): string[] => [
+const findingLines = ({ effects = [], evidence, fault, message, remedy, severity }: Finding): string[] => [
   '',
   `${LABELS[severity]}: ${message}`,
   ...evidence.map(({ node, text }) => `  ${node}: ${text}`),
@@ -40,6 +40,7 @@ const findingLines = ({ effects = [], evidence, message, remedy, severity }: Fin
   ...(remedy?.confirmation === undefined ? [] : [`  Confirm this first: ${remedy.confirmation}`]),
   ...(remedy?.steps ?? []).map(({ command, node }) => `  Run on ${node}: ${command}`),
   ...(remedy?.isTemporary ? [`  ${NOT_LASTING}`] : []),
+  ...(fault === undefined ? [] : [`  See "${fault}" in man pvecm.`]),
 ];
 
 export function checkupText(checkup: Checkup): string {

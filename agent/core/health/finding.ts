@@ -50,6 +50,15 @@ export interface Remedy {
 export const CHECK_IDS = ['quorum', 'configuration', 'workloads', 'recovery', 'management', 'reboot'] as const;
 export type CheckId = (typeof CHECK_IDS)[number];
 
+export const CHECK_TITLES: Readonly<Record<CheckId, string>> = {
+  quorum: 'Quorum and links',
+  configuration: 'Shared configuration',
+  workloads: 'Workloads',
+  recovery: 'Failover',
+  management: 'Node management',
+  reboot: 'Reboot safety',
+};
+
 /** The consequences of a failed check, worst first: data is at risk, a node will be reset, a service is down, or redundancy is lost. */
 export const HARMS = ['data', 'reset', 'service', 'redundancy'] as const;
 type Harm = (typeof HARMS)[number];

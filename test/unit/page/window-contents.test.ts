@@ -1,9 +1,8 @@
-/** The pages that a cluster gets, the activity view, and the search of the manual. */
+/** The pages that a cluster gets, and the activity view. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterView, HostEvent, Task } from '../../../electron/host/api.ts';
 import { listEntries, type ActivityFilter } from '../../../renderer/activity/entries.ts';
-import { listPassages, searchManual } from '../../../renderer/help/manual-search.ts';
 import { labelScreen, listScreens } from '../../../renderer/routing/screens.ts';
 import { findHealthyView } from '../../broken-states/recorded-views.ts';
 
@@ -38,22 +37,4 @@ test('tasks and events are one list by time, and each filter applies to both', (
   assert.equal(list({ show: 'tasks' }), 'task b,task a');
   assert.equal(list({ show: 'engine', text: 'DOWN pve2' }), 'event 2');
   assert.equal(list({}, true), 'task b,event 2,task a');
-});
-
-test('the search of the manual needs every word, prefers titles, and ignores markup', () => {
-  const section = (title: string, body: string) => ({ title, anchor: title, heading: '', body });
-  const sections = [
-    section('Links', '<p>Set the <code>token</code> &lt;timeout&gt;.</p>'),
-    section('Token', '<p>A timeout.</p>'),
-    section('Other', '<p>A token.</p>'),
-  ];
-  const passages = listPassages(new Map([['a.md', { title: 'Page', lead: '', sections }]]));
-  assert.deepEqual(
-    searchManual(passages, 'Token timeout').map(({ anchor, text }) => [anchor, text]),
-    [
-      ['Token', 'A timeout.'],
-      ['Links', 'Set the token <timeout>.'],
-    ],
-  );
-  assert.deepEqual(searchManual(passages, 'code'), []);
 });

@@ -20,7 +20,7 @@ export const CHANGE_FAULTS: readonly Fault[] = [
     id: 'trial-losses',
     severity: 'error',
     impact: 'redundancy',
-    explanation: 'Something that worked before the change on trial no longer works.',
+    explanation: 'A change is waiting for you to keep it, and something that worked before the change no longer works.',
   },
   {
     ...OF_CHANGE,

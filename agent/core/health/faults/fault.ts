@@ -37,7 +37,7 @@ export interface Fault {
   readonly isLasting?: true;
   /** The state of the nodes and their votes already says this. It is listed only with its effects. `unless-on-nodes`: only when it is about the whole cluster. */
   readonly isInHeadline?: true | 'unless-on-nodes';
-  /** The description of this fault in the manual. */
+  /** The description of this fault in manual/findings.md. The summary of its fix is in build/findings/fixes.json. */
   readonly explanation: string;
   /** `repair` where the planner of Repair fixes it. Otherwise the fix of a finding follows from its remedy. */
   readonly fix?: Exclude<Fix, 'commands' | 'steps'>;

@@ -92,7 +92,8 @@ const MACHINE = { check: 'configuration' } as const;
 export const MACHINE_FAULTS = onDemand(MACHINE, {
   'unreadable-file': {
     needs: ['treeFiles'],
-    explanation: 'A file in /etc/pve that our services read has an invalid line.',
+    explanation:
+      'A configuration file in /etc/pve, such as storage.cfg, jobs.cfg or a guest file, has an invalid line.',
     find(hosts) {
       const files = hosts.flatMap(({ name, observation }) =>
         (valueOf(observation.treeFiles)?.faulty ?? []).map((file) => ({ ...file, node: name })),

@@ -74,7 +74,7 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     check: 'quorum',
     severity: 'warning',
     impact: 'unknown',
-    explanation: 'The nodes that have not reported may have quorum among themselves.',
+    explanation: 'The app cannot tell whether the cluster has quorum, because too few nodes have reported their state.',
     find: (_hosts, facts) => (isQuorumUnknown(facts.nodes) ? describeUnknownState(facts) : []),
   },
   {
@@ -84,7 +84,7 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     severity: 'warning',
     impact: 'unknown',
     during: ['restart'],
-    explanation: 'A tool that a check depends on has not answered.',
+    explanation: 'A check has no result, because a tool that it needs, such as crm_mon, has not responded on a node.',
     find(hosts, facts) {
       const reason = findMissingEvidence(hosts, facts);
       return reason === undefined

@@ -85,110 +85,133 @@ const dlmPolicy = onCib('DLM runs, but no-quorum-policy is not freeze.', ({ cib,
   };
 });
 
-const quorumIgnored = onCib('no-quorum-policy is ignore.', ({ cib, facts: { nodes }, host }) => {
-  if (cib.properties['no-quorum-policy'] !== 'ignore') return [];
-  const { quorum } = confOf(host);
-  const isQuorate = isQuorateHost(host.observation);
-  const needsBoth = nodes.length === 2 && !quorum.twoNode && quorum.device === null;
-  return {
-    message:
-      'Pacemaker ignores the loss of quorum: a node that is cut off fences the others and starts their resources.',
-    // With two_node each of two nodes has quorum alone, so the policy changes little.
-    severity: nodes.length > 2 ? 'warning' : 'info',
-    seen: 'no-quorum-policy is ignore.',
-    remedy: {
-      text: `${needsBoth ? 'Set "two_node: 1" or add a QDevice first, so that one node alone keeps quorum. ' : ''}Let a node without quorum stop its resources.${isQuorate ? '' : ' Wait until the cluster has quorum, or they stop at once.'}`,
-      steps: [setProperty(host.name, 'no-quorum-policy', 'stop')],
-      ...((needsBoth || !isQuorate) && { isManual: true }),
-    },
-  };
-});
-
-const watchdogWait = onCib('Pacemaker’s wait for the watchdog does not fit sbd.', (subject) => {
-  const { cib, facts, fencing } = subject;
-  const { isEnabled, watchdogWaitS } = fencing;
-  const nodes = listSbdNodes(facts).sort((a, b) => b.sbd.watchdogS - a.sbd.watchdogS);
-  const [slowest] = nodes;
-  if (slowest === undefined || !isEnabled || watchdogWaitS === 0) return [];
-  const { hasDisk, watchdogS } = slowest.sbd;
-  const name = propertyName(cib, 'watchdog-timeout');
-  const seen = `${name} is ${watchdogWaitS} s, and the watchdog timeout on ${slowest.name} is ${watchdogS} s.`;
-  const warn = (message: string): Seen => ({
-    message,
-    seen,
-    remedy: fixTimers(facts, 'watchdogWait', `Adjust ${name} to sbd.`),
-  });
-  if (mustNotWaitForWatchdog(fencing, hasDisk))
-    return warn(`${name} is set, although sbd has a disk. A node that still reads the disk does not reset itself.`);
-  const harm = 'A node may count as fenced while it still runs.';
-  if (watchdogWaitS < 0)
-    return nodes.some(({ sbd }) => sbd.watchdogS !== watchdogS)
-      ? warn(`Each node computes ${name} from its own watchdog timeout, and these differ. ${harm}`)
-      : [];
-  return watchdogWaitS >= leastWaitS(watchdogS) ? [] : warn(`${name} is less than twice the watchdog timeout. ${harm}`);
-});
-
-const fencingTimeout = onCib('The fencing timeout is too short.', ({ facts, fencing, host }) => {
-  const { isEnabled, sbd, timeout } = fencing;
-  const leastS = computeTimers(lenientRingS(host), fencing).fencingTimeoutS;
-  // crmsh also rounds its margin down.
-  if (!isEnabled || leastS === null || timeout.seconds >= leastS - 1) return [];
-  const waitS = sbd === null ? 0 : (sbdWaitS(fencing, sbd) ?? 0);
-  const seen = `${timeout.name} is ${timeout.seconds} s, token and consensus take ${ringSOf(host)} s${waitS === 0 ? '' : `, and sbd needs ${waitS} s`}.`;
-  const found = { seen, remedy: fixTimers(facts, 'fencingTimeout', `Raise ${timeout.name}.`) };
-  return timeout.seconds <= waitS
-    ? { ...found, message: `${timeout.name} ends before sbd can confirm that a node is fenced.`, impact: 'redundancy' }
-    : { ...found, message: `${timeout.name} leaves less margin than crmsh and SUSE recommend.`, severity: 'info' };
-});
-
-const startDelay = onCib('SBD_DELAY_START is too short for a VM.', ({ facts, fencing }) => {
-  const early = listEarlyNodes(facts, fencing);
-  const [first] = early;
-  if (first === undefined || !fencing.isEnabled) return [];
-  return {
-    message: `A fenced VM can boot before its fencing is confirmed, and Pacemaker then exits there: ${listed(early.map(({ name }) => name))}.`,
-    seen: `sbd on ${first.name} delays its start by ${first.sbd.startDelayS} s.`,
-    remedy: fixTimers(facts, 'startDelay', 'Delay the start of sbd. That takes effect at the next boot.'),
-  };
-});
-
-const fenceRace = onCib('Two nodes have no fencing delay.', ({ fencing, host }) => {
-  const { nodelist, quorum } = confOf(host);
-  const isDelayed = longestDelayS(fencing) > 0 || fencing.priorityDelayS > 0;
-  if (nodelist.length !== 2 || !quorum.twoNode || !fencing.isEnabled || fencing.devices.length === 0 || isDelayed)
-    return [];
-  return {
-    message: 'If the link between the two nodes fails, they can fence each other at the same time.',
-    seen: 'No fence device has pcmk_delay_max or pcmk_delay_base, and priority-fencing-delay is not set.',
-    remedy: {
-      text: 'Delay fencing by a random time, or add a QDevice in the app.',
-      steps: fencing.devices.map(({ id }) => setOption(host, id, 'pcmk_delay_max', '30s')),
-    },
-  };
-});
-
-const unsafeOptions = onCib('A fence device has action or method=cycle.', ({ fencing, host }) =>
-  fencing.devices.flatMap(({ id, options }) => {
-    const { action, method } = options;
-    const isCycle = method === 'cycle';
-    if (!action && !isCycle) return [];
-    const faults = [
-      ...(action ? ['has the deprecated option "action", which overrides what Pacemaker asks for'] : []),
-      ...(isCycle ? ['can report success before the node is off'] : []),
-    ];
-    const steps = [
-      // With action=off, a fenced node stays off. pcmk_reboot_action keeps that.
-      ...(action === 'off' ? [setOption(host, id, 'pcmk_reboot_action', 'off')] : []),
-      ...(action ? [setOption(host, id, 'action', null)] : []),
-      ...(isCycle ? [setOption(host, id, 'method', 'onoff')] : []),
-    ];
+const quorumIgnored = onCib(
+  'no-quorum-policy is set to ignore, so a node that is cut off fences the others and starts their resources.',
+  ({ cib, facts: { nodes }, host }) => {
+    if (cib.properties['no-quorum-policy'] !== 'ignore') return [];
+    const { quorum } = confOf(host);
+    const isQuorate = isQuorateHost(host.observation);
+    const needsBoth = nodes.length === 2 && !quorum.twoNode && quorum.device === null;
     return {
-      message: `The fence device ${id} ${faults.join(', and ')}.`,
-      subjects: [id],
-      seen: `${listed([...(action ? [`action is ${action}`] : []), ...(isCycle ? ['method is cycle'] : [])])}.`,
-      remedy: { text: 'Correct the options of the device.', steps },
+      message:
+        'Pacemaker ignores the loss of quorum: a node that is cut off fences the others and starts their resources.',
+      // With two_node each of two nodes has quorum alone, so the policy changes little.
+      severity: nodes.length > 2 ? 'warning' : 'info',
+      seen: 'no-quorum-policy is ignore.',
+      remedy: {
+        text: `${needsBoth ? 'Set "two_node: 1" or add a QDevice first, so that one node alone keeps quorum. ' : ''}Let a node without quorum stop its resources.${isQuorate ? '' : ' Wait until the cluster has quorum, or they stop at once.'}`,
+        steps: [setProperty(host.name, 'no-quorum-policy', 'stop')],
+        ...((needsBoth || !isQuorate) && { isManual: true }),
+      },
     };
-  }),
+  },
+);
+
+const watchdogWait = onCib(
+  'stonith-watchdog-timeout does not match the sbd setup, so a node may count as fenced while it is still running.',
+  (subject) => {
+    const { cib, facts, fencing } = subject;
+    const { isEnabled, watchdogWaitS } = fencing;
+    const nodes = listSbdNodes(facts).sort((a, b) => b.sbd.watchdogS - a.sbd.watchdogS);
+    const [slowest] = nodes;
+    if (slowest === undefined || !isEnabled || watchdogWaitS === 0) return [];
+    const { hasDisk, watchdogS } = slowest.sbd;
+    const name = propertyName(cib, 'watchdog-timeout');
+    const seen = `${name} is ${watchdogWaitS} s, and the watchdog timeout on ${slowest.name} is ${watchdogS} s.`;
+    const warn = (message: string): Seen => ({
+      message,
+      seen,
+      remedy: fixTimers(facts, 'watchdogWait', `Adjust ${name} to sbd.`),
+    });
+    if (mustNotWaitForWatchdog(fencing, hasDisk))
+      return warn(`${name} is set, although sbd has a disk. A node that still reads the disk does not reset itself.`);
+    const harm = 'A node may count as fenced while it still runs.';
+    if (watchdogWaitS < 0)
+      return nodes.some(({ sbd }) => sbd.watchdogS !== watchdogS)
+        ? warn(`Each node computes ${name} from its own watchdog timeout, and these differ. ${harm}`)
+        : [];
+    return watchdogWaitS >= leastWaitS(watchdogS)
+      ? []
+      : warn(`${name} is less than twice the watchdog timeout. ${harm}`);
+  },
+);
+
+const fencingTimeout = onCib(
+  'stonith-timeout is too short, so Pacemaker may give up on fencing before it has finished.',
+  ({ facts, fencing, host }) => {
+    const { isEnabled, sbd, timeout } = fencing;
+    const leastS = computeTimers(lenientRingS(host), fencing).fencingTimeoutS;
+    // crmsh also rounds its margin down.
+    if (!isEnabled || leastS === null || timeout.seconds >= leastS - 1) return [];
+    const waitS = sbd === null ? 0 : (sbdWaitS(fencing, sbd) ?? 0);
+    const seen = `${timeout.name} is ${timeout.seconds} s, token and consensus take ${ringSOf(host)} s${waitS === 0 ? '' : `, and sbd needs ${waitS} s`}.`;
+    const found = { seen, remedy: fixTimers(facts, 'fencingTimeout', `Raise ${timeout.name}.`) };
+    return timeout.seconds <= waitS
+      ? {
+          ...found,
+          message: `${timeout.name} ends before sbd can confirm that a node is fenced.`,
+          impact: 'redundancy',
+        }
+      : { ...found, message: `${timeout.name} leaves less margin than crmsh and SUSE recommend.`, severity: 'info' };
+  },
+);
+
+const startDelay = onCib(
+  'The node is a VM, and SBD_DELAY_START is so short that it can boot and rejoin before its fencing has finished.',
+  ({ facts, fencing }) => {
+    const early = listEarlyNodes(facts, fencing);
+    const [first] = early;
+    if (first === undefined || !fencing.isEnabled) return [];
+    return {
+      message: `A fenced VM can boot before its fencing is confirmed, and Pacemaker then exits there: ${listed(early.map(({ name }) => name))}.`,
+      seen: `sbd on ${first.name} delays its start by ${first.sbd.startDelayS} s.`,
+      remedy: fixTimers(facts, 'startDelay', 'Delay the start of sbd. That takes effect at the next boot.'),
+    };
+  },
+);
+
+const fenceRace = onCib(
+  'A two-node cluster has no fencing delay, so both nodes may fence each other at the same time.',
+  ({ fencing, host }) => {
+    const { nodelist, quorum } = confOf(host);
+    const isDelayed = longestDelayS(fencing) > 0 || fencing.priorityDelayS > 0;
+    if (nodelist.length !== 2 || !quorum.twoNode || !fencing.isEnabled || fencing.devices.length === 0 || isDelayed)
+      return [];
+    return {
+      message: 'If the link between the two nodes fails, they can fence each other at the same time.',
+      seen: 'No fence device has pcmk_delay_max or pcmk_delay_base, and priority-fencing-delay is not set.',
+      remedy: {
+        text: 'Delay fencing by a random time, or add a QDevice in the app.',
+        steps: fencing.devices.map(({ id }) => setOption(host, id, 'pcmk_delay_max', '30s')),
+      },
+    };
+  },
+);
+
+const unsafeOptions = onCib(
+  'A fence device has the deprecated option action, or has method=cycle, which can report success before the node is off.',
+  ({ fencing, host }) =>
+    fencing.devices.flatMap(({ id, options }) => {
+      const { action, method } = options;
+      const isCycle = method === 'cycle';
+      if (!action && !isCycle) return [];
+      const faults = [
+        ...(action ? ['has the deprecated option "action", which overrides what Pacemaker asks for'] : []),
+        ...(isCycle ? ['can report success before the node is off'] : []),
+      ];
+      const steps = [
+        // With action=off, a fenced node stays off. pcmk_reboot_action keeps that.
+        ...(action === 'off' ? [setOption(host, id, 'pcmk_reboot_action', 'off')] : []),
+        ...(action ? [setOption(host, id, 'action', null)] : []),
+        ...(isCycle ? [setOption(host, id, 'method', 'onoff')] : []),
+      ];
+      return {
+        message: `The fence device ${id} ${faults.join(', and ')}.`,
+        subjects: [id],
+        seen: `${listed([...(action ? [`action is ${action}`] : []), ...(isCycle ? ['method is cycle'] : [])])}.`,
+        remedy: { text: 'Correct the options of the device.', steps },
+      };
+    }),
 );
 
 const CIB = { check: 'recovery', needs: ['cib'] } as const;

@@ -52,12 +52,14 @@ const ENTRIES = {
   },
   'resource-banned': {
     ...DOWN,
-    explanation: 'The bans that "move" or "ban" has left behind keep a resource from every available node.',
+    explanation:
+      'A resource is stopped, because an earlier move or ban command has left constraints that ban it from every available node.',
   },
   'no-eligible-node': {
     ...DOWN,
     during: ['restart', 'host'],
-    explanation: 'Each node is offline, in standby, or ruled out for a resource by a constraint or by its probe.',
+    explanation:
+      'A resource is stopped because no node can run it. Each node is offline, in standby, excluded by a constraint, or has failed the probe of the resource.',
   },
   'not-promoted': {
     ...DOWN,
@@ -79,7 +81,7 @@ const ENTRIES = {
     ...DOWN,
     severity: 'warning',
     impact: 'off',
-    explanation: 'The cluster property stop-all-resources is set.',
+    explanation: 'All resources are stopped, because the cluster property stop-all-resources is set.',
   },
   'remote-node-lost': {
     ...NO_RECOVERY,
@@ -96,7 +98,7 @@ const ENTRIES = {
   'node-excluded': {
     ...NO_RECOVERY,
     explanation:
-      'Pacemaker keeps resources off a node for its node health, or after an action with on-fail=standby has failed.',
+      'Pacemaker runs no resources on a node, because its node health is red or an action with on-fail=standby has failed there.',
   },
   'past-failures': {
     ...NO_RECOVERY,
@@ -106,7 +108,8 @@ const ENTRIES = {
   },
   'failover-banned': {
     ...NO_RECOVERY,
-    explanation: 'The bans that "move" or "ban" has left behind prevent the failover of a resource.',
+    explanation:
+      'A resource cannot fail over, because an earlier move or ban command has left constraints that ban it from the other nodes.',
   },
   'failover-fail-count': { ...NO_RECOVERY, explanation: 'Old fail counts prevent the failover of a resource.' },
   'no-spare-node': {
@@ -129,7 +132,7 @@ const ENTRIES = {
   'fence-device-failed': {
     ...NO_FENCING,
     severity: 'warning',
-    explanation: 'A fence device fails its start or its monitor.',
+    explanation: 'The start or monitor operation of a fence device has failed.',
   },
   'last-fencing-failed': {
     ...NO_FENCING,
@@ -138,7 +141,8 @@ const ENTRIES = {
   },
   'ha-node-renamed': {
     ...NO_FENCING,
-    explanation: 'Pacemaker knows a node of our agent by another name, and cannot move guests to it.',
+    explanation:
+      'A node with the Ringmaster agent was renamed, but Pacemaker still has its old name and cannot move guests to it.',
   },
   'pcsd-unreachable': {
     ...NO_RECOVERY,

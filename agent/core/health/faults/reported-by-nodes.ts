@@ -24,8 +24,17 @@ export const NODE_FAULTS: readonly Fault[] = [
   entry('silent', 'quorum', 'The cluster engine or pmxcfs is running, but is not responding.', {
     precedesRepair: true,
   }),
-  entry('port-taken', 'quorum', 'The cluster engine does not have its UDP port.', { precedesRepair: true }),
-  entry('trouble', 'configuration', 'The node has reported a fault in its own words.'),
+  entry(
+    'port-taken',
+    'quorum',
+    'The cluster engine cannot use its UDP port, usually because another program has taken it.',
+    { precedesRepair: true },
+  ),
+  entry(
+    'trouble',
+    'configuration',
+    'The Ringmaster agent on a node reports a fault that has no entry of its own in this list.',
+  ),
   entry('database-damaged', 'configuration', 'pmxcfs cannot open its database.', { fix: 'repair' }),
   entry('not-mounted', 'configuration', 'pmxcfs is running, but /etc/pve is not mounted.', {
     allowsChanges: true,

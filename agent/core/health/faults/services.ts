@@ -206,7 +206,7 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     id: 'store-failed',
     check: 'configuration',
     needs: ['agent'],
-    explanation: 'The other nodes see that a member does not store changes to /etc/pve.',
+    explanation: 'A node is online, but cannot store changes to /etc/pve.',
     fix: 'remedy',
     find: (_hosts, { cluster, hosts }) =>
       listStoreFaults(cluster.nodes)
@@ -225,7 +225,8 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     severity: 'warning',
     impact: 'advice',
     during: ['membership'],
-    explanation: 'The service of the QDevice client fails, because corosync.conf has no QDevice.',
+    explanation:
+      'A QDevice was only partly removed: its client is still set up on a node, but corosync.conf no longer has a QDevice.',
     fix: 'repair',
     find(hosts) {
       // Outside Proxmox VE the package is often installed with the others, and its service fails at every boot.
