@@ -17,7 +17,7 @@ import {
 } from './rules/episode.ts';
 import { isBlocked } from './rules/hangs.ts';
 import { inSequence, partOf, sentencesOf, stepOf } from './sequence.ts';
-import { findSetAside, findSplitBrain, SET_ASIDE_ADVICE, SPLIT_BRAIN_ADVICE } from './split-brain.ts';
+import { findForcedQuorum, findSetAside, findSplitBrain, SET_ASIDE_ADVICE, SPLIT_BRAIN_ADVICE } from './split-brain.ts';
 import type { Rings } from './timeline/splits.ts';
 import { byTime, distinct, within } from './timeline/by-time.ts';
 import type { Timeline } from './timeline/timeline.ts';
@@ -101,11 +101,12 @@ export class Describer {
       partOf(one, headlines[at]?.text ?? '', one === episode ? jobs?.text : undefined),
     );
     const split = findSplitBrain(timeline, this.#rings, this.#states, episode);
+    const forced = split === null ? findForcedQuorum(timeline, this.#rings, episode) : null;
     const setAside = findSetAside(timeline, episode, nextMs);
     const quorum = split !== null || causes.includes('planned') ? null : this.#quorum(episode, during, untilMs);
     const hung = chain.some(({ isHang }) => isHang) ? null : this.#hung(episode, untilMs);
     const guests = this.#guests(episode, untilMs);
-    const effects = [quorum, split, hung, guests, setAside].filter((clause) => clause !== null);
+    const effects = [quorum, split, forced, hung, guests, setAside].filter((clause) => clause !== null);
     const nodes = this.#inOrder(distinct(chain.flatMap((one) => one.nodes)));
     const decide = sentences(reasons.map((reason) => reason.decide));
     const cited = isBrief
@@ -113,7 +114,7 @@ export class Describer {
       : chain.flatMap((one) => [one, ...one.reasons].flatMap(({ evidence }) => evidence.slice(0, 50)));
     const onsets = parts.map(({ timeMs }) => timeMs);
     const { unusual, gaps, leads } = isBrief ? NOTHING_AROUND : this.#around(chain, onsets, cited, untilMs);
-    const loss = quorum?.silences === undefined ? (quorum?.evidence ?? []) : [];
+    const loss = quorum?.silences === undefined && forced === null ? (quorum?.evidence ?? []) : [];
     const later =
       isBrief || causes.includes('planned') ? [] : recoveries(timeline, episode, [...cited, ...loss], nextMs);
     // A denial is about a whole span, and has no place in the order.
@@ -159,7 +160,7 @@ export class Describer {
       causes,
       remedy: sentences([
         setAside?.isLoss === true ? SET_ASIDE_ADVICE : null,
-        split && SPLIT_BRAIN_ADVICE,
+        split !== null || forced?.isRisky === true ? SPLIT_BRAIN_ADVICE : null,
         this.#remedy(
           chain,
           jobs !== null && causes.some((cause) => ['stall', 'packet-loss', 'one-way'].includes(cause)),

@@ -8,13 +8,14 @@ import { withChanges } from './rules/changes.ts';
 import { byBegin, coveredBy, duration, listed, type Episode } from './rules/episode.ts';
 import { withFencingCauses, withFencings } from './rules/fencing.ts';
 import { withHangs } from './rules/hangs.ts';
-import { decisiveLines, lesserLines, withLeadUps } from './rules/lone-lines.ts';
+import { decisiveLines, standaloneFaults, lesserLines, withLeadUps } from './rules/lone-lines.ts';
 import { withNetworkFaults } from './rules/network.ts';
 import { outages } from './rules/outages.ts';
 import { together } from './rules/together.ts';
 import { withTriggers } from './rules/triggers.ts';
 import { otherTroubles, shortStalls, withDiskFaults } from './rules/troubles.ts';
 import { unrecognised } from './rules/unrecognised.ts';
+import { withWarnings } from './rules/warnings.ts';
 import { correctClocks } from './timeline/clocks.ts';
 import { rosterOf, type Roster } from './timeline/roster.ts';
 import { followRings, type Rings } from './timeline/splits.ts';
@@ -69,7 +70,8 @@ function episodesOf(timeline: Timeline, rings: Rings): Episode[] {
   );
   const known = withHangs(timeline, told);
   const chains = withLeadUps(timeline, withFencingCauses([...known, ...decisiveLines(timeline, known)]));
-  return [...chains, ...lesserLines(timeline, chains)].sort(byBegin);
+  const all = withWarnings(timeline, [...chains, ...lesserLines(timeline, chains)]);
+  return [...all, ...standaloneFaults(timeline)].sort(byBegin);
 }
 
 /** The files must have ended. Their entries get the corrected times, so they serve for one call. */

@@ -1,7 +1,7 @@
 /** Finds out whether two partitions had quorum at the same time, and whose changes to /etc/pve the merge set aside. */
 import type { Entry } from './log-file.ts';
 import type { RingStates } from './ring-states.ts';
-import { hasLines, listed, writersOf, type Clause, type Episode } from './rules/episode.ts';
+import { causesOf, hasLines, listed, writersOf, type Clause, type Episode } from './rules/episode.ts';
 import { distinct, firstFrom, lastBefore, within } from './timeline/by-time.ts';
 import type { Rings, View } from './timeline/splits.ts';
 import type { Timeline } from './timeline/timeline.ts';
@@ -10,6 +10,8 @@ import type { Timeline } from './timeline/timeline.ts';
 const SETTLE_MS = 200;
 /** The nodes log one split or merge within this time. */
 const SPREAD_MS = 2_000;
+/** A fence device ends the quorum of one side within this time, unless it has a delay. */
+const FENCING_MS = 10_000;
 /** A node receives the files of the winning side, and compares them with its own, within this time after the merge. */
 const MERGE_MS = 60_000;
 
@@ -74,7 +76,71 @@ export function findSplitBrain(timeline: Timeline, rings: Rings, states: RingSta
       return { text, evidence: [gained, ...proof], atMs: gained.timeMs };
     }
   }
-  return null;
+  return findKeptByBoth(timeline, rings, states, episode);
+}
+
+/** With two_node, both nodes keep quorum when they lose contact. That is harmless only if one of them is fenced. */
+function findKeptByBoth(timeline: Timeline, rings: Rings, states: RingStates, episode: Episode): Clause | null {
+  const { beginMs, endMs } = episode;
+  if (!causesOf(episode).includes('link-down') || causesOf(episode).includes('power-loss')) return null;
+  const sides = [...rings.views.values()].flatMap(
+    (views) => within(views, beginMs, endMs).find(({ left }) => left.length > 0) ?? [],
+  );
+  const [first] = sides;
+  const second = sides.find(({ members }) => !members.some((name) => first?.members.includes(name)));
+  if (first === undefined || second === undefined) return null;
+  const atMs = Math.max(first.timeMs, second.timeMs) + FENCING_MS;
+  const isFenced = timeline
+    .find('fence', null, beginMs, endMs)
+    .some(({ sign }) => sign.state !== 'ordered' && sign.state !== 'failed');
+  if (atMs > endMs || isFenced) return null;
+  const proofs = [first, second].map((view) => {
+    const isAlive = timeline.coverage.silence(view.node, 'engine', view.timeMs, atMs) !== null;
+    return isAlive && lastBefore(rings.views.get(view.node) ?? [], atMs) === view
+      ? proveQuorum(timeline, states, view, beginMs, atMs)
+      : null;
+  });
+  const evidence = proofs.flatMap((proof) => proof ?? []);
+  if (proofs.includes(null) || !hasLines(evidence)) return null;
+  const text = `there was a split brain: both ${listed(first.members)} and ${listed(second.members)} kept quorum, and neither side was fenced`;
+  return { text, evidence };
+}
+
+export interface ForcedClause extends Clause {
+  /** The logs do not show that the other nodes had stopped. */
+  readonly isRisky: boolean;
+}
+
+/** A partition that regains quorum without a new member has had its expected votes lowered, unless a QDevice has voted for it. */
+export function findForcedQuorum(timeline: Timeline, rings: Rings, episode: Episode): ForcedClause | null {
+  const { beginMs, effect, endMs } = episode;
+  if (effect !== null) return null;
+  const hasQDevice = timeline.hasMark('witness') || timeline.all('witness').length > 0;
+  const isForced = (gained: Entry<'quorum'>): boolean => {
+    const { node, sign, timeMs } = gained;
+    const lost = timeline.find('quorum', node, beginMs, timeMs).findLast((line) => line !== gained);
+    if (!sign.has || lost?.sign.has !== false || hasQDevice) return false;
+    const views = within(rings.views.get(node) ?? [], lost.timeMs + 1, findSettledMs(timeline, gained));
+    return (
+      timeline.coverage.silence(
+        node,
+        'engine',
+        lost.timeMs,
+        timeMs,
+        views.filter(({ left }) => left.length === 0),
+      ) !== null
+    );
+  };
+  const [told] = timeline.find('forced-quorum', null, beginMs, endMs);
+  const line = told ?? timeline.find('quorum', null, beginMs, endMs).find(isForced);
+  if (line === undefined) return null;
+  const isRisky = !causesOf(episode).some((cause) => ['restart', 'power-loss', 'crash', 'stall'].includes(cause));
+  const event =
+    told === undefined
+      ? `${line.node} regained quorum without the other nodes, as it does after "pvecm expected" or "corosync-quorumtool -e"`
+      : `somebody lowered the expected votes to ${told.sign.votes} on ${timeline.nameOf(told.sign.peer)}`;
+  const text = isRisky ? `${event}, so there was a split brain if the other nodes had quorum too` : event;
+  return { text, evidence: [line], isRisky };
 }
 
 export interface SetAsideClause extends Clause {

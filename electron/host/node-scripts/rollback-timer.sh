@@ -81,6 +81,8 @@ rollback_reason() {
 }
 
 echo $$ > "$timer_pid.new" && mv "$timer_pid.new" "$timer_pid"
+# The incident rules read this line (agent/core/incidents/signs/ringmaster.ts).
+[ "$subject" != corosync.conf ] || [ -e "$dir/decided" ] || log "Version $version of corosync.conf is on trial ($method)."
 before=$(cat "$dir/ring" 2>/dev/null)
 last=$(( $(now) + 600 ))
 since='' lacks=''

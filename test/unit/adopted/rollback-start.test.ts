@@ -6,6 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { signReader } from '../../../agent/core/incidents/signs/read-sign.ts';
 import { NODE_SHELL, STACK_SHELL, TIMER_FILES } from '../../../electron/host/node-scripts/scripts.ts';
 
 const conf = (version: number, token: number): string =>
@@ -91,6 +92,22 @@ test('Corosync joins nodes that still run the trial, and ends with the old file 
     const { file, incomplete, runs, starts } = rollBack({ reboots });
     assert.deepEqual([starts, file, runs, incomplete], [['start with 0'], OLD, '4', '']);
   }
+});
+
+test('the incident rules understand what the timer logs at the start of a trial and after its rollback', () => {
+  const settings = 'logger() { event "log $3"; }\n[ -e "$dir/pid" ] || rm -f "$dir/decided"';
+  const { events } = rollBack({ settings, files: { revert: 'Somebody rolled it back.' } });
+  const read = signReader();
+  const signs = events
+    .filter((event) => event.startsWith('log '))
+    .map((event) => read({ program: 'ringmaster', message: event.slice(4) })?.sign);
+  assert.deepEqual(
+    signs.map((sign) => sign?.kind === 'change' && [sign.change, sign.why ?? sign.name]),
+    [
+      ['conf', 'tried version 5 of corosync.conf'],
+      ['rollback', 'Somebody rolled it back'],
+    ],
+  );
 });
 
 test('a file without config_version gets none', () => {

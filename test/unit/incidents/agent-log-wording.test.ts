@@ -55,6 +55,7 @@ const LINES: readonly (readonly [current: string, released: string])[] = [
     'This node has stopped writing: the disk that holds config.db is full',
     'This node does not write any more: the disk of config.db is full',
   ],
+  ['expected votes were manually set to 1 on pve2', 'expected votes are set to 1 by hand on pve2'],
   ['/etc/pve is writable', 'the tree can be written to'],
   ['the QDevice 10.0.0.9 is unreachable: it is not responding', 'the witness 10.0.0.9 is away: it does not answer'],
   ['task begins: Back up VM 100 to nas', 'task begins: Back VM 100 up to nas'],

@@ -43,8 +43,7 @@ ${body}
 export function journalScript(sinceMs: number, cursor: string | null, isOfAll: boolean): string {
   const from = cursor === null ? `--since=@${Math.max(0, Math.floor(sinceMs / 1000))}` : quote(`--cursor=${cursor}`);
   const matches = [
-    // The app logs as "ringmaster" on a node without the agent.
-    ...[...KNOWN_PROGRAMS, 'ringmaster'].map((name) => `SYSLOG_IDENTIFIER=${name}`),
+    ...KNOWN_PROGRAMS.map((name) => `SYSLOG_IDENTIFIER=${name}`),
     '+',
     '_SYSTEMD_UNIT=ringmaster-pmxcfs.service',
   ];

@@ -46,14 +46,21 @@ function isNextTo(timeline: Timeline, { node, timeMs }: Entry<'change'>, { begin
     : timeline.find('stop', node, endMs + 1, timeMs).length === 0;
 }
 
+/** A trial explains nothing that begins after it was confirmed or rolled back. The nodes log that a moment apart. */
+function hasEndedBefore(timeline: Timeline, { timeMs }: Entry<'change'>, beginMs: number): boolean {
+  const ends = timeline.findAny(['confirmed', 'change'], null, timeMs, beginMs);
+  return ends.some(({ sign }) => sign.kind === 'confirmed' || sign.change === 'rollback');
+}
+
 function changeBehind(timeline: Timeline, episode: Episode): Entry<'change'> | undefined {
   const { nodes, beginMs, endMs } = episode;
   const causes = causesOf({ reasons: episode.reasons.filter(({ isAside }) => isAside !== true) });
   const lines = timeline.find('change', null, beginMs - 90_000, Math.min(endMs, beginMs + 600_000) + 90_000);
   const fitting = lines.filter((line) => {
-    const { change, name } = line.sign;
+    const { change, isReload, name, why } = line.sign;
     const { causes: expected, withinMs } = EXPECTED[change];
     if (name === '' || !causes.every((cause) => expected.includes(cause))) return false;
+    if (change === 'conf' && (isReload === true || hasEndedBefore(timeline, line, beginMs))) return false;
     if (change === 'join') {
       const last =
         episode.reasons[0]?.evidence.reduce((most, one) => Math.max(most, one.flood?.lastMs ?? one.timeMs), 0) ??
@@ -73,8 +80,14 @@ function changeBehind(timeline: Timeline, episode: Episode): Entry<'change'> | u
     if (change === 'upgrade' && line.timeMs > beginMs)
       return line.timeMs < Math.min(endMs, beginMs + CHANGE_MS) + UPGRADE_MS;
     const isAfterTrial = lines.some(
-      (one) => one.sign.change === 'conf' && one.timeMs <= beginMs + 2_000 && one.timeMs > beginMs - TRIAL_MS,
+      (one) =>
+        one.sign.change === 'conf' &&
+        one.timeMs <= beginMs + 2_000 &&
+        one.timeMs > beginMs - TRIAL_MS &&
+        !hasEndedBefore(timeline, one, beginMs),
     );
+    // The timer of the app reports a rollback when the nodes are back.
+    if (why !== undefined) return isAfterTrial && endMs <= line.timeMs + 2_000;
     if (change === 'rollback' && isAfterTrial && line.timeMs >= beginMs && line.timeMs <= endMs) return true;
     // The beginning of a cut is worked out from the token's timeout, and may lie a little early.
     return beginMs >= line.timeMs - (change === 'engine' ? 10_000 : 3_000) && beginMs <= line.timeMs + withinMs;

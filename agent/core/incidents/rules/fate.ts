@@ -6,7 +6,7 @@ import { byTime, within } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { hasLines, type Lines, type Reason } from './episode.ts';
 import { byWatchdog, fencedIn, ordersOn } from './fencing.ts';
-import { stillDown } from './paths.ts';
+import { findMissedMessages, stillDown } from './paths.ts';
 import * as reasons from './reasons.ts';
 
 /** A node's absence from the ring. */
@@ -279,6 +279,8 @@ export function fateOf(timeline: Timeline, absence: Absence): Fate | null {
       view.members.some((one) => one !== node && !others.includes(one) && !view.left.includes(one)),
   );
   if (end !== null && !(hasCompany && end.beginMs > splitMs)) return { ...end, runsMs };
+  const missed = findMissedMessages(timeline, node, Math.max(fromMs, onsetMs - SAME_MOMENT_MS), splitMs);
+  if (missed !== null) return { reason: missed, beginMs: missed.evidence[0].timeMs, runsMs: backMs };
   if (hasCompany) return null;
   const pause = paused(timeline, absence);
   if (pause !== null) return pause;

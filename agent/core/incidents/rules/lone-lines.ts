@@ -3,7 +3,7 @@
  * passed over only where the log covers what followed, and shows that nothing did.
  */
 import type { Entry } from '../log-file.ts';
-import { DECISIVE_TRIGGERS, LESSER_TRIGGERS } from '../signs/known-triggers.ts';
+import { DECISIVE_TRIGGERS, STANDALONE_TRIGGERS, LESSER_TRIGGERS } from '../signs/known-triggers.ts';
 import type { SignKind } from '../signs/sign.ts';
 import { lastMsOf } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
@@ -14,13 +14,16 @@ import {
   coveredBy,
   episodeOf,
   hasLines,
+  listed,
   runsOf,
+  writersOf,
   type Episode,
   type Lines,
   type Reason,
 } from './episode.ts';
 import { BOOT_LINES_MS, deathOf, resetByWatchdog, shutdownsIn, withoutStop } from './fate.ts';
 import { byWatchdog, EXPIRY_MS, NO_LEAD_UP, whyArmed } from './fencing.ts';
+import { findMissedMessages } from './paths.ts';
 import * as reasons from './reasons.ts';
 import { NO_CAUSE } from './reasons.ts';
 import { resourceFailures } from './resources.ts';
@@ -126,6 +129,16 @@ function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [st
   return [`${node} booted`, { ...reason, atMs: lastMs }];
 }
 
+function lostToken(node: string, lines: Lines<'token'>, timeline: Timeline): [string, Reason] {
+  const missed = findMissedMessages(timeline, node, lines[0].timeMs, lines.at(-1)?.timeMs ?? 0);
+  if (missed !== null) return [`${node} gave up its membership`, missed];
+  const needs = timeline.roster.names.filter((name) => name !== node).slice(0, 1);
+  return [
+    `${node} lost the token`,
+    { ...reasons.unknown('a node stopped or stalled, or the network failed', lines), needs },
+  ];
+}
+
 const fault = (node: string, reason: Reason): [string, Reason] => [`${node} logged a fault`, reason];
 
 /** The words of a trigger are made to follow another clause, and a card that hangs has not always lost its link. */
@@ -184,22 +197,25 @@ const DECISIVE: readonly Rule[] = [
     (line, timeline) => !line.sign.has && isInService(line, timeline),
     (node, lines) => [`${node} lost quorum`, reasons.unknown(NO_CAUSE, lines)],
   ),
-  rule(
-    'anyNode',
-    ['token'],
-    ({ sign }) => sign.isLost,
-    (node, lines, { roster }) => [
-      `${node} lost the token`,
-      {
-        ...reasons.unknown('a node stopped or stalled, or the network failed', lines),
-        needs: roster.names.filter((name) => name !== node).slice(0, 1),
-      },
-    ],
-  ),
+  rule('anyNode', ['token'], ({ sign }) => sign.isLost, lostToken),
   rule('ownNode', ['boot'], always, unseenBoot),
 ];
 
 const LESSER: readonly Rule[] = [
+  rule(
+    'anyNode',
+    ['change'],
+    ({ sign }) => sign.why !== undefined,
+    (node, lines) => [
+      `Ringmaster ${lines[0].sign.name}`,
+      {
+        causes: ['planned'],
+        text: `the rollback timer on ${node} reported "${lines[0].sign.why}"`,
+        remedy: null,
+        evidence: lines,
+      },
+    ],
+  ),
   rule('anyNode', ['no-engine'], isInService, (node, lines) => [
     `${lines[0].program === 'pmxcfs' ? 'pmxcfs' : 'Pacemaker'} could not connect to Corosync on ${node}`,
     {
@@ -335,6 +351,17 @@ function applied(
 
 export const decisiveLines = (timeline: Timeline, known: readonly Episode[]): Episode[] =>
   applied(DECISIVE, timeline, known, 10_000, always);
+
+/** Pacemaker repeats an error of its configuration every 15 minutes by default. */
+const REPEAT_MS = 3_600_000;
+
+export function standaloneFaults(timeline: Timeline): Episode[] {
+  const lines = timeline.all('trigger').filter(({ sign }) => sign.trigger in STANDALONE_TRIGGERS);
+  return runsOf(lines, REPEAT_MS, ({ sign }) => sign.trigger).map((run) => {
+    const nodes = writersOf(run.lines);
+    return episodeOf(nodes, run, ...fault(listed(nodes), byItself(run.lines)));
+  });
+}
 
 /** A fencing has no cause of its own, so what its node has logged in the two minutes before is told first. */
 export function withLeadUps(timeline: Timeline, episodes: readonly Episode[]): Episode[] {

@@ -130,6 +130,14 @@ export function lossReason(timeline: Timeline, cut: Cut, seen: Lines, peer?: str
   return others.some(hasRun) ? reasons.cutSomehow(evidence, peer) : reasons.lostTheOthers(others, evidence);
 }
 
+/** Corosync gives up its membership when the token has brought it no retransmission 2500 times in a row (fail_recv_const). */
+export function findMissedMessages(timeline: Timeline, node: string, fromMs: number, toMs: number): Reason | null {
+  const lines = timeline.find('token', node, fromMs, toMs).filter(({ sign }) => sign.lacksMessages);
+  if (!hasLines(lines)) return null;
+  const { timeMs } = lines[0];
+  return reasons.missedMessages([lines[0], ...timeline.find('retransmit', node, timeMs - 60_000, timeMs).slice(-2)]);
+}
+
 /** The network test of a join is over, and the new node is in the ring, within this time after the trial of its corosync.conf. */
 const JOIN_MS = 120_000;
 

@@ -84,8 +84,8 @@ const OF_DATABASE = /memdb|config\.db/;
 function startRemedy(why: string): string {
   if (/IP address|node name/.test(why))
     return 'Map the node’s name to its network address in /etc/hosts, not to a loopback address.';
-  if (/No interfaces defined|failed to parse node address/.test(why))
-    return 'Check that every ringX_addr name in corosync.conf resolves on that node ("getent hosts NAME"), and correct /etc/hosts. "Repair…" in the app proposes the line.';
+  if (/No interfaces defined|failed to parse node address|expected_votes must be configured/.test(why))
+    return 'Check that every ringX_addr name in corosync.conf resolves on that node ("getent hosts NAME") to an address that is not a loopback address, and correct /etc/hosts. "Repair…" in the app proposes the line.';
   if (why.includes('fuse_mount'))
     return 'Move the files out of /etc/pve while pmxcfs is stopped, and check that nothing is mounted there.';
   if (OF_DATABASE.test(why))
@@ -354,6 +354,14 @@ export const neverArrived = (evidence: Lines): Reason => ({
   remedy: `${MTU_REMEDY} If the cluster uses multicast, enable an IGMP querier on the switch, or change to unicast.`,
   decide: 'Run the ping test with large packets. For multicast, run omping for ten minutes.',
   evidence,
+});
+
+/** A message that only arrives late has the same effect, because a fast token uses up the attempts within a second. */
+export const missedMessages = (evidence: Lines): Reason => ({
+  ...neverArrived(evidence),
+  causes: ['packet-loss', 'mtu', 'multicast'],
+  text: 'it kept receiving the token, but the network lost or delayed its messages and their retransmissions, until Corosync logged "FAILED TO RECEIVE"',
+  remedy: `Look for dropped packets on its NIC (ip -s link), its switch port and its firewall. ${neverArrived(evidence).remedy}`,
 });
 
 export const tokenLost = (evidence: Lines): Reason => ({

@@ -41,7 +41,10 @@ export function unrecognised(timeline: Timeline, lines: readonly Unusual[]): Epi
   if (line === undefined || join.length > 0) return join;
   const { node, program, timeMs } = line;
   const entry: Entry = { ...line, sign: { kind: 'unusual' }, flood: null };
-  const reason = unexplained(`${program} wrote ${quoted(line)}`, [entry]);
+  const reason = {
+    ...unexplained(`${program} wrote ${quoted(line)}`, [entry]),
+    decide: `Ringmaster has no rule for this message, so look it up in the documentation of the program that wrote it. The lines around it may also show the cause.`,
+  };
   const effect = `${node} logged ${severe === undefined ? 'something unusual' : 'an error'}`;
   return [episodeOf([node], { beginMs: timeMs, endMs: timeMs }, effect, reason)];
 }

@@ -24,7 +24,7 @@ export const COROSYNC: readonly Pattern[] = [
     /host: (\d+) \(passive\) best link: (\d+)/,
     (peer, link) => ({ kind: 'best-link', peer: Number(peer), link: Number(link) }),
   ],
-  [/^\[(?:QB|SERV|WD) *\] (?!Unloading)|best link|Resetting MTU/, mark('routine')],
+  [/^\[(?:QB|SERV|WD) *\] (?!Unloading|.*(?:failed to load|No space left))|best link|Resetting MTU/, mark('routine')],
   [/Completed service synchronization/, mark('ring-routine')],
   [
     /[Aa] new membership \((\S+)\) was formed\.(?: Members)?(?: joined:([\d ]+))?(?: ?left:([\d ]+))?/,
@@ -58,7 +58,7 @@ export const COROSYNC: readonly Pattern[] = [
   ],
   [/\] The token was lost in the OPERATIONAL state/, { kind: 'token', isLost: true, ms: null }],
   // The node has asked for one message too often (fail_recv_const), and gives up the ring at once.
-  [/FAILED TO RECEIVE/, { kind: 'token', isLost: true, ms: 0 }],
+  [/FAILED TO RECEIVE/, { kind: 'token', isLost: true, ms: 0, lacksMessages: true }],
   // The threshold is 80 % of the token timeout (exec/main.c).
   [
     /(?:was not scheduled (?:\(@\d+\) )?|Process pause detected )for (\d+(?:\.\d+)?) ms(?: \(threshold is (\d+))?/,

@@ -128,6 +128,73 @@ export const DECISIVE_TRIGGERS = {
   ),
 };
 
+const misconfigured = (text: Known['text'], remedy: Known['remedy'] | string): Known =>
+  known('nothing', 'lead', ['bad-config'], 0, text, remedy);
+
+/** Each of these needs its own remedy, so it is an incident even during another one. */
+export const STANDALONE_TRIGGERS = {
+  'no-fence-device': misconfigured(
+    () => 'fencing was enabled but no fence device was configured, so Pacemaker started no resources',
+    'Add a fence device for every node, with "pcs stonith create" or "crm configure primitive", or set up sbd. Disable fencing only on a test cluster without shared data.',
+  ),
+  'no-quorum-provider': misconfigured(
+    () => 'Corosync had no quorum provider, which Pacemaker needs',
+    'Add the section "quorum" with "provider: corosync_votequorum" to corosync.conf on all nodes, and restart Corosync. "Repair…" in the app can do that.',
+  ),
+  'short-watchdog-timeout': misconfigured(
+    (timeout) => `Pacemaker refused its watchdog timeout of ${timeout}, which is shorter than that of sbd`,
+    'Set the cluster property that the log line names to twice SBD_WATCHDOG_TIMEOUT, and start Pacemaker again.',
+  ),
+  'database-missing': known(
+    'nothing',
+    'lead',
+    ['disk'],
+    0,
+    () => 'its config.db was missing, so it had to fetch /etc/pve from the other nodes',
+    'Find out what deleted the file. If no node has the files of /etc/pve any more, list the backups with "pmxcfs restore --list".',
+  ),
+  'conf-restored': known(
+    'nothing',
+    'lead',
+    ['bad-config'],
+    0,
+    (why) => `it could not use its corosync.conf (${why}), and restored the last version that had worked`,
+    'Find out who changed the file on that node. Change corosync.conf with the app or with "pvecm conf apply", which test it first.',
+  ),
+  'active-twice': known(
+    'nothing',
+    'lead',
+    ['resource-failure'],
+    0,
+    (resource) => `Pacemaker found that ${resource} might be running on several nodes at once`,
+    'Check the data of that resource. Make sure that fencing is enabled, and that nothing but Pacemaker starts the service.',
+  ),
+  'drbd-split-brain': known(
+    'nothing',
+    'lead',
+    ['resource-failure'],
+    0,
+    () => 'DRBD detected a split brain and disconnected, because both nodes had changed their copy of the data',
+    'Decide which copy to keep, and follow "Manual split brain recovery" in the DRBD guide. Then set up fencing for Pacemaker and for DRBD.',
+  ),
+  'no-sbd-disk': known(
+    'nothing',
+    'lead',
+    ['disk'],
+    0,
+    (device) => `sbd could not open its disk ${device}`,
+    'Check that the disk is connected before sbd starts (iSCSI, multipath), and that SBD_DEVICE names it. Pacemaker does not start without sbd.',
+  ),
+  'sbd-slot': known(
+    'nothing',
+    'lead',
+    ['fenced'],
+    0,
+    () => 'sbd refused to start, because the node had been fenced and SBD_STARTMODE is "clean"',
+    'Find out why the node was fenced. Then clear its slot with "sbd -d DEVICE message LOCAL clear", and start the cluster services.',
+  ),
+};
+
 /** Each of these is an incident unless the log shows that nothing followed. */
 export const LESSER_TRIGGERS = {
   'address-lost': known(
@@ -267,6 +334,7 @@ export const LESSER_TRIGGERS = {
 /** The others count only beside an incident. */
 export const TRIGGERS = {
   ...DECISIVE_TRIGGERS,
+  ...STANDALONE_TRIGGERS,
   ...LESSER_TRIGGERS,
   'network-restart': known(
     'cut',

@@ -6,7 +6,7 @@ import { guestName, trigger, type Pattern, type Sign } from './sign.ts';
 
 /** The patterns below are tried only on lines with one of these words: Pacemaker's own log has many others. */
 export const PACEMAKER_WORDS =
-  /[Ff]enc|STONITH|terminated|[Oo]peration(?! for section)|state is now|uname=|Move|Recover|failed|result|Quorum|quorum|CPU load|onnection|Shutdown complete|error|crit:|emerg:|fatal|timed out|exit-reason|fail-count|unresponsive|unclean|call=|segfault|not connect|away from|threshold/;
+  /[Ff]enc|STONITH|terminated|[Oo]peration(?! for section)|state is now|uname=|Move|Recover|failed|result|Quorum|quorum|CPU load|onnection|Shutdown complete|error|crit:|emerg:|fatal|timed out|exit-reason|fail-count|unresponsive|unclean|call=|segfault|not connect|away from|threshold|active on|timeout/;
 
 /** The reasons that `pe_fence_node` is called with (lib/pengine/unpack.c). A node that has left needs no further one. */
 function ordered(peer: string, why: string): Sign {
@@ -60,6 +60,10 @@ const peer = (name: string, state: string): Sign | null =>
 
 /** A pattern that begins with a name begins at a word. Otherwise it would be tried again at each letter of each word. */
 export const PACEMAKER: readonly Pattern[] = [
+  [/Resource start-up disabled since no (?:STONITH|fencing) resources/, trigger('no-fence-device')],
+  [/Corosync quorum is not configured/, trigger('no-quorum-provider')],
+  [/(?:stonith|fencing)-watchdog-timeout \(?(\S+?)\)? too short/, trigger('short-watchdog-timeout')],
+  [/[Rr]esource (\S+) (?:\(\S+\) )?(?:is|might be) active on \d+ nodes/, trigger('active-twice')],
   [/(?:Guest|Remote) node \S+ will be fenced/, () => null],
   [/[Nn]ode (\S+) will be fenced(?::| because)? ?(.*)/, ordered],
   [/Scheduling [Nn]ode (\S+) for (?:STONITH|fencing)/, (name) => ordered(name, '')],
@@ -195,6 +199,8 @@ export const SBD: readonly Pattern[] = [
     /Servant (?:pcmk|cluster) is outdated|(?:pcmk|cluster) health check: UNHEALTHY/,
     { kind: 'watchdog', state: 'armed' },
   ],
+  [/open_any_device: Failed to open (\S+?)\.? /, trigger('no-sbd-disk')],
+  [/Found fencing message - aborting start-up/, trigger('sbd-slot')],
   [/Cannot open watchdog device:? '?([^\s':]+)/, trigger('no-watchdog')],
   [/Servant (?:pcmk|cluster) is healthy|(?:pcmk|cluster) health check: OK/, { kind: 'fed' }],
 ];

@@ -4,7 +4,7 @@ import { copyOf } from '../lines/split-lines.ts';
 import { COROSYNC, QDEVICE, QNETD, RETRANSMIT } from './corosync.ts';
 import { DLM, FENCE_AGENT, PACEMAKER, PACEMAKER_WORDS, SBD } from './pacemaker.ts';
 import { FIREWALL, HA, PMXCFS, TASK_WORDS, TASKS } from './proxmox.ts';
-import { mayBeOwn, OWN_PREFIX, RINGMASTER } from './ringmaster.ts';
+import { mayBeOwn, OWN_PREFIX, RINGMASTER, ROLLBACK_TIMER } from './ringmaster.ts';
 import { firstSign, type Pattern, type Sign } from './sign.ts';
 import { KERNEL, mayBeKernelSign, MULTIPATH, SYSTEMD } from './system.ts';
 
@@ -18,6 +18,7 @@ const PROGRAMS: readonly (readonly [string, readonly Pattern[]])[] = [
   ['pve-firewall', FIREWALL],
   ['pacemaker pacemakerd pacemaker-controld pacemaker-fenced pacemaker-schedulerd crmd stonith-ng pengine', PACEMAKER],
   ['pacemaker-attrd pacemaker-based pacemaker-execd stonithd attrd cib lrmd', PACEMAKER],
+  ['ringmaster', ROLLBACK_TIMER],
   ['sbd', SBD],
   ['dlm_controld', DLM],
   ['kernel', KERNEL],

@@ -87,6 +87,7 @@ export const RINGMASTER: readonly Pattern[] = [
     /^corosync.conf version (\d+) is rolled back on this node/,
     (version) => change('rollback', `tried version ${version} of corosync.conf and then rolled back the change`),
   ],
+  [/^corosync.conf version \d+ is confirmed/, { kind: 'confirmed' }],
   [
     / changed the firewall; (?:confirmation is pending|it waits for confirmation)$/,
     () => trigger('firewall-loaded')('an unconfirmed firewall change'),
@@ -107,6 +108,10 @@ export const RINGMASTER: readonly Pattern[] = [
   [
     /^link (\d+) to (\S+) (?:no longer carries .* only of (\d+)|carries packets of \d+ bytes again)/,
     (number, peer, bytes) => ({ kind: 'mtu', peer, link: Number(number), bytes: Number(bytes), isOver: bytes === '' }),
+  ],
+  [
+    /^expected votes (?:were manually|are) set to (\d+) (?:by hand )?on (\S+)/,
+    (votes, peer) => ({ kind: 'forced-quorum', peer, votes: Number(votes) }),
   ],
   [/^quorum is lost/, { kind: 'quorum', has: false }],
   [
@@ -163,6 +168,14 @@ export const RINGMASTER: readonly Pattern[] = [
       hits: true,
     }),
   ],
+  [/config\.db is damaged \(/, { kind: 'bad-config', daemon: 'pmxcfs', why: 'config.db is damaged' }],
+  [/^the database in \S+ is missing/, trigger('database-missing')],
+  [
+    /^(?:corosync.conf is not usable on this node|the cluster engine did not start): (.{1,160}?)\.?(?:; retrying in .*|(?<=.{160}).*)?$/,
+    (why) => ({ kind: 'bad-config', daemon: 'engine', why }),
+  ],
+  [/^this node starts with version \S+ of corosync.conf, .* cannot be used: (.{0,160}[^.])/, trigger('conf-restored')],
+  [/^corosync.conf was missing on this node/, () => trigger('conf-restored')('the file was missing')],
   [/^(?:\/etc\/pve is writable|the tree can be written to)/, { kind: 'writes', work: true }],
   [
     /^(?:this node's local changes were replaced by|what this node had written alone gives way to) .* in (\S+)$/,
@@ -178,6 +191,29 @@ export const RINGMASTER: readonly Pattern[] = [
       kind: 'job',
       name: `the ${verb === 'Back' ? 'backup' : 'migration'} of ${guest}`,
       isOver: state !== 'begins',
+    }),
+  ],
+];
+
+/** The app's rollback timer logs as "ringmaster" on nodes without the agent (electron/host/node-scripts/rollback-timer.sh). */
+export const ROLLBACK_TIMER: readonly Pattern[] = [
+  [
+    /^Version (\d+) of corosync.conf is on trial \((\S+)\)/,
+    (version, method) => ({
+      kind: 'change',
+      change: 'conf',
+      name: `tried version ${version} of corosync.conf`,
+      isReload: method === 'reload',
+    }),
+  ],
+  [/^The new corosync.conf was confirmed/, { kind: 'confirmed' }],
+  [
+    /^(.+)\. The old file is back/,
+    (why) => ({
+      kind: 'change',
+      change: 'rollback',
+      name: 'tried a change of corosync.conf and then rolled it back',
+      why,
     }),
   ],
 ];

@@ -53,8 +53,10 @@ export type Sign =
   | { kind: 'no-ring' }
   /** pmxcfs compares its data with all members, and takes no write until each has answered. */
   | { kind: 'sync'; isOver: boolean }
-  /** The token is late, or lost. */
-  | { kind: 'token'; isLost: boolean; ms: number | null }
+  /** The token is late, or lost. `lacksMessages`: the token arrives, but the node gives up because it keeps missing messages. */
+  | { kind: 'token'; isLost: boolean; ms: number | null; lacksMessages?: boolean }
+  /** An administrator has lowered the expected votes on that node. */
+  | { kind: 'forced-quorum'; peer: Peer; votes: number }
   /** `arrives`: whether the peer's packets still come. `card`: this node's own card, which is down. */
   | { kind: 'link'; peer: Peer; link: number; isUp: boolean; silentMs?: number; arrives?: boolean; card?: string }
   /** knet has chosen the link that carries the traffic to a peer. */
@@ -143,7 +145,13 @@ export type Sign =
       name: string;
       node?: string;
       id?: number;
+      /** A trial that only reloads the file, and restarts nothing. */
+      isReload?: boolean;
+      /** The line reports a finished rollback, and this is its reason. */
+      why?: string;
     }
+  /** The trial of corosync.conf is over, and the file stays. */
+  | { kind: 'confirmed' }
   | { kind: 'mark'; mark: Mark }
   /** `name` completes "during ...". */
   | { kind: 'job'; name: string; isOver: boolean }

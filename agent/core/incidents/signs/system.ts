@@ -35,7 +35,7 @@ const ofDaemon =
 const killed = (process: string): Sign => ({ kind: 'out-of-memory', daemon: daemonOf(process), process });
 
 const KERNEL_WORDS =
-  /[Ll]ink|LINK|Linux version|Kill|oom-kill|segfault|traps:|panic|Oops|BUG|lockup|LOCKUP|stall|blocked|\[#\d|reset reason|timed out|shut down|[Ee]rror|read-only|Aborting|suspended|[Ww]atchdog|WATCHDOG|softdog|Hang|active interface|entered disabled|[Cc]arrier|Shutting down|exception Emask|bond|own address|table full|uplicate address|hrtimer|PM: |Hypervisor|emperature|HARDWARE PROT|not responding|[Rr]eset adapter|[Tt][Xx].?(?:timeout|hang)/;
+  /[Ll]ink|LINK|Linux version|Kill|oom-kill|segfault|traps:|panic|Oops|BUG|lockup|LOCKUP|stall|blocked|\[#\d|reset reason|timed out|shut down|[Ee]rror|read-only|Aborting|suspended|[Ww]atchdog|WATCHDOG|softdog|Hang|Split-Brain|active interface|entered disabled|[Cc]arrier|Shutting down|exception Emask|bond|own address|table full|uplicate address|hrtimer|PM: |Hypervisor|emperature|HARDWARE PROT|not responding|[Rr]eset adapter|[Tt][Xx].?(?:timeout|hang)/;
 
 /** The patterns below are tried only on the lines that pass this test: a firewall or the audit may log a million others. */
 export const mayBeKernelSign = (message: string): boolean =>
@@ -77,6 +77,8 @@ export const KERNEL: readonly Pattern[] = [
   // AMD's processors keep the reason of the last reset (arch/x86/kernel/cpu/amd.c).
   [/Previous system reset reason .*watchdog timer expired/, { kind: 'watchdog', state: 'caused-boot' }],
   [/Previous system reset reason .*(?:uncorrected|parity) error/, trigger('machine-check')],
+  // drivers/block/drbd/drbd_receiver.c
+  [/Split-Brain detected but unresolved/, trigger('drbd-split-brain')],
   [/^Hypervisor detected/, mark('virtual')],
   // kernel/time/hrtimer.c and clocksource.c
   [/hrtimer: interrupt took \d{9,} ns|Long readout interval, skipping watchdog check/, trigger('machine-paused')],
