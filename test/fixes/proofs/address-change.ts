@@ -21,7 +21,8 @@ export const NODE_LOST_IN_VOTE: CorosyncProof = {
   async verify({ nodes }) {
     await runOn(
       nodes.slice(0, -1),
-      `! ip -o address | grep -F 10.10.10.101 && ! corosync-cmapctl nodelist | grep -E 'ring2_addr|10.10.10.101' &&
+      `(cd ${TRIAL} && grep . position decided obstacle; corosync-cfgtool -n)
+! ip -o address | grep -F 10.10.10.101 && ! corosync-cmapctl nodelist | grep -E 'ring2_addr|10.10.10.101' &&
 grep -F 'ring1_addr: 10.10.10.1' ${CONF} && corosync-quorumtool -s && { [ ! -e ${TRIAL} ] || [ -s ${TRIAL}/outcome ]; }`,
     );
   },
