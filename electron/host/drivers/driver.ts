@@ -16,7 +16,7 @@ import type {
 import type { ApplyChecks } from '../fleet/apply-checks.ts';
 import type { Checkups } from '../fleet/checkups.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { MovingHosts } from '../fleet/moving-hosts.ts';
+import type { MovingHosts } from '../fleet/moving-hosts.ts';
 import type { Operations } from '../operations.ts';
 import type { RollingEdge } from '../rolling/app-led.ts';
 import type { OpenedCommand } from '../ssh/command.ts';

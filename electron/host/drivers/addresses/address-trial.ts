@@ -6,7 +6,7 @@ import type { Say } from '../../../../agent/core/procedure.ts';
 import type { NativeChange } from '../../api/commands.ts';
 import { runReading } from '../../command-scope.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { MovingHosts } from '../../fleet/moving-hosts.ts';
+import type { MovingHosts } from '../../fleet/moving-hosts.ts';
 import { whyNoNewLogin } from '../../fleet/new-connection.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 import { onAll } from '../adopted/on-nodes.ts';

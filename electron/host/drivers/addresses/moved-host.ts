@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { readFileOrNull } from '../../../../agent/os/durable-file.ts';
 import type { HostAddress, LastingQuestion } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { MovingHosts, moveHost } from '../../fleet/moving-hosts.ts';
+import { moveHost, type MovingHosts } from '../../fleet/moving-hosts.ts';
 import { reasonIn } from '../../fleet/reconnect.ts';
 import { saveLine } from '../../saving.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
