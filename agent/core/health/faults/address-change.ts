@@ -1,5 +1,4 @@
 /** Finds an address change that does not end by itself, and builds the steps that end it. */
-import { mentions } from '../../changes/addresses/cidr.ts';
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
@@ -65,7 +64,7 @@ function whyNoRollback(waiting: readonly ChangingHost[], facts: Facts): string |
   const keeping = answering.filter(({ observation: { addressChange, diskConf } }) => {
     if (addressChange?.state === 'known') return addressChange.value.decided === 'confirmed';
     const text = valueOf(diskConf);
-    return text === null || addresses.some((address) => mentions(text, address));
+    return text === null || text.split(/\s+/).some((word) => addresses.includes(word));
   });
   return keeping.length === 0
     ? null
