@@ -16,8 +16,6 @@ const MAX_RESULTS = 30;
 const MAX_PER_PAGE = 3;
 /** A result must match this share of the query, in which rare terms count more. */
 const MIN_COVERAGE = 0.4;
-/** A query that is exactly a heading, such as a command or the id of a finding, outranks the guides. */
-const EXACT_HEADING_RANK = 2;
 const WEIGHTS = { title: 4, keyword: 3, pageTitle: 1 };
 const EXCERPT_LENGTH = 150;
 /** The characters that marked escapes. */
@@ -56,8 +54,10 @@ export const listPassages = (pages: ReadonlyMap<string, HtmlPage>): Passage[] =>
   });
 
 /** The start of a guide ranks highest, because somebody who searches usually has a task or a problem. */
-function rankPlace({ anchor, page }: Passage): number {
+function rankPlace({ anchor, page }: Passage, terms: readonly string[]): number {
   if (page.startsWith('guides/')) return anchor === '' ? 1.5 : 1;
+  // The query is the name of a command or the id of a finding.
+  if ((page.startsWith('commands/') || page === 'findings.md') && toTerms(anchor).join() === terms.join()) return 1.4;
   return page.startsWith('commands/') || page === 'releases.md' ? 0.7 : 1;
 }
 
@@ -91,8 +91,7 @@ export function searchManual(passages: readonly Passage[], query: string): Passa
     const coverage = matched.reduce((sum, { rarity }) => sum + rarity, 0) / total;
     if (matched.length === 0 || coverage < MIN_COVERAGE) return [];
     const strength = matched.reduce((sum, { rarity, term }) => sum + rarity * (passage.weights.get(term) ?? 0), 0);
-    const isHeading = toTerms(passage.anchor).join() === terms.join();
-    return { passage, score: strength * coverage * (isHeading ? EXACT_HEADING_RANK : rankPlace(passage)) };
+    return { passage, score: strength * coverage * rankPlace(passage, terms) };
   });
   const byScore = (a: { score: number }, b: { score: number }): number => b.score - a.score;
   return [...Map.groupBy(found.sort(byScore), ({ passage }) => passage.page).values()]

@@ -100,7 +100,7 @@ describe('the manual', () => {
 
   test('names only labels that the app has', () => {
     const project = join(MANUAL_FOLDER, '../..');
-    const code = globSync('{renderer,electron}/**/*.{ts,vue}', { cwd: project })
+    const code = globSync(['{renderer,electron}/**/*.{ts,vue}', 'agent/core/health/finding.ts'], { cwd: project })
       .map((file) => readFileSync(join(project, file), 'utf8'))
       .join('\n')
       .replace(/\s+/g, ' ');

@@ -74,10 +74,9 @@ const passagesIn = (page: string): string[] =>
 const DESCRIPTIONS: readonly string[] = [
   'run "pvecm leave" without --alone',
   '--skiplock bypassed the lock',
+  'regained quorum without the other nodes, as it does after',
   '| exits with 0 |',
   '`pvesr delete --force`, which deletes no volume',
-  '| `qm destroy` | block it',
-  '| Restore with `--force` | are kept',
 ];
 
 test('the check finds a bare remedy, in a source and on a page', () => {
