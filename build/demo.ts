@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
-import type { BuildOptions, Plugin } from 'esbuild';
+import type { BuildOptions, Metafile, Plugin } from 'esbuild';
 import { replaceFile } from '../agent/os/durable-file.ts';
 import { DEMO_PROGRAM, FIRST_REPORTS } from '../electron/demo/plan.ts';
 import { startThread } from '../electron/demo/start-thread.ts';
@@ -14,6 +14,7 @@ import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { isBuildCurrent, recordBuild, type Build } from './build-record.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
 import { isCheckout, project } from './project.ts';
+import { splitSharedModules } from './shared-modules.ts';
 
 export const demoDirectory = join(project, 'dist', 'demo');
 
@@ -21,14 +22,10 @@ const DEMO_BUILD: Build = {
   root: project,
   recordFile: 'dist/demo-record.json',
   outputs: [`dist/demo/${DEMO_PROGRAM}`, `dist/demo/${FIRST_REPORTS}`],
-  extraInputs: ['build/{ascii,demo}.ts'],
+  extraInputs: ['build/{ascii,demo,shared-modules}.ts'],
 };
 const TIMERS = 'performance, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, AbortSignal';
 const GLOBALS = `nodeModule, process, console, Date, ${TIMERS}, fetch, WebSocket`;
-/** These libraries use nothing of a machine and keep no state of a process, so all simulated processes share one copy. */
-const SHARED_LIBRARIES = ['zod', 'zod/mini', '@xmldom/xmldom'];
-/** These exports are whole namespaces, which would bring all translations of zod. The build fails if the agent uses one. */
-const LEFT_OUT = ['default', 'module.exports', 'z', 'core', 'locales'];
 
 /** Builds it when it is missing or one of its sources has changed. Resolves to the folder. */
 export async function buildDemo(): Promise<string> {
@@ -44,10 +41,10 @@ export async function buildDemo(): Promise<string> {
 
 /**
  * Runs the demo until its ring has formed, and resolves to the nodes' reports. The page draws its first ring from this recording,
- * because the nodes need two seconds to boot.
+ * because the nodes need a second to boot.
  */
 async function reportsOfFirstRing(code: string): Promise<unknown[]> {
-  const thread = startThread({ program: code, onlyForms: true });
+  const thread = startThread({ source: Buffer.from(code), cachedData: undefined }, { onlyForms: true });
   try {
     const [answer] = (await once(thread, 'message')) as [unknown];
     if (!Array.isArray(answer)) throw new Error(`The demo does not form its ring: ${JSON.stringify(answer)}`);
@@ -57,55 +54,33 @@ async function reportsOfFirstRing(code: string): Promise<unknown[]> {
   }
 }
 
+/** The code is a function that takes the thread's `require`. */
 export async function bundledDemo(): Promise<Bundled> {
-  const shared = await sharedLibraries();
-  const [libraries, agent, thread] = await Promise.all([
-    bundled({
-      stdin: { contents: shared.entry, resolveDir: project },
-      format: 'iife',
-      globalName: 'RINGMASTER_LIBRARIES',
-    }),
+  const [agent, thread] = await Promise.all([
     bundled({
       entryPoints: [join(project, 'agent', 'cli', 'main.ts')],
       format: 'esm',
-      plugins: [shared.plugin, simulatedMachine],
+      plugins: [simulatedMachine],
       define: { 'import.meta.url': '""', 'import.meta.dirname': '"/"' },
     }),
-    bundled({ entryPoints: [join(project, 'electron', 'demo', 'thread.ts')], format: 'cjs', plugins: [shared.plugin] }),
+    bundled({ entryPoints: [join(project, 'electron', 'demo', 'thread.ts')], format: 'cjs' }),
   ]);
-  // The agent's function has a parameter `require` that is undefined, so that it cannot reach the thread's.
-  // The parentheses make V8 compile it at once, which saves a second pass over its text.
-  const agentFunction = `const RINGMASTER_AGENT = (async function ({ ${GLOBALS} }, require) {\n${agent.code}});`;
-  const code = `(() => {\n'use strict';\n${libraries.code}${agentFunction}\n${thread.code}})();\n`;
-  return { code, files: [...libraries.files, ...agent.files, ...thread.files] };
-}
-
-/** `entry` is a module that exports the members of all shared libraries. With `plugin`, other bundles take them from that module. */
-async function sharedLibraries(): Promise<{ entry: string; plugin: Plugin }> {
-  const members: { library: string; name: string }[] = [];
-  for (const library of SHARED_LIBRARIES)
-    for (const name of Object.keys((await import(library)) as object))
-      if (!LEFT_OUT.includes(name)) members.push({ library, name });
-  const textOf = (wanted: string): string =>
-    [
-      'const get = (key) => RINGMASTER_LIBRARIES[key];',
-      ...members.flatMap(({ library, name }, index) =>
-        library === wanted
-          ? `const m${index} = /* @__PURE__ */ get('m${index}'); export { m${index} as '${name}' };`
-          : [],
-      ),
-    ].join('\n');
-  return {
-    entry: members.map(({ library, name }, index) => `export { '${name}' as m${index} } from '${library}';`).join('\n'),
-    plugin: {
-      name: 'shared-libraries',
-      setup: (build) => {
-        const filter = new RegExp(`^(${SHARED_LIBRARIES.join('|')})$`);
-        build.onResolve({ filter }, ({ path }) => ({ path, namespace: 'shared' }));
-        build.onLoad({ filter, namespace: 'shared' }, ({ path }) => ({ contents: textOf(path) }));
-      },
-    },
-  };
+  const { shared, own } = splitSharedModules(agent.code, agent.metafile);
+  // The parameters of the outer function are undefined, so that no module of the agent can reach the thread's `require` or `process`.
+  const program = `(function (require) {
+'use strict';
+const RINGMASTER_AGENT = (function (require, process) {
+${shared}
+return async function ({ ${GLOBALS} }) {
+${own}
+};
+})();
+${thread.code}
+})`;
+  const { transform } = await import('esbuild');
+  // V8 keeps the text for as long as the demo runs. The names stay, for profiles and traces.
+  const { code } = await transform(program, { ...WITHOUT_TEMPLATES, minifyWhitespace: true, legalComments: 'inline' });
+  return { code: asAscii(code), files: [agent, thread].flatMap(({ metafile }) => filesOf(metafile)) };
 }
 
 const simulatedMachine: Plugin = {
@@ -145,7 +120,7 @@ export default /* @__PURE__ */ nodeModule('${name}');
 ${lines.join('\n')}`;
 }
 
-async function bundled(options: BuildOptions): Promise<Bundled> {
+async function bundled(options: BuildOptions): Promise<{ code: string; metafile: Metafile }> {
   // An installed package has no esbuild.
   const { build } = await import('esbuild');
   const { outputFiles, metafile } = await build({
@@ -155,13 +130,11 @@ async function bundled(options: BuildOptions): Promise<Bundled> {
     metafile: true,
     bundle: true,
     write: false,
-    // V8 keeps the text for as long as the demo runs. The names stay, for profiles and traces.
-    minifyWhitespace: true,
     platform: 'node',
     target: 'node22',
     legalComments: 'inline',
     logLevel: 'warning',
     logOverride: { 'import-is-undefined': 'error' },
   });
-  return { code: outputFiles.map(({ text }) => asAscii(text)).join(''), files: filesOf(metafile) };
+  return { code: outputFiles.map(({ text }) => text).join(''), metafile };
 }

@@ -10,6 +10,7 @@ import { buildAgentPackage } from './agent-package.ts';
 import { ARCHES } from './agent-runtime.ts';
 import { buildAppPackage } from './app-package.ts';
 import { buildBrowserFolder } from './browser-folder.ts';
+import { removeCodeCache, writeCodeCache } from './code-cache.ts';
 import { findBinary, type ElectronBinary } from './electron-binary.ts';
 import { runElectronBuilder } from './electron-builder.ts';
 import { wantedArch } from './electron-download.ts';
@@ -18,7 +19,8 @@ import { builderRun, INSTALLERS, linuxFolder, type Installer } from './installer
 import { buildNotices } from './notices/app-notices.ts';
 import { project, versionOf } from './project.ts';
 
-const output = join(project, 'dist', 'packages');
+const dist = join(project, 'dist');
+const output = join(dist, 'packages');
 
 const IDS = ['agent', ...new Set(INSTALLERS.map(({ id }) => id)), 'browser'];
 
@@ -46,7 +48,10 @@ async function makeInstaller(installer: Installer): Promise<string | null> {
   const machine = { platform: process.platform, arch: wantedArch(), electron: binary.program, env: process.env };
   const run = builderRun(installer, machine, output);
   const task = run.args.join(' ');
-  if (!finished.has(task)) await runElectronBuilder(run);
+  if (!finished.has(task)) {
+    await prepareCodeCache(run.config.electronDist === undefined ? null : binary.program);
+    await runElectronBuilder(run);
+  }
   finished.add(task);
   if (installer.id === 'deb') {
     const arch = ARCHES.find((one) => one === machine.arch);
@@ -55,6 +60,15 @@ async function makeInstaller(installer: Installer): Promise<string | null> {
     await buildAppPackage(join(output, linuxFolder(arch)), about, output);
   }
   return run.signature;
+}
+
+/** `electron` is null for a package with the Electron of another system. A package works without the cache, but starts more slowly. */
+async function prepareCodeCache(electron: string | null): Promise<void> {
+  if (electron === null) return removeCodeCache(dist);
+  await writeCodeCache(electron, dist).catch((error: unknown) => {
+    console.log(`The package gets no compiled code, so it will start more slowly. ${messageOf(error)}`);
+    return removeCodeCache(dist);
+  });
 }
 
 const packagesOf = (bundle: string): Package[] => [

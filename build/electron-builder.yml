@@ -18,6 +18,7 @@ files:
   - package.json
   - dist/electron/**/*
   - dist/demo/**/*
+  - dist/code-cache/**/*
   - dist/renderer/**/*
   # Everything the app needs is bundled into dist/electron.
   - '!node_modules/**/*'

@@ -33,31 +33,42 @@ const cryptoOfSsh2: Plugin = {
     ),
 };
 
-/** main.cjs loads back-end.cjs when it needs it. A module that both import is in both, so it must keep no state. */
-const separateBackEnd: Plugin = {
-  name: 'separate-back-end',
+/** The app uses no HTTP agent of ssh2, and they would load Node's http and https at each start. */
+const withoutHttpAgents: Plugin = {
+  name: 'without-http-agents',
   setup: (bundler) =>
-    bundler.onResolve({ filter: /^\.\/back-end\.ts$/ }, () => ({ path: './back-end.cjs', external: true })),
+    bundler.onLoad({ filter: /[\\/]ssh2[\\/]lib[\\/]http-agents\.js$/ }, () => ({ contents: 'module.exports = {};' })),
 };
 
-const PROGRAMS = ['main', 'back-end'];
+const BUNDLE_URL = `const bundleUrl = require('node:url').pathToFileURL(__filename).href;`;
+
+/** main.cjs runs back-end.cjs with `loadBundle()` when it needs it. A module that both import is in both, so it must keep no state. */
+const PROGRAMS: Readonly<Record<string, BuildOptions>> = {
+  main: { banner: { js: BUNDLE_URL } },
+  'back-end': {
+    banner: { js: `(function (module, require, __filename, __dirname) {'use strict';${BUNDLE_URL}` },
+    footer: { js: '})' },
+  },
+};
 
 /** Writes main.cjs, back-end.cjs, preload.cjs and icon.png into the folder, and the demo that the shell offers into dist/demo. */
 export async function buildElectronShell(outdir = join(project, 'dist', 'electron')): Promise<void> {
   await buildDemo();
-  await build({
-    ...shared,
-    // require() is synchronous, and does not start Node's loader of ES modules.
-    supported: { ...WITHOUT_TEMPLATES.supported, 'dynamic-import': false },
-    outdir,
-    entryPoints: PROGRAMS.map((name) => join(project, 'electron', `${name}.ts`)),
-    external: ['electron', ...OPTIONAL_MODULES],
-    plugins: [cryptoOfSsh2, separateBackEnd, inlineNodeScripts],
-    define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
-    banner: { js: `const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
-  });
-  for (const file of PROGRAMS.map((name) => join(outdir, `${name}.cjs`)))
+  for (const [name, wrapping] of Object.entries(PROGRAMS)) {
+    await build({
+      ...shared,
+      ...wrapping,
+      // require() is synchronous, and does not start Node's loader of ES modules.
+      supported: { ...WITHOUT_TEMPLATES.supported, 'dynamic-import': false },
+      outdir,
+      entryPoints: [join(project, 'electron', `${name}.ts`)],
+      external: ['electron', ...OPTIONAL_MODULES],
+      plugins: [cryptoOfSsh2, withoutHttpAgents, inlineNodeScripts],
+      define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
+    });
+    const file = join(outdir, `${name}.cjs`);
     await writeFile(file, asAscii(await readFile(file, 'utf8')));
+  }
   await build({ ...shared, outdir, entryPoints: [join(project, 'electron', 'preload.ts')] });
   await copyFile(join(project, 'build', 'icon.png'), join(outdir, 'icon.png'));
 }

@@ -7,13 +7,13 @@ import type { Worker } from 'node:worker_threads';
 import { app, safeStorage, type BrowserWindow } from 'electron';
 import { runProgram } from '../agent/os/run-program.ts';
 import { systemKeychain } from './desktop.ts';
+import { notifyOfHealth } from './health-alerts.ts';
 import type { FetchRuntime } from './host/agent/bootstrap.ts';
 import type { Snapshot } from './host/api.ts';
 import { HostApp } from './host/app.ts';
 import type { SettingsFolder } from './host/settings-folder.ts';
 import { openLab } from './lab/open.ts';
 import { keepInTray } from './tray.ts';
-import { notifyOfHealth } from './window.ts';
 
 const FETCH_WITHIN_MS = 2 * 3_600_000;
 

@@ -20,6 +20,8 @@ import {
 import * as z from 'zod';
 import { isManualPage } from '../agent/core/conf/manual.ts';
 import { messageOf } from '../agent/core/result.ts';
+import type * as BackEnd from './back-end.ts';
+import { loadBundle, tuneV8 } from './code-cache.ts';
 import { startDemoThread } from './demo/start-thread.ts';
 import { variablesOfShell } from './desktop.ts';
 import { filesAmong } from './file-arguments.ts';
@@ -61,7 +63,9 @@ const MAX_MESSAGE_SIZE = 4 * 1024 * 1024;
 
 /** The appId of build/electron-builder.yml. */
 const APP_ID = 'net.ringmaster.desktop';
-const EDITOR_LOADS_WITHIN_MS = 10_000;
+const PAGE_LOADS_WITHIN_MS = 10_000;
+/** Electron passes a response on to the page this long after it has read it. */
+const SENT_WITHIN_MS = 20;
 
 const USAGE = `usage: ringmaster [--demo] [FILE]
 
@@ -175,6 +179,7 @@ else {
 }
 
 async function start(): Promise<void> {
+  tuneV8();
   // `npm start` passes the directories of its lab and of the agent.
   const labDirectory = selfTest === null ? app.commandLine.getSwitchValue('lab') : '';
   const startsDemo = app.commandLine.hasSwitch('demo') && labDirectory === '' && selfTest === null;
@@ -188,8 +193,7 @@ async function start(): Promise<void> {
   session.defaultSession.setPermissionRequestHandler((_contents, name, decide) => decide(isAllowed(name)));
   session.defaultSession.setPermissionCheckHandler((_contents, name) => isAllowed(name));
   session.defaultSession.setDevicePermissionHandler(() => false);
-  // protocol.handle() would load Node's fetch for its Request and Response, which delays the first page by 0.1 s.
-  protocol.registerStreamProtocol(SCHEME, ({ url }, respond) => void serveFile(url).then(respond));
+  const scriptServed = servePage();
 
   const agentDirectory = app.commandLine.getSwitchValue('agent') || join(dist, 'agent');
   const profile = app.getPath('userData');
@@ -197,17 +201,6 @@ async function start(): Promise<void> {
   const settings = hasOwnProfile ? settingsIn(profile) : openSettingsFolder([profile]);
   const { settingsDirectory } = settings;
   const packagedAgent = app.isPackaged ? join(process.resourcesPath, 'agent') : null;
-  const loadHost = once(async () => {
-    const { startHost } = await import('./back-end.ts');
-    const bundleDirectory = packagedAgent ?? agentDirectory;
-    const usesKeychain = selfTest === null;
-    const host = await startHost({ settings, dist, labDirectory, bundleDirectory, usesKeychain, demoThread });
-    if (startsDemo) await host.api.startDemo();
-    return host;
-  });
-  // For a file, the back end loads at the page's first call, while the page's own process builds the editor (renderer/main.ts).
-  const isEditorFirst = firstFiles.length > 0 && labDirectory === '' && !startsDemo;
-  if (!isEditorFirst) await loadHost();
   const window = new BrowserWindow({
     ...lastBounds(settingsDirectory),
     minWidth: 900,
@@ -222,8 +215,11 @@ async function start(): Promise<void> {
   const files = attachFiles(window, settingsDirectory, { goTo, openManual, showAbout: () => goTo('about') });
   let attached: HostApp | null = null;
   const attachedHost = once(async () => {
-    const host = await loadHost();
-    const { attachHost } = await import('./back-end.ts');
+    const { attachHost, startHost } = loadBundle(join(import.meta.dirname, 'back-end.cjs')).exports as typeof BackEnd;
+    const bundleDirectory = packagedAgent ?? agentDirectory;
+    const usesKeychain = selfTest === null;
+    const host = await startHost({ settings, dist, labDirectory, bundleDirectory, usesKeychain, demoThread });
+    if (startsDemo) await host.api.startDemo();
     if (!window.isDestroyed()) attachHost(window, host, openLink);
     attached = host;
     return host;
@@ -254,8 +250,10 @@ async function start(): Promise<void> {
   });
   app.on('window-all-closed', () => app.quit());
   // The clusters are monitored even if the page never calls.
-  if (isEditorFirst) setTimeout(() => void attachedHost(), EDITOR_LOADS_WITHIN_MS);
-  else await attachedHost();
+  setTimeout(() => void attachedHost(), PAGE_LOADS_WITHIN_MS);
+  // Loading the back end blocks this process, so it begins when the page's own process is busy with its script. For a file the page
+  // needs more scripts, and its first call loads the back end (renderer/main.ts).
+  if (firstFiles.length === 0 || labDirectory !== '' || startsDemo) void scriptServed.then(attachedHost);
   // A window that the user closes before its page is there has not failed.
   window.once('close', () => report('opened'));
   await new Promise<void>((resolve, reject) => {
@@ -269,13 +267,9 @@ async function start(): Promise<void> {
     });
   });
   report('opened');
-  // An unpackaged start would register Electron itself. On Linux this waits for xdg-settings, so it comes after the page.
-  if (app.isPackaged && selfTest === null) {
-    const register = (): void => void app.setAsDefaultProtocolClient(LINK_SCHEME);
-    // The editor is still loading, and needs this process for its scripts and for the file.
-    if (firstFiles.length > 0) setTimeout(register, EDITOR_LOADS_WITHIN_MS);
-    else register();
-  }
+  // An unpackaged start would register Electron itself. On Linux this blocks until xdg-settings has ended, so it comes after the start.
+  if (app.isPackaged && selfTest === null)
+    setTimeout(() => app.setAsDefaultProtocolClient(LINK_SCHEME), PAGE_LOADS_WITHIN_MS);
   await selfTest?.run(window, await attachedHost(), packagedAgent);
 }
 
@@ -285,12 +279,21 @@ function once<T>(step: () => Promise<T>): () => Promise<T> {
   return () => (result ??= new Promise((resolve) => void step().then(resolve, failToStart)));
 }
 
-async function serveFile(url: string): Promise<ProtocolResponse> {
-  const pathname = isOwnPage(url) ? new URL(url).pathname : null;
-  const file = pathname === null ? null : await staticFile(join(dist, 'renderer'), pathname);
-  return pathname === null || file === null
-    ? { statusCode: 404, headers: { ...SECURITY_HEADERS }, data: Readable.from(Buffer.from('Not found')) }
-    : { headers: { ...headersOfFile(pathname), 'Content-Type': file.type }, data: Readable.from(file.body) };
+/** Serves the files of the page. Resolves when its main script, the chunk `start` of renderer/vite.config.ts, has been sent. */
+function servePage(): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const serve = async (url: string): Promise<ProtocolResponse> => {
+    const pathname = isOwnPage(url) ? new URL(url).pathname : null;
+    const file = pathname === null ? null : await staticFile(join(dist, 'renderer'), pathname);
+    if (pathname === null || file === null)
+      return { statusCode: 404, headers: { ...SECURITY_HEADERS }, data: Readable.from(Buffer.from('Not found')) };
+    const data = Readable.from(file.body);
+    if (/\/start-[^/]+\.js$/.test(pathname)) data.once('close', () => setTimeout(resolve, SENT_WITHIN_MS));
+    return { headers: { ...headersOfFile(pathname), 'Content-Type': file.type }, data };
+  };
+  // protocol.handle() would load Node's fetch for its Request and Response, which delays the first page by 0.1 s.
+  protocol.registerStreamProtocol(SCHEME, ({ url }, respond) => void serve(url).then(respond));
+  return promise;
 }
 
 /** Connects the back end to the page in the window; a reload starts a new connection. */

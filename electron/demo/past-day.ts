@@ -5,7 +5,7 @@
 import { createBirpc, type BirpcReturn } from 'birpc';
 import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
 import { jsonLines } from '../../agent/os/json-lines.ts';
-import type { FileSystemControl } from '../../agent/core/pmxcfs/control.ts';
+import type { FileSystemControl, MembershipControl } from '../../agent/core/pmxcfs/control.ts';
 import type { AgentApi, NodeReport } from '../../agent/rpc/api.ts';
 import type { Clock } from '../simulator/clock.ts';
 import { pathOf, type Machine } from '../simulator/machine/machine.ts';
@@ -70,13 +70,9 @@ export function playPastDay(stage: Stage): Promise<void> {
   const { bootMs, outageMs } = findTimes();
   return stage.clock.play(bootMs, async (skipTo) => {
     const day = new Day(stage);
-    try {
-      await day.form();
-      skipTo(outageMs);
-      await day.losePower(() => skipTo(Date.now() + 4 * MINUTE));
-    } finally {
-      day.close();
-    }
+    await day.form();
+    skipTo(outageMs);
+    await day.losePower(() => skipTo(Date.now() + 4 * MINUTE));
   });
 }
 
@@ -150,8 +146,10 @@ class Day {
   }
 
   async losePower(waitForRepair: () => void): Promise<void> {
-    const hasAbsentNode = async (): Promise<boolean | undefined> =>
-      (await this.#agent('demo1').watch()).engine?.members.some(({ state }) => state === 'absent');
+    const hasAbsentNode = async (): Promise<boolean | undefined> => {
+      const engine = await askPmxcfs(this.#machine('demo1'), (pmxcfs) => pmxcfs.membership());
+      return engine?.members.some(({ state }) => state === 'absent');
+    };
     this.#machine('demo3').powerOff();
     await this.#until('demo3 is offline', async () => (await hasAbsentNode()) === true, SECOND);
     await this.#stage.clock.sleep(SECOND / 2);
@@ -194,18 +192,28 @@ class Day {
 
 /** Puts corosync.conf into the tree, as `pvecm create` does. False while the tree is not writable. */
 async function publishConf(machine: Machine, conf: string): Promise<boolean> {
+  const path = 'corosync.conf';
+  const file = { path, contents: btoa(conf) };
+  return (await askPmxcfs(machine, (pmxcfs) => pmxcfs.changeIf([{ path, contents: null }], file))) !== null;
+}
+
+type Pmxcfs = FileSystemControl & MembershipControl;
+
+/** Calls pmxcfs on its socket, which costs far less than a session of the agent. Null when it does not listen yet, or refuses. */
+async function askPmxcfs<T>(
+  machine: Machine,
+  ask: (pmxcfs: BirpcReturn<Pmxcfs, object>) => Promise<T>,
+): Promise<T | null> {
   const socket = machine.connect(pathOf('fileSystemSocket'));
-  if (socket === null) return false;
-  const pmxcfs = createBirpc<FileSystemControl, object>(
+  if (socket === null) return null;
+  const pmxcfs = createBirpc<Pmxcfs, object>(
     {},
     jsonLines(socket, socket, () => pmxcfs.$close()),
   );
   try {
-    const path = 'corosync.conf';
-    await pmxcfs.changeIf([{ path, contents: null }], { path, contents: btoa(conf) });
-    return true;
+    return await ask(pmxcfs);
   } catch {
-    return false;
+    return null;
   } finally {
     socket.destroy();
   }

@@ -6,8 +6,6 @@ export const DEMO_PROGRAM = 'demo.cjs';
 export const FIRST_REPORTS = 'first-reports.json';
 
 export interface ThreadData {
-  /** The text of DEMO_PROGRAM. */
-  readonly program: string;
   /** The thread only forms the ring, and posts the members' reports. */
   readonly onlyForms?: true;
 }

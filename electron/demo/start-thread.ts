@@ -1,8 +1,9 @@
 /** Starts the thread of the demo. It imports little, because electron/main.ts calls it before anything else is loaded. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
+import { Worker, type MessagePort } from 'node:worker_threads';
 import { messageOf } from '../../agent/core/result.ts';
+import { readBundle, type Bundle } from '../code-cache.ts';
 import { DEMO_PROGRAM, type ThreadData } from './plan.ts';
 
 /**
@@ -12,26 +13,51 @@ import { DEMO_PROGRAM, type ThreadData } from './plan.ts';
 const LIMITS = { maxYoungGenerationSizeMb: 12, maxOldGenerationSizeMb: 512 };
 
 /**
- * The program is passed as text, because Electron keeps the file in an archive. Node would parse the text of `eval` twice, to find out
- * whether it is a module. An error is posted, because a message waits for its listener.
+ * The thread gets the bytes of its program, because Electron keeps the file in an archive. It frees them once they are compiled.
+ * An error is posted, because a message waits for its listener.
  */
 const LOADER = `const { parentPort, workerData } = require('node:worker_threads');
 try {
-  require('node:vm').compileFunction(workerData.program, ['require'])(require);
+  const { bundle, codePort } = workerData;
+  delete workerData.bundle;
+  const source = Buffer.from(bundle.source.buffer).toString('latin1');
+  const script = new (require('node:vm').Script)(source, { filename: '${DEMO_PROGRAM}', cachedData: bundle.cachedData });
+  for (const bytes of Object.values(bundle)) bytes?.buffer.transfer(0);
+  codePort?.once('message', () => codePort.postMessage(script.createCachedData()));
+  script.runInThisContext()(require);
 } catch (error) {
   parentPort.postMessage({ kind: 'failed', reason: String(error) });
 }`;
 
-export const startThread = (workerData: ThreadData): Worker =>
-  new Worker(LOADER, { eval: true, name: 'demo', execArgv: [], resourceLimits: LIMITS, workerData });
+interface ThreadOptions extends ThreadData {
+  /** The thread answers a message on this port with the code that V8 has compiled so far. */
+  readonly codePort?: MessagePort;
+}
+
+/** The thread takes the memory of `bundle` over. */
+export function startThread(bundle: Bundle, options: ThreadOptions = {}): Worker {
+  const transferList = [bundle.source.buffer, bundle.cachedData?.buffer, options.codePort].flatMap((one) => one ?? []);
+  const workerData = { ...options, bundle };
+  return new Worker(LOADER, {
+    eval: true,
+    name: 'demo',
+    execArgv: [],
+    resourceLimits: LIMITS,
+    workerData,
+    transferList,
+  });
+}
 
 /** `directory` is the output of build/demo.ts. A missing file there throws an error for the user. */
-export const startDemoThread = (directory: string): Worker =>
-  startThread({ program: readDemoFile(directory, DEMO_PROGRAM) });
+export const startDemoThread = (directory: string, options?: ThreadOptions): Worker =>
+  explainFailure(() => startThread(readBundle(join(directory, DEMO_PROGRAM)), options));
 
-export function readDemoFile(directory: string, file: string): string {
+export const readDemoFile = (directory: string, file: string): string =>
+  explainFailure(() => readFileSync(join(directory, file), 'utf8'));
+
+function explainFailure<T>(work: () => T): T {
   try {
-    return readFileSync(join(directory, file), 'utf8');
+    return work();
   } catch (error) {
     throw new Error(`The demo cannot run: ${messageOf(error)}`, { cause: error });
   }

@@ -3,6 +3,7 @@ import { chmodSync, cpSync, existsSync, mkdtempSync, renameSync, rmSync } from '
 import { basename, join } from 'node:path';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { ARCHES } from '../../build/agent-runtime.ts';
+import { writeCodeCache } from '../../build/code-cache.ts';
 import { findBinary, type ElectronBinary } from '../../build/electron-binary.ts';
 import { runElectronBuilder } from '../../build/electron-builder.ts';
 import { buildElectronShell } from '../../build/electron-shell.ts';
@@ -77,6 +78,7 @@ async function build(folder: string): Promise<string> {
     'node_modules/koffi',
   ])
     cpSync(join(project, part), join(source, part), { recursive: true });
+  await writeCodeCache(electron, dist);
 
   const installer = INSTALLERS.find(({ id }) => id === 'folder');
   if (installer === undefined) throw new Error('npm run dist makes no folder');

@@ -9,17 +9,37 @@ import { DemoApp } from '../serve-demo.ts';
 let demo: DemoApp;
 let view: OpenPage;
 let page: Page;
+/** The ids of the page's calls that the back end has not answered yet. */
+const openCalls = new Set<string>();
 
 before(async () => {
   demo = await DemoApp.open();
   view = await openPage(await demo.address());
   page = view.page;
   page.setDefaultTimeout(60_000);
+  page.on('websocket', (socket) => {
+    socket.on('framesent', ({ payload }) => noteCall(payload, 'q', (id) => openCalls.add(id)));
+    socket.on('framereceived', ({ payload }) => noteCall(payload, 's', (id) => openCalls.delete(id)));
+  });
+  await page.reload();
 });
 after(async () => {
   await view?.close();
   await demo?.close();
 });
+
+/** birpc marks a question with `q`, and its answer with `s`. */
+function noteCall(payload: string | Buffer, type: 'q' | 's', note: (id: string) => void): void {
+  const { i: id, t } = JSON.parse(String(payload)) as { i?: string; t?: string };
+  if (t === type && id !== undefined) note(id);
+}
+
+/** An answer may lead to the next call, so the page must have none open before and after it draws. */
+async function isLoaded(): Promise<boolean> {
+  if (openCalls.size > 0) return false;
+  await page.evaluate('new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))');
+  return (await page.locator('main .loading').count()) === 0 && openCalls.size === 0;
+}
 
 const node = (name: string, state: 'member' | 'absent') =>
   page.locator(`[data-testid="node-${name}"][data-state="${state}"]`);
@@ -173,7 +193,8 @@ async function visitEveryScreen(): Promise<void> {
   for (const link of await page.getByRole('navigation', { name: 'Screens' }).getByRole('link').all()) {
     await link.click();
     await page.getByTestId('demo-bar').getByText('Simulated').waitFor();
-    await page.waitForTimeout(1000);
+    await link.and(page.locator('[aria-current="page"]')).waitFor();
+    await demo.waitFor('the screen has loaded', isLoaded);
     await view.screenshot(`proxmox-demo/8-${(await link.innerText()).split(/\s/)[0]}`);
     assert.deepEqual(await page.getByText(/does not simulate this|not responding/).allInnerTexts(), []);
   }
