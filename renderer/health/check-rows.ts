@@ -2,7 +2,6 @@
 import { counted } from '../../agent/core/counted.ts';
 import type { Check } from '../../agent/core/health/checks/check.ts';
 import { CHECK_TITLES, type CheckId } from '../../agent/core/health/finding.ts';
-import { CHECKS } from '../../agent/core/health/link-causes/checks.ts';
 import type { ClusterView, GuestView } from '../../electron/host/api.ts';
 import { findGuest, nameGuests, nameOf } from '../words/guest-facts.ts';
 import { listNames } from '../words/health-words.ts';
