@@ -123,11 +123,13 @@ const subtitle = computed(() => {
   if (shown === null) return '';
   const links = linksOf(shown).length;
   const engine = softwareWords(shown);
-  return [
+  const parts = [
     `${count(shown.members.length, 'node')}${links > 1 ? ` on ${links} links` : ''}`,
     engine,
     ...(shown.configVersion === 0 ? [] : [`config version ${shown.configVersion}`]),
-  ].join('\u00a0· '); // The first space does not break, so no line begins with a dot.
+  ];
+  // The space before a dot does not break, so no line begins with one.
+  return parts.join(' · ').replaceAll(' ·', '\u00a0·');
 });
 
 const left = useTemplateRef<HTMLElement>('left');
