@@ -116,6 +116,7 @@ function formatRound({ commands, isWait }: Round, texts: Texts): string {
           return library === undefined ? formatPrint(`${part.trimEnd()}\n`) : texts.add(part.slice(2), library);
         });
       const how = isWait ? 'wait_for' : 'run';
+      // shellcheck allow SC2034 files: The function run() of the script reads it.
       const starts = [...Map.groupBy(same, formatInput)].flatMap(([input, group]) => [
         ...(input === '' ? [] : [`files=${quote(input)}`]),
         `start ${how} ${group.map(({ node }) => quote(node)).join(' ')}`,
