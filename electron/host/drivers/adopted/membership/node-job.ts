@@ -1,6 +1,6 @@
 /** Starts a script on a node that does not depend on the app (node-scripts/job.sh), and follows it across a lost SSH connection. */
 import { randomBytes } from 'node:crypto';
-import type { Say } from '../../../../../agent/core/procedure.ts';
+import { fullSentence, type Say } from '../../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../../agent/core/result.ts';
 import { until } from '../../../../../agent/os/wait.ts';
 import type { Check } from '../../../api.ts';
@@ -16,6 +16,8 @@ const SCRIPT_MS = 600_000;
 const POLL_MS = 500;
 /** A login fails while pve-cluster is stopped, and the app then waits for minutes or for a password. fail2ban allows five failures. */
 const LOGIN_DELAYS_MS = [5000, 20_000, 60_000];
+/** pcs prints this after the error itself. */
+const PCS_SUMMARY = /^Error: Errors have occurred/;
 const UNIT = 'ringmaster-job.service';
 const UNIT_FILE = `/etc/systemd/system/${UNIT}`;
 
@@ -108,7 +110,7 @@ export const endHalfUndoneJob = (link: RemoteHost, { directory }: NodeJob, mark:
 export const listFailures = (lines: readonly string[]): string[] =>
   lines.flatMap((line, index) => {
     const title = /^Failed: (.*)/.exec(line)?.[1];
-    const reason = lines.slice(0, index).findLast((earlier) => earlier.trim() !== '');
+    const reason = lines.slice(0, index).findLast((earlier) => earlier.trim() !== '' && !PCS_SUMMARY.test(earlier));
     if (title === undefined || lines.includes(title, index)) return [];
     return reason === undefined || reason === title ? `"${title}" failed.` : `"${title}" failed: ${reason}`;
   });
@@ -129,7 +131,7 @@ systemctl --quiet disable ${UNIT}; rm -f ${UNIT_FILE} ${directory}/log; exit 1`;
     .shell(start, 4 * ASK_MS)
     .then(() => '', messageOf);
   const { lines, outcome } = await followScript(link, directory, log);
-  const failures = listFailures(lines);
+  const failures = listFailures(lines).map(fullSentence);
   if (outcome === 'done') return failures;
   if (outcome === 'not-started') throw new Error(`The job could not be started on ${name}. ${startError}`);
   const cause = failures.length === 0 ? `The change was interrupted on ${name}.` : failures.join(' ');
