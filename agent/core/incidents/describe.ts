@@ -15,6 +15,7 @@ import {
   type Episode,
   type Reason,
 } from './rules/episode.ts';
+import { ordersOn } from './rules/fencing.ts';
 import { isBlocked } from './rules/hangs.ts';
 import { inSequence, partOf, sentencesOf, stepOf } from './sequence.ts';
 import { findForcedQuorum, findSetAside, findSplitBrain, SET_ASIDE_ADVICE, SPLIT_BRAIN_ADVICE } from './split-brain.ts';
@@ -335,6 +336,9 @@ export class Describer {
     const moved = timeline
       .find('guest', null, beginMs, untilMs + (effect === null ? 0 : 180_000))
       .filter(({ sign }) => nodes.includes(timeline.nameOf(sign.from)));
+    // Pacemaker logs its plan before the fencing, and does not carry it out if the fencing fails.
+    const orders = nodes.flatMap((node) => ordersOn(timeline, node, beginMs, untilMs).map(({ sign }) => sign.state));
+    if (orders.includes('failed') && !orders.includes('done')) return null;
     if (hasLines(moved)) {
       const moves = [...new Set(moved.map(({ sign }) => `${sign.name} to ${sign.to}`))];
       return {

@@ -6,7 +6,7 @@ import type { ExplainedNode, Explanation } from './incident.ts';
 import type { LogFile } from './log-file.ts';
 import { withChanges } from './rules/changes.ts';
 import { byBegin, coveredBy, duration, listed, type Episode } from './rules/episode.ts';
-import { withFencingCauses, withFencings } from './rules/fencing.ts';
+import { withFencingCauses, withFencings, withStopAdvice } from './rules/fencing.ts';
 import { withHangs } from './rules/hangs.ts';
 import { decisiveLines, standaloneFaults, lesserLines, withLeadUps } from './rules/lone-lines.ts';
 import { withNetworkFaults } from './rules/network.ts';
@@ -70,7 +70,7 @@ function episodesOf(timeline: Timeline, rings: Rings): Episode[] {
   );
   const known = withHangs(timeline, told);
   const chains = withLeadUps(timeline, withFencingCauses([...known, ...decisiveLines(timeline, known)]));
-  const all = withWarnings(timeline, [...chains, ...lesserLines(timeline, chains)]);
+  const all = withWarnings(timeline, [...chains.map(withStopAdvice), ...lesserLines(timeline, chains)]);
   return [...all, ...standaloneFaults(timeline)].sort(byBegin);
 }
 

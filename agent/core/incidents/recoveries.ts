@@ -28,7 +28,7 @@ export function recoveries(timeline: Timeline, episode: Episode, cited: readonly
     const [fed] = has('watchdog', 'sbd-late') ? timeline.find('fed', node, beginMs, boot?.timeMs ?? toMs) : [];
     const isJoin = ({ sign, node: writer }: Entry): boolean =>
       sign.kind === 'peer'
-        ? sign.isMember && timeline.nameOf(sign.name) === node
+        ? sign.isMember && timeline.nameOf(sign.name) === node && writer !== node
         : sign.kind === 'ring' && sign.joined.some((peer) => (timeline.nameOf(peer) === node) !== (writer === node));
     return [
       ...told(

@@ -49,6 +49,56 @@ describe('lost messages', () => {
   });
 });
 
+describe('a clean stop', () => {
+  const STARTED = "[main] notice: resolved node name 'pve3' to '10.0.0.3' for default node IP address";
+  const stopped = (): Logs =>
+    running()
+      .say(3, 50, 'pmxcfs', '[status] notice: received log')
+      .say(
+        3,
+        100,
+        'pmxcfs',
+        '[main] notice: teardown filesystem',
+        '[main] notice: exit proxmox configuration filesystem (0)',
+      );
+
+  test('of pve-cluster is no crash, although pmxcfs logs its next start twice', async () => {
+    const logs = stopped().say(3, 102, 'pmxcfs', STARTED).say(3, 102.04, 'pmxcfs', STARTED);
+    assert.equal(
+      (await onlyIncident(logs.texts())).summary,
+      '/etc/pve was unavailable on pve3: its pmxcfs was restarted cleanly.',
+    );
+  });
+
+  test('of pve-cluster is the cause when HA resets the node a minute later', async () => {
+    const logs = stopped()
+      .say(3, 110, 'pve-ha-lrm', 'status change active => lost_agent_lock')
+      .say(3, 160, 'watchdog-mux', 'client (PID 2302) watchdog expired - disable watchdog updates')
+      .lose(170, [3], false)
+      .boot(3, 260)
+      .rejoin(273, [3]);
+    const { remedy, summary } = await onlyIncident(logs.texts());
+    assert.match(summary, /its pmxcfs was stopped cleanly; then its watchdog fenced it/);
+    assert.match(remedy ?? '', /stop pve-ha-lrm and then pve-ha-crm/);
+  });
+
+  test('of Corosync is no clean reboot when Pacemaker fences the node', async () => {
+    const logs = running()
+      .leave(100, 3)
+      .say(
+        1,
+        102,
+        'pacemaker-controld',
+        'notice: Peer pve3 was terminated (reboot) by pve1 on behalf of pacemaker-controld.1: OK',
+      )
+      .boot(3, 160)
+      .rejoin(173, [3]);
+    const { remedy, summary } = await onlyIncident(logs.texts());
+    assert.match(summary, /its Corosync was stopped cleanly; then the cluster fenced it/);
+    assert.match(remedy ?? '', /Stop Pacemaker first/);
+  });
+});
+
 describe('a trial of corosync.conf', () => {
   const OF_AGENT = [
     'cluster: notice: corosync.conf version 4 by ann is installed on this node and waiting for confirmation',

@@ -119,7 +119,7 @@ test('a reset by the watchdog is found without its last line, and after the node
   const stopped = new Logs().say(3, 100, 'corosync', STOP).ring(100.2, [1, 2], 'left: 3');
   assert.match(
     (await summary(reset(stopped.say(3, 106, 'pve-ha-lrm', LOST)))) ?? '',
-    /its Corosync was restarted cleanly; then its watchdog fenced it/,
+    /its Corosync was stopped cleanly; then its watchdog fenced it/,
   );
   assert.deepEqual(await found(reset(dead().say(3, 40, 'pve-ha-lrm', LOST))), ['pve3: fenced']);
   const late = new Logs().lose(25, [3], true).say(3, 90, 'watchdog-mux', 'client watchdog expired').rejoin(95, [3]);

@@ -24,7 +24,7 @@ const EXPECTED: Readonly<Record<SignOf<'change'>['change'], { causes: readonly I
   upgrade: { causes: ['restart'], withinMs: 5_000 },
   network: { causes: OF_NETWORK, withinMs: 20_000 },
   conf: { causes: ['restart'], withinMs: 60_000 },
-  rollback: { causes: ['restart', 'old-config', 'wrong-key', ...OF_NETWORK], withinMs: 30_000 },
+  rollback: { causes: ['restart', 'old-config', 'bad-config', 'wrong-key', ...OF_NETWORK], withinMs: 30_000 },
 };
 
 /** The network test before a join sends its packets to Corosync's port for about a second. */

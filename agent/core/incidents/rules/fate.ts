@@ -97,6 +97,27 @@ export function resetByWatchdog(timeline: Timeline, node: string, fromMs: number
   return armed.length > 0 && !isFed ? [...armed, boot] : [];
 }
 
+/** A fence device leaves no line on its target, so only the logs of the other nodes tell it from a power loss. */
+export function bootWithoutShutdown(timeline: Timeline, lines: Lines, silence: Silence): Reason {
+  const unheard = timeline.roster.names.filter((name) => !timeline.logs.has(name));
+  const mayBeFenced =
+    timeline.hasProgram('pacemakerd', 'pacemaker-controld', 'crmd') && (unheard.length > 0 || timeline.logs.size < 2);
+  return mayBeFenced
+    ? reasons.lostPowerOrFenced(lines, silence, unheard.slice(0, 1))
+    : reasons.lostPower(lines, silence);
+}
+
+/** Corosync has stopped under a running Pacemaker, and the node then booted without a shutdown. */
+function resetAfterStop(timeline: Timeline, node: string, fromMs: number, toMs: number): Reason | null {
+  const [boot] = timeline.find('boot', node, fromMs, toMs);
+  const stops = timeline.find('stop', node, fromMs - LONGEST_SPLIT_MS, boot?.timeMs ?? -Infinity);
+  if (boot === undefined || stops.length === 0) return null;
+  const shutdown = timeline.find('shutdown', node, fromMs - SHUTDOWN_MS, boot.timeMs);
+  const silence = timeline.coverage.silence(node, 'system', fromMs, boot.timeMs, shutdown);
+  const reason = silence && bootWithoutShutdown(timeline, [boot], silence);
+  return reason?.causes.includes('fenced') === true ? reason : null;
+}
+
 /** Says why a daemon has died, from the lines on its death and on memory. */
 export function deathOf(
   timeline: Timeline,
@@ -115,6 +136,22 @@ export function deathOf(
   return program === 'systemd' && sign.how.includes('KILL') && !hasKernel
     ? reasons.killedSomehow(daemon, sign.how, lines)
     : reasons.crashed(daemon, sign.how, lines);
+}
+
+/** The engine has failed to start again while the node was away, unless `told` already says so. */
+export function findRefusal(
+  timeline: Timeline,
+  node: string,
+  fromMs: number,
+  toMs: number,
+  told: Reason,
+): Reason | null {
+  const engine = timeline.engineOf(node, fromMs);
+  const lines = timeline
+    .find('bad-config', node, fromMs, toMs)
+    .filter(({ sign }) => sign.daemon === 'engine' || engine === 'engine');
+  if (!hasLines(lines) || told.evidence.includes(lines[0])) return null;
+  return reasons.badConfig(lines[0].sign.daemon === 'engine' ? engine : 'pmxcfs', lines);
 }
 
 function ended(
@@ -146,15 +183,18 @@ function ended(
     return { beginMs, reason: reasons.unexplained(`its ${engine} exited`, [first], 'their engines exited') };
   }
   const untilMs = start?.timeMs ?? Math.min(backMs, beginMs + SHUTDOWN_MS);
-  const shutdown = [
-    ...shutdownsIn(timeline, node, beginMs - SHUTDOWN_MS, untilMs).filter(({ timeMs }) => timeMs > absence.sinceMs),
-    ...(start?.sign.kind === 'boot' && resetByWatchdog(timeline, node, beginMs, untilMs).length === 0 ? [start] : []),
-  ];
+  const shutdown = shutdownsIn(timeline, node, beginMs - SHUTDOWN_MS, untilMs).filter(
+    ({ timeMs }) => timeMs > absence.sinceMs,
+  );
+  // A boot after the stop does not show a clean shutdown, because the node may have been fenced.
+  const boot = start?.sign.kind === 'boot' ? [start] : [];
   const isBack = start !== undefined || backMs < Infinity;
   return {
     beginMs,
     reason:
-      shutdown.length > 0 ? reasons.shutDown(isBack, [...stops, ...shutdown]) : reasons.stopped(engine, isBack, stops),
+      shutdown.length > 0
+        ? reasons.shutDown(isBack, [...stops, ...shutdown, ...boot])
+        : { ...reasons.stopped(engine, isBack && boot.length === 0, stops), ...(isBack && { remedy: null }) },
   };
 }
 
@@ -222,7 +262,7 @@ function vanished(
       : reasons.noLog(node, [start]);
   }
   if (isFenced) return reasons.wentSilent([start], silence);
-  if (boot.length > 0 && !wentOn) return reasons.lostPower([start, ...boot], silence);
+  if (boot.length > 0 && !wentOn) return bootWithoutShutdown(timeline, [start, ...boot], silence);
   // A boot would have been logged by systemd, or by a new pmxcfs.
   const sameBoot = wentOn ? silence : withoutEnd(timeline, node, goneMs, start.timeMs + 1_000);
   return sameBoot !== null && (wentOn || sameBoot.source === 'system' || engine === 'Corosync')
@@ -322,7 +362,8 @@ export function fateOf(timeline: Timeline, absence: Absence): Fate | null {
   const before =
     fencedIn(timeline, node, Math.min(fromMs, onsetMs - RESET_MS), onsetMs + 1_000, false) ??
     orderedBefore(timeline, absence, fromMs);
-  if (before !== null) {
+  // A fencing after the new ring is an effect of the absence, and not its cause.
+  if (before !== null && !(absence.isSeenInRing && before.evidence.every(({ timeMs }) => timeMs > splitMs))) {
     const lastMs = before.evidence.at(-1)?.timeMs ?? onsetMs;
     return { reason: before, beginMs: lastMs < onsetMs - RESET_MS ? onsetMs : Math.min(onsetMs, lastMs), runsMs };
   }
@@ -374,6 +415,7 @@ export function resetDuring(
   if (fence !== null && (isProven || isReset)) return { ...fence, evidence: [...fence.evidence, ...boot] };
   const reset = hasRun ? [] : resetByWatchdog(timeline, node, onsetMs, toMs);
   if (hasLines(reset)) return byWatchdog(reset);
+  if (!hasRun) return resetAfterStop(timeline, node, splitMs, toMs);
   if (!isReset || !hasLines(boot)) return null;
   const silence = withoutStop(
     timeline,
@@ -386,10 +428,9 @@ export function resetDuring(
   const lastMs = timeline.lastLineMs(node, boot[0].timeMs - BOOT_LINES_MS) ?? Infinity;
   const isLikeWatchdog =
     timeline.hasProgram('sbd', 'pve-ha-lrm', 'pve-ha-crm', 'watchdog-mux') && lastMs < splitMs + 90_000;
-  const lostPower = reasons.lostPower(boot, silence);
-  if (!isLikeWatchdog) return lostPower;
+  if (!isLikeWatchdog) return bootWithoutShutdown(timeline, boot, silence);
   return {
-    ...lostPower,
+    ...reasons.lostPower(boot, silence),
     causes: ['fenced'],
     text: 'it was reset, as its watchdog is designed to do when quorum is lost',
     plural: 'they were reset, as their watchdogs are designed to do when quorum is lost',

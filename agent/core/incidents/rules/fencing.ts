@@ -31,6 +31,20 @@ const SLACK_MS = 5_000;
 
 const KEEP_FENCING = 'Fencing protects the data of HA resources. Fix the underlying cause, and leave fencing enabled.';
 
+const STOP_UNDER_HA =
+  'HA resets a node about a minute after it loses /etc/pve. Before you stop pve-cluster or Corosync for longer than a restart takes, stop pve-ha-lrm and then pve-ha-crm on that node.';
+const STOP_UNDER_PACEMAKER =
+  'A node is fenced if its Corosync stops while Pacemaker is running. Stop Pacemaker first, as "pcs cluster stop" and "crm cluster stop" do.';
+
+/** A clean stop has led to a fencing, so the remedy is the order in which to stop the services. */
+export function withStopAdvice(episode: Episode): Episode {
+  const [first, ...rest] = episode.reasons;
+  const fencing = rest.find(({ causes, decide }) => causes[0] === 'fenced' && decide === undefined);
+  if (first?.causes.join() !== 'restart' || first.isReset === true || fencing === undefined) return episode;
+  const isOfHa = fencing.evidence.some(({ program }) => /^(?:watchdog-mux|pve-ha)/.test(program));
+  return { ...episode, reasons: [{ ...first, remedy: isOfHa ? STOP_UNDER_HA : STOP_UNDER_PACEMAKER }, ...rest] };
+}
+
 export const NO_LEAD_UP = 'Earlier log lines are needed to find the cause.';
 
 const targetOf = (timeline: Timeline, { node, sign }: Line): string =>
@@ -230,6 +244,14 @@ const isFencing = ({ causes }: Reason): boolean => causes.includes('fenced');
 
 function raceOf(a: Fencing, b: Fencing): Reason {
   const [loser] = [a, b].filter(({ lines }) => lines.some(({ sign }) => sign.state === 'done'));
+  if (loser === undefined && [a, b].every(({ lines }) => lines.some(({ sign }) => sign.state === 'failed')))
+    return {
+      causes: ['fenced', 'fence-failed'],
+      text: `${listed([a.node, b.node].sort())} each tried to fence the other, and both failed`,
+      remedy:
+        'Resources remain blocked until fencing succeeds. Check the address, password and timeout of the fence devices.',
+      evidence: [...a.lines, ...b.lines],
+    };
   const text = `${listed([a.node, b.node].sort())} each tried to fence the other${loser === undefined ? '' : `, and ${loser.node} was fenced`}`;
   return {
     causes: ['fenced', 'fence-race'],
@@ -284,7 +306,7 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
     if (host === undefined || episode === undefined) {
       const nodes = rival === undefined ? [node] : [node, rival.node];
       const hasGoneOn =
-        lines.some((line) => line.node === node && line.program === 'sbd') &&
+        lines.some((line) => line.node === node && ['sbd', 'watchdog-mux'].includes(line.program)) &&
         (timeline.lastLineMs(node, toMs + 60_000) ?? 0) > toMs + AFTER_MS &&
         timeline.findAny(['boot', 'start'], node, toMs, toMs + LONGEST_MS).length === 0;
       if (hasGoneOn)

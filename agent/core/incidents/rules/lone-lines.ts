@@ -3,7 +3,7 @@
  * passed over only where the log covers what followed, and shows that nothing did.
  */
 import type { Entry } from '../log-file.ts';
-import { DECISIVE_TRIGGERS, STANDALONE_TRIGGERS, LESSER_TRIGGERS } from '../signs/known-triggers.ts';
+import { DECISIVE_TRIGGERS, STANDALONE_TRIGGERS, LESSER_TRIGGERS, type Trigger } from '../signs/known-triggers.ts';
 import type { SignKind } from '../signs/sign.ts';
 import { lastMsOf } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
@@ -21,7 +21,7 @@ import {
   type Lines,
   type Reason,
 } from './episode.ts';
-import { BOOT_LINES_MS, deathOf, resetByWatchdog, shutdownsIn, withoutStop } from './fate.ts';
+import { BOOT_LINES_MS, bootWithoutShutdown, deathOf, resetByWatchdog, shutdownsIn, withoutStop } from './fate.ts';
 import { byWatchdog, EXPIRY_MS, NO_LEAD_UP, whyArmed } from './fencing.ts';
 import { findMissedMessages } from './paths.ts';
 import * as reasons from './reasons.ts';
@@ -125,7 +125,7 @@ function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [st
   const reason =
     silence === null
       ? reasons.unexplained('this log excerpt shows no preceding shutdown', lines)
-      : reasons.lostPower(lines, silence);
+      : bootWithoutShutdown(timeline, lines, silence);
   return [`${node} booted`, { ...reason, atMs: lastMs }];
 }
 
@@ -149,6 +149,21 @@ function byItself(lines: Lines<'trigger'>): Reason {
   return { ...reason, causes, text, isAside: false };
 }
 
+/** All nodes reload corosync.conf at the same time, and one reload may log several errors. */
+const OF_RELOAD: readonly Trigger[] = ['reload-refused', 'address-not-reloaded'];
+
+/** Makes one episode of a fault that several nodes have logged. */
+function sharedFaults(lines: readonly Entry<'trigger'>[], gapMs: number): Episode[] {
+  return runsOf(
+    lines,
+    gapMs,
+    ({ sign }) => `${sign.trigger} ${OF_RELOAD.includes(sign.trigger) ? '' : sign.detail}`,
+  ).map((run) => {
+    const nodes = writersOf(run.lines).sort();
+    return episodeOf(nodes, run, ...fault(listed(nodes), byItself(run.lines)));
+  });
+}
+
 const DECISIVE: readonly Rule[] = [
   rule(
     'ownNode',
@@ -165,6 +180,14 @@ const DECISIVE: readonly Rule[] = [
   ]),
   rule('ownNode', ['sbd-late'], always, sbdLate),
   { scope: 'ownNode', episodes: resourceFailures },
+  {
+    scope: 'ownNode',
+    episodes: (timeline, isFree) =>
+      sharedFaults(
+        timeline.all('trigger').filter((line) => OF_RELOAD.includes(line.sign.trigger) && isFree(line)),
+        GAP_MS,
+      ),
+  },
   rule(
     'ownNode',
     ['trigger'],
@@ -357,10 +380,7 @@ const REPEAT_MS = 3_600_000;
 
 export function standaloneFaults(timeline: Timeline): Episode[] {
   const lines = timeline.all('trigger').filter(({ sign }) => sign.trigger in STANDALONE_TRIGGERS);
-  return runsOf(lines, REPEAT_MS, ({ sign }) => sign.trigger).map((run) => {
-    const nodes = writersOf(run.lines);
-    return episodeOf(nodes, run, ...fault(listed(nodes), byItself(run.lines)));
-  });
+  return sharedFaults(lines, REPEAT_MS);
 }
 
 /** A fencing has no cause of its own, so what its node has logged in the two minutes before is told first. */

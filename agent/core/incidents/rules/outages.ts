@@ -3,8 +3,8 @@ import type { Entry } from '../log-file.ts';
 import { reunionMs, SAME_MOMENT_MS, type Parting, type Rings, type Split } from '../timeline/splits.ts';
 import { lastBefore, within } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { byBegin, causesOf, type Episode, type Reason } from './episode.ts';
-import { BOOT_LINES_MS, fateOf, LONGEST_SPLIT_MS, resetDuring, type Absence, type Fate } from './fate.ts';
+import { byBegin, causesOf, episodeOf, type Episode, type Reason } from './episode.ts';
+import { BOOT_LINES_MS, fateOf, findRefusal, LONGEST_SPLIT_MS, resetDuring, type Absence, type Fate } from './fate.ts';
 import { cardsDown, cutReason, keyReason, linksDown, lossReason, stillDown, versionReason, type Cut } from './paths.ts';
 import * as reasons from './reasons.ts';
 
@@ -204,6 +204,16 @@ class SplitJudge {
     ].flatMap((reason) => reason ?? []);
   }
 
+  /** Only pmxcfs has logged the split. A loss of quorum, a link or a fencing would show that Corosync has seen it too. */
+  #isOnlyOfFiles({ sign, timeMs }: Entry): boolean {
+    const kinds = ['quorum', 'link', 'token', 'peer', 'fence'] as const;
+    return (
+      sign.kind === 'members' &&
+      sign.of === 'files' &&
+      this.#timeline.findAny(kinds, null, timeMs - 15_000, timeMs + LONGEST_SPLIT_MS).length === 0
+    );
+  }
+
   #ofFate(
     absence: Absence,
     { reason, beginMs, runsMs }: Fate,
@@ -212,8 +222,14 @@ class SplitJudge {
   ): Episode {
     const timeline = this.#timeline;
     const { node, others, onsetMs, backMs } = absence;
-    const mismatch = this.#mismatch(absence);
     const [cause] = reason.causes;
+    const { seen } = absence;
+    if (cause === 'unknown' && seen.node !== node && this.#isOnlyOfFiles(seen)) {
+      const effect = `pmxcfs on ${seen.node} lost contact with ${node}`;
+      return episodeOf([node], { beginMs, endMs: backMs }, effect, reasons.leftFiles(node, [seen]));
+    }
+    const refusal = findRefusal(timeline, node, beginMs, backMs, reason);
+    const mismatch = [...(refusal === null ? [] : [refusal]), ...this.#mismatch(absence)];
     // A wrong key or file is the cause. The restart that brought it into use, and Corosync's exit because of it, are left out.
     const isReplaced =
       mismatch.length > 0 &&

@@ -3,6 +3,7 @@
  * says that a thing did not happen also takes the silence that shows that.
  */
 import type { Entry } from '../log-file.ts';
+import { DAMAGED_DATABASE } from '../signs/ringmaster.ts';
 import type { Silence } from '../timeline/coverage.ts';
 import { duration, listed, type Lines, type Reason } from './episode.ts';
 import type { Failover } from './failover.ts';
@@ -81,7 +82,11 @@ export const endedWithoutStop = (daemon: string, evidence: Lines, silence: Silen
 
 const OF_DATABASE = /memdb|config\.db/;
 
-function startRemedy(why: string): string {
+function startRemedy(daemon: string, why: string): string {
+  if (why.includes('not assigned to this host'))
+    return 'Give the node its former address back, or choose "Repair…" in the app to put the new address into corosync.conf on all nodes.';
+  if (why === DAMAGED_DATABASE)
+    return 'Check the disk. Then run "pmxcfs restore --from-cluster" on that node. If no node has a good database, choose a backup with "pmxcfs restore --list".';
   if (/IP address|node name/.test(why))
     return 'Map the node’s name to its network address in /etc/hosts, not to a loopback address.';
   if (/No interfaces defined|failed to parse node address|expected_votes must be configured/.test(why))
@@ -93,13 +98,15 @@ function startRemedy(why: string): string {
   if (/authkey|Could (?:only read|not open|not read)|key is too/.test(why))
     return 'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another) from a working node, and start Corosync.';
   if (why.includes('logfile')) return 'Create the directory of that log file, or correct logfile in corosync.conf.';
+  if (daemon === 'engine')
+    return 'Run "pvecm conf check /etc/corosync/corosync.conf" on that node. "Repair…" in the app can correct corosync.conf on all nodes.';
   return 'Run corosync -t on that node to check corosync.conf and the authkey. "Repair…" in the app can correct corosync.conf on all nodes. On Proxmox VE, the copy in /etc/pve must also be corrected, with a higher config_version.';
 }
 
 export const badConfig = (daemon: string, evidence: Lines<'bad-config'>): Reason => ({
   causes: [OF_DATABASE.test(evidence[0].sign.why) ? 'disk' : 'bad-config'],
   text: `its ${daemon} refused to start (${evidence[0].sign.why})`,
-  remedy: startRemedy(evidence[0].sign.why),
+  remedy: startRemedy(daemon, evidence[0].sign.why),
   evidence,
 });
 
@@ -131,6 +138,16 @@ export const lostPower = (evidence: Lines, silence: Silence): Reason => ({
   isReset: true,
   evidence,
   silences: [silence],
+});
+
+export const lostPowerOrFenced = (evidence: Lines, silence: Silence, needs: readonly string[]): Reason => ({
+  ...lostPower(evidence, silence),
+  causes: ['power-loss', 'fenced'],
+  text: 'it booted without a preceding shutdown, so it was fenced, reset or lost power',
+  plural: 'they booted without a preceding shutdown, so they were fenced, reset or lost power',
+  remedy: null,
+  decide: `Look for a fencing in the logs of the other nodes. If there is none, check ${BMC}.`,
+  needs,
 });
 
 /** The node's log lacks the time before the boot, in which it may have been cut off and fenced. */
@@ -215,6 +232,12 @@ export function noLog(node: string, evidence: Lines, isMissing = false): Reason 
     decide: `Check the log of ${node}: to the other nodes, a failed link, a pause, a crash and a power loss look the same.`,
   };
 }
+
+/** The members of pmxcfs are the nodes on which it runs. Only Corosync's lines would show that the node has left the cluster too. */
+export const leftFiles = (node: string, evidence: Lines): Reason => ({
+  ...unexplained('either pmxcfs had stopped there, or the node had dropped out', evidence),
+  decide: `Check the log of ${node}.`,
+});
 
 export const diskFault = (fault: 'full' | 'failing', evidence: Lines): Reason => ({
   causes: ['disk'],
@@ -323,8 +346,9 @@ export const failedOver = (link: number, { choice, wasActive }: Failover, isBack
 
 export const deadSwitch = (link: number, evidence: Lines): Reason => ({
   causes: ['link-down', 'switch'],
-  text: 'all of its connections went down at once, which suggests a fault in their shared network',
-  remedy: `Check the switch of link ${link}: its power, its uptime, spanning tree and its VLAN. A firewall rule on all nodes can cause the same symptoms.`,
+  text: 'all of its connections went down at once, which suggests a fault in their shared network, or the same change on all nodes',
+  remedy: `Check the switch of link ${link}: its power, its uptime, spanning tree and its VLAN.`,
+  decide: 'If the switch has logged nothing at that time, check the firewall rules, addresses and routes on the nodes.',
   evidence,
 });
 

@@ -20,7 +20,7 @@ import {
   type Reason,
 } from './episode.ts';
 import { TEST_BURST_MS } from './changes.ts';
-import { deathOf, withoutStop } from './fate.ts';
+import { deathOf, resetByWatchdog, withoutStop } from './fate.ts';
 import { badPackets, oddNodeOf } from './paths.ts';
 import * as reasons from './reasons.ts';
 
@@ -110,6 +110,9 @@ export function shortStalls(timeline: Timeline, covered: Covered): Episode[] {
 /** Our own pmxcfs also ends like this when a host creates or joins a cluster. */
 const OWN_STOP = /^pmxcfs (?:is shutting down|ends in order)$/;
 
+/** One start of pmxcfs looks like several: it logs its first line twice, and gets a new process ID when it forks. */
+const START_MS = 30_000;
+
 /** pmxcfs has ended while Corosync went on, so /etc/pve was away on that node. */
 function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode[] {
   const kinds = ['died', 'out-of-memory', 'bad-config', 'stop', 'start'] as const;
@@ -136,9 +139,12 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
         (line): line is Entry<'died' | 'out-of-memory' | 'bad-config'> => line.sign.kind !== 'stop',
       );
       // At a boot or a shutdown Corosync starts or stops too.
-      const isWithEngine = (['start', 'stop'] as const).some((kind) =>
-        timeline.find(kind, node, beginMs - 30_000, beginMs + 30_000).some(({ sign }) => sign.daemon !== 'pmxcfs'),
-      );
+      const isWithEngine = timeline
+        .findAny(['start', 'stop'], node, beginMs - 30_000, beginMs + 30_000)
+        .some(
+          ({ sign, timeMs }) =>
+            sign.daemon !== 'pmxcfs' && (first === undefined || sign.kind === 'stop' || timeMs > beginMs - 2_000),
+        );
       const hasRunBefore =
         timeline.find('boot', node, beginMs - 300_000, beginMs).length === 0 && firstMs <= beginMs - 5_000;
       // systemd would have logged a boot, and Corosync its own start after one.
@@ -149,7 +155,7 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
       if (hasLines(deaths) && (first?.sign.kind !== 'stop' || deaths.some(({ sign }) => sign.kind === 'out-of-memory')))
         reason = deathOf(timeline, 'pmxcfs', deaths);
       else if (hasLines(all) && first !== undefined && !isWithEngine)
-        reason = reasons.stopped('pmxcfs', start !== undefined, all);
+        reason = reasons.stopped('pmxcfs', start?.sign.kind === 'start', all);
       else if (
         first === undefined &&
         !isWithEngine &&
@@ -166,9 +172,16 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
       lines = [];
     };
     const boots = timeline.all('boot', node);
+    let startMs = -Infinity;
     for (const entry of [...own, ...boots].sort(byTime)) {
-      const hasDied = lines.some(({ sign }) => sign.kind !== 'stop');
-      if (entry.sign.kind === 'start' || (entry.sign.kind === 'boot' && hasDied)) close(entry);
+      const isSameStart = entry.sign.kind === 'start' && lines.length === 0 && entry.timeMs - startMs < START_MS;
+      if (entry.sign.kind === 'start') startMs = entry.timeMs;
+      if (isSameStart) continue;
+      // A clean stop before a boot is part of a shutdown, unless HA has reset the node because /etc/pve was gone.
+      const isFault = (): boolean =>
+        lines.some(({ sign }) => sign.kind !== 'stop') ||
+        (lines[0] !== undefined && resetByWatchdog(timeline, node, lines[0].timeMs, entry.timeMs).length > 0);
+      if (entry.sign.kind === 'start' || (entry.sign.kind === 'boot' && isFault())) close(entry);
       else if (entry.sign.kind === 'boot') lines = [];
       else lines.push(entry);
     }

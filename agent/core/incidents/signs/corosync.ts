@@ -15,6 +15,12 @@ export const refusalOf = (status: string): Sign =>
     ? trigger('started-twice')()
     : { kind: 'bad-config', daemon: 'engine', why: 'its configuration could not be loaded' };
 
+/** A match may begin inside a quotation, whose closing mark is then dropped with the full stop. */
+function withoutEnd(text: string): string {
+  const words = text.replace(/[.\s]+$/, '');
+  return / '[^']*'$/.test(words) ? words : words.replace(/[.']+$/, '');
+}
+
 export const COROSYNC: readonly Pattern[] = [
   [
     /host: (\d+) link: (\d+) is (up|down)/,
@@ -87,8 +93,8 @@ export const COROSYNC: readonly Pattern[] = [
     trigger('reload-refused'),
   ],
   [
-    /((?:parse error in config|No interfaces defined|failed to parse node address|parser error|Can't read file|Could not (?:open|read) (?:\S*authkey|\/\S+:)|Could only read \d+ bits|key is too (?:short|long)|Can't open logfile|Knet requires an explicit nodeid|configuration error|Configuration is not valid|No valid name found for local host|Nodes? for link \d+ have different IP families).{0,120})/,
-    (why) => ({ kind: 'bad-config', daemon: 'engine', why: why.replace(/[.'\s]+$/, '') }),
+    /((?:parse error in config|No interfaces defined|failed to parse node address|parser error|Can't read file|Could not (?:open|read) (?:\S*authkey|\/\S+:)|Could only read \d+ bits|key is too (?:short|long)|Can't open logfile|Knet requires an explicit nodeid|configuration error|Configuration is not valid|No valid name found for local host|Nodeid \d+ appears twice|Nodes? for link \d+ have different IP families).{0,120})/,
+    (why) => ({ kind: 'bad-config', daemon: 'engine', why: withoutEnd(why) }),
   ],
   [/Cluster Engine exiting with status (7|8|18)\b/, refusalOf],
   [/No space left on device/, { kind: 'disk', fault: 'full', hits: true }],

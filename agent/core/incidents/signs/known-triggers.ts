@@ -76,6 +76,14 @@ export const DECISIVE_TRIGGERS = {
     (how) => `after its ${how}`,
     'Look for a core dump with coredumpctl, and check whether the node ran short of memory or CPU time. Install the latest version of Pacemaker.',
   ),
+  'ha-died': known(
+    'reset',
+    'lead',
+    ['crash'],
+    60,
+    (how) => `after its ${how}`,
+    'The watchdog resets a node whose active HA service is killed. Stop these services only with "systemctl stop", and check whether memory had run out.',
+  ),
   'no-watchdog': known(
     'nothing',
     'lead',
@@ -150,7 +158,7 @@ export const STANDALONE_TRIGGERS = {
     'lead',
     ['disk'],
     0,
-    () => 'its config.db was missing, so it had to fetch /etc/pve from the other nodes',
+    () => 'config.db was missing, so /etc/pve had to be fetched from the other nodes',
     'Find out what deleted the file. If no node has the files of /etc/pve any more, list the backups with "pmxcfs restore --list".',
   ),
   'conf-restored': known(
@@ -158,7 +166,7 @@ export const STANDALONE_TRIGGERS = {
     'lead',
     ['bad-config'],
     0,
-    (why) => `it could not use its corosync.conf (${why}), and restored the last version that had worked`,
+    (why) => `corosync.conf could not be used (${why}), so the agent restored the last version that had worked`,
     'Find out who changed the file on that node. Change corosync.conf with the app or with "pvecm conf apply", which test it first.',
   ),
   'active-twice': known(

@@ -14,7 +14,7 @@ function ordered(peer: string, why: string): Sign {
   const order = { kind: 'fence', peer, state: 'ordered' } as const;
   if (resource !== undefined) return { ...order, resource, why: `${resource} had failed there` };
   if (why.includes('resource failure')) return { ...order, resource: '', why: 'a resource had failed there' };
-  if (/no longer part|unexpectedly down/.test(why)) return { ...order, hasLeft: true };
+  if (/no longer part|unexpectedly down|thought to be active/.test(why)) return { ...order, hasLeft: true };
   if (/is unclean|^$/.test(why)) return order;
   if (/process is no longer available/.test(why))
     return { ...order, why: 'Pacemaker on that node had stopped responding' };

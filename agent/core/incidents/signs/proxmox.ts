@@ -68,6 +68,10 @@ export const HA: readonly Pattern[] = [
     /^unable to (start|stop) service (\S+)/,
     (action, id) => ({ kind: 'resource', name: guestName(id), on: null, action, result: 'error', isRecalled: false }),
   ],
+  [
+    /^recovery policy for service (\S+) failed, entering error state\. Failed nodes: ([^\s,]+)/,
+    (id, on) => ({ kind: 'resource', name: guestName(id), on, action: 'start', result: 'error', isRecalled: true }),
+  ],
   [/^stopping service (?:vm|ct):/, { kind: 'guest-stop' }],
   [/fencing: acknowledged - got agent lock for node '([^']+)'/, (peer) => ({ kind: 'fence', peer, state: 'assumed' })],
   [

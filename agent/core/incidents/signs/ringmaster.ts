@@ -9,6 +9,9 @@ export const OWN_PREFIX = /^(?:engine|pmxcfs|supervisor|cluster): (?:info|notice
 export const mayBeOwn = ({ 0: first }: string): boolean =>
   first === 'e' || first === 'p' || first === 's' || first === 'c';
 
+/** The pmxcfs of Proxmox VE gives a longer reason, and needs another remedy. */
+export const DAMAGED_DATABASE = 'config.db is damaged';
+
 const numberIn = (pattern: RegExp, text: string): number => Number(pattern.exec(text)?.[1] ?? 0);
 
 function ring(id: string, names: string, votes: string, why: string): Sign {
@@ -168,7 +171,7 @@ export const RINGMASTER: readonly Pattern[] = [
       hits: true,
     }),
   ],
-  [/config\.db is damaged \(/, { kind: 'bad-config', daemon: 'pmxcfs', why: 'config.db is damaged' }],
+  [/config\.db is damaged \(/, { kind: 'bad-config', daemon: 'pmxcfs', why: DAMAGED_DATABASE }],
   [/^the database in \S+ is missing/, trigger('database-missing')],
   [
     /^(?:corosync.conf is not usable on this node|the cluster engine did not start): (.{1,160}?)\.?(?:; retrying in .*|(?<=.{160}).*)?$/,

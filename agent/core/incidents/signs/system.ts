@@ -160,6 +160,13 @@ export const SYSTEMD: readonly Pattern[] = [
     /Job ((?:corosync(?:-qdevice)?|pacemaker|sbd|pve-cluster|pve-ha-(?:crm|lrm)|ringmaster[\w-]*)\.service)\/start deleted to break ordering cycle/,
     trigger('start-dropped'),
   ],
+  [
+    /^(pacemaker|pve-ha-crm|pve-ha-lrm)\.service:? [Mm]ain process exited, code=(?:killed|dumped), status=(?!15)(\d+)/,
+    (unit, signal) =>
+      unit === 'pacemaker'
+        ? trigger('pacemaker-died')(`pacemakerd had been killed by signal ${signal}`)
+        : trigger('ha-died')(`${unit} had been killed by signal ${signal}`),
+  ],
   [/^corosync\.service:? [Mm]ain process exited, code=exited, status=(7|8|18)\b/, refusalOf],
   [
     /^(\S+?):? [Mm]ain process exited, code=(\w+, status=\S+)/,

@@ -50,6 +50,8 @@ export interface Rings {
 /** The nodes log one change of the ring within this time. */
 export const SAME_MOMENT_MS = 2_000;
 
+const STOP_MS = 15_000;
+
 export const isStart = ({ sign }: Entry): boolean =>
   sign.kind === 'boot' || (sign.kind === 'start' && sign.daemon === 'engine');
 
@@ -183,6 +185,14 @@ interface Pair {
   together: View | null;
 }
 
+/** Corosync takes a moment to stop. If another node leaves meanwhile, the new ring still has the stopping one, which has not returned. */
+function isStillStopping({ entry, timeMs }: Parting, view: View): boolean {
+  const { program, sign } = view.entry;
+  const hasOnlyShrunk =
+    program === 'corosync' && sign.kind === 'ring' && sign.left.length > 0 && sign.joined.length === 0;
+  return entry.sign.kind === 'stop' && hasOnlyShrunk && view.timeMs - timeMs < STOP_MS;
+}
+
 export function followRings(timeline: Timeline): Rings {
   const events = new Array<View | Exit>()
     .concat(...[...timeline.logs.keys()].map((node) => eventsOf(timeline, node)))
@@ -223,6 +233,7 @@ export function followRings(timeline: Timeline): Rings {
     if (!('members' in event)) continue;
     for (const other of event.members) {
       const pair = pairOf(event.node, other);
+      if (pair.parting !== null && isStillStopping(pair.parting, event)) continue;
       if (pair.parting !== null) pair.parting.reunion = event;
       pair.parting = null;
       pair.together = event;

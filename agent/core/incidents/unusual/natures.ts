@@ -25,6 +25,7 @@ const ROUTINE = anyOf(
   /^sshd\S*: pam_unix\(sshd:auth\)|^sshd\(pam_unix\)/,
   /^(?:pacemaker\S*|crmd|pengine|cib|lrmd|attrd|stonith\S*|sbd): (?:\w+: +)?(?:info|debug|notice: .*[Tt]ransition)/,
   /^\S+ (?:engine|pmxcfs|supervisor|cluster): (?:info|notice): /,
+  /^\S+ \S+\.service: Referenced but unset environment variable/,
   /^ringmaster: (?:The new \w+ was confirmed|Requested that HA is armed)/,
 );
 const ACTION = anyOf(

@@ -4,6 +4,7 @@ import { withoutSecrets } from '../lines/secrets.ts';
 import type { Entry } from '../log-file.ts';
 import { chainOf, coveredAt, type Episode } from '../rules/episode.ts';
 import { isInService } from '../rules/lone-lines.ts';
+import { OWN_PREFIX } from '../signs/ringmaster.ts';
 import { byTime, joinByTime, placeIn, within } from '../timeline/by-time.ts';
 import { CLUSTER_PROGRAM, type NodeTracks } from '../timeline/roster.ts';
 import type { Timeline } from '../timeline/timeline.ts';
@@ -96,9 +97,10 @@ export class UnusualLines {
     const begins = episodes.map(({ beginMs }) => beginMs);
     this.#lines = joinByTime(timeline.roster.logs.map((log) => ofNode(timeline, log, begins))).flatMap((line) => {
       const { node, program, template, text, timeMs } = line;
-      const isUsualAtStart = template.nature === 'plain' || program === 'pmxcfs' || text.includes('no active links');
+      const isUsualAtStart =
+        template.nature === 'plain' || program === 'pmxcfs' || /no active links|\/etc\/pve is read-only/.test(text);
       // During an incident or a start, the lines of the cluster's programs are effects.
-      if (CLUSTER_PROGRAM.test(program))
+      if (CLUSTER_PROGRAM.test(program) || OWN_PREFIX.test(text))
         return isInIncident(timeMs) || (isUsualAtStart && !isInService(line, timeline)) ? [] : line;
       // The kernel and systemd log hundreds of lines at a boot or a shutdown. Only errors stay, with the lowest rank.
       const isOfSystem = /^(?:kernel|systemd)/.test(program);
