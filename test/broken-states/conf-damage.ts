@@ -1,4 +1,5 @@
 /** Random damage to a corosync.conf: slips of the keyboard, and edits that look right. Pure. */
+import type { IncidentCause } from '../../agent/core/incidents/incident.ts';
 import type { Chance } from '../../electron/simulator/chance.ts';
 import { pick } from './choose.ts';
 import { addressOf, LINKS, nodeIdOf, NODES } from './cluster.ts';
@@ -84,6 +85,17 @@ const DAMAGERS: readonly Damager[] = [
     return { label: `truncated to ${length} bytes`, text: conf.slice(0, length) };
   },
 ];
+
+/** The causes that are true of a node with this damaged file. */
+export function causesOfDamage(intact: string, damaged: string): IncidentCause[] {
+  const differs = (pattern: RegExp): boolean => String(intact.match(pattern)) !== String(damaged.match(pattern));
+  return [
+    'bad-config',
+    ...(differs(/^ *(?:secauth|crypto_\w+): .*/gm) ? (['wrong-key'] as const) : []),
+    ...(differs(/^ *config_version: .*/gm) ? (['old-config'] as const) : []),
+    ...(differs(/^ *ring\d_addr: .*/gm) ? (['address'] as const) : []),
+  ];
+}
 
 export function damageConf(chance: Chance, conf: string): Damage {
   const damage = pick(chance, DAMAGERS)(chance, conf);

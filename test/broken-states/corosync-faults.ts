@@ -1,4 +1,5 @@
 /** The faults that all types of cluster can have: files, keys, names, services, networks and votes. Pure. */
+import type { IncidentCause } from '../../agent/core/incidents/incident.ts';
 import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
 import { pick, shuffle } from './choose.ts';
 import {
@@ -13,14 +14,17 @@ import {
   type NodeName,
   type TargetType,
 } from './cluster.ts';
-import { damageConf } from './conf-damage.ts';
+import { causesOfDamage, damageConf } from './conf-damage.ts';
 import {
+  caused,
+  incidental,
   pickNodes,
   restartCorosync,
   stopCorosync,
   stopUnit,
   waitFor,
   writeFile,
+  type Fact,
   type FaultGenerator,
   type Step,
 } from './fault.ts';
@@ -31,12 +35,14 @@ export const damageFile: FaultGenerator = (chance, type) => {
   const write = { nodes, script: writeFile(CONF, text) };
   const damaged = `corosync.conf of ${nodes.join(' ')}: ${label}`;
   const then = pick(chance, ['nothing', 'reload', 'restart', 'restart'] as const);
-  if (then === 'nothing') return { label: damaged, steps: [write], recovery: 'none' };
+  const fact = caused(nodes, ...causesOfDamage(formatConf(type), text));
+  if (then === 'nothing') return { label: damaged, facts: [fact], steps: [write], recovery: 'none' };
   const restarted = chance.happens(0.7) ? nodes : nodes.slice(0, 1);
   const command = type === 'agent-bundled' ? `${AGENT_PROGRAM} service reload engine` : 'corosync-cfgtool -R';
   const reload = { nodes: nodes.slice(0, 1), script: `timeout 5 ${command}` };
   return {
     label: `${damaged}, ${then === 'reload' ? 'reloaded' : `${restarted.join(' ')} restarted`}`,
+    facts: [fact, incidental(then === 'reload' ? [] : restarted, 'restart')],
     steps: [write, ...(then === 'reload' ? [reload] : restartCorosync(type, restarted))],
     changesMembership: then === 'reload',
     recovery: 'restart-corosync',
@@ -54,6 +60,10 @@ export const damageKey: FaultGenerator = (chance, type) => {
   const isRestarted = chance.happens(0.7);
   return {
     label: `authkey of ${nodes.join(' ')} ${verb}${isRestarted ? ', restarted' : ''}`,
+    facts: [
+      caused(nodes, verb === 'replaced' ? 'wrong-key' : 'bad-config'),
+      incidental(isRestarted ? nodes : [], 'restart'),
+    ],
     steps: [{ nodes, script }, ...(isRestarted ? restartCorosync(type, nodes) : [])],
     recovery: isRestarted ? 'restart-corosync' : 'none',
   };
@@ -70,6 +80,7 @@ export const damageName: FaultGenerator = (chance, type) => {
   const isRestarted = chance.happens(0.75);
   return {
     label: `${victim} resolves ring-${named} to ${wrong || 'nothing'}${isRestarted ? ', restarted' : ''}`,
+    facts: [caused([victim], 'bad-config', 'address'), incidental(isRestarted ? [victim] : [], 'restart')],
     steps: [
       { nodes: NODES, script: [writeFile(CONF, conf), ...entries].join('\n') },
       { nodes: [victim], script: `sed -i '/ ring-${named}$/${edit}' /etc/hosts` },
@@ -89,15 +100,16 @@ const UNITS = {
 export const breakService: FaultGenerator = (chance, type) => {
   const unit = pick(chance, UNITS[type]);
   const stop = unit === 'corosync' && type === 'pcs' ? `${stopUnit('pacemaker')}\n${stopUnit(unit)}` : stopUnit(unit);
-  const [verb, script] = pick(chance, [
-    ['stopped', stop],
-    ['masked', `${stop}\nsystemctl mask --runtime ${unit}`],
-    ['killed', `systemctl kill --signal=KILL ${unit}`],
-    ['paused', `systemctl kill --signal=STOP ${unit}`],
+  const [verb, cause, script] = pick(chance, [
+    ['stopped', 'restart', stop],
+    ['masked', 'restart', `${stop}\nsystemctl mask --runtime ${unit}`],
+    ['killed', 'crash', `systemctl kill --signal=KILL ${unit}`],
+    ['paused', 'stall', `systemctl kill --signal=STOP ${unit}`],
   ] as const);
   const nodes = pickNodes(chance);
   return {
     label: `${unit} ${verb} on ${nodes.join(' ')}`,
+    facts: [caused(nodes, cause)],
     steps: [{ nodes, script }],
     changesMembership: verb === 'killed' || verb === 'paused',
     // A new HA daemon would wait two minutes for the lock of the old one.
@@ -108,21 +120,30 @@ export const breakService: FaultGenerator = (chance, type) => {
 const dropPackets = (hook: string, match: string): string =>
   `nft 'add table inet fault; add chain inet fault ${hook} { type filter hook ${hook} priority 0; }; add rule inet fault ${hook} ${match} drop'`;
 
-const NETWORK_FAULTS: readonly (readonly [string, (link: Link) => string])[] = [
-  ['firewall drops incoming UDP', ({ nic }) => dropPackets('input', `iifname ${nic} udp dport 5405-5412`)],
-  ['firewall drops outgoing packets', ({ nic }) => dropPackets('output', `oifname ${nic}`)],
-  ['interface down', ({ nic }) => `ip link set ${nic} down`],
-  ['address removed', ({ nic }) => `ip -4 address flush dev ${nic}`],
-  ['route deleted', ({ network }) => `ip route delete ${network}.0/24`],
-  ['policy rule discards packets', ({ network }) => `ip rule add priority 5000 to ${network}.0/24 blackhole`],
+const NETWORK_FAULTS: readonly (readonly [string, IncidentCause, (link: Link) => string])[] = [
+  ['firewall drops incoming UDP', 'firewall', ({ nic }) => dropPackets('input', `iifname ${nic} udp dport 5405-5412`)],
+  ['firewall drops outgoing packets', 'firewall', ({ nic }) => dropPackets('output', `oifname ${nic}`)],
+  ['interface down', 'link-down', ({ nic }) => `ip link set ${nic} down`],
+  ['address removed', 'address', ({ nic }) => `ip -4 address flush dev ${nic}`],
+  ['route deleted', 'link-down', ({ network }) => `ip route delete ${network}.0/24`],
+  [
+    'policy rule discards packets',
+    'link-down',
+    ({ network }) => `ip rule add priority 5000 to ${network}.0/24 blackhole`,
+  ],
 ];
 
+/** To the cluster, each fault of the network is a link that is down in one direction or both. Two such nodes isolate the third as well. */
+export const disconnected = (nodes: readonly NodeName[], cause: IncidentCause): Fact =>
+  caused(nodes.length > 1 ? NODES : nodes, cause, 'link-down', 'one-way');
+
 export const breakNetwork: FaultGenerator = (chance, type) => {
-  const [label, breakLink] = pick(chance, NETWORK_FAULTS);
+  const [label, cause, breakLink] = pick(chance, NETWORK_FAULTS);
   const links = chance.happens(0.65) ? LINKS : [pick(chance, LINKS)];
   const nodes = pickNodes(chance);
   return {
     label: `${label} on ${links.map(({ nic }) => nic).join(' ')} of ${nodes.join(' ')}`,
+    facts: [disconnected(nodes, cause)],
     steps: [{ nodes, script: links.map(breakLink).join('\n') }],
     changesMembership: true,
     // Pacemaker would go on trying to fence the node that it has lost.
@@ -155,6 +176,8 @@ export const forceQuorum: FaultGenerator = (chance, type) => {
   const isolate = isCutOff ? cutOff(node) : { nodes: others, script: stopCorosync(type) };
   return {
     label: `quorum forced on ${node}, which is ${isCutOff ? 'cut off' : 'the last node'}`,
+    facts: [isCutOff ? disconnected([node], 'firewall') : caused(others, 'restart')],
+    isSplitBrain: isCutOff,
     steps: [isolate, expectOneVote(type, node)],
     recovery: 'reset',
   };

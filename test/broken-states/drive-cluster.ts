@@ -103,16 +103,16 @@ export async function reuseCluster(target: Target, cleanUp: string, log: Log): P
   return (await waitUntilIntact(target, REUSE_MS, log)) ?? resetCluster(target, log);
 }
 
-/** Undoes the faults in place where that works. Resolves when the tools find the cluster intact. */
-export async function restoreCluster(target: Target, state: BrokenState, log: Log): Promise<Reading> {
-  if (state.faults.every(({ recovery }) => recovery !== 'reset')) {
-    await restoreNodes(target);
-    if (await target.resume(state)) {
-      for (const { undo } of state.faults) if (undo !== undefined) await runStep(target, undo, log);
-      log('undone in place');
-      const reading = await waitUntilIntact(target, RESUME_MS, log);
-      if (reading !== null) return reading;
-    }
-  }
-  return resetCluster(target, log);
+/** Resolves to null if only a reset can make the cluster intact. */
+export async function undoInPlace(target: Target, state: BrokenState, log: Log): Promise<Reading | null> {
+  if (state.faults.some(({ recovery }) => recovery === 'reset')) return null;
+  await restoreNodes(target);
+  if (!(await target.resume(state))) return null;
+  for (const { undo } of state.faults) if (undo !== undefined) await runStep(target, undo, log);
+  log('undone in place');
+  return waitUntilIntact(target, RESUME_MS, log);
 }
+
+/** Undoes the faults in place where that works. Resolves when the tools find the cluster intact. */
+export const restoreCluster = async (target: Target, state: BrokenState, log: Log): Promise<Reading> =>
+  (await undoInPlace(target, state, log)) ?? resetCluster(target, log);

@@ -1,4 +1,5 @@
 /** What a fault is, and the shell scripts that several faults share. Pure. */
+import type { IncidentCause } from '../../agent/core/incidents/incident.ts';
 import { quote } from '../../agent/core/shell-word.ts';
 import type { Chance } from '../../electron/simulator/chance.ts';
 import { pick, shuffle } from './choose.ts';
@@ -10,8 +11,28 @@ export interface Step {
   readonly script: string;
 }
 
+/** What an incident may say about these nodes. */
+export interface Fact {
+  readonly nodes: readonly NodeName[];
+  readonly causes: readonly IncidentCause[];
+  /** The fact is true, but it is not the fault. An example is the restart that brings a damaged file into use. */
+  readonly isIncidental?: true;
+}
+
+export const caused = (nodes: readonly NodeName[], ...causes: IncidentCause[]): Fact => ({ nodes, causes });
+
+export const incidental = (nodes: readonly NodeName[], ...causes: IncidentCause[]): Fact => ({
+  nodes,
+  causes,
+  isIncidental: true,
+});
+
 export interface Fault {
   readonly label: string;
+  /** The known causes, against which the incidents are judged. */
+  readonly facts: readonly Fact[];
+  /** Two partitions of the cluster have quorum at the same time. */
+  readonly isSplitBrain?: boolean;
   readonly steps: readonly Step[];
   /** Its steps need a working cluster, so they precede those of another fault. */
   readonly isFirst?: true;

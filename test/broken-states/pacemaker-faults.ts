@@ -1,7 +1,7 @@
 /** The faults that only a Pacemaker cluster can have. Pure. */
 import { pick } from './choose.ts';
 import { AUTHKEY, CONF, formatConf, NODES } from './cluster.ts';
-import { startCorosync, stopCorosync, waitFor, writeFile, type FaultGenerator } from './fault.ts';
+import { caused, incidental, startCorosync, stopCorosync, waitFor, writeFile, type FaultGenerator } from './fault.ts';
 
 export const pausePacemaker: FaultGenerator = (chance) => {
   const node = pick(chance, NODES);
@@ -18,6 +18,7 @@ export const pausePacemaker: FaultGenerator = (chance) => {
   ] as const);
   return {
     label,
+    facts: [],
     steps: [{ nodes: [node], script: `${command} ${on}` }],
     isFirst: true,
     recovery: 'none',
@@ -34,6 +35,7 @@ ${waitFor(`crm_mon -1 | grep -c '${id}.start' | grep -qx 3`, 15)}`;
   const application = { id, fix: { nodes: NODES, script: `${resource} --delete-parameter state` } };
   return {
     label: `${id} fails to start`,
+    facts: [caused(NODES, 'resource-failure')],
     steps: [{ nodes: ['hp1'], script }],
     isFirst: true,
     recovery: 'reset',
@@ -44,7 +46,12 @@ ${waitFor(`crm_mon -1 | grep -c '${id}.start' | grep -qx 3`, 15)}`;
 export const wipePacemakerNode: FaultGenerator = (chance) => {
   const node = pick(chance, NODES);
   const script = `${stopCorosync('pcs')}\nrm -f ${CONF} ${AUTHKEY} /etc/pacemaker/authkey /var/lib/pacemaker/cib/*`;
-  return { label: `${node} wiped`, steps: [{ nodes: [node], script }], recovery: 'reset' };
+  return {
+    label: `${node} wiped`,
+    facts: [caused([node], 'restart')],
+    steps: [{ nodes: [node], script }],
+    recovery: 'reset',
+  };
 };
 
 /** The node becomes a cluster of its own, and keeps the CIB. Without fencing it starts all resources again. */
@@ -59,6 +66,8 @@ head -c 256 /dev/urandom > ${AUTHKEY}
 ${startCorosync('pcs')} && ${waitFor('test -e /run/Dummy-app.state', 20)}`;
   return {
     label: `${node} forked${isRenamed ? ' under another cluster name' : ''}`,
+    facts: [caused([node], 'wrong-key', 'bad-config'), incidental([node], 'restart')],
+    isSplitBrain: true,
     steps: [{ nodes: [node], script }],
     recovery: 'reset',
   };

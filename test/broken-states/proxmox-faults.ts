@@ -1,8 +1,17 @@
 /** The faults that only Proxmox VE can have. Pure. */
 import { pick } from './choose.ts';
 import { AUTHKEY, CONF, formatConf, GUESTS, NODES, SHARED_CONF } from './cluster.ts';
-import { damageConf } from './conf-damage.ts';
-import { pickNodes, restartCorosync, stopUnit, waitFor, writeFile, type FaultGenerator } from './fault.ts';
+import { causesOfDamage, damageConf } from './conf-damage.ts';
+import {
+  caused,
+  incidental,
+  pickNodes,
+  restartCorosync,
+  stopUnit,
+  waitFor,
+  writeFile,
+  type FaultGenerator,
+} from './fault.ts';
 
 /** A copy of root's keys outside /etc/pve, with which the app can log in while pmxcfs is down. */
 export const SPARE_KEYS = '/root/.ssh/spare_keys';
@@ -11,11 +20,14 @@ const waitForManager = (pattern: string): string => waitFor(`grep -q '${pattern}
 
 /** pmxcfs installs the file on all nodes, and reloads Corosync. */
 export const damageSharedFile: FaultGenerator = (chance) => {
-  const { label, text } = damageConf(chance, formatConf('proxmox').replace('config_version: 10', 'config_version: 11'));
+  const intact = formatConf('proxmox').replace('config_version: 10', 'config_version: 11');
+  const { label, text } = damageConf(chance, intact);
   const restarted = chance.happens(0.5) ? pickNodes(chance) : [];
   const script = `${writeFile(`${SHARED_CONF}.new`, text)} && mv ${SHARED_CONF}.new ${SHARED_CONF}; sleep 2`;
   return {
     label: `${SHARED_CONF}: ${label}${restarted.length > 0 ? `, ${restarted.join(' ')} restarted` : ''}`,
+    // A node that has refused to reload the file still runs the older version.
+    facts: [caused(NODES, 'old-config', ...causesOfDamage(intact, text)), incidental(restarted, 'restart')],
     steps: [{ nodes: ['hp1'], script }, ...restartCorosync('proxmox', restarted)],
     isFirst: true,
     changesMembership: true,
@@ -27,6 +39,7 @@ export const lockOut: FaultGenerator = (chance) => {
   const node = pick(chance, NODES);
   return {
     label: `pve-cluster stopped on ${node}, which has root's keys only in /etc/pve`,
+    facts: [caused([node], 'restart')],
     steps: [{ nodes: [node], script: `rm ${SPARE_KEYS}\n${stopUnit('pve-cluster')}` }],
     recovery: 'none',
   };
@@ -35,7 +48,13 @@ export const lockOut: FaultGenerator = (chance) => {
 export const disarmHa: FaultGenerator = (chance) => {
   const mode = pick(chance, ['freeze', 'ignore']);
   const script = `ha-manager crm-command disarm-ha ${mode} && ${waitForManager('"disarm"')}`;
-  return { label: `HA disarmed (${mode})`, steps: [{ nodes: ['hp1'], script }], isFirst: true, recovery: 'reset' };
+  return {
+    label: `HA disarmed (${mode})`,
+    facts: [],
+    steps: [{ nodes: ['hp1'], script }],
+    isFirst: true,
+    recovery: 'reset',
+  };
 };
 
 /** A leftover process in the scope of an HA guest makes its start fail, after 20 s. */
@@ -45,6 +64,7 @@ export const killGuest: FaultGenerator = (chance) => {
   const block = `systemd-run --quiet --scope --slice=qemu --unit=${vmid} --property=KillMode=process setsid --fork sleep 600 < /dev/null > /dev/null 2>&1`;
   return {
     label: `guest ${vmid} ${isHa ? 'died and fails to start' : 'died'}`,
+    facts: isHa ? [caused([node], 'resource-failure')] : [],
     steps: [{ nodes: [node], script: isHa ? [kill, waitFor(block, 10), waitForManager('"error"')].join('\n') : kill }],
     isFirst: true,
     recovery: isHa ? 'reset' : 'none',
@@ -62,6 +82,7 @@ export const stealGuest: FaultGenerator = (chance) => {
   const node = pick(chance, ['hp1', 'hp2'] as const);
   return {
     label: `guest ${vmid} also started on ${node}`,
+    facts: [],
     steps: [{ nodes: [node], script: startForeignGuest(vmid, owner) }],
     isFirst: true,
     recovery: 'reset',
@@ -95,6 +116,7 @@ timeout 20 systemctl start pve-cluster
 ${outcome === 'starts a guest' ? startForeignGuest(vmid, owner) : ''}`;
   return {
     label: `${node} ${outcome === 'starts a guest' ? `separated, and starts guest ${vmid}` : outcome}`,
+    facts: [caused([node], 'restart')],
     steps: [{ nodes: [node], script }],
     recovery: 'reset',
   };

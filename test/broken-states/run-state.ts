@@ -9,10 +9,12 @@ import {
   resetCluster,
   restoreCluster,
   reuseCluster,
+  undoInPlace,
   waitUntilStill,
 } from './drive-cluster.ts';
 import type { Log, Reading } from './drive-cluster.ts';
 import { FreshApp } from './fresh-app.ts';
+import { readJournals, SETTLE_MS, type Period } from './journals/journals.ts';
 import { findProblems, hasHeldStill } from './oracle.ts';
 import { packRecordings, saveRecording, type Frame, type Phase, type Recording } from './recording.ts';
 import { CLEAN_UP, repairState } from './repair-state.ts';
@@ -87,6 +89,7 @@ async function runState(
   target: Target,
   state: BrokenState,
   repairs: boolean,
+  period: Period,
   log: Log,
 ): Promise<Report & { readonly recording: Recording }> {
   await breakCluster(target, state, log);
@@ -110,6 +113,7 @@ async function runState(
       await sleep(1000);
       reading = await waitUntilStill(target);
     }
+    const journals = await readJournals(target, state, period);
     const repair = repairs ? await repairState(target, state, session, log) : null;
     const makeIntact = (): Promise<Reading> => {
       if (repair === null) return restoreCluster(target, state, log);
@@ -130,6 +134,7 @@ async function runState(
       },
       isSteady: broken !== null,
       repair,
+      journals,
       problems: findProblems(type, reading.nodes),
       headlines: broken?.view.clusters.map(({ health }) => health.headline) ?? [],
       mistakes: [
@@ -147,11 +152,25 @@ async function runState(
 export function createRunner(target: Target, directory: string): Runner {
   let isIntact = false;
   let hasRecorded = false;
+  const begin = async (log: Log): Promise<Period> => {
+    const fromMs = Date.now();
+    if (!isIntact) await resetCluster(target, log);
+    isIntact = false;
+    return { fromMs, brokenMs: Date.now() };
+  };
   return {
+    async record(state, log) {
+      const period = await begin(log);
+      await breakCluster(target, state, log);
+      await sleep(SETTLE_MS);
+      const broken = await readJournals(target, state, period);
+      // Any other recovery kills daemons, which the facts of the state do not include.
+      if (state.faults.some(({ recovery }) => recovery !== 'none')) return broken;
+      isIntact = (await undoInPlace(target, state, log)) !== null;
+      return isIntact ? { ...broken, healed: (await readJournals(target, state, period)).broken } : broken;
+    },
     async run(state, log) {
-      if (!isIntact) await resetCluster(target, log);
-      isIntact = false;
-      const report = await runState(target, state, !process.env['BROKEN_STATES_UNDO'], log);
+      const report = await runState(target, state, !process.env['BROKEN_STATES_UNDO'], await begin(log), log);
       isIntact = true;
       if (directory !== '') saveRecording(directory, report.recording);
       hasRecorded = directory !== '';

@@ -1,4 +1,5 @@
 /** What the suite needs of a target, and what it learns about each state. */
+import type { Journals } from './journals/journals.ts';
 import type { RepairReport } from './repair-plan.ts';
 import type { BrokenState } from './states.ts';
 
@@ -11,10 +12,14 @@ export interface Report {
   readonly headlines: readonly string[];
   readonly mistakes: readonly string[];
   readonly repair: RepairReport | null;
+  /** What the nodes had logged before the repair. */
+  readonly journals: Journals;
 }
 
 /** Runs one state after the other on the same cluster. */
 export interface Runner {
   run(state: BrokenState, log: (line: string) => void): Promise<Report>;
+  /** Only breaks the cluster and reads its journals, without an app or a repair. */
+  record(state: BrokenState, log: (line: string) => void): Promise<Journals>;
   close(): Promise<void>;
 }

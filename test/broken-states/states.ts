@@ -3,6 +3,7 @@ import { seeded } from '../../electron/simulator/chance.ts';
 import { changeAddress, cloneNode, replaceFile, workAlone, writeOnBothSides } from './agent/cluster-faults.ts';
 import { damageDatabase, deleteAllDatabases, deleteDatabase, fillDisk, freezePmxcfs } from './agent/store-faults.ts';
 import { pick, shuffle } from './choose.ts';
+import { CHOSEN_FAULTS } from './chosen-faults.ts';
 import { NODES, type NodeName, type TargetType } from './cluster.ts';
 import { breakNetwork, breakService, damageFile, damageKey, damageName, forceQuorum } from './corosync-faults.ts';
 import type { Fault, FaultGenerator } from './fault.ts';
@@ -10,7 +11,7 @@ import { failResource, forkPacemakerNode, pausePacemaker, wipePacemakerNode } fr
 import { damageSharedFile, disarmHa, killGuest, lockOut, separateNode, stealGuest } from './proxmox-faults.ts';
 
 export interface BrokenState {
-  /** `SEED.NUMBER`, from which `generateState` makes it again. */
+  /** `SEED.NUMBER` or the name of a chosen fault, from which `findState` makes it again. */
   readonly id: string;
   readonly faults: readonly Fault[];
   /** The nodes that the app gets as hosts. */
@@ -95,6 +96,17 @@ export function generateState(type: TargetType, seed: number, number: number): B
         ? pick(chance, ['fails', 'fails', 'fails', 'fails', 'disabled', 'disabled', 'works'] as const)
         : null,
   };
+}
+
+export function findState(type: TargetType, id: string): BrokenState {
+  const [, seed, number] = /^(\d+)\.([1-9]\d*)$/.exec(id) ?? [];
+  if (seed !== undefined) return generateState(type, Number(seed), Number(number));
+  const chosen = CHOSEN_FAULTS[type] ?? {};
+  const fault = chosen[id];
+  if (fault !== undefined) return { id, faults: [fault], hosts: NODES, fencing: type === 'pcs' ? 'works' : null };
+  throw new Error(
+    `There is no state "${id}". Use SEED.NUMBER, such as ${['1.17', ...Object.keys(chosen)].join(', or ')}.`,
+  );
 }
 
 export const describeState = ({ faults, fencing, hosts }: BrokenState): string =>

@@ -5,8 +5,10 @@ import { after, before, describe, test } from 'node:test';
 import { messageOf } from '../../agent/core/result.ts';
 import { whyNoHosts } from '../hosts/lab/host-lab.ts';
 import { isAgent, type TargetType } from './cluster.ts';
+import { saveJournals, type Journals } from './journals/journals.ts';
+import { judgeJournals } from './journals/judge.ts';
 import { REPAIR_RESULTS } from './repair-plan.ts';
-import { describeState, generateState, type BrokenState } from './states.ts';
+import { describeState, findState, generateState, type BrokenState } from './states.ts';
 import type { Runner } from './runner.ts';
 
 /** They are fixed, because a new state may find a fault that the commit has not caused. */
@@ -26,12 +28,7 @@ function readNumber(name: string, defaultValue: number): number {
 function selectStates(type: TargetType): BrokenState[] {
   const isSeeded = Boolean(process.env['BROKEN_STATES_SEED'] || process.env['BROKEN_STATES_COUNT']);
   const only = process.env['BROKEN_STATES_ONLY'] || (isSeeded ? '' : DEFAULT_STATES[type]);
-  if (only !== '')
-    return only.split(',').map((id) => {
-      const [, seed, number] = /^(\d+)\.([1-9]\d*)$/.exec(id) ?? [];
-      if (seed === undefined) throw new Error(`BROKEN_STATES_ONLY has "${id}". A state is SEED.NUMBER, such as 1.17.`);
-      return generateState(type, Number(seed), Number(number));
-    });
+  if (only !== '') return only.split(',').map((id) => findState(type, id));
   const seed = readNumber('BROKEN_STATES_SEED', 1);
   const length = readNumber('BROKEN_STATES_COUNT', isAgent(type) ? 20 : 18);
   return Array.from({ length }, (_, index) => generateState(type, seed, index + 1));
@@ -40,10 +37,17 @@ function selectStates(type: TargetType): BrokenState[] {
 export function describeBrokenStates(type: TargetType, open: (directory: string) => Promise<Runner>): void {
   const states = selectStates(type);
   const directory = process.env['BROKEN_STATES_RECORD'] ?? '';
+  const journalDirectory = process.env['BROKEN_STATES_JOURNALS'] ?? '';
   describe(`broken states on ${type}`, { skip: whyNoHosts() }, () => {
     let runner: Runner | undefined;
     const counts = { right: 0, wrong: 0, unsteady: 0, aborted: 0 };
     const repairs: string[] = [];
+    const incidents = { right: 0, honest: 0, wrong: 0 };
+    const judgeIncidents = async (journals: Journals): Promise<readonly string[]> => {
+      const { mistakes, verdict } = await judgeJournals(journals, journals.broken);
+      incidents[verdict] += 1;
+      return mistakes;
+    };
 
     before(async () => {
       runner = await open(directory);
@@ -53,6 +57,8 @@ export function describeBrokenStates(type: TargetType, open: (directory: string)
       console.log(`broken states on ${type}: ${states.length} states, ${summary.join(', ')}`);
       const results = REPAIR_RESULTS.map((result) => `${repairs.filter((found) => found === result).length} ${result}`);
       if (repairs.length > 0) console.log(`repairs on ${type}: ${results.join(', ')}`);
+      const verdicts = Object.entries(incidents).map(([verdict, count]) => `${count} ${verdict}`);
+      console.log(`incidents on ${type}: ${verdicts.join(', ')}`);
       await runner?.close();
     });
 
@@ -75,9 +81,17 @@ export function describeBrokenStates(type: TargetType, open: (directory: string)
           const replay = `${engine}BROKEN_STATES_ONLY=${state.id} node build/runtime.cjs ${relative('.', process.argv[1] ?? '')}`;
           assert.fail([...mistakes, ...steps, `Replay: ${replay}`].join('\n'));
         };
+        if (journalDirectory !== '') {
+          const journals = await runner.record(state, log);
+          saveJournals(journalDirectory, journals);
+          const falseStories = await judgeIncidents(journals);
+          return finish(falseStories.length > 0 ? 'wrong' : 'right', 'the journals are saved', falseStories);
+        }
         const report = await runner.run(state, log).catch(messageOf);
         if (typeof report === 'string') return finish('aborted', 'the test cluster failed', [report]);
-        const { headlines, isSteady, mistakes, problems, repair } = report;
+        const { headlines, isSteady, journals, mistakes, problems, repair } = report;
+        // A busy machine adds faults that the state does not know, so a false story is printed for review, and fails only its replay.
+        for (const story of await judgeIncidents(journals)) console.log(`    incident: ${story}`);
         repairs.push(...(repair === null ? [] : [repair.result]));
         const failures =
           repair === null || repair.details.length === 0 ? [] : [`${repair.result}: ${repair.details.join('; ')}`];

@@ -1,8 +1,17 @@
 /** Faults of our agent's addresses, files and partitions. Pure. */
 import { pick, shuffle } from '../choose.ts';
 import { addressOf, CONF, formatConf, LINKS, NODES, SHARED_CONF, SPARE, type TargetType } from '../cluster.ts';
-import { cutOff, expectOneVote, waitForMembers } from '../corosync-faults.ts';
-import { pickNodes, restartCorosync, stopUnit, waitFor, writeFile, type FaultGenerator } from '../fault.ts';
+import { cutOff, disconnected, expectOneVote, waitForMembers } from '../corosync-faults.ts';
+import {
+  caused,
+  incidental,
+  pickNodes,
+  restartCorosync,
+  stopUnit,
+  waitFor,
+  writeFile,
+  type FaultGenerator,
+} from '../fault.ts';
 import { writeFileSoon } from './ledger.ts';
 import { HOME, PMXCFS } from './store-faults.ts';
 
@@ -24,6 +33,11 @@ export const changeAddress: FaultGenerator = (chance, type) => {
   const script = [String.raw`sed -i 's|\.\([0-9]\)/24|.5\1/24|' ${files}`, 'networkctl reload', ...waits].join('\n');
   return {
     label: `new address on ${links.map(({ nic }) => nic).join(' ')} of ${nodes.join(' ')}${isRestarted ? ', restarted' : ''}`,
+    facts: [
+      disconnected(nodes, 'address'),
+      caused(nodes, 'bad-config'),
+      incidental(isRestarted ? nodes : [], 'restart'),
+    ],
     steps: [{ nodes, script }, ...(isRestarted ? restartCorosync(type, nodes) : [])],
     changesMembership: true,
     recovery: 'reset',
@@ -45,6 +59,7 @@ ${waitFor(`grep -q 'config_version: 11' ${CONF}`, 15)}`;
   ] as const);
   return {
     label: `${node} ${label} while it was stopped`,
+    facts: [caused([node], 'old-config', 'restart')],
     steps: [{ nodes: [node], script: stopNode(type) }, change, { nodes: [node], script: startNode(type) }],
     isFirst: true,
     changesMembership: true,
@@ -62,6 +77,8 @@ export const writeOnBothSides: FaultGenerator = (chance, type) => {
   const write = (side: string): string => `${writeFileSoon(side)}\nwrite_file both-sides`;
   return {
     label: `writes on both sides of a split, with quorum forced on ${node}${isHealed ? ', healed' : ''}`,
+    facts: [disconnected([node], 'firewall')],
+    isSplitBrain: true,
     steps: [
       cutOff(node),
       expectOneVote(type, node),
@@ -91,6 +108,7 @@ export const workAlone: FaultGenerator = (chance, type) => {
   ] as const);
   return {
     label: `forced work on ${node} while the others are off, which ${label}`,
+    facts: [caused(others, 'restart'), incidental(steps.length > 1 ? [node] : [], 'restart')],
     steps: [
       { nodes: others, script: stopNode(type) },
       expectOneVote(type, node),
@@ -122,6 +140,7 @@ export const cloneNode: FaultGenerator = (chance, type) => {
   const boot = [`tar -xPf ${IMAGE}`, `hostname ${node}`, ...(hasAddresses ? takeAddresses : []), startNode(type)];
   return {
     label: `${node} cloned, with ${hasAddresses ? 'its' : 'other'} addresses`,
+    facts: hasAddresses ? [disconnected([node], 'address'), incidental([node], 'packet-loss')] : [],
     steps: [
       { nodes: [node], script: `${archiveNode(IMAGE)}\n${writeFileSoon('after-snapshot')}` },
       { nodes: [SPARE], script: boot.join('\n') },

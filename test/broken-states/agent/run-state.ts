@@ -1,11 +1,13 @@
 /** Runs one state on our agent: resets and breaks the cluster, checks a fresh app against real writes, repairs, and checks the app again. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../../../agent/os/wait.ts';
 import type { AppView } from '../claims.ts';
 import { runFaults, type Log } from '../drive-cluster.ts';
 import { FreshApp } from '../fresh-app.ts';
+import { readJournals, SETTLE_MS as LOGS_SETTLE_MS } from '../journals/journals.ts';
 import type { BrokenState } from '../states.ts';
 import type { Report, Runner } from '../runner.ts';
 import type { Files } from './ledger.ts';
@@ -67,7 +69,9 @@ const findFalseAlarms = ({ clusters }: AppView): string[] => [
 ];
 
 async function runState(target: AgentTarget, state: BrokenState, log: Log): Promise<Report> {
+  const fromMs = Date.now();
   const backup = await resetCluster(target);
+  const period = { fromMs, brokenMs: Date.now() };
   log('reset');
   await runFaults(target, state, log);
   log('broken');
@@ -83,12 +87,14 @@ async function runState(target: AgentTarget, state: BrokenState, log: Log): Prom
     const before = await readNodes(target);
     const isSteady = isDeepStrictEqual(still, before);
     log(`checked: ${mistakes.join('; ')}`);
+    const journals = await readJournals(target, state, period);
     const repair = await repairState(target, state, session, { backup, before }, log);
     log(repair.result);
     const alarms = repair.details.length === 0 ? await watch(session, findFalseAlarms) : [];
     return {
       isSteady,
       repair,
+      journals,
       problems: [...(hasLostFiles ? ['/etc/pve has lost its files'] : []), ...findProblems(before)],
       headlines,
       mistakes: [
@@ -116,6 +122,14 @@ export function createAgentRunner(target: AgentTarget, directory: string): Runne
   };
   return {
     run: (state, log) => runState(target, state, log).finally(() => saveLogs(state)),
+    async record(state, log) {
+      const fromMs = Date.now();
+      await resetCluster(target);
+      const period = { fromMs, brokenMs: Date.now() };
+      await runFaults(target, state, log);
+      await sleep(LOGS_SETTLE_MS);
+      return readJournals(target, state, period);
+    },
     close: () => target.close(),
   };
 }

@@ -1,7 +1,7 @@
 /** Faults of our agent's database, its disk and its process. Pure. */
 import { pick, shuffle } from '../choose.ts';
 import { NODES, type NodeName } from '../cluster.ts';
-import { pickNodes, stopUnit, type Fault, type FaultGenerator } from '../fault.ts';
+import { caused, incidental, pickNodes, stopUnit, type Fault, type FaultGenerator } from '../fault.ts';
 import { ALL_LOST, LEDGER, writeFileSoon } from './ledger.ts';
 
 export const PMXCFS = 'ringmaster-pmxcfs';
@@ -16,6 +16,7 @@ const DELETE = `rm -f ${DATABASE} ${DATABASE}-wal ${DATABASE}-shm`;
 function destroy(label: string, nodes: readonly NodeName[], script: string, isStopped: boolean): Fault {
   return {
     label: `config.db of ${nodes.join(' ')} ${label}${isStopped ? '' : ' while pmxcfs runs'}`,
+    facts: [caused(nodes, 'disk'), incidental(isStopped ? nodes : [], 'restart')],
     steps: [
       { nodes: ['hp1'], script: writeFileSoon('unsaved') },
       ...(isStopped ? [{ nodes, script: stopUnit(PMXCFS) }] : []),
@@ -59,6 +60,7 @@ export const fillDisk: FaultGenerator = (chance) => {
 dd status=none if=/dev/zero of=${HOME}/filler bs=1M count=${DISK_MB} 2>&1 | grep -q 'No space'`;
   return {
     label: `disk full on ${nodes.join(' ')}`,
+    facts: [caused(nodes, 'disk')],
     steps: [
       { nodes, script: fill },
       { nodes: [writer], script: WRITE_BALLAST },
@@ -73,6 +75,8 @@ export const freezePmxcfs: FaultGenerator = (chance) => {
   const nodes = shuffle(chance, NODES).slice(0, pick(chance, [1, 1, 2]));
   return {
     label: `pmxcfs frozen on ${nodes.sort().join(' ')}`,
+    // The watchdog of systemd may kill the frozen process.
+    facts: [caused(nodes, 'stall'), incidental(nodes, 'crash')],
     steps: [{ nodes, script: `systemctl kill --signal=STOP ${PMXCFS}` }],
     changesMembership: true,
     recovery: 'reset',

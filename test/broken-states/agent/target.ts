@@ -5,12 +5,14 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { Host } from '../../hosts/lab/host.ts';
+import type { AgentType } from '../cluster.ts';
 import type { Target } from '../target.ts';
 import { LEDGER, parseLedger, PREFIX, type Files, type Ledger } from './ledger.ts';
 import { parseReading, READ_NODE, type NodeReading } from './oracle.ts';
 import { TREE } from './store-faults.ts';
 
-export interface AgentTarget extends Pick<Target, 'close' | 'lab' | 'reboot' | 'reset'> {
+export interface AgentTarget extends Pick<Target, 'close' | 'lab' | 'origin' | 'reboot' | 'reset'> {
+  readonly type: AgentType;
   readonly nodes: readonly [Host, Host, Host];
   readonly bundleDirectory: string;
 }

@@ -15,6 +15,7 @@ import type { Host } from '../lab/host.ts';
 import { setEnabled } from '../matrix-hosts.ts';
 
 const NODE_ARCHIVE = '/root/intact-node.tar';
+const VERSIONS = `echo agent $(basename $(readlink -f ${HOME}/current)), $(corosync -v 2> /dev/null | head -1) Debian $(cat /etc/debian_version)`;
 const NETWORK_FILES = '/etc/systemd/network';
 
 /** The agent and the repair read the logs, which must not tell of the previous state. */
@@ -79,6 +80,8 @@ export async function openAgentStatesTarget(type: AgentType): Promise<AgentTarge
     await createCluster(type, lab, nodes);
     await prepareSpare(type, hp1, spare);
     return {
+      type,
+      origin: (await hp1.runOnConsole(VERSIONS)).trim(),
       lab,
       nodes,
       bundleDirectory: await presentAgent(),
