@@ -3,7 +3,10 @@ import type { Capabilities, ClusterView, HostView } from '../../electron/host/ap
 import type { Target } from '../routing/route.ts';
 
 export interface GuestPlace extends Pick<ClusterView, 'id' | 'members' | 'name' | 'writability'> {
-  readonly capabilities: Pick<Capabilities, 'editGuests' | 'firewall' | 'listGuestsByNode' | 'realMachines'>;
+  readonly capabilities: Pick<
+    Capabilities,
+    'editGuests' | 'firewall' | 'keepsHaFailures' | 'listGuestsByNode' | 'realMachines'
+  >;
   /** A host has no HA, no migration, and no pages Files and Firewall. */
   readonly isHost?: boolean;
 }
@@ -16,7 +19,13 @@ export const placeOfHost = ({ host, id, simulated }: HostView): GuestPlace => ({
   name: host.name,
   members: [],
   writability: 'writable',
-  capabilities: { editGuests: true, firewall: null, listGuestsByNode: true, realMachines: simulated !== true },
+  capabilities: {
+    editGuests: true,
+    firewall: null,
+    keepsHaFailures: false,
+    listGuestsByNode: true,
+    realMachines: simulated !== true,
+  },
   isHost: true,
 });
 

@@ -34,8 +34,10 @@ const NODE_TONES: Readonly<Record<HaNode['state'], Tone>> = {
 export const nodeTone = ({ isOutside, state }: HaNode): Tone => (isOutside === true ? 'warn' : NODE_TONES[state]);
 
 /** The resource has an error that an administrator can clear. */
-export const hasError = ({ failures, state }: HaResource, { keepsHaFailures }: Capabilities): boolean =>
-  state === 'blocked' || (keepsHaFailures && (state === 'failed' || failures.length > 0));
+export const hasError = (
+  { failures, state }: HaResource,
+  { keepsHaFailures }: Pick<Capabilities, 'keepsHaFailures'>,
+): boolean => state === 'blocked' || (keepsHaFailures && (state === 'failed' || failures.length > 0));
 
 const WAYS: Readonly<Record<string, string>> = {
   choose: 'Select…',

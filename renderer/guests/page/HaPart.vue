@@ -15,7 +15,7 @@ import Part from './Part.vue';
 
 const { capabilities, clusterId, guest } = defineProps<{
   clusterId: string;
-  capabilities: Capabilities;
+  capabilities: Pick<Capabilities, 'keepsHaFailures'>;
   guest: GuestView;
   canChange: boolean;
 }>();
