@@ -8,6 +8,8 @@ import { until } from '../../../agent/os/wait.ts';
 import { LEFT_OUT } from '../../../build/test-run/environment.ts';
 import type { OperationView, ProcedurePlan } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
+import { waitFor } from '../../broken-states/fault.ts';
+import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
 import { appOn } from '../app-on-host.ts';
 import { CRM_JOIN, CrmCluster } from '../crm-cluster.ts';
 import { debianOfRun } from '../lab/base-root.ts';
@@ -209,5 +211,20 @@ crm_attribute --type crm_config --name stonith-action --update off`);
     // The app's own edit of the file raises config_version.
     assert.equal((await readClusterState()).replace(/^config_version: .*\n/m, ''), byApp.removed);
     await assertCrmWorks([hp1, hp2]);
+  });
+
+  test('a rebuilt node cannot join a second time, and Repair brings it back with its identity', async () => {
+    await hp2.runOnConsole(`systemctl stop pacemaker corosync
+rm -f /etc/corosync/{corosync.conf,authkey} /etc/pacemaker/authkey /var/lib/pacemaker/cib/*`);
+    const hostId = app.snapshot().hosts.find(({ host }) => host.address === hp2.address)?.id ?? '';
+    await app.api.reconnect(hostId);
+    const repair = new RepairThroughApp(app, 'sap');
+    await repair.plan(['not-a-member']);
+    const { checks } = await app.api.preflightJoin(id, [hostId]);
+    assert.match(checks.find(({ state }) => state === 'fail')?.detail ?? '', /still listed as a node/);
+    const pid = await hp1.run('pidof corosync');
+    await repair.repair(['not-a-member']);
+    await hp2.run(waitFor("crm_mon -1 | grep 'Online: . hp1 hp2 ' && crm_node --cluster-id | grep -x 2", 120));
+    assert.equal(await hp1.run('pidof corosync'), pid);
   });
 });

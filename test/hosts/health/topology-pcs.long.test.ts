@@ -4,6 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import type { Topology } from '../../../agent/core/health/topology/topology.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
+import { waitFor as waitInShell } from '../../broken-states/fault.ts';
+import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
 import { PcsApp } from '../pcs-membership.ts';
@@ -75,5 +77,24 @@ describe('the topology of a pcs cluster', { skip: whyNoHosts() }, () => {
     await cluster.nodes[lost - 1]?.cutPower();
     await waitFor(() => ![undefined, lost].includes(findNode('app', null)));
     assert.deepEqual([`hp${findNode('app', null)}`], moved.to);
+  });
+
+  it('shows the resources on the last node after Repair has removed two lost nodes, also from the CIB', async () => {
+    const last = cluster.nodes[(findNode('app', null) ?? 0) - 1] ?? assert.fail();
+    const lost = cluster.nodes.filter((host) => host !== last);
+    await cluster.power.waitForBoots();
+    await last.runOnConsole(waitInShell('crm_resource --wait --timeout 5', 120));
+    cluster.power.isEnabled = false;
+    await Promise.all(lost.map((host) => host.cutPower()));
+    await last.runOnConsole(
+      waitInShell('crm_mon -1 | grep "WITHOUT quorum" && ! ls /run/Dummy-* && ! ls /run/Stateful-*', 120),
+    );
+    const { steps } = await new RepairThroughApp(ours.app, 'web').repair(['no-majority'], {
+      missingNodes: 'permanent',
+    });
+    assert.match(steps.map(({ title }) => title).join(), /Stop Pacemaker,Remove hp. and hp. from the CIB/);
+    await waitFor(() => findNode('app', null) === last.number);
+    assert.match(await last.run('crm_resource --locate --resource app'), new RegExp(`running on: ${last.name}`));
+    assert.deepEqual((await last.run('pcs status nodes')).match(/hp\d/g), [last.name]);
   });
 });
