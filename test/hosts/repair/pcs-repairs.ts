@@ -66,7 +66,8 @@ export function testPcsRepairs(getRig: () => CorosyncRig): void {
     const rig = getRig();
     const { first, last, nodes, repair } = rig;
     await stopAll(nodes);
-    await runOn(nodes, `rm ${CONF}; : > /etc/corosync/authkey`);
+    // Earlier proofs have left a corosync.conf.bak, which Repair would prefer to the CIB.
+    await runOn(nodes, `rm -f ${CONF} ${CONF}.bak; : > /etc/corosync/authkey`);
     await last.runOnConsole(ADD_STRAY);
     await runOn(nodes.slice(0, 2), `${IN_FILE} crm_attribute --name migration-limit --update 7 && ${setEpoch(900)}`);
     const { confirmations, warnings } = await repair.repair(['invalid-file', 'authkey'], { keepDataOf: 'hp3' });
