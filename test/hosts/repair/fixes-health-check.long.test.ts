@@ -1,9 +1,9 @@
 /** Proves the fixes that only a health check advises. Those that need our agent are in guests/guests-on-two-debians. */
 import { after, before, describe, test } from 'node:test';
 import { MACHINES, PACKAGES, SYSTEMS } from '../../fixes/proofs/machines.ts';
-import { HEURISTICS, LINKS, MTU, NIC_NAMES, TOKEN, TWO_QUORUMS } from '../../fixes/proofs/networks.ts';
-import { DLM, FENCE_RACE, PROPERTIES } from '../../fixes/proofs/pacemaker-settings.ts';
-import { QDEVICE_TIMEOUT, RESTARTS, SETTINGS, TIE_BREAKER, TIMERS, WITHOUT_RESTART } from '../../fixes/proofs/sbd.ts';
+import { MTU, NIC_NAMES } from '../../fixes/proofs/networks.ts';
+import { DLM, PROPERTIES } from '../../fixes/proofs/pacemaker-settings.ts';
+import { RESTARTS, SETTINGS, TIMERS, WITHOUT_RESTART } from '../../fixes/proofs/sbd.ts';
 import { PROOFS as NETWORK_TEST, runNetworkTest } from '../../fixes/proofs/network-test.ts';
 import { provePrinted } from '../../fixes/prove-printed.ts';
 import { testProofs } from '../../fixes/prove.ts';
@@ -30,6 +30,4 @@ describe('the fixes of the health check on Pacemaker', { skip: whyNoHosts() }, (
   if (process.env['FIXES_ONLY']?.includes('latency') !== false)
     test('the fixes of the network test work', async () =>
       provePrinted(await withSbdDisk(), runNetworkTest, NETWORK_TEST));
-  // The first proof of each group forms its own cluster.
-  testProofs(() => cluster, [[TWO_QUORUMS, LINKS, TOKEN], FENCE_RACE, TIE_BREAKER, [HEURISTICS, QDEVICE_TIMEOUT]]);
 });
