@@ -58,7 +58,7 @@ export const CORE: readonly string[] = [
   'unit/updates/updates',
 ].map((name) => `test/${name}.long.test.ts`);
 
-/** Its cases on real nodes are generated. All of them take most of an hour, and a landing runs a few. */
+/** Its cases on real nodes are generated. A landing runs a share of them. */
 export const GENERATED = 'test/node/guests/gate/guest-meetings.long.test.ts';
 
 /** Scripts may still pass these names to `--room`. Each stands for several areas. */

@@ -1,10 +1,13 @@
 /**
  * Holds each long operation on a guest midway, with and without HA, and meets it with each move, a stop, a deletion and the death of its
  * node. Afterwards the guest runs once or was meant to stop, no lock is left, its data is whole, and every exit code was true.
- * A landing runs a few of the cases. To run some by hand: MEETINGS='HA: backup .* standby' npm run test:long -- guest-meetings
+ * A run has each meeting with one operation, which the commit chooses. MEETINGS=. runs all combinations, and a pattern some of them:
+ * MEETINGS='HA: backup .* standby' npm run test:long -- guest-meetings
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { COMMIT } from '../../../../build/test-run/environment.ts';
+import { lotOf } from '../../../../build/test-run/turns.ts';
 import { inTurn } from '../../../turns.ts';
 import { whyNoFencedLab } from '../../fenced-nodes.ts';
 import { CLONE, GUEST, HeldNodes, MARK, NODES, OUTPUTS } from '../../held-nodes.ts';
@@ -175,23 +178,28 @@ async function play(lab: HeldNodes, hasHa: boolean, operation: Operation, meetin
   return story;
 }
 
-const all = [false, true].flatMap((hasHa) =>
-  Object.entries(MEETINGS).flatMap(([meets, meeting]) =>
-    Object.entries(OPERATIONS).map(([name, operation]) => ({
+const operations = Object.entries(OPERATIONS);
+const rows = [false, true].flatMap((hasHa) =>
+  Object.entries(MEETINGS).map(([meets, meeting]) =>
+    operations.map(([name, operation]) => ({
       name: `${hasHa ? 'HA' : 'plain'}: ${name} meets ${meets}`,
       play: (lab: HeldNodes) => play(lab, hasHa, operation, meeting),
     })),
   ),
 );
-const wanted = new RegExp(process.env['MEETINGS'] ?? '');
-/** It has no factor in common with the numbers of operations and meetings, so that a share has several of each. */
-const SHARES = 27;
+const pattern = process.env['MEETINGS'];
+const lot = lotOf(process.env[COMMIT] ?? '', 'operations');
+/** The operations take turns from row to row, so every run has each of them with and without HA. */
+const cases =
+  pattern === undefined
+    ? rows.flatMap((row, index) => row[(lot + index) % operations.length] ?? [])
+    : rows.flat().filter(({ name }) => new RegExp(pattern).test(name));
+const SHARES = 6;
 
 void describe('a long operation on a guest', { skip: whyNoFencedLab }, () => {
   const lab = new HeldNodes();
   before(() => lab.build());
   after(() => lab.remove());
-  const cases = all.filter(({ name }) => wanted.test(name));
   for (const one of inTurn('cases', cases, 0, SHARES))
     void test(one.name, async (context) => context.diagnostic(await one.play(lab)));
 });
