@@ -230,6 +230,17 @@ test('"Check again" under printed commands says that the check still fails, or t
   await inAllLooks(view, 'fix-fixed');
 });
 
+test('a finding opens its entry in the manual', async () => {
+  await load(withFindings(failedGuest));
+  await at('finding-guest-failed').getByTestId('finding-manual').click();
+  const heading = at('manual').getByRole('heading', { name: 'guest-failed', exact: true });
+  await heading.waitFor();
+  const top = (await heading.boundingBox())?.y ?? -1;
+  assert.ok(top > 0 && top < 200, `the heading is at ${top}`);
+  await inAllLooks(view, 'finding-manual');
+  await at('help').getByRole('button', { name: 'Close help' }).click();
+});
+
 test('Repair has the steps of a finding, prints manual ones, and never calls a node in order that it has not read', async () => {
   const { planRepair } = served.api;
   const healthy = new SimulatedCluster('proxmox', 3);
