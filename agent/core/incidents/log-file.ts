@@ -108,12 +108,8 @@ function withLessNoise(entries: readonly Entry[]): Entry[] | null {
   return entries.filter((entry) => entry.sign.kind !== kind || !isSpare(entry) || (seen += 1) > count / 2);
 }
 
-/**
- * `corosync -t` checks a file, and logs only this line. A daemon that stops has logged others under its process id before, unless
- * somebody has cut the log there.
- */
-const isFileCheck = ({ message }: LogLine, mayBeCut: boolean): boolean =>
-  !mayBeCut && message.includes('Cluster Engine exiting normally');
+/** `corosync -t` checks a file, and logs only this line. A daemon that stops has logged others under its process id before. */
+const isFileCheck = ({ message }: LogLine): boolean => message.includes('Cluster Engine exiting normally');
 
 export class LogFile {
   /** Its stem names the node where the lines name no host. */
@@ -224,7 +220,7 @@ export class LogFile {
       track.programs.add(name);
     track.lastProgram = name;
     if (program === 'corosync' && pid !== track.corosyncPid) {
-      if (isFileCheck(line, track.lines === 1 && !this.isRead)) return;
+      if (isFileCheck(line)) return;
       track.corosyncPid = pid;
     }
     if (meaning !== null) this.#take(track, line, meaning);

@@ -45,6 +45,8 @@ function factsOf({ faults, fencing }: BrokenState): Fact[] {
 function isTrue({ causes, nodes }: Fact, cause: IncidentCause, incident: Incident): boolean {
   const named = incident.nodes.map((name) => name.replace(/^node /, 'hp'));
   const isStruck = (name: string): boolean => nodes.some((node) => node === name);
+  // Such an incident names the node that has received the packets, and blames a sender that it does not know.
+  if (incident.summary.includes('their sender has a different key')) return causes.includes(cause);
   return causes.includes(cause) && (OF_ONE_NODE.includes(cause) ? named.every(isStruck) : named.some(isStruck));
 }
 
@@ -109,7 +111,7 @@ export async function judgeJournals(journals: Journals, texts: Texts): Promise<J
   const mistakes = incidents.flatMap((incident) =>
     [
       ...findFalseCauses(state, incident),
-      ...findFalseClaims(state, journals, { ...journals.broken, ...texts }, incident),
+      ...findFalseClaims(state, journals, journals.healed ?? journals.broken, incident),
     ].map((claim) => `"${claim}" is not true: ${incident.summary}`),
   );
   const isRight = incidents.some((incident) => namesFault(state, incident));

@@ -8,6 +8,9 @@ import { describeState, findState } from '../../broken-states/states.ts';
 
 const FIXTURES = join(import.meta.dirname, '../../fixtures/broken-states');
 
+/** People often post the lines of one program only. */
+const PROGRAMS = [/ corosync\[/, / pmxcfs\[/, / pacemaker\S*\[/, /\[KNET/, /\[(?:TOTEM|QUORUM)/];
+
 /** So many answers must be right. Without these numbers, "no known cause" for every state would pass. */
 const LEAST_RIGHT = [
   ['pcs', 11, 14],
@@ -23,6 +26,16 @@ for (const [type, ofAll, ofOne] of LEAST_RIGHT) {
 
   test(`${type}: the recorded states are those that the generator makes`, () => {
     for (const { description, id } of recorded) assert.equal(describeState(findState(type, id)), description);
+  });
+
+  test(`${type}: the lines of one program tell no false story`, async () => {
+    for (const journals of recorded)
+      for (const program of PROGRAMS)
+        for (const [node, text] of Object.entries(journals.healed ?? journals.broken)) {
+          const lines = text.split('\n').filter((line) => program.test(line));
+          const { mistakes } = await judgeJournals(journals, { [node]: `${lines.join('\n')}\n` });
+          assert.deepEqual(mistakes, [], `${journals.id} on ${node}, ${program}`);
+        }
   });
 
   for (const [source, leastRight, select] of [

@@ -235,8 +235,11 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
     const nodes = alone.length > 0 ? alone : common;
     const beginMs = run[0]?.beginMs ?? 0;
     const endMs = lastEnd(run) < timeline.endMs - 70_000 ? lastEnd(run) : joinedMs(rings, nodes[0] ?? '', lastEnd(run));
-    // Without a sender, the lines show only who has received the packets.
-    if (run.every(({ pair }) => pair.length === 1) && alone.length === 0) {
+    // Without the sender's name, the lines show only who has received the packets. Two addresses may belong to one sender.
+    const isOfReceivers =
+      nodes.every((node) => timeline.logs.has(node)) &&
+      run.every(({ pair }) => !timeline.roster.names.includes(pair[1] ?? ''));
+    if (isOfReceivers && alone.length === 0) {
       const reason = {
         ...reasons.wrongKey(lines),
         text: 'their sender has a different key or cipher',

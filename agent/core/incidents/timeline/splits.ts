@@ -137,11 +137,16 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
         (members !== null && before.includes(name) === sign.isMember)
       )
         continue;
+      // Pacemaker logs one line for each node that a split has taken away.
+      const lost = timeline.find('peer', node, entry.timeMs, entry.timeMs + 500).filter((line) => !line.sign.isMember);
+      const left = sign.isMember
+        ? []
+        : distinct(named(lost.map((line) => line.sign.name))).filter((one) => one !== node);
       see(
         entry,
         null,
-        [...before.filter((one) => one !== name), ...(sign.isMember ? [name] : [])],
-        sign.isMember ? [] : [name],
+        [...before.filter((one) => one !== name && !left.includes(one)), ...(sign.isMember ? [name] : [])],
+        left,
         false,
       );
     } else if (kind === 'left' && sign.silentMs !== undefined) told.push(...named(sign.peers));

@@ -23,7 +23,7 @@ const ROUTINE = anyOf(
   /^systemd: \S+ (?:Deactivated|Succeeded|Consumed)|^systemd-logind: (?:Removed session|Session \S+ logged out)/,
   /^sshd\S*: (?:.*\[preauth\]|(?:Received d|D)isconnect|Connection (?:closed|reset)|.*[Ii]nvalid user|Failed password|error: kex_)/,
   /^sshd\S*: pam_unix\(sshd:auth\)|^sshd\(pam_unix\)/,
-  /^(?:pacemaker\S*|crmd|pengine|cib|lrmd|attrd|stonith\S*|sbd): (?:\w+: +)?(?:info|debug|notice: .*[Tt]ransition)/,
+  /^(?:pacemaker\S*|crmd|pengine|cib|lrmd|attrd|stonith\S*|sbd): (?:\w+: +)?(?:info|debug|notice: (?:.*[Tt]ransition|Result of probe|Result of .*: (?:ok|OK)\b|Requesting local|Initiating \w+ operation))/,
   /^\S+ (?:engine|pmxcfs|supervisor|cluster): (?:info|notice): /,
   /^\S+ \S+\.service: Referenced but unset environment variable/,
   /^ringmaster: (?:The new \w+ was confirmed|Requested that HA is armed)/,
