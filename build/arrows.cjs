@@ -44,7 +44,7 @@ const hostFloors = [
 /** The folders of the page. Each may import those after it, and none beside it. */
 const pageFloors = [
   'shell',
-  'palette',
+  'intake|palette',
   'node',
   'topology',
   'overview|repair|rolling|timeline|upgrade',

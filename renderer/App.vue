@@ -35,7 +35,7 @@ import StateBanner from './shell/StateBanner.vue';
 import StartScreen from './shell/StartScreen.vue';
 import { useFleet } from './stores/fleet.ts';
 import { useTheme } from './stores/theme.ts';
-import LogDrop from './timeline/LogDrop.vue';
+import FileIntake from './intake/FileIntake.vue';
 import TimelineScreen from './timeline/TimelineScreen.vue';
 import TopologyScreen from './topology/TopologyScreen.vue';
 import Toasts from './ui/Toasts.vue';
@@ -133,7 +133,7 @@ const isOld = computed(
       <AppDialogs />
       <FileDialogs />
       <Overlays />
-      <LogDrop />
+      <FileIntake />
     </div>
     <Toasts />
   </TooltipProvider>

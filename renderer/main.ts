@@ -11,8 +11,10 @@ import './design/base.css';
 import './design/classes.css';
 import { isHidden } from './design/environment.ts';
 import { useDrafts } from './drafts/store.ts';
+import { openInput } from './intake/open-input.ts';
 import { route } from './routing/route.ts';
 import { useEventLog } from './stores/event-log.ts';
+import { setOpener } from './stores/intake.ts';
 import { tellTreeChanged, useFleet } from './stores/fleet.ts';
 
 /** Feeds the stores from the back end, which it calls once `mayCall` has resolved. Call once, after Pinia is installed. */
@@ -32,6 +34,7 @@ function startStores(mayCall: Promise<unknown>): void {
     () => drafts.hasConfEdit,
     (has) => has && void import('./configuration/store.ts').then(({ useConfEditor }) => useConfEditor()),
   );
+  setOpener(openInput);
   startFileCommands();
   keepConnected(
     {

@@ -3,12 +3,12 @@ import { Download, FolderOpen } from '@lucide/vue';
 import { ref } from 'vue';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
+import { chooseFiles, pasting } from '../stores/intake.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import CopyButton from '../ui/CopyButton.vue';
 import Dialog from '../ui/Dialog.vue';
 import { saveFile } from '../ui/save-file.ts';
-import { chooseCaptureFiles, isOpening } from './captures.ts';
 import SampleButtons from './SampleButtons.vue';
 
 /** Explains how to review a cluster without giving the app access to it. */
@@ -22,6 +22,11 @@ const { error, run } = useCall();
 void run(async () => void (script.value = await backend.captureScript()));
 
 const save = (): void => saveFile(FILE_NAME, new Blob([script.value ?? ''], { type: 'text/x-shellscript' }));
+
+function paste(): void {
+  emit('close');
+  pasting.value = { wanted: 'capture' };
+}
 </script>
 
 <template>
@@ -50,15 +55,18 @@ const save = (): void => saveFile(FILE_NAME, new Blob([script.value ?? ''], { ty
       </li>
       <li>Drop the files on this window. They stay on this computer.</li>
     </ol>
+    <p class="muted">
+      A pvereport, an sos report, a crm report and the output of <code>pvecm status</code> also open, but show less.
+    </p>
     <template #actions>
       <SampleButtons />
       <span class="fills"></span>
+      <Button @click="paste()">Paste…</Button>
       <Button
         variant="primary"
         :icon="FolderOpen"
-        :busy="isOpening"
         data-testid="open-capture"
-        @click="chooseCaptureFiles()"
+        @click="chooseFiles({ wanted: 'capture' })"
       >
         Open files…
       </Button>

@@ -1,8 +1,7 @@
 /** Opens and saves captures. */
 import { Camera } from '@lucide/vue';
 import { ref } from 'vue';
-import { CAPTURE_TOO_LARGE, looksLikeCapture, MAX_CAPTURE_BYTES } from '../../agent/core/intake/capture-format.ts';
-import { decodeText } from '../../agent/core/text-encoding.ts';
+import type { NamedText } from '../../agent/core/intake/reports.ts';
 import type { CaptureFile, ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { base64Of } from '../connection/decode.ts';
@@ -16,7 +15,6 @@ import { afterDiscarding } from '../stores/unsaved-dialog.ts';
 
 /** A message to the back end has at most 4 MiB. */
 const MAX_SENT_LENGTH = 4_000_000;
-const HEADER_WITHIN_BYTES = 8192;
 
 export const SAMPLES = {
   proxmox: { text: 'Proxmox VE', load: () => import('./samples/proxmox.capture?raw') },
@@ -25,46 +23,33 @@ export const SAMPLES = {
 
 export const isOpening = ref(false);
 
-export const isCapture = async (file: File): Promise<boolean> =>
-  looksLikeCapture(
-    await file
-      .slice(0, HEADER_WITHIN_BYTES)
-      .arrayBuffer()
-      .then((start) => decodeText(new Uint8Array(start)))
-      .catch(() => ''),
-  );
-
-async function compress(file: File): Promise<CaptureFile & { readonly gzip: string }> {
-  const packed = await new Response(file.stream().pipeThrough(new CompressionStream('gzip'))).arrayBuffer();
-  return { name: file.name, gzip: base64Of(new Uint8Array(packed)) };
+async function compress({ name, text }: NamedText): Promise<CaptureFile & { readonly gzip: string }> {
+  const packed = await new Response(new Blob([text]).stream().pipeThrough(new CompressionStream('gzip'))).arrayBuffer();
+  return { name, gzip: base64Of(new Uint8Array(packed)) };
 }
 
-async function open(listFiles: () => Promise<readonly File[]>): Promise<void> {
-  isOpening.value = true;
-  await useToasts().attempt('Could not open the capture', async () => {
-    const files = await listFiles();
-    if (files.reduce((sum, { size }) => sum + size, 0) > MAX_CAPTURE_BYTES) throw new Error(CAPTURE_TOO_LARGE);
-    const packed = await Promise.all(files.map(compress));
-    if (packed.reduce((sum, { gzip }) => sum + gzip.length, 0) > MAX_SENT_LENGTH)
-      throw new Error('The files are too large to open at once. Open them one after the other.');
-    const { clusterId } = await backend.openCapture(packed);
-    afterDiscarding(() => {
-      useDialogs().close();
-      goTo({ screen: 'topology', rest: '', cluster: clusterId });
-    });
+/** Resolves to the id of the cluster. `addTo`: the id of a partial capture. Rejects with an Error for the user. */
+export async function sendCapture(texts: readonly NamedText[], addTo?: string): Promise<string> {
+  const packed = await Promise.all(texts.map(compress));
+  if (packed.reduce((sum, { gzip }) => sum + gzip.length, 0) > MAX_SENT_LENGTH)
+    throw new Error('The files are too large to open at once. Open them one after the other.');
+  const opening = addTo === undefined ? backend.openCapture(packed) : backend.openCapture(packed, addTo);
+  return (await opening).clusterId;
+}
+
+export function showCapture(clusterId: string): void {
+  afterDiscarding(() => {
+    useDialogs().close();
+    goTo({ screen: 'topology', rest: '', cluster: clusterId });
   });
-  isOpening.value = false;
 }
 
-export const openCaptureFiles = (files: readonly File[]): Promise<void> => open(async () => files);
-
-export const openSample = (name: keyof typeof SAMPLES): Promise<void> =>
-  open(async () => [new File([(await SAMPLES[name].load()).default], `${name}.capture`)]);
-
-export function chooseCaptureFiles(): void {
-  const input = Object.assign(document.createElement('input'), { type: 'file', multiple: true });
-  input.addEventListener('change', () => void openCaptureFiles([...(input.files ?? [])]));
-  input.click();
+export async function openSample(name: keyof typeof SAMPLES): Promise<void> {
+  isOpening.value = true;
+  await useToasts().attempt('Could not open the capture', async () =>
+    showCapture(await sendCapture([{ name: `${name}.capture`, text: (await SAMPLES[name].load()).default }])),
+  );
+  isOpening.value = false;
 }
 
 async function saveCapture({ id, name }: ClusterView): Promise<void> {

@@ -4,8 +4,6 @@ import { route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ClusterConf from './ClusterConf.vue';
 import DocumentTabs from './document/DocumentTabs.vue';
-import { claimDropped } from './document/file-access.ts';
-import DropArea from './DropArea.vue';
 import { LOCAL_FILE, useLocalConf } from './local-file.ts';
 import LocalConf from './LocalConf.vue';
 
@@ -24,10 +22,7 @@ const documentId = computed(() => local.document?.id ?? '');
 </script>
 
 <template>
-  <DropArea
-    hint="Drop to open this file in a tab. It stays on this computer."
-    @take="(file, transfer) => local.open(claimDropped(file, transfer))"
-  >
+  <div class="screen stack-0">
     <DocumentTabs />
     <div class="shown stack-0">
       <KeepAlive :max="KEPT_EDITORS">
@@ -35,10 +30,15 @@ const documentId = computed(() => local.document?.id ?? '');
         <ClusterConf v-else :cluster="fleet.cluster" />
       </KeepAlive>
     </div>
-  </DropArea>
+  </div>
 </template>
 
 <style scoped>
+.screen {
+  position: relative;
+  height: 100%;
+}
+
 .shown {
   flex: 1;
   min-height: 0;

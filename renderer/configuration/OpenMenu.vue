@@ -4,6 +4,7 @@ import { useTemplateRef } from 'vue';
 import { TEMPLATES } from '../../agent/core/conf/index.ts';
 import { isDesktop } from '../connection/local-files.ts';
 import { goTo } from '../routing/route.ts';
+import { handIn } from '../stores/intake.ts';
 import Button from '../ui/Button.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import { keyCaps } from '../ui/shortcuts.ts';
@@ -82,7 +83,7 @@ async function chosen({ target: input }: Event): Promise<void> {
   input.value = '';
   if (file === undefined) return;
   if (isCluster) emit('importFile', file);
-  else await local.open(file);
+  else await handIn({ kind: 'files', files: [file] }, { wanted: 'conf' });
 }
 </script>
 

@@ -7,6 +7,7 @@ import { draftKey } from '../drafts/drafts.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { goTo, route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { handIn } from '../stores/intake.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { isBrowserHandle, recentInBrowser, requestBrowserAccess } from './document/browser-files.ts';
 import { isModified, type LocalDocument } from './document/document-state.ts';
@@ -25,9 +26,6 @@ const ACTIVE_KEY = 'ringmaster.active-document';
 /** The desktop window serves local files by itself, so their editor does not wait for the back end. */
 export const isFileInWindow = (): boolean =>
   isDesktop && route.value.screen === 'configuration' && route.value.rest === LOCAL_FILE;
-
-/** Tells a corosync.conf from a log, and from other text. A log that quotes the file has a time before each line. */
-export const looksLikeConf = (text: string): boolean => /^[^\S\n]*(totem|nodelist)[^\S\n]*\{/m.test(text);
 
 export const useLocalConf = defineStore('local-conf', () => {
   const drafts = useDrafts();
@@ -107,7 +105,7 @@ export const useLocalConf = defineStore('local-conf', () => {
   // A successful save ends the message about a failed one.
   watch(isUnsaved, (unsaved) => unsaved || toasts.withdraw(TOAST));
 
-  /** Opens a file from a dialog, a drop or the list of recent files. */
+  /** Opens a dropped or chosen corosync.conf, or one of the recent files. */
   const open = (choice: LocalFile | File | Promise<LocalFile | File | null>): Promise<boolean> =>
     toasts.attempt('Could not open the file', async () => {
       const file = await choice;
@@ -144,6 +142,11 @@ export const useLocalConf = defineStore('local-conf', () => {
     setRecent: (files: readonly LocalFile[]): void => void (recentInShell.value = files),
     ask,
     open,
-    chooseAndOpen: (): Promise<boolean> => open(chooseToOpen(current.value?.file?.handle ?? null)),
+    chooseAndOpen: (): Promise<boolean> =>
+      toasts.attempt('Could not open the file', async () => {
+        const file = await chooseToOpen(current.value?.file?.handle ?? null);
+        if (file instanceof File) await handIn({ kind: 'files', files: [file] }, { wanted: 'conf' });
+        else if (file !== null) await handIn({ kind: 'local', files: [file], ifMissing: 'fail' });
+      }),
   };
 });

@@ -18,7 +18,7 @@ import { hasLogin, logOut } from '../connection/transport.ts';
 import { demoEntries } from '../demo/demo-menu.ts';
 import { copyAddress } from '../ui/copy-address.ts';
 import { useDialogs } from '../stores/dialogs.ts';
-import { chooseLogs, isPasting } from '../timeline/dropped-logs.ts';
+import { chooseFiles, pasting } from '../stores/intake.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { showAbout, showShortcuts, toggleHelp } from '../routing/overlays.ts';
 import { useTheme } from '../stores/theme.ts';
@@ -54,9 +54,15 @@ export const appEntries = (): MenuEntry[] => [
     icon: Camera,
     run: () => useDialogs().open({ kind: 'capture' }),
   },
+  {
+    kind: 'item',
+    text: 'Review pasted status output…',
+    icon: ClipboardPaste,
+    run: () => (pasting.value = { wanted: 'capture' }),
+  },
   ...demoEntries(),
-  { kind: 'item', text: 'Analyze log files…', icon: FileUp, run: () => chooseLogs(false) },
-  { kind: 'item', text: 'Analyze pasted log…', icon: ClipboardPaste, run: () => (isPasting.value = true) },
+  { kind: 'item', text: 'Analyze log files…', icon: FileUp, run: () => chooseFiles({ wanted: 'logs' }) },
+  { kind: 'item', text: 'Analyze pasted log…', icon: ClipboardPaste, run: () => (pasting.value = { wanted: 'logs' }) },
   { kind: 'item', text: 'Copy link to this page', icon: Link, run: () => copyAddress() },
   { kind: 'item', text: 'Keyboard shortcuts', icon: Keyboard, note: '?', run: showShortcuts },
   { kind: 'item', text: 'Help for this page', icon: CircleQuestionMark, note: 'F1', run: toggleHelp },

@@ -1,20 +1,23 @@
 <script setup lang="ts">
-import { Camera } from '@lucide/vue';
-import { computed, onScopeDispose, ref } from 'vue';
+import { Camera, ClipboardPaste, FileText } from '@lucide/vue';
+import { computed, ref } from 'vue';
 import { listed } from '../../agent/core/conf/named-node.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { captureOf } from '../routing/address.ts';
+import { goTo, route } from '../routing/route.ts';
+import { chooseFiles, pasting } from '../stores/intake.ts';
+import { dropped } from '../timeline/dropped-logs.ts';
 import { useDialogs } from '../stores/dialogs.ts';
+import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import { saveFile } from '../ui/save-file.ts';
 import { duration, moment } from '../words/time.ts';
-import { chooseCaptureFiles, openCaptureFiles } from '../captures/captures.ts';
 
-/** Marks the shown cluster as a capture. It also takes the `.capture` files that are dropped on any screen or dialog. */
+/** Marks the shown cluster as a capture. */
 const fleet = useFleet();
 const toasts = useToasts();
 
@@ -24,7 +27,16 @@ const SAME_TIME_MS = 120_000;
 const missing = computed(
   () => fleet.cluster?.members.flatMap(({ hostId, name }) => (hostId === null ? name : [])) ?? [],
 );
+const partial = computed(() => fleet.capture?.partial);
 const remarks = computed(() => {
+  if (partial.value !== undefined) {
+    const { date, hasConf, notes, sources } = partial.value;
+    return [
+      `From ${listed(sources)}${date === null ? '' : ` of ${date}`}${hasConf ? '' : ', without corosync.conf'}.`,
+      'What it lacks is unknown, and it offers no repair.',
+      ...notes,
+    ].join(' ');
+  }
   const spreadMs = fleet.capture === null ? 0 : fleet.capture.lastMs - fleet.capture.firstMs;
   return [
     'Not live, and nothing can be changed.',
@@ -50,23 +62,17 @@ function saveEdits(): void {
   for (const { text } of edits.value) saveFile('corosync.conf', new Blob([text]));
 }
 
-function drop(event: DragEvent): void {
-  const files = [...(event.dataTransfer?.files ?? [])];
-  if (!files.some(({ name }) => name.endsWith('.capture')) && !isAwaited()) return;
-  event.preventDefault();
-  event.stopPropagation();
-  // The other drop targets hide their hints at this event.
-  event.target?.dispatchEvent(new DragEvent('dragleave', { bubbles: true }));
-  void openCaptureFiles(files);
-}
-
-const isAwaited = (): boolean => useDialogs().current?.kind === 'capture';
-
-const listening = new AbortController();
-const options = { signal: listening.signal, capture: true };
-window.addEventListener('dragover', (event) => isAwaited() && event.preventDefault(), options);
-window.addEventListener('drop', drop, options);
-onScopeDispose(() => listening.abort());
+const listAdditions = (addTo: string): MenuEntry[] => [
+  { kind: 'item', text: 'Files…', icon: FileText, run: () => chooseFiles({ wanted: 'capture', addTo }) },
+  {
+    kind: 'item',
+    text: 'Pasted text…',
+    icon: ClipboardPaste,
+    run: () => (pasting.value = { wanted: 'capture', addTo }),
+  },
+  { kind: 'item', text: 'Get the capture script…', icon: Camera, run: () => useDialogs().open({ kind: 'capture' }) },
+];
+const hasLogs = computed(() => dropped.value?.captureId === fleet.capture?.id && route.value.rest !== 'files');
 </script>
 
 <template>
@@ -79,11 +85,15 @@ onScopeDispose(() => listening.abort());
   >
     <Camera class="icon icon-14" aria-hidden="true" />
     <p class="fills">
-      <strong>Capture of {{ moment(fleet.capture.lastMs) }}.</strong>{{ ' ' }}
+      <strong>{{ partial ? 'Partial capture.' : `Capture of ${moment(fleet.capture.lastMs)}.` }}</strong>{{ ' ' }}
       <span v-if="fleet.capture.alteration !== null">{{ fleet.capture.alteration }}</span>
       <span v-else class="muted">{{ remarks }}</span>
     </p>
-    <Button v-if="missing.length > 0" size="s" @click="chooseCaptureFiles()">Add files…</Button>
+    <Button v-if="hasLogs" size="s" @click="goTo({ screen: 'timeline', rest: 'files' })">Show its logs</Button>
+    <Menu v-if="partial" :entries="() => listAdditions(fleet.capture?.id ?? '')">
+      <Button size="s" data-testid="add-to-capture">Add…</Button>
+    </Menu>
+    <Button v-else-if="missing.length > 0" size="s" @click="chooseFiles({ wanted: 'capture' })">Add files…</Button>
     <Button size="s" data-testid="close-capture" @click="edits.length > 0 ? (isAsking = true) : close(fleet.capture.id)"
       >Close capture</Button
     >

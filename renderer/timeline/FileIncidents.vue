@@ -1,17 +1,17 @@
 <script setup lang="ts">
-import { CircleAlert, FileText, FileUp, X } from '@lucide/vue';
+import { FileText, FileUp, X } from '@lucide/vue';
 import { goTo } from '../routing/route.ts';
+import { chooseFiles } from '../stores/intake.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
-import Loading from '../ui/Loading.vue';
-import { chooseLogs, closeLogs, dropped } from './dropped-logs.ts';
+import { dropped } from './dropped-logs.ts';
 import IncidentList from './IncidentList.vue';
 
 /** The incidents of saved logs. */
 const MOST_NAMES = 4;
 
 function close(): void {
-  closeLogs();
+  dropped.value = null;
   goTo({ screen: 'timeline', rest: '' });
 }
 
@@ -24,7 +24,7 @@ const HOW_TO_SAVE_LOGS =
 <template>
   <EmptyState v-if="dropped === null" :icon="FileUp" title="No files are open">
     {{ HOW_TO_SAVE_LOGS }}
-    <template #action><Button @click="chooseLogs(false)">Log files or support bundle…</Button></template>
+    <template #action><Button @click="chooseFiles({ wanted: 'logs' })">Log files or support bundle…</Button></template>
   </EmptyState>
   <div v-else class="stack-0 full-height">
     <p class="source row-2" data-testid="from-files">
@@ -36,18 +36,7 @@ const HOW_TO_SAVE_LOGS =
       <Button size="s" :icon="X" @click="close()">Close files</Button>
     </p>
     <div class="fills-down">
-      <Loading v-if="dropped.progress.kind === 'reading'" :text="`Reading the files: ${dropped.progress.percent} %`" />
-      <EmptyState
-        v-else-if="dropped.progress.kind === 'failed'"
-        :icon="CircleAlert"
-        tone="bad"
-        title="Could not analyze the files"
-      >
-        <p class="breaks">{{ dropped.progress.message }}</p>
-        <p>{{ HOW_TO_SAVE_LOGS }}</p>
-        <template #action><Button @click="chooseLogs(false)">Log files or support bundle…</Button></template>
-      </EmptyState>
-      <IncidentList v-else :explanation="dropped.progress.explanation" :cluster="null" :error="null" :busy="false" />
+      <IncidentList :explanation="dropped.explanation" :cluster="null" :error="null" :busy="false" />
     </div>
   </div>
 </template>

@@ -5,6 +5,7 @@ import ActivityList from '../activity/ActivityList.vue';
 import { goTo, route } from '../routing/route.ts';
 import { useEventLog } from '../stores/event-log.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { chooseFiles, pasting } from '../stores/intake.ts';
 import { saveReport } from '../support-report/report-entry.ts';
 import NextStep from '../ui/NextStep.vue';
 import Button from '../ui/Button.vue';
@@ -14,7 +15,7 @@ import ScreenFrame from '../ui/ScreenFrame.vue';
 import Views from '../ui/Views.vue';
 import ClusterIncidents from './ClusterIncidents.vue';
 import ClusterLines from './ClusterLines.vue';
-import { chooseLogs, dropped, isPasting } from './dropped-logs.ts';
+import { dropped } from './dropped-logs.ts';
 import FileIncidents from './FileIncidents.vue';
 import { spanOf, SPANS, view, VIEWS, type View } from '../routing/timeline-views.ts';
 
@@ -51,9 +52,9 @@ function show(next: View): void {
 }
 
 const fileEntries = (): MenuEntry[] => [
-  { kind: 'item', text: 'Log files or support bundle…', icon: FileText, run: () => chooseLogs(false) },
-  { kind: 'item', text: 'Folder…', icon: Folder, run: () => chooseLogs(true) },
-  { kind: 'item', text: 'Pasted text…', icon: ClipboardPaste, run: () => (isPasting.value = true) },
+  { kind: 'item', text: 'Log files or support bundle…', icon: FileText, run: () => chooseFiles({ wanted: 'logs' }) },
+  { kind: 'item', text: 'Folder…', icon: Folder, run: () => chooseFiles({ wanted: 'logs' }, true) },
+  { kind: 'item', text: 'Pasted text…', icon: ClipboardPaste, run: () => (pasting.value = { wanted: 'logs' }) },
 ];
 
 /** A report has the time that the page shows. */

@@ -1,19 +1,14 @@
-/** Explains dropped files in a thread of its own, so that the page stays quick. The files never leave this computer. */
-import { explainFiles } from '../../agent/core/incidents/explain-files.ts';
-import type { Explanation } from '../../agent/core/incidents/incident.ts';
+/** Sorts dropped files and explains their logs in a thread of its own, so that the page stays quick. */
+import type { DroppedFile } from '../stores/intake.ts';
+import { readFiles, type ReadFiles } from '../../agent/core/incidents/explain-files.ts';
 import { chunksOf } from '../../agent/core/intake/gunzip.ts';
 import { LineFinder, type LinesAround, type WantedLine } from '../../agent/core/incidents/lines/lines-around.ts';
 import { Unpacker } from '../../agent/core/intake/unpack.ts';
 import { messageOf } from '../../agent/core/result.ts';
 
-export interface DroppedFile {
-  readonly path: string;
-  readonly file: File;
-}
-
 export type Progress =
   | { readonly kind: 'reading'; readonly percent: number }
-  | { readonly kind: 'explained'; readonly explanation: Explanation }
+  | { readonly kind: 'read'; readonly files: ReadFiles }
   | { readonly kind: 'failed'; readonly message: string };
 
 const tell = (progress: Progress): void => self.postMessage(progress);
@@ -29,10 +24,10 @@ async function explain(files: readonly DroppedFile[]): Promise<Progress> {
       if (percent > told) tell({ kind: 'reading', percent: (told = percent) });
     }
   }
-  const found = await explainFiles(
+  const found = await readFiles(
     files.map(({ file, path }) => ({ name: path, writtenMs: file.lastModified, read: () => read(file) })),
   );
-  return found.ok ? { kind: 'explained', explanation: found.value } : { kind: 'failed', message: found.error.message };
+  return found.ok ? { kind: 'read', files: found.value } : { kind: 'failed', message: found.error.message };
 }
 
 async function find(files: readonly DroppedFile[], line: WantedLine): Promise<LinesAround> {

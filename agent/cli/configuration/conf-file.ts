@@ -1,6 +1,9 @@
 /** Reads a corosync.conf that a person names. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { confTextOf, MAX_CONF_BYTES } from '../../core/conf/index.ts';
+import { decodeText } from '../../core/text-encoding.ts';
+import { whyNotConf } from '../../core/intake/recognize.ts';
+import { err, type Result } from '../../core/result.ts';
 
 export const STDIN = '-';
 
@@ -32,9 +35,19 @@ export function firstBytesOf(file: string): Uint8Array {
   }
 }
 
-/** Throws a sentence when the file cannot be read, or holds no text. */
+/** The error completes a sentence that begins with the name of the file. */
+export function readConfText(bytes: Uint8Array): Result<string, { readonly rule: string; readonly clause: string }> {
+  const other = whyNotConf(decodeText(bytes));
+  if (other !== null) return err({ rule: 'not-corosync-conf', clause: other });
+  const text = confTextOf(bytes);
+  return text.ok
+    ? text
+    : err({ rule: bytes.length > MAX_CONF_BYTES ? 'file-too-large' : 'not-text', clause: text.error });
+}
+
+/** Throws a sentence when the file cannot be read, or is something else. */
 export function readConfFile(file: string): string {
-  const text = confTextOf(firstBytesOf(file));
-  if (!text.ok) throw new Error(`${displayName(file)} ${text.error}`);
+  const text = readConfText(firstBytesOf(file));
+  if (!text.ok) throw new Error(`${displayName(file)} ${text.error.clause}`);
   return text.value;
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import * as z from 'zod/mini';
 import { toReportedAdvice, type ReportedAdvice } from '../../core/conf/change-report/change-report.ts';
-import { confTextOf, MAX_CONF_BYTES, reviewChange, syntaxErrorOf } from '../../core/conf/index.ts';
+import { reviewChange, syntaxErrorOf } from '../../core/conf/index.ts';
 import type { Consequence, Diagnostic, Environment, ReviewFacts } from '../../core/conf/index.ts';
 import { diagnose } from '../../core/conf/diagnose.ts';
 import { groupProblems } from '../../core/conf/problem-groups.ts';
@@ -13,7 +13,7 @@ import { messageOf } from '../../core/result.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { consequenceLines } from '../pvecm-output.ts';
 import { complain } from '../terminal.ts';
-import { displayName, firstBytesOf, readConfFile, STDIN } from './conf-file.ts';
+import { displayName, firstBytesOf, readConfFile, STDIN, readConfText } from './conf-file.ts';
 import { chooseTarget, dialectOption, profileOption, type DialectOption } from './conf-target.ts';
 
 const EXIT_ERRORS = 1;
@@ -82,7 +82,7 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
       else complain(`${file}: cannot be read: ${messageOf(error)}\n`);
       continue;
     }
-    const read = confTextOf(bytes);
+    const read = readConfText(bytes);
     const given = options.against === undefined ? [file] : [file, options.against];
     const { description, ...target } = chooseTarget(given, running ?? (read.ok ? read.value : ''), options, node);
     const { advice, consequences, found } = read.ok
@@ -92,7 +92,7 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
           profile: options.profile,
           ...(environment !== undefined && { environment }),
         })
-      : { found: [noText(bytes, read.error)], consequences: [], advice: [] };
+      : { found: [notChecked(read.error)], consequences: [], advice: [] };
     const errors = found.filter(({ severity }) => severity === 'error');
     const warnings = found.filter(({ severity }) => severity === 'warning');
     // `live`: would a reload bring the whole file into effect? It accepts errors that only prevent the next start.
@@ -147,9 +147,9 @@ const formatAdvice = (advice: readonly ReportedAdvice[]): string[] => [
   ...advice.flatMap(({ message, remedy, rule, why }) => [`  ${message} [${rule}]`, `    ${why} ${remedy}`]),
 ];
 
-const noText = (bytes: Uint8Array, clause: string): Diagnostic => ({
+const notChecked = ({ clause, rule }: { readonly clause: string; readonly rule: string }): Diagnostic => ({
   ...FILE_START,
-  rule: bytes.length > MAX_CONF_BYTES ? 'file-too-large' : 'not-text',
+  rule,
   severity: 'error',
   message: `This file ${clause}`,
   why: 'Nothing else was checked.',

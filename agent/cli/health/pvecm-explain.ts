@@ -1,6 +1,5 @@
 /** `pvecm explain`: says what has happened to the cluster and why, from the logs of all nodes or from saved ones. */
-import { closeSync, fstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
-import { basename, join, resolve, sep } from 'node:path';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { Command } from 'commander';
 import { explainFiles, type SavedFile } from '../../core/incidents/explain-files.ts';
@@ -11,9 +10,9 @@ import {
   type Explanation,
   type Incident,
 } from '../../core/incidents/incident.ts';
-import { MAX_FILES } from '../../core/intake/unpack.ts';
 import { explainNodes } from '../../core/incidents/nodes/read-nodes.ts';
 import { visibleLine } from '../../core/visible-text.ts';
+import { listFiles } from '../../os/list-files.ts';
 import type { JsonOption, PvecmContext } from '../pvecm-context.ts';
 import { time } from '../pvecm-output.ts';
 import { readTime } from './since-time.ts';
@@ -150,47 +149,14 @@ function* chunksOfFile(path: string): Generator<Uint8Array> {
 }
 
 async function ofPaths(paths: readonly string[], sinceMs: number | undefined): Promise<Explanation> {
-  const files = new Map<string, SavedFile>();
-  const passed: string[] = [];
-  const addFile = (place: string, name: string, writtenMs: number): void => {
-    if (files.size >= MAX_FILES)
-      throw new Error(`there are more than ${MAX_FILES} files: specify only the relevant logs`);
-    files.set(resolve(place), { name, writtenMs, read: () => chunksOfFile(place) });
-  };
-  const addFolder = (top: string, below: string, shown: string): void => {
-    for (const entry of readdirSync(join(top, below), { withFileTypes: true })) {
-      const path = below + entry.name;
-      const name = shown + below + entry.name;
-      try {
-        const place = entry.isSymbolicLink() ? realpathSync(join(top, path)) : join(top, path);
-        const found = statSync(place);
-        if (entry.isDirectory()) addFolder(top, `${path}/`, shown);
-        // The links of an unpacked sosreport lead to this machine's own files.
-        else if (found.isFile() && (below === '' || !entry.isSymbolicLink())) addFile(place, name, found.mtimeMs);
-        else if (!entry.isSymbolicLink() || !place.startsWith(top + sep)) passed.push(name);
-      } catch (error) {
-        if (files.size >= MAX_FILES) throw error;
-        passed.push(name);
-      }
-    }
-  };
-  for (const path of paths) {
-    if (path === '-') {
-      files.set(path, { name: 'standard input', writtenMs: Date.now(), read: () => process.stdin });
-      continue;
-    }
-    const found = statSync(path, { throwIfNoEntry: false });
-    if (found === undefined) throw new Error(`${path} does not exist`);
-    const shown = paths.length > 1 ? path.replaceAll(sep, '/').replace(/\/$/, '') : null;
-    if (found.isDirectory()) addFolder(realpathSync(path), '', shown === null ? '' : `${shown}/`);
-    else addFile(path, shown ?? basename(path), found.isFile() ? found.mtimeMs : Date.now());
-  }
-  const more = passed.length > 3 ? ` and ${passed.length - 3} more` : '';
-  const notes =
-    passed.length === 0
-      ? []
-      : [`Skipped symbolic links, special files and unreadable directories: ${passed.slice(0, 3).join(', ')}${more}.`];
-  const explained = await explainFiles([...files.values()], sinceMs);
+  const { files, notes } = listFiles(paths.filter((path) => path !== '-'));
+  const saved: SavedFile[] = files.map(({ name, path, writtenMs }) => ({
+    name,
+    writtenMs,
+    read: () => chunksOfFile(path),
+  }));
+  if (paths.includes('-')) saved.push({ name: 'standard input', writtenMs: Date.now(), read: () => process.stdin });
+  const explained = await explainFiles(saved, sinceMs);
   if (!explained.ok) throw new Error(visibleLine([...notes, explained.error.message].join(' ')));
   return { ...explained.value, notes: [...explained.value.notes, ...notes] };
 }

@@ -71,7 +71,12 @@ export function verdictOf(cluster: ReportedFacts, known: readonly Check[], findi
   ];
   const [unknown] = has('state-unknown');
   if (unknown !== undefined)
-    return { ...verdict, level: 'at-risk', label: 'Unknown', headline: join(lead, firstSentence(unknown)) };
+    return {
+      ...verdict,
+      level: 'at-risk',
+      label: unknown.summary ?? 'Unknown',
+      headline: join(lead, firstSentence(unknown)),
+    };
 
   // An error that another one explains is not counted again.
   const causes = risks.filter((risk) => !risks.some((other) => isBelow(risk, other)));

@@ -1,6 +1,7 @@
 /** Explains what a person hands over: files, folders, archives and pasted text. Their content decides what they are, not their names. */
 import { model, type ConfNode } from '../conf/model.ts';
 import { parse } from '../conf/syntax.ts';
+import { FileSorter, type SortedFiles } from '../intake/sort-files.ts';
 import { err, ok, type Result } from '../result.ts';
 import { visibleLine } from '../visible-text.ts';
 import { explain, REFUSALS } from './explain.ts';
@@ -35,18 +36,15 @@ const byName = new Intl.Collator('en', { numeric: true }).compare;
 const some = (names: readonly string[]): string =>
   names.slice(0, MOST_NAMED).join(', ') + (names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '');
 
-/** Picks the sections `totem` and `nodelist` from any text: a corosync.conf, a pvereport, or a mail that quotes one. */
+/** Picks the sections `totem` and `nodelist` from any text: a corosync.conf, or a mail that quotes one. */
 class ConfLines {
   text = '';
-  isPveReport = false;
   #depth = 0;
   #lines = 0;
   readonly #seen = new Set<string>();
 
   add(whole: string): void {
     if (this.#depth === 0) {
-      // The first title of PVE/Report.pm.
-      this.isPveReport ||= whole === '==== general system info ====';
       const section = /^[\s>]*(totem|nodelist)\s*\{\s*$/.exec(whole)?.[1];
       if (section === undefined || this.#seen.has(section)) return;
       this.#seen.add(section);
@@ -70,7 +68,7 @@ class Findings implements TextHandlers {
   readonly logs = new Map<LogFile, string>();
   /** Logs that have only lines of programs without rules. */
   readonly foreign = new Map<LogFile, string>();
-  readonly confs: FoundConf[] = [];
+  confs: FoundConf[] = [];
   /** The names of the files, by the reason. */
   readonly passed = new Map<string, string[]>();
   readonly #given: number;
@@ -109,19 +107,30 @@ class Findings implements TextHandlers {
       }
       if (isLog) this.logs.set(file, path);
       else if (isWhole && parser.logLines > parser.otherLines) this.foreign.set(file, path);
-      else if (isWhole && conf.isPveReport)
-        this.passOver(path, 'is a pvereport, which lists the nodes but contains no log.');
       else if (isWhole && conf.text === '')
         this.passOver(path, file.refusal === 'monotonic' ? REFUSALS.monotonic : NO_LOG);
     }
   }
 
-  notes(): string[] {
-    return [...this.passed].map(([why, all]) => {
+  forget(isSurplus: (name: string) => boolean): void {
+    for (const files of [this.logs, this.foreign])
+      for (const [file, path] of files) if (isSurplus(path)) files.delete(file);
+    this.confs = this.confs.filter(({ path }) => !isSurplus(path));
+    for (const [why, names] of this.passed)
+      this.passed.set(
+        why,
+        names.filter((name) => !isSurplus(name)),
+      );
+  }
+
+  notes(isWanted: (name: string) => boolean = () => true): string[] {
+    return [...this.passed].flatMap(([why, all]) => {
       const names = all
+        .filter(isWanted)
         .map((name) => name.split('/'))
         .sort((a, b) => a.length - b.length)
         .map((parts) => (parts.length > 2 ? `…/${parts.slice(-2).join('/')}` : parts.join('/')));
+      if (names.length === 0) return [];
       return names.length === 1 ? `${names[0]} ${why}` : `Each of ${some(names)} ${why}`;
     });
   }
@@ -210,19 +219,29 @@ function settleUndated(found: Findings): string[] {
   });
 }
 
-export async function explainFiles(
+export interface ReadFiles {
+  /** What the files have besides logs. */
+  readonly sorted: SortedFiles;
+  readonly explained: Result<Explanation, Unexplained>;
+  /** Sentences on the files that no reader can use. */
+  readonly unused: readonly string[];
+}
+
+/** Reads each file once, explains the logs, and keeps the texts for the other readers. It fails only at a size limit. */
+export async function readFiles(
   saved: readonly SavedFile[],
   sinceMs?: number,
-): Promise<Result<Explanation, Unexplained>> {
+): Promise<Result<ReadFiles, Unexplained>> {
   const found = new Findings(saved.length);
-  const unpacker = new Unpacker(found);
+  const sorter = new FileSorter(found);
+  const unpacker = new Unpacker(sorter);
   let hasDamaged = false;
-  let hasWholeLog = false;
+  const wholeLogs: LogFile[] = [];
   for (const file of saved.toSorted((a, b) => byName(a.name, b.name))) {
     const before = found.logs.size;
     try {
       await unpacker.read(file);
-      hasWholeLog ||= found.logs.size > before;
+      if (found.logs.size > before) for (const log of [...found.logs.keys()].slice(before)) wholeLogs.push(log);
     } catch (error) {
       if (error instanceof TooLarge)
         return err({
@@ -233,7 +252,33 @@ export async function explainFiles(
       found.passOver(file.name, damaged(error));
     }
   }
-  hasWholeLog = admitForeign(found) || hasWholeLog;
+  const { isLoose, isSurplus, sorted } = sorter.finish();
+  found.forget(isSurplus);
+  const explained = explainLogs(
+    found,
+    wholeLogs.some((log) => found.logs.has(log)),
+    hasDamaged,
+    sinceMs,
+  );
+  const used = new Set([...sorted.captures, ...sorted.excerpts, ...sorted.confs].map(({ name }) => visibleLine(name)));
+  return ok({ sorted, explained, unused: found.notes((name) => !used.has(name) && isLoose(name)) });
+}
+
+export async function explainFiles(
+  saved: readonly SavedFile[],
+  sinceMs?: number,
+): Promise<Result<Explanation, Unexplained>> {
+  const read = await readFiles(saved, sinceMs);
+  return read.ok ? read.value.explained : read;
+}
+
+function explainLogs(
+  found: Findings,
+  hasWholeFile: boolean,
+  hasDamaged: boolean,
+  sinceMs: number | undefined,
+): Result<Explanation, Unexplained> {
+  const hasWholeLog = admitForeign(found) || hasWholeFile;
   const undated = settleUndated(found);
   const isEmpty = [...found.logs.keys()].every(({ parser }) => parser.logLines === 0);
   if (isEmpty) for (const path of found.logs.values()) found.passOver(path, 'is empty.');

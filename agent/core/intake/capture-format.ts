@@ -3,7 +3,3 @@
 export const CAPTURE_HEADER = 'ringmaster-capture';
 export const MAX_CAPTURE_BYTES = 16 * 2 ** 20;
 export const CAPTURE_TOO_LARGE = 'The files are larger than 16 MiB, which is the limit for a capture.';
-
-/** `start`: the beginning of a file. A login banner may precede the header. */
-export const looksLikeCapture = (start: string): boolean =>
-  new RegExp(`^\\uFEFF?${CAPTURE_HEADER} \\d+ =`, 'm').test(start);

@@ -5,6 +5,7 @@
 import { createTarDecoder } from 'modern-tar';
 import { messageOf } from '../result.ts';
 import { chunksOf, type Chunks } from './gunzip.ts';
+import { KERNEL_TABLES, HEAD_BYTES, kindOf, MAX_FILES } from './packing.ts';
 
 export interface SavedFile {
   /** With forward slashes, from the folder that was given. A file in an archive has the archive's name in front. */
@@ -23,8 +24,6 @@ export interface TextHandlers {
 }
 
 const MIB = 1024 ** 2;
-/** A million lines have about 120 MB. A sosreport has tens of thousands of files. */
-export const MAX_FILES = 200_000;
 const MAX_UNPACKED = 4096 * MIB;
 /** Logs pack ten- to fiftyfold, and only a flood of one line packs better. gzip reaches a thousandfold. */
 const BOMB = { freeBytes: 160 * MIB, ratio: 200 };
@@ -38,10 +37,6 @@ const MAX_LAYERS = 8;
 const MAX_HELD = 256 * MIB;
 /** zstd(1) refuses a larger window too, unless it is told otherwise. */
 const MAX_ZSTD_WINDOW = 128 * MIB;
-/** Nine of ten files of a sosreport are these. */
-const KERNEL_TABLES =
-  /(?:^|\/)(?:proc\/(?:\d+|sys|irq|bus|fs|net)|sys\/(?:block|bus|class|devices|firmware|fs|kernel|module|power))\//;
-const HEAD_BYTES = 1024;
 
 /** It ends the reading of all files. */
 export class TooLarge extends Error {}
@@ -49,30 +44,6 @@ export class TooLarge extends Error {}
 type Stream = AsyncIterable<Uint8Array>;
 type Count = (chunk: Uint8Array) => void;
 type Packing = 'gzip' | 'xz' | 'bzip2' | 'zstd';
-
-const MAGIC = [
-  ['gzip', '\x1f\x8b'],
-  ['xz', '\xfd7zXZ\0'],
-  ['zstd', '\x28\xb5\x2f\xfd'],
-  // pzstd begins with a frame that is skipped.
-  ['zstd', '\x50\x2a\x4d\x18'],
-  ['zip', 'PK\x03\x04'],
-  ['journal', 'LPKSHHRH'],
-  ['7z', '7z\xbc\xaf'],
-  ['RAR', 'Rar!\x1a'],
-  ['LZ4', '\x04\x22\x4d\x18'],
-] as const;
-
-function kindOf(head: Uint8Array): (typeof MAGIC)[number][0] | 'bzip2' | 'tar' | 'binary' | 'text' {
-  const text = String.fromCharCode(...head);
-  const known = MAGIC.find(([, magic]) => text.startsWith(magic))?.[0];
-  if (known !== undefined) return known;
-  if (/^BZh[1-9](?:1AY&SY|.rE8P)/s.test(text)) return 'bzip2';
-  if (text.startsWith('ustar', 257)) return 'tar';
-  // NUL is no sign: UTF-16 has it, and so has a log after a reset. Cyrillic in UTF-16 has the byte 4.
-  const odd = head.filter((byte) => byte > 0 && byte < 27 && byte !== 4 && (byte < 7 || byte > 13)).length;
-  return odd * 40 > head.length ? 'binary' : 'text';
-}
 
 function streamOf(chunks: Stream): ReadableStream<Uint8Array> {
   const source = chunks[Symbol.asyncIterator]();

@@ -21,7 +21,8 @@ interface FoundFile {
 
 type FileFailure =
   /** `reason` is a whole sentence. */
-  { readonly kind: 'failed'; readonly reason: string } | { readonly kind: 'unknown-handle' };
+  | { readonly kind: 'failed'; readonly reason: string; readonly isDirectory?: true }
+  | { readonly kind: 'unknown-handle' };
 
 export type ReadOutcome = FoundFile | { readonly kind: 'missing' } | FileFailure;
 
@@ -47,6 +48,10 @@ export interface LocalFilesApi {
   /** The file of this name that the user has just dropped on the window; null when there is none. */
   claimDropped(name: string): Promise<LocalFile | null>;
   read(handle: string): Promise<ReadOutcome>;
+  /** For a file of any size, or a directory: the files to read. Each name begins with that of the handle. */
+  list(handle: string): Promise<{ name: string; bytes: number; writtenMs: number }[]>;
+  /** The next part of a file of the last list of this handle, in base64; empty at its end. */
+  readListed(handle: string, index: number, offset: number): Promise<string>;
   /** Writes only if the file still has this digest, or does not exist. */
   write(handle: string, bytes: string, digest: string | null): Promise<WriteOutcome>;
   addRecent(handle: string): Promise<void>;

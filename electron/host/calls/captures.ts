@@ -5,11 +5,12 @@ import { saveCapture } from '../captures/save-capture.ts';
 import type { Calls } from './call.ts';
 import { id, TOO_MANY_NODES } from './schemas.ts';
 
-const name = z.string().max(255);
+const name = z.string().max(4096);
 const files = z
   .array(z.union([z.object({ name, text: z.string() }), z.object({ name, gzip: z.base64() })]))
   .min(1, 'Choose at least one file.')
-  .max(64, TOO_MANY_NODES);
+  // A report has a dozen files for each node.
+  .max(1024, TOO_MANY_NODES);
 
 export const captureCalls = {
   captureScript: {
@@ -18,9 +19,9 @@ export const captureCalls = {
     run: formatCaptureScript,
   },
   openCapture: {
-    input: z.tuple([files]),
+    input: z.tuple([files, id.optional()]),
     permission: 'always',
-    run: async ({ captures }, given) => ({ clusterId: await captures.open(given) }),
+    run: async ({ captures }, given, addTo) => ({ clusterId: await captures.open(given, addTo) }),
   },
   closeCapture: {
     input: z.tuple([id]),

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { compareChecks } from '../../../agent/core/health/baseline/new-failures.ts';
 import { whyNotKept } from '../../../agent/core/health/baseline/compare.ts';
+import { isPartialCapture, openCapturedConf } from '../captures/captured-conf.ts';
 import { expectVotesOn } from '../drivers/agent/single-host.ts';
 import type { DriverContext } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
@@ -56,7 +57,10 @@ export const confCalls = {
   openConf: {
     input: z.tuple([id]),
     permission: 'always',
-    run: byDriver((driver) => driver.openConf),
+    run: (context, clusterId) =>
+      isPartialCapture(context.fleet, clusterId)
+        ? Promise.resolve(openCapturedConf(context.fleet, clusterId))
+        : byDriver((driver) => driver.openConf)(context, clusterId),
   },
   machines: {
     input: z.tuple([id, z.array(z.string().max(253)).max(128)]),

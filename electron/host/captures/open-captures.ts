@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { listed } from '../../../agent/core/conf/named-node.ts';
 import { messageOf } from '../../../agent/core/result.ts';
 import type { BackendApi, Capabilities, CaptureFile, CaptureView, ClusterView, ProcedureId } from '../api.ts';
+import type { PartialView } from '../api/captures.ts';
 import { capabilitiesOf } from '../drivers/capabilities.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import { CapturedHost, NOT_IN_CAPTURE } from '../fleet/captured-host.ts';
@@ -12,11 +13,14 @@ import { Checkups } from '../fleet/checkups.ts';
 import { withCheckup } from '../fleet/cluster-view.ts';
 import { Fleet } from '../fleet/fleet.ts';
 import { describeEdits } from '../inspect/capture-checks.ts';
-import { parseCaptureFiles, type NodeCapture } from '../inspect/capture-file.ts';
+import { UNNAMED_CLUSTER } from '../../../agent/core/inspect/partial/observe-excerpts.ts';
+import { readCaptureFiles, readPartial, type CaptureContents } from './read-files.ts';
 
 const MAX_OPEN = 8;
 const MAX_NODES = 64;
 const READ_ONLY = 'This is a capture, so nothing can be changed.';
+const NO_REPAIR =
+  'A partial capture lacks the evidence for a repair. Run the capture script on every node, and open its outputs.';
 
 /** renderer/routing/address.ts knows this form too. */
 const CAPTURE_ID = /^capture-[0-9a-f]{6}(?=:)/;
@@ -30,12 +34,14 @@ const ANSWERED: ReadonlySet<keyof BackendApi> = new Set([
   'forecastFailure',
 ] as const);
 
-interface Capture {
+interface Capture extends CaptureContents {
   readonly id: string;
-  readonly nodes: readonly NodeCapture[];
   readonly fleet: Fleet;
   readonly checkups: Checkups;
 }
+
+const describeLimit = ({ nodes, partial }: CaptureContents): string | null =>
+  partial === null ? describeEdits(nodes) : NO_REPAIR;
 
 /** `whyNoRepair`: null where the capture has the evidence for a repair. */
 function restrict(capabilities: Capabilities, whyNoRepair: string | null): Capabilities {
@@ -69,20 +75,28 @@ export class OpenCaptures {
   }
 
   /** Resolves to the id of the cluster. Rejects with an Error for the user, and then nothing has changed. */
-  async open(files: readonly CaptureFile[]): Promise<string> {
-    const parsed = parseCaptureFiles(files);
+  async open(files: readonly CaptureFile[], addTo?: string): Promise<string> {
+    const target = this.#open.get(addTo ?? '');
+    const contents = await readCaptureFiles(files, target?.partial?.texts);
+    const { nodes: parsed, partial } = contents;
     const repeated = [...Map.groupBy(parsed, ({ address, hostname }) => address ?? hostname)].filter(
       ([, same]) => same.length > 1,
     );
-    if (repeated.length > 0)
+    if (repeated.length > 0 && partial === null)
       throw new Error(
         `The files have more than one capture of ${listed(repeated.map(([name]) => name))}. Open one for each node.`,
       );
-    let capture = this.#create(`capture-${randomBytes(3).toString('hex')}`, parsed);
-    const incomplete = [...this.#open.values()].findLast((open) => lacksNodes(open, capture));
-    if (incomplete !== undefined) {
+    const extended = partial !== null && target?.partial ? target : undefined;
+    let capture = this.#create(extended?.id ?? `capture-${randomBytes(3).toString('hex')}`, contents);
+    const incomplete = extended ?? [...this.#open.values()].findLast((open) => lacksNodes(open, capture));
+    if (incomplete !== undefined && extended === undefined) {
       release(capture);
-      capture = this.#create(incomplete.id, [...incomplete.nodes, ...parsed]);
+      capture = this.#create(
+        incomplete.id,
+        partial === null
+          ? { nodes: [...incomplete.nodes, ...parsed], partial }
+          : readPartial([...(incomplete.partial?.texts ?? []), ...partial.texts]),
+      );
     }
     const clusters = capture.fleet.clusters();
     const [first] = clusters;
@@ -116,7 +130,7 @@ export class OpenCaptures {
   }
 
   views(): CaptureView[] {
-    return [...this.#open.values()].map(({ checkups, fleet, id, nodes }) => {
+    return [...this.#open.values()].map(({ checkups, fleet, id, nodes, partial }) => {
       const times = nodes.flatMap(({ failure, startMs }) => (failure === null ? startMs : []));
       const clusters = fleet.clusters().map((cluster): ClusterView => {
         const adopted = cluster.adopted && { ...cluster.adopted, readOnly: READ_ONLY, offers: [] };
@@ -130,6 +144,7 @@ export class OpenCaptures {
         firstMs: Math.min(...times),
         lastMs: Math.max(...times),
         alteration,
+        ...(partial !== null && { partial: withoutTexts(partial) }),
         hosts: fleet.hosts(),
         clusters,
       };
@@ -143,12 +158,13 @@ export class OpenCaptures {
     const capture = this.#open.get(id);
     if (capture === undefined) throw new Error('This capture has been closed.');
     if (!ANSWERED.has(call)) throw new Error(NOT_IN_CAPTURE);
-    const alteration = call === 'planRepair' ? describeEdits(capture.nodes) : null;
-    if (alteration !== null) throw new Error(alteration);
+    const whyNoRepair = call === 'planRepair' ? describeLimit(capture) : null;
+    if (whyNoRepair !== null) throw new Error(whyNoRepair);
     return { fleet: capture.fleet, checkups: capture.checkups };
   }
 
-  #create(id: string, nodes: readonly NodeCapture[]): Capture {
+  #create(id: string, contents: CaptureContents): Capture {
+    const { nodes } = contents;
     if (nodes.length > MAX_NODES) throw new Error(`A capture can have at most ${MAX_NODES} nodes.`);
     const hosts = nodes.map((node, index) => {
       try {
@@ -174,7 +190,7 @@ export class OpenCaptures {
         capabilities: (cluster) =>
           restrict(
             capabilitiesOf(driverOf(cluster)),
-            describeEdits(nodes) ?? (cluster.adopted === null ? NOT_IN_CAPTURE : null),
+            describeLimit(contents) ?? (cluster.adopted === null ? NOT_IN_CAPTURE : null),
           ),
       },
     );
@@ -187,9 +203,11 @@ export class OpenCaptures {
       haState: async () => null,
       keep: async () => undefined,
     });
-    return { id, nodes, fleet, checkups };
+    return { ...contents, id, fleet, checkups };
   }
 }
+
+const withoutTexts = ({ texts: _texts, ...view }: NonNullable<Capture['partial']>): PartialView => view;
 
 function release({ checkups, fleet }: Capture): void {
   checkups.close();
@@ -198,13 +216,16 @@ function release({ checkups, fleet }: Capture): void {
 
 /** True when the nodes of `added` are missing from an open capture of their cluster. */
 function lacksNodes(open: Capture, added: Capture): boolean {
+  if ((open.partial === null) !== (added.partial === null)) return false;
   if (added.nodes.some(({ hostname }) => open.nodes.some((node) => node.hostname === hostname))) return false;
   const clusters = added.fleet.clusters();
-  return open.fleet.clusters().some(({ members, name }) => {
+  return open.fleet.clusters().some(({ facts, members, name }) => {
+    // Two outputs without a cluster name may come from any two clusters.
+    if (name === UNNAMED_CLUSTER) return false;
     const missing = members.filter(({ hostId }) => hostId === null);
     // A node that has lost its corosync.conf is in no cluster by its own capture.
     return clusters.length === 0
       ? added.nodes.every(({ hostname }) => missing.some((member) => member.name === hostname))
-      : missing.length > 0 && clusters.some((cluster) => cluster.name === name);
+      : (missing.length > 0 || facts.unnamedVotes !== undefined) && clusters.some((cluster) => cluster.name === name);
   });
 }

@@ -30,6 +30,7 @@ const NO_CONNECTION: SshConnection = {
 
 /** A guest or resource runs twice only if that lasts, which takes two readings. */
 function inspectCapture(capture: NodeCapture): HostReading {
+  if (capture.partial !== undefined) return toReading(withoutControlCharacters(capture.partial.observation));
   const withTime = (answers: Answers, atMs: number) =>
     [...answers].map(([name, answer]) => [name, { ...answer, atMs }] as const);
   const first = new Map(withTime(capture.answers('observation'), capture.startMs));

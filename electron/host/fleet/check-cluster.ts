@@ -43,7 +43,8 @@ async function examine(
   { engine, facts, islands, members }: ClusterView,
   node: ClusterMember,
 ): Promise<Result<ExaminedNode, string>> {
-  if (node.hostId === null) return err('it is not in the list of hosts');
+  if (node.hostId === null)
+    return err(facts.isPartial ? 'the files have nothing from it' : 'it is not in the list of hosts');
   const host = fleet.host(node.hostId);
   const { capture, ssh } = host;
   if (ssh === null) return err('it is not connected');
@@ -84,6 +85,10 @@ function readCaptured(
   capture: NonNullable<RemoteHost['capture']>,
   questions: readonly Question[],
 ): NodeAnswers['answers'] {
+  if (capture.partial !== undefined)
+    return new Map(
+      questions.map(({ name }) => [name, { kind: 'said', code: 1, text: 'a partial capture lacks this' }]),
+    );
   const ofNetwork = questions.filter(({ name }) => name.startsWith('network-'));
   return new Map([...capture.answers('check', questions), ...capture.answers('repair', ofNetwork)]);
 }

@@ -166,7 +166,10 @@ export function clusterView(
     links: isLive ? status.links : [],
     reportedBy: isLive ? primary.id : null,
     asOfMs: isLive && !isOld(primary.heardMs, nowMs) ? null : primary.heardMs,
-    summary: isLive && writeFault !== undefined ? `Read-only. ${writeFault.text}` : votesWords(status, isLive),
+    summary:
+      isLive && writeFault !== undefined
+        ? `Read-only. ${writeFault.text}`
+        : votesWords(status, isLive, facts.cluster.isPartial),
     health: verdict,
     checkup: { last: null, isOld: false, isRunning: false, error: null },
     facts: facts.cluster,
@@ -224,6 +227,7 @@ function describeNode(
       connection: host?.connection ?? null,
       agentFailed: host?.agentFailed === true,
       isAdopted: !hasAgent(primary.observation),
+      isPartial: primary.observation.partial !== undefined,
       engine: own?.status ?? null,
       trouble: own === null || isMistaken ? null : foundHealthProblem(own),
     });
@@ -289,7 +293,8 @@ function foundHealthProblem(from: Member): HealthProblem | null {
     : { ...trouble, sinceMs: ownTime(trouble.sinceMs, from) };
 }
 
-function votesWords({ state, quorum }: EngineStatus, live: boolean): string {
+function votesWords({ state, quorum }: EngineStatus, live: boolean, isPartial = false): string {
+  if (isPartial && state.kind === 'down') return 'The votes are unknown.';
   if (live && state.kind === 'down') return 'No reachable node is a cluster member.';
   if (quorum.quorum === 0 && state.kind === 'operational')
     return 'No votes are counted: Corosync has no quorum provider.';

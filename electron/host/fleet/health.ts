@@ -51,6 +51,7 @@ interface AbsentMember {
   readonly agentFailed: boolean;
   /** The cluster runs without our agent, so that its absence on the host explains nothing. */
   readonly isAdopted?: boolean;
+  readonly isPartial?: boolean;
   /** The report of its own agent, while it is connected. */
   readonly engine: EngineStatus | null;
   /** The fault that its agent has found, by this computer's clock; null when it has found nothing, or is older. */
@@ -73,7 +74,17 @@ export function whyDown(member: AbsentMember): MemberDown {
 const whyUnheard = (port: number | null): string =>
   `SSH works, but the other nodes cannot reach it${port === null ? '' : ` on UDP port ${port}`}`;
 
-function reasonOf({ left, connection, agentFailed, isAdopted = false, engine, role, trouble }: AbsentMember): string {
+function reasonOf({
+  left,
+  connection,
+  agentFailed,
+  isAdopted = false,
+  isPartial,
+  engine,
+  role,
+  trouble,
+}: AbsentMember): string {
+  if (role === 'unknown' && isPartial === true) return 'the files do not have its status';
   if (role === 'unknown')
     return engine === null ? 'no connected node can tell whether it is online' : 'Corosync is not responding';
   if (role !== undefined) return `the host is reachable, but ${STRAY_STATES[role]}`;

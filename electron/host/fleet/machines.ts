@@ -31,7 +31,7 @@ export async function machinesOf(fleet: Fleet, clusterId: string, names: readonl
     if (host === null || observation === null) return fromTree(member, reporter);
     const addresses = host.report?.addresses ?? addressesOf(observation);
     const known = { nodeId, name, hostname: hostnameOf(observation), addresses, isCurrent: host.answers };
-    if (!host.answers) return known;
+    if (!host.answers || observation.partial !== undefined) return known;
     const output = await withinOr(askOverSsh(host, names), ASK_MS, '');
     return {
       ...known,

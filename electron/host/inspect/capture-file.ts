@@ -2,12 +2,11 @@
  * The capture file: the answers of nodes to the collector, as plain text. Each node has a header line and then its sections
  * (agent/core/health/readers/sections.ts), so the files of several nodes can be concatenated. Its text is untrusted.
  */
-import { gunzipSync } from 'node:zlib';
+import type { Observation } from '../../../agent/core/health/observation/observation.ts';
+import type { NamedText } from '../../../agent/core/intake/reports.ts';
 import { readSections, textOf, type Answers, type Question } from '../../../agent/core/health/readers/sections.ts';
-import { CAPTURE_HEADER, CAPTURE_TOO_LARGE, MAX_CAPTURE_BYTES } from '../../../agent/core/intake/capture-format.ts';
-import { decodeText } from '../../../agent/core/text-encoding.ts';
+import { CAPTURE_HEADER } from '../../../agent/core/intake/capture-format.ts';
 import { visibleLine } from '../../../agent/core/visible-text.ts';
-import type { CaptureFile } from '../api.ts';
 import {
   computeChecksum,
   findChangedSections,
@@ -38,6 +37,8 @@ export interface NodeCapture {
   /** The start and the end of the script, by the node's clock. */
   readonly startMs: number;
   readonly endMs: number;
+  /** Replaces the answers in a partial capture. `conf` is the text for the editor. */
+  readonly partial?: { readonly observation: Observation; readonly conf: string | null };
   /** With `questions`, only their answers. */
   answers(group: CaptureGroup, questions?: readonly Question[]): Answers;
 }
@@ -49,26 +50,9 @@ export function formatLastSections(mark: string, texts: Readonly<Record<string, 
   return `${lines.join('')}${mark} done ${earlier + sections.length}\n`;
 }
 
-/** Throws an Error for the user. The size limit holds for all files together. */
-export function parseCaptureFiles(files: readonly CaptureFile[]): NodeCapture[] {
-  let remaining = MAX_CAPTURE_BYTES;
-  return files.flatMap((file) => {
-    const text = 'text' in file ? file.text : decompress(file.name, file.gzip, remaining);
-    remaining -= Buffer.byteLength(text);
-    if (remaining < 0) throw new Error(CAPTURE_TOO_LARGE);
-    return parseCapture(visibleLine(file.name), text);
-  });
-}
-
-function decompress(name: string, gzip: string, maxBytes: number): string {
-  try {
-    return decodeText(gunzipSync(Buffer.from(gzip, 'base64'), { maxOutputLength: maxBytes + 1 }));
-  } catch (error) {
-    throw new Error(error instanceof RangeError ? CAPTURE_TOO_LARGE : `${visibleLine(name)} is damaged.`, {
-      cause: error,
-    });
-  }
-}
+/** Throws an Error for the user. */
+export const parseCaptureFiles = (files: readonly NamedText[]): NodeCapture[] =>
+  files.flatMap(({ name, text }) => parseCapture(visibleLine(name), text));
 
 const HEADER = `${CAPTURE_HEADER} (\\d{1,6}) (=[0-9a-f]{16,32}=)`;
 const SEND_AGAIN = 'Send the original file as an attachment or in an archive.';
@@ -84,15 +68,40 @@ function restoreLineEnds(text: string): string {
   return lines.map(trimLineEnd).join('\n');
 }
 
-function parseCapture(name: string, text: string): NodeCapture[] {
-  const plain = restoreLineEnds(text);
-  const headers = [...plain.matchAll(new RegExp(`^\\uFEFF?${HEADER}$`, 'gm'))];
-  if (headers.length === 0)
-    throw new Error(
-      new RegExp(HEADER).test(plain)
-        ? `${name} was changed after the capture: its lines were quoted, indented or joined. ${SEND_AGAIN}`
-        : `${name} is not a capture. Use the output of the capture script.`,
+/** A mail or a forum puts the same marks before every line. The first section of each node shows which. */
+function removeQuoting(text: string): string {
+  const nodes = text.split(new RegExp(`^(?=.{0,80}${CAPTURE_HEADER} \\d{1,6} =)`, 'm'));
+  const unquote = (node: string): string => {
+    const [, prefix] = /^([ \t>]{0,80})=[0-9a-f]{16,32}= begin /m.exec(node) ?? [];
+    if (prefix === undefined) return node;
+    const bare = prefix.trimEnd();
+    const [header = '', ...lines] = node.split('\n');
+    const unquoted = lines.map((line) =>
+      line.slice(line.startsWith(prefix) ? prefix.length : line.startsWith(bare) ? bare.length : 0),
     );
+    return [header.slice(Math.max(0, header.indexOf(CAPTURE_HEADER))), ...unquoted].join('\n');
+  };
+  // Within an intact capture, a line that looks like a header belongs to a file on the node.
+  return new RegExp(
+    `^[^\\n]{0,80}[^\\n\\uFEFF]${HEADER}\\s*\\n[ \\t>]*\\2 begin |^[ \\t>]+=[0-9a-f]+= begin capture/hostname`,
+    'm',
+  ).test(text)
+    ? nodes.map(unquote).join('')
+    : text;
+}
+
+function whyNoHeader(text: string): string {
+  if (new RegExp(`${CAPTURE_HEADER}\\u00a0`).test(text))
+    return 'was changed after the capture: blanks were replaced by no-break spaces.';
+  return new RegExp(HEADER).test(text)
+    ? 'was changed after the capture: its lines were joined, or have other text in front.'
+    : 'is a capture whose first line is missing or was changed.';
+}
+
+function parseCapture(name: string, text: string): NodeCapture[] {
+  const plain = restoreLineEnds(removeQuoting(text));
+  const headers = [...plain.matchAll(new RegExp(`^\\uFEFF?${HEADER}$`, 'gm'))];
+  if (headers.length === 0) throw new Error(`${name} ${whyNoHeader(plain)} ${SEND_AGAIN}`);
   if (headers.length > MAX_NODES) throw new Error(`${name} has more than ${MAX_NODES} nodes.`);
   const nodes: NodeCapture[] = [];
   let position = 0;

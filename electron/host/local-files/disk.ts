@@ -17,8 +17,8 @@ export async function readLocalFile(path: string): Promise<ReadOutcome> {
   try {
     // Opening a FIFO would block, and a device may never end.
     const stats = await stat(path);
-    if (!stats.isFile())
-      return { kind: 'failed', reason: `${path} is ${stats.isDirectory() ? 'a directory' : 'not a regular file'}.` };
+    if (stats.isDirectory()) return { kind: 'failed', reason: `${path} is a directory.`, isDirectory: true };
+    if (!stats.isFile()) return { kind: 'failed', reason: `${path} is not a regular file.` };
     const data = await withFile(path, 'r', (file) => readStart(file, MAX_CONF_BYTES + 1));
     const isWritable =
       (stats.mode & 0o222) !== 0 &&
@@ -38,6 +38,11 @@ export async function readLocalFile(path: string): Promise<ReadOutcome> {
       : { kind: 'failed', reason: `${path} cannot be read: ${reasonOf(error)}.` };
   }
 }
+
+const PART_BYTES = 1024 * 1024;
+
+export const readPart = (path: string, offset: number): Promise<Buffer> =>
+  withFile(path, 'r', (file) => readStart(file, PART_BYTES, offset));
 
 export async function writeIfUnchanged(path: string, data: Uint8Array, digest: string | null): Promise<WriteOutcome> {
   const present = await readLocalFile(path);
@@ -119,11 +124,11 @@ function overwrite(target: string, data: Uint8Array): Promise<void> {
   });
 }
 
-async function readStart(file: FileHandle, length: number): Promise<Buffer> {
+async function readStart(file: FileHandle, length: number, offset = 0): Promise<Buffer> {
   const buffer = Buffer.allocUnsafe(length);
   let filled = 0;
   while (filled < length) {
-    const { bytesRead } = await file.read(buffer, filled, length - filled, filled);
+    const { bytesRead } = await file.read(buffer, filled, length - filled, offset + filled);
     if (bytesRead === 0) break;
     filled += bytesRead;
   }

@@ -3,10 +3,12 @@ import { basename, dirname, join } from 'node:path';
 import { createBirpc, type BirpcReturn } from 'birpc';
 import * as z from 'zod';
 import { MAX_CONF_BYTES } from '../../../agent/core/conf/bytes.ts';
+import { KERNEL_TABLES } from '../../../agent/core/intake/packing.ts';
+import { listFiles, type ListedFile } from '../../../agent/os/list-files.ts';
 import { errorAsData } from '../../../agent/os/json-lines.ts';
 import type { DocumentStatus, LocalFile, LocalFilesApi, LocalFilesEvents, LocalFilesPrefix } from '../api.ts';
 import { asMessage, type RendererChannel } from '../renderer-channel.ts';
-import { readLocalFile, writeIfUnchanged } from './disk.ts';
+import { readLocalFile, readPart, writeIfUnchanged } from './disk.ts';
 import { FileHandles } from './handles.ts';
 
 /** The parts that only a native window has. The dialogs resolve to an absolute path, or to null. */
@@ -23,6 +25,7 @@ const CLAIM_WITHIN_MS = 10_000;
 const NO_DOCUMENT: DocumentStatus = { name: null, handle: null, isModified: false, editor: null };
 
 const text = z.string().max(1024);
+const count = z.int().nonnegative();
 const optionalText = text.nullable();
 const bytes = z
   .string()
@@ -40,6 +43,7 @@ export class LocalFiles {
   readonly #window: FileWindow | null;
   #page: BirpcReturn<LocalFilesEvents, LocalFilesApi> | null = null;
   #status = NO_DOCUMENT;
+  #listed: { readonly handle: string; readonly files: readonly ListedFile[] } | null = null;
   #waiting: readonly LocalFile[] = [];
   #dropped: { readonly path: string; readonly atMs: number } | null = null;
 
@@ -137,6 +141,23 @@ export class LocalFiles {
       read: async (handle) => {
         const file = handles.find(text.parse(handle));
         return file === null ? { kind: 'unknown-handle' } : readLocalFile(file.path);
+      },
+      list: async (handle) => {
+        const chosen = handles.find(text.parse(handle));
+        if (chosen === null) throw new Error('Access to this file was not granted.');
+        // A FIFO or a device has no size, and is never read.
+        const files = listFiles([chosen.path]).files.filter(({ name }) => !KERNEL_TABLES.test(name));
+        this.#listed = { handle, files };
+        return files.map(({ bytes: size, name, path, writtenMs }) => ({
+          name: path === chosen.path ? name : `${chosen.name}/${name}`,
+          bytes: size,
+          writtenMs,
+        }));
+      },
+      readListed: async (handle, index, offset) => {
+        const file = this.#listed?.handle === handle ? this.#listed.files[count.parse(index)] : undefined;
+        if (file === undefined) throw new Error('Access to this file was not granted.');
+        return count.parse(offset) >= file.bytes ? '' : (await readPart(file.path, offset)).toString('base64');
       },
       write: async (handle, contents, digest) => {
         const file = handles.find(text.parse(handle));

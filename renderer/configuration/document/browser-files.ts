@@ -88,6 +88,12 @@ export async function requestBrowserAccess(handle: string): Promise<void> {
   await entries.get(handle)?.native.requestPermission({ mode: 'read' });
 }
 
+export async function getBrowserFile(handle: string): Promise<File> {
+  const native = entries.get(handle)?.native;
+  if (native === undefined) throw new Error('Access to this file was not granted.');
+  return native.getFile();
+}
+
 export async function readBrowserFile(handle: string): Promise<ReadOutcome | null> {
   await loadRecentInBrowser();
   const native = entries.get(handle)?.native;

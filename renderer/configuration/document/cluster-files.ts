@@ -1,4 +1,5 @@
 /** The File commands in a cluster's editor. Its draft is stored with every key press, so Save means the next step: the plan. */
+import { whyNotConf } from '../../../agent/core/intake/recognize.ts';
 import { useToasts } from '../../stores/toasts.ts';
 import { saveFile } from '../../ui/save-file.ts';
 import { DEFAULT_NAME, useLocalConf } from '../local-file.ts';
@@ -50,6 +51,11 @@ export function useClusterFiles({ review, setText, state }: ClusterEditor): Draf
   return {
     importText,
     importFile: (file) =>
-      toasts.attempt('Could not import the file', async () => importText((await readUpload(file)).text)),
+      toasts.attempt('Could not import the file', async () => {
+        const { text } = await readUpload(file);
+        const other = whyNotConf(text);
+        if (other !== null) throw new Error(`${file.name} ${other}`);
+        await importText(text);
+      }),
   };
 }

@@ -4,6 +4,7 @@ import { listed } from '../../../agent/core/conf/named-node.ts';
 import type { FileCommand } from '../../../electron/host/api.ts';
 import { isDesktop, localFiles, onLocalFileEvents, servesLocalFiles } from '../../connection/local-files.ts';
 import { goTo } from '../../routing/route.ts';
+import { handIn } from '../../stores/intake.ts';
 import { pressed } from '../../ui/shortcuts.ts';
 import { useLocalConf } from '../local-file.ts';
 import { loadRecentInBrowser } from './browser-files.ts';
@@ -66,9 +67,8 @@ export function startFileCommands(): void {
 
   onLocalFileEvents({
     run: runUnlessModal,
-    open: (files, source) => {
-      for (const file of files) void local.openFile(file, source === 'command-line' ? 'create' : 'fail');
-    },
+    open: (files, source) =>
+      void handIn({ kind: 'local', files, ifMissing: source === 'command-line' ? 'create' : 'fail' }),
     recentChanged: local.setRecent,
     settle: async (answer) => {
       local.question?.answer('cancel');

@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { text as streamText } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
+import { zipSync } from 'fflate';
+import { readSample, splitNodes } from '../../unit/app/capture-samples.ts';
+import { CUT_OFF, MAJORITY, PCS_STATUS, PVEREPORT, withPrompt } from '../../unit/intake/sent-texts.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { replaceDraft } from '../configuration/replace-draft.ts';
 import { DemoApp } from '../serve-demo.ts';
@@ -131,6 +134,94 @@ test('the same sample with replaced addresses says so, and has no repair', async
   await view.screenshot('captures/edited');
   assert.equal(await page.getByRole('button', { name: 'Repair…' }).count(), 0);
   await page.getByTestId('close-capture').click();
+});
+
+const paste = (text: string): Promise<unknown> =>
+  view.page.evaluate(`{
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', ${JSON.stringify(text)});
+    document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+  }`);
+
+async function dropFile(name: string, bytes: Uint8Array): Promise<void> {
+  const dataTransfer = await view.page.evaluateHandle(`((transfer) => {
+    const bytes = Uint8Array.from(atob('${Buffer.from(bytes).toString('base64')}'), (char) => char.charCodeAt(0));
+    transfer.items.add(new File([bytes], '${name}'));
+    return transfer;
+  })(new DataTransfer())`);
+  await view.page.locator('main').dispatchEvent('drop', { dataTransfer });
+}
+
+async function closeCapture(): Promise<void> {
+  await view.page.getByTestId('close-capture').click();
+  await view.page.getByTestId('capture-bar').waitFor({ state: 'detached' });
+}
+
+async function inBothThemes(name: string): Promise<void> {
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await view.page.emulateMedia({ colorScheme });
+    await view.screenshot(`captures/${name}-${colorScheme}`);
+  }
+}
+
+test('pasted status output opens as a partial capture, which further text completes', async () => {
+  const { page } = view;
+  const bar = page.getByTestId('capture-bar');
+  await bar.waitFor({ state: 'detached' });
+  await paste(withPrompt(CUT_OFF, 'quorum').replace(/^/gm, '> '));
+  await bar.getByText('without corosync.conf').waitFor();
+  await page.getByText('There is no quorum on hp3').first().waitFor();
+  await inBothThemes('partial-alone');
+  assert.equal(await page.getByTestId('node-hp1').count(), 0);
+
+  await page.getByTestId('add-to-capture').click();
+  await page.getByRole('menuitem', { name: 'Pasted text…' }).click();
+  await page.getByRole('textbox', { name: 'Status output' }).fill(withPrompt(MAJORITY, 'quorum', 'links', 'conf'));
+  await page.getByRole('button', { name: 'Review', exact: true }).click();
+  await page.getByTestId('node-hp2').click();
+  await bar.getByText('without corosync.conf').waitFor({ state: 'detached' });
+  await inBothThemes('partial-split');
+  assert.equal(await page.getByRole('button', { name: 'Repair…' }).count(), 0);
+  await page.getByRole('link', { name: 'Configuration' }).click();
+  await page.locator('.view-line').getByText('nodelist').first().waitFor();
+  await inBothThemes('partial-editor');
+  await closeCapture();
+
+  await paste(withPrompt(MAJORITY, 'links'));
+  await page.getByText('is not connected to hp1').first().waitFor();
+  await inBothThemes('partial-links');
+  await closeCapture();
+});
+
+test('a dropped pvereport and an archive of captures open as captures, also on the editor', async () => {
+  const { page } = view;
+  await page.getByRole('link', { name: 'Configuration' }).click();
+  await dropFile('corosync.conf', Buffer.from(PVEREPORT));
+  await page.getByTestId('capture-bar').getByText('From pvereport').waitFor();
+  await page.getByTestId('node-hp3').waitFor();
+  await inBothThemes('partial-pvereport');
+  assert.doesNotMatch(await page.locator('.app').innerText(), /Healthy/);
+  await closeCapture();
+
+  const captures = splitNodes(readSample('proxmox')).map((text, index) => [`${index}.log`, Buffer.from(text)]);
+  await dropFile('nodes', zipSync({ ...Object.fromEntries(captures), 'notes.txt': Buffer.from('Thanks!\n') }));
+  await page.getByTestId('intake-dialog').getByText('nodes/notes.txt').waitFor();
+  await inBothThemes('partly-used');
+  await page.keyboard.press('Escape');
+  assert.match(await page.getByTestId('capture-bar').innerText(), /^Capture of (?![^]*Not captured)/);
+  await closeCapture();
+});
+
+test('the text of pcs status is named, and leads to the capture script', async () => {
+  const { page } = view;
+  await paste(PCS_STATUS);
+  await page.getByTestId('intake-dialog').getByText('is the output of "pcs status" or crm_mon').waitFor();
+  await inBothThemes('pcs-status');
+  await page.getByRole('button', { name: 'Get the capture script…' }).click();
+  await page.getByTestId('save-script').waitFor();
+  await inBothThemes('script');
+  await page.keyboard.press('Escape');
+  await page.getByTestId('capture-dialog').waitFor({ state: 'detached' });
 });
 
 test('an apply shows its commands before it starts, and the activity view lists them afterwards', async () => {

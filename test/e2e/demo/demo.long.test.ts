@@ -413,9 +413,8 @@ test('without a cluster, dropped files, a chosen folder and the report are expla
   }`);
   await page.getByText('pasted text has no log lines from').waitFor();
   await view.screenshot('timeline-9-no-log');
-  await choose(/^Log files/, join(folder, 'corosync.conf'));
-  await page.getByTestId('from-files').getByText('corosync.conf').waitFor();
   await page.getByText('There is no log to analyze.').waitFor();
+  await page.getByTestId('intake-dialog').getByRole('button', { name: 'Close' }).last().click();
   await page.getByRole('button', { name: 'Close files' }).click();
   await page.getByText('No cluster is connected').waitFor();
   assert.deepEqual(view.complaints, []);

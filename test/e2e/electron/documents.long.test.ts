@@ -178,9 +178,11 @@ describe('a file in the desktop app', { skip }, () => {
     await until(() => read('d.conf') === windows(conf(2, '#3\n')));
   });
 
-  test('a second start reports a directory, and creates a missing file on save', async () => {
-    assert.equal(await desktop.startAgain('config'), 0);
-    await shows('is a directory');
+  test('a second start reports a directory without anything to open, and creates a missing file on save', async () => {
+    mkdirSync(at('empty'));
+    assert.equal(await desktop.startAgain('empty'), 0);
+    await shows('The folder has no files.');
+    press('Escape');
     await openByCommand('missing.conf');
     await append('#4');
     assert.ok(!existsSync(at('missing.conf')));

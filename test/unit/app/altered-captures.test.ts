@@ -1,7 +1,6 @@
 /** Changes the recorded captures as mail, terminals and senders do. Format 2 is made from them by the script's own filters. */
 import assert from 'node:assert/strict';
 import { describe, test, type TestContext } from 'node:test';
-import { gzipSync } from 'node:zlib';
 import { seeded } from '../../../electron/simulator/chance.ts';
 import { parseCaptureFiles } from '../../../electron/host/inspect/capture-file.ts';
 import { markOf, openApp, readSample, seal, splitNodes } from './capture-samples.ts';
@@ -14,6 +13,12 @@ const HARMLESS: Readonly<Record<string, (text: string) => string>> = {
   'ssh -t on Windows': (text) => text.replaceAll('\n', '\r\r\n'),
   'trimmed lines': (text) => text.replace(/ +$/gm, ''),
   'padded lines': eachLine((line) => line.padEnd(132)),
+  'a quote in a mail': (text) =>
+    `On Monday, you wrote:\r\n${text.replace(/^/gm, '> ').replace(/ $/gm, '').replaceAll('\n', '\r\n')}`,
+  'a quote of a quote': eachLine((line) => `>> ${line}`),
+  'an indented, padded copy': (text) => eachLine((line) => `    ${line}`.padEnd(132))(text).trimStart(),
+  'the code tags of a forum': (text) => `Here it is: [CODE]${text.trimEnd()}[/CODE]`,
+  'a Markdown code block': (text) => `\`\`\`text\n${text}\`\`\`\n`,
   'a prompt, and no final newline': (text) => `root@hp1:~# sh capture.sh\n${text.trimEnd()}`,
 };
 
@@ -25,7 +30,9 @@ const REFORMATTED: readonly (readonly [(text: string) => string, RegExp])[] = [
   [(text) => text.replaceAll('\t', '    '), /tabs or blanks were changed/],
   [(text) => text.replace(/ +/g, ' '), /tabs or blanks were changed/],
   [eachLine((line) => line.trimStart()), /tabs or blanks were changed/],
-  [eachLine((line) => `> ${line}`), /quoted, indented or joined/],
+  [(text) => text.replaceAll('\n', ' '), /lines were joined/],
+  [(text) => text.replaceAll(' ', '\u00a0'), /no-break spaces/],
+  [(text) => text.replace(/^ringmaster-capture .*\n/gm, ''), /first line is missing/],
 ];
 
 const EDITS: Readonly<Record<string, (text: string) => string>> = {
@@ -123,8 +130,7 @@ describe('the checksums', () => {
   test('hold for a file on the node with Latin-1, no-break spaces, carriage returns and zero bytes', () => {
     const odd = 'caf\xe9\r\n\xc2\xa0 x \r\n\0\0\0 y\t\nz\rz';
     const text = node.replace('capture 1 ', 'capture 2 ').replace('begin repair/backup\n', `$&${odd}`);
-    const gzip = gzipSync(seal(node, Buffer.from(text, 'latin1'))).toString('base64');
-    const [parsed] = parseCaptureFiles([{ name: 'a', gzip }]);
+    const [parsed] = parseCaptureFiles([{ name: 'a', text: seal(node, Buffer.from(text, 'latin1')).toString() }]);
     assert.deepEqual(parsed?.edited, []);
     assert.deepEqual(parsed.answers('repair').get('backup'), {
       kind: 'said',

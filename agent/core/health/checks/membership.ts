@@ -69,14 +69,18 @@ export function rateMembership(cluster: ReportedFacts, losesMessages: boolean, h
   const stores = listStoreFaults(nodes);
   const causes = stores.length === 0 ? '' : ` ${explainStoreFaults(stores)}`;
   const isUnplanned = nodes.some(({ isChanging, storeFault }) => storeFault !== undefined && isChanging !== true);
-  if ((failed > 0 || isUnplanned) && survives === 0)
+  const { expectedVotes, totalVotes } = cluster.quorum;
+  const lacking =
+    cluster.unnamedVotes === undefined ? null : `${expectedVotes - totalVotes} of ${expectedVotes} votes missing`;
+  if ((failed > 0 || isUnplanned || lacking !== null) && survives === 0)
     return {
       level: 'degraded',
       label: withDown('Degraded'),
       survives,
       headline: `Degraded: one more failure ${halts}.${causes}`,
     };
-  const fault = failed > 0 ? `${counted(failed, 'node')} down` : faultWords(cluster, absent, losesMessages);
+  const fault =
+    failed > 0 ? `${counted(failed, 'node')} down` : (lacking ?? faultWords(cluster, absent, losesMessages));
   if (fault === null) {
     const off = nodes.filter(({ isOff }) => isOff).length;
     const online =

@@ -6,7 +6,8 @@ import { nameStandby, type Facts, type NodeFacts } from '../cluster/facts.ts';
 import { listLiveNodes } from '../cluster/live-nodes.ts';
 import { findWatchdogStall } from '../cluster/proxmox-node.ts';
 import { quoteOutage } from '../cluster/tool-output.ts';
-import { linkSubject } from '../faults/links.ts';
+import { linkSubject, LINK_FAULTS } from '../faults/links.ts';
+import { listToolPaths, describeUnnamedNodes, describeDisconnections } from '../faults/partial-capture.ts';
 import { explainSplit } from '../link-causes/explain-link.ts';
 import { answerFor, type Probe } from './check.ts';
 import { isAgentCluster, namesOf } from '../cluster/hosts.ts';
@@ -93,7 +94,7 @@ const showVotes = ({ quorum: { expectedVotes, quorum, totalVotes }, reporter }: 
 
 function checkVotes({ cluster, nodes }: Facts): Finding[] {
   const { hasFiles, quorum, writeFault } = cluster;
-  if (quorum.quorate || writeFault !== undefined || isQuorumUnknown(nodes)) return [];
+  if (quorum.quorate || writeFault !== undefined || isQuorumUnknown({ cluster, nodes })) return [];
   const details = { evidence: showVotes(cluster), remedy: describeQuorumRecovery(hasFiles) };
   return [reportFault(NO_QUORUM, { message: 'The cluster has no quorum.', ...details })];
 }
@@ -172,6 +173,23 @@ function checkNodes(facts: Facts): ReturnType<Probe> {
   ];
 }
 
+/** A partial capture knows only the links that corosync-cfgtool has listed. */
+function checkPartialCapture(facts: Facts, links: readonly number[]): ReturnType<Probe> {
+  const paths = listToolPaths(facts);
+  const { up = [], unknown = [] } = Object.groupBy(links, (link) =>
+    paths.some((path) => path.link === link && path.connected) ? 'up' : 'unknown',
+  );
+  const linkDown = LINK_FAULTS.filter(({ id }) => id === 'link-down');
+  return [
+    ...describeUnnamedNodes(facts).map((found) => reportFault(NODE_ABSENT, found)),
+    ...describeDisconnections(facts).flatMap(({ link, ...found }) =>
+      linkDown.map((fault) => reportFault(fault, { ...found, subjects: [linkSubject(link)] })),
+    ),
+    ...answerFor('quorum', 'yes', up.map(linkSubject)),
+    ...answerFor('quorum', 'unknown', unknown.map(linkSubject), 'The files do not show that this link works.'),
+  ];
+}
+
 export const probeQuorum: Probe = (facts) => {
   const links = new Set(facts.nodes.flatMap(({ addresses }) => addresses.map(({ link }) => link)));
   return [
@@ -180,6 +198,8 @@ export const probeQuorum: Probe = (facts) => {
     ...checkWatchdogs(facts),
     ...checkNodes(facts),
     // faults/links.ts reports the links that are down.
-    ...answerFor('quorum', 'yes', facts.nodes.length < 2 ? [] : [...links].map(linkSubject)),
+    ...(facts.cluster.isPartial
+      ? checkPartialCapture(facts, [...links])
+      : answerFor('quorum', 'yes', facts.nodes.length < 2 ? [] : [...links].map(linkSubject))),
   ];
 };

@@ -134,8 +134,13 @@ function clusterFacts(
     ...(quorum.witness !== undefined && { witness: quorum.witness }),
   };
   const stoppedTrial = findStoppedTrial(members);
+  const unnamedVotes = nodes.reduce(
+    (rest, node) => rest - node.votes,
+    quorum.expectedVotes - (quorum.witness?.votes ?? 0),
+  );
   return {
     ...(stoppedTrial !== null && { stoppedTrial }),
+    ...(primary.observation.partial && { isPartial: true, ...(unnamedVotes > 0 && { unnamedVotes }) }),
     reporter: { name: hostnameOf(primary.observation), isLive: primary.isLive, engine: state.kind, readOnly },
     nodes,
     detours,

@@ -57,6 +57,10 @@ export interface ClusterFacts {
   readonly apart: readonly (readonly [number, number])[];
   /** The links between members that are down. */
   readonly linksDown: readonly BrokenLink[];
+  /** The facts come from a report or from pasted status output, and most are unknown. */
+  readonly isPartial?: true;
+  /** The expected votes that belong to no listed node. Only a partial capture without corosync.conf lacks nodes. */
+  readonly unnamedVotes?: number;
   /** The QDevice of the cluster does not vote. */
   readonly witnessAway: boolean;
   /** A sentence for each change of the cluster that is under way. */

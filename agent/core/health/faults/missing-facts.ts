@@ -6,17 +6,20 @@ import { findPacemakerStatus } from '../cluster/workloads.ts';
 import { listGaps, runsDaemon, hasAgent } from '../observation/host-state.ts';
 import { namesOf, isProxmoxCluster, isAgentCluster } from '../cluster/hosts.ts';
 import { onNodes, type Occurrence, type Fault } from './fault.ts';
+import { describeUnknownHealth, describeUnknownQuorum } from './partial-capture.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 
 /** The nodes that nobody sees may well have quorum among themselves. */
-export function isQuorumUnknown(nodes: Facts['nodes']): boolean {
+export function isQuorumUnknown({ cluster, nodes }: Pick<Facts, 'cluster' | 'nodes'>): boolean {
   const countVotes = (some: Facts['nodes']): number => some.reduce((sum, { votes }) => sum + votes, 0);
   const unknown = nodes.filter(({ role }) => role === 'unknown');
-  return unknown.length > 0 && 2 * countVotes(unknown) >= countVotes(nodes);
+  const unnamed = cluster.quorum.quorate ? 0 : (cluster.unnamedVotes ?? 0);
+  return unknown.length + unnamed > 0 && 2 * (countVotes(unknown) + unnamed) >= countVotes(nodes) + unnamed;
 }
 
 function describeUnknownState(facts: Facts): Occurrence {
   const { cluster, nodes } = facts;
+  if (cluster.isPartial) return describeUnknownQuorum(facts);
   const engine = isAgentCluster(facts) ? 'the cluster engine' : 'Corosync';
   const { connected = [], unseen = [] } = Object.groupBy(
     nodes.filter(({ role }) => role === 'unknown'),
@@ -75,7 +78,7 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     severity: 'warning',
     impact: 'unknown',
     explanation: 'The app cannot tell whether the cluster has quorum, because too few nodes have reported their state.',
-    find: (_hosts, facts) => (isQuorumUnknown(facts.nodes) ? describeUnknownState(facts) : []),
+    find: (_hosts, facts) => (isQuorumUnknown(facts) ? describeUnknownState(facts) : []),
   },
   {
     ...MISSING,
@@ -86,6 +89,7 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     during: ['restart'],
     explanation: 'A check has no result, because a tool that it needs, such as crm_mon, has not responded on a node.',
     find(hosts, facts) {
+      if (facts.cluster.isPartial) return facts.cluster.quorum.quorate ? describeUnknownHealth(facts) : [];
       const reason = findMissingEvidence(hosts, facts);
       return reason === undefined
         ? []
@@ -122,7 +126,7 @@ export const MISSING_FACT_FAULTS: readonly Fault[] = [
     explanation: 'A node of the cluster is not in the app’s list of hosts.',
     find(_hosts, facts) {
       // Our agents compare their files among themselves.
-      if (!facts.hasHostList || isAgentCluster(facts)) return [];
+      if (!facts.hasHostList || isAgentCluster(facts) || facts.cluster.isPartial) return [];
       const unseen = facts.nodes.filter(
         ({ entry, host, state }) => host === undefined && (entry === undefined || state === 'member'),
       );

@@ -220,7 +220,8 @@ function findMigrationSetting(all: Hosts): Occurrence | Occurrence[] {
 
 function findSingleLink(hosts: Hosts, facts: Facts): Occurrence | Occurrence[] {
   const links = linksOf(facts);
-  if (links.length === 0 || facts.nodes.length < 2) return [];
+  const isListKnown = hosts.every(({ observation }) => valueOf(observation.partial)?.hasAllLinks !== false);
+  if (links.length === 0 || facts.nodes.length < 2 || !isListKnown) return [];
   const remedy = { text: 'Add a link that uses a different NIC and switch.', action: { kind: 'add-link' } } as const;
   if (links.length === 1) {
     const evidence = [{ node: facts.cluster.reporter.name, text: `corosync.conf defines only link ${links[0]}.` }];

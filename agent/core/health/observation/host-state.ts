@@ -14,8 +14,12 @@ export const usesBundledEngine = ({ installation }: Pick<Observation, 'installat
   valueOf(installation)?.engine === BUNDLED;
 
 /** The major version of its Corosync. Null also where that is installed beside the bundled engine. */
-export const corosyncMajorOf = (host: Pick<Observation, 'installation' | 'software'>): Major | null =>
-  usesBundledEngine(host) ? null : majorOf(valueOf(host.software)?.corosync ?? packageOf(host, 'corosync'));
+export const corosyncMajorOf = (host: Pick<Observation, 'installation' | 'partial' | 'software'>): Major | null =>
+  usesBundledEngine(host)
+    ? null
+    : (majorOf(valueOf(host.software)?.corosync ?? packageOf(host, 'corosync')) ??
+      valueOf(host.partial)?.major ??
+      null);
 
 export const hasSystemd = ({ system }: Observation): boolean => valueOf(system)?.hasSystemd === true;
 
@@ -56,7 +60,10 @@ export const hasHungMount = ({ pmxcfs }: Observation): boolean => valueOf(pmxcfs
 
 /** The software that manages the cluster. Proxmox VE is known by its programs, or by an /etc/pve that is not our agent's. */
 export function managerOfHost(host: Observation): AdoptedManager {
-  const isInstalled = Boolean(valueOf(host.software)?.proxmox) || packageOf(host, 'pve-cluster') !== null;
+  const isInstalled =
+    Boolean(valueOf(host.software)?.proxmox) ||
+    packageOf(host, 'pve-cluster') !== null ||
+    valueOf(host.partial)?.isProxmox === true;
   if (!hasAgent(host) && (isInstalled || host.pmxcfs.state === 'known')) return 'proxmox';
   return runsDaemon(host, 'pacemakerd') === true || packageOf(host, 'pacemaker') !== null ? 'pacemaker' : 'plain';
 }
@@ -75,6 +82,7 @@ export const isCorosyncHost = (host: Observation): boolean =>
   Boolean(valueOf(host.software)?.corosync) ||
   packageOf(host, 'corosync') !== null ||
   host.diskConf.state === 'known' ||
+  host.partial !== undefined ||
   runsDaemon(host, 'corosync') === true;
 
 export const isQuorateHost = ({ engine }: Observation): boolean => valueOf(engine)?.quorum.quorate === true;

@@ -169,6 +169,19 @@ export interface AgentFacts {
   readonly setAside?: readonly SetAsideSummary[] | undefined;
 }
 
+/** What a report or pasted status output tells only indirectly. */
+interface PartialFacts {
+  readonly isProxmox: boolean;
+  readonly major: 1 | 2 | 3 | null;
+  /** Status output may show only some links, so this needs a whole corosync.conf. */
+  readonly hasAllLinks: boolean;
+  /** The links as corosync-cfgtool has listed them. */
+  readonly links: readonly {
+    readonly link: number;
+    readonly peers: readonly { readonly nodeId: number; readonly connected: boolean }[];
+  }[];
+}
+
 export interface Installation {
   /** The engine that the node has chosen. */
   readonly engine: EngineStatus['engine'];
@@ -245,6 +258,8 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly addressChange?: Fact<AddressChange>;
   /** The state of our agent's installation, read through a shell. Missing in older recordings. */
   readonly installation?: Fact<Installation>;
+  /** Only a partial capture has this. Most of its other facts were not collected. */
+  readonly partial?: Fact<PartialFacts>;
   /** Unreadable where the agent is installed, but does not report. */
   readonly agent: Fact<AgentFacts>;
 }
@@ -260,7 +275,9 @@ export function statusOf(observation: Observation): EngineStatus | null {
   return { ...configured.value, state, ringId: null, links: [], quorum: NO_VOTES };
 }
 
-export function whyNoEngine({ configured, engine, processes, units }: Observation): string {
+export function whyNoEngine({ configured, engine, partial, processes, units }: Observation): string {
+  if (partial !== undefined && engine.state === 'unreadable' && engine.reason === NOT_COLLECTED)
+    return 'the files do not have its status';
   if (valueOf(configured)?.engine === BUNDLED)
     return engine.state === 'unreadable' ? engine.reason : 'pmxcfs is not running';
   if (engine.state === 'unreadable') return 'Corosync is not responding';

@@ -215,7 +215,9 @@ export class LineParser {
   /** Parses a header for the cache. Its writer is null when the header alone is ambiguous, and such lines are parsed in full. */
   #headerOf(text: string, pid: string, check: number): Header {
     const [all = '', host = '', program = '', own = ''] = SYSLOG.exec(text) ?? PACEMAKER_FILE.exec(text) ?? [];
-    const isSure = all !== '' && own === pid && (pid !== '' || isProgram(program));
+    // The line of dpkg about the package systemd begins like a host and a program.
+    const isDpkg = DPKG.test(`${text.replace(/:.*/, '')}:all 1`);
+    const isSure = !isDpkg && all !== '' && own === pid && (pid !== '' || isProgram(program));
     return { writer: isSure ? this.#writerOf(host, program) : null, check, back: text.length - all.length };
   }
 

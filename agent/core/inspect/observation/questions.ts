@@ -34,12 +34,12 @@ export interface ObservationQuestion extends Question, Partial<Pick<ScheduledQue
   readonly needs?: 'corosync' | 'pacemaker' | 'proxmox' | 'pmxcfs' | 'agent';
 }
 
-const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 libknet1t64 sbd pve-cluster pve-ha-manager pve-manager';
+export const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 libknet1t64 sbd pve-cluster pve-ha-manager pve-manager';
 export const UNITS =
   'corosync corosync-qdevice corosync-qnetd pacemaker sbd dlm pve-cluster pve-ha-crm pve-ha-lrm watchdog-mux pvedaemon pveproxy pvestatd ssh ringmaster-pmxcfs'.split(
     ' ',
   );
-const DAEMONS = 'corosync-qdevice corosync-qnetd pacemakerd sbd dlm_controld pmxcfs watchdog-mux';
+export const DAEMONS = 'corosync-qdevice corosync-qnetd pacemakerd sbd dlm_controld pmxcfs watchdog-mux';
 
 /** A plan may be running `corosync -t` at the same moment. One pidof finds all daemons, because each call reads all of /proc. */
 const PROCESSES = `for pid in $(pidof corosync ${DAEMONS}); do

@@ -26,9 +26,12 @@ export function findLocalNode(cmap: ReadonlyMap<string, string>, tool: QuorumToo
 }
 
 /** Null while it runs Debian's example. */
-export function readEngine(corosync: RunningCorosync): EngineStatus | null {
+export const readEngine = (corosync: RunningCorosync): EngineStatus | null =>
+  describeEngine(corosync, model(parse(recoverRunningConf(corosync.cmap, []))));
+
+/** `conf` stands for the running configuration, whose keys a partial capture may lack. */
+export function describeEngine(corosync: RunningCorosync, conf: CorosyncConf): EngineStatus | null {
   const { cmap, major, tool } = corosync;
-  const conf = model(parse(recoverRunningConf(cmap, [])));
   const local = findLocalNode(cmap, tool) ?? 1;
   const members = listMembers(corosync, conf, local);
   if (isExample(members)) return null;

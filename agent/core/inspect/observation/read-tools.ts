@@ -55,7 +55,7 @@ export function readQuorumTool(output: string): QuorumTool | null {
         ? null
         : { expected, highestExpected: highest ?? expected, total, quorum },
     flags: FLAGS.filter((flag) => flags.has(flag)),
-    members: membersOf(output),
+    members: readMemberRows(output),
   };
 }
 
@@ -76,7 +76,7 @@ function ringIdOf(text: string | null): QuorumTool['ringId'] {
 }
 
 /** Rows below the heading that begins with Nodeid. With a device a column `Qdevice` stands between (3.x, 2.x). */
-function membersOf(output: string): QuorumTool['members'] {
+export function readMemberRows(output: string): QuorumTool['members'] {
   const lines = output.split('\n');
   const head = lines.findIndex((line) => /^\s*Nodeid\s+Votes\s/.test(line));
   if (head < 0) return [];
@@ -107,37 +107,59 @@ export interface ToolLink {
   readonly address: string;
   /** Corosync 1 and 2: what is wrong, in its words; null when nothing is, and on Corosync 3. */
   readonly fault: string | null;
-  /** Corosync 3: whether each other node is connected. */
-  readonly peers: readonly { readonly nodeId: number; readonly connected: boolean }[];
+  /** Corosync 3: whether each other node is connected. Only `-n` has their addresses. */
+  readonly peers: readonly { readonly nodeId: number; readonly connected: boolean; readonly address?: string }[];
 }
 
-/** `-s`: `RING ID` of 1.x and 2.x, `LINK ID` of 3.0 and 3.1. */
-export function readCfgTool(output: string): ToolLink[] {
-  const found: {
-    link: number;
-    address: string;
-    fault: string | null;
-    peers: { nodeId: number; connected: boolean }[];
-  }[] = [];
+type OpenLink = { link: number; address: string; fault: string | null; peers: ToolLink['peers'][number][] };
+
+/** `-sb` has a character for each node, in the order of their ids: `n` for the local node, and else a digit whose bit 1 means connected. */
+function readBriefStatus(status: string, nodeIds: readonly number[], localNode: number): ToolLink['peers'] {
+  const isAligned = status.length === nodeIds.length && status.indexOf('n') === nodeIds.indexOf(localNode);
+  return (isAligned ? nodeIds : []).flatMap((nodeId, index) =>
+    /\d/.test(status.charAt(index)) ? { nodeId, connected: (Number(status.charAt(index)) & 2) !== 0 } : [],
+  );
+}
+
+/**
+ * `-s` (`RING ID` of 1.x and 2.x, `LINK ID` of 3.x), `-sb` and `-n`. `nodeIds`: those of the whole nodelist in ascending order, which
+ * `-sb` does not print.
+ */
+export function readCfgTool(output: string, nodeIds: readonly number[] = []): ToolLink[] {
+  const links = new Map<number, OpenLink>();
+  const open = (link: number): OpenLink => {
+    const found = links.get(link) ?? { link, address: '', fault: null, peers: [] };
+    links.set(link, found);
+    return found;
+  };
+  const localNode = Number(/^Local node ID (\d+)/m.exec(output)?.[1]);
+  let link: OpenLink | undefined;
+  let isRing = false;
+  let reachable = 0;
   for (const line of output.split('\n')) {
-    const head = /^(?:RING|LINK) ID (\d+)/.exec(line);
+    const head = /^(RING|LINK) ID (\d+)/.exec(line);
     if (head !== null) {
-      found.push({ link: Number(head[1]), address: '', fault: null, peers: [] });
-      continue;
+      link = open(Number(head[2]));
+      isRing = head[1] === 'RING';
     }
-    const link = found.at(-1);
+    reachable = Number(/^\s*nodeid: (\d+) reachable/.exec(line)?.[1] ?? reachable);
+    const [, number, own = '', address = '', flags = ''] = /^\s+LINK: (\d+) \w* ?\((\S+)->(\S+)\)(.*)/.exec(line) ?? [];
+    if (number !== undefined && reachable > 0) {
+      const path = open(Number(number));
+      path.address = own;
+      path.peers.push({ nodeId: reachable, connected: flags.includes(' connected'), address });
+    }
     if (link === undefined) continue;
-    const address = /^\s+(?:id|addr)\s+= (\S+)/.exec(line)?.[1];
-    if (address !== undefined) link.address = address;
-    const status = /^\s+status\s+= (.*)$/.exec(line)?.[1];
-    // 2.x: "ring 0 active with no faults"; anything else is one ("Marking ringid 1 interface ... FAULTY").
-    if (status !== undefined && !/no faults/.test(status)) link.fault = status;
-    const peer = /^\s+nodeid:?\s+(\d+):\s*(.*)$/.exec(line);
+    link.address = /^\s+(?:id|addr)\s*= (\S+)/.exec(line)?.[1] ?? link.address;
+    const status = /^\s+status\s*= (.*)$/.exec(line)?.[1];
+    // 2.x: "ring 0 active with no faults"; anything else is one ("Marking ringid 1 interface ... FAULTY"). 3.x says "OK" for udpu.
+    if (status !== undefined && (isRing ? !/no faults/.test(status) : status.includes('FAULTY'))) link.fault = status;
+    if (status !== undefined && /^[\dn?d]+$/.test(status))
+      link.peers.push(...readBriefStatus(status, nodeIds, localNode));
+    const [, peer, state = ''] = /^\s+nodeid:?\s+(\d+):\s*(.*)$/.exec(line) ?? [];
     // 3.1 says "connected", 3.0 "link enabled:1 link connected:1".
-    if (peer !== null && !/localhost/.test(peer[2] ?? '')) {
-      const state = peer[2] ?? '';
-      link.peers.push({ nodeId: Number(peer[1]), connected: /connected:1/.test(state) || /^connected/.test(state) });
-    }
+    if (peer !== undefined && !state.includes('localhost'))
+      link.peers.push({ nodeId: Number(peer), connected: /connected:1|^connected/.test(state) });
   }
-  return found;
+  return [...links.values()];
 }
