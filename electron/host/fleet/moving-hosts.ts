@@ -86,8 +86,8 @@ export class MovingHosts {
     const [other, unrelated] = entries.filter(({ address }) => address !== host?.entered.address);
     // The user has removed the host, or entered a third address.
     if (host === null || other === undefined || unrelated !== undefined) return this.#replace(id, []);
-    const { addressChange, atMs = 0 } = host.observation ?? {};
-    if (host.connection.kind === 'connected' && addressChange?.state === 'absent' && atMs > sinceMs)
+    const change = host.observation?.addressChange;
+    if (host.connection.kind === 'connected' && change?.state === 'absent' && change.atMs > sinceMs)
       return this.#replace(id, []);
     const isLost = (): boolean => this.#fleet.host(id) === host && LOST.includes(host.connection.kind);
     if (isLost() && (await respondsAt(host, other)) && this.#hosts.includes(moving) && isLost())

@@ -4,6 +4,7 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Finding } from '../../../agent/core/health/finding.ts';
+import { readFileOrNull } from '../../../agent/os/durable-file.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { AddressChangeRequest, OperationView } from '../../../electron/host/api.ts';
 import { freeSubnet } from '../../../electron/lab/namespace/network.ts';
@@ -336,6 +337,8 @@ export class AddressMatrix {
       await this.#waitForFacts(expected);
     }
     await this.#waitForApp();
+    const hasForgotten = (): boolean => !readFileOrNull(join(this.#settings, 'moving-hosts.json'))?.includes('address');
+    assert.ok(await until(hasForgotten, 60_000, 500), 'the app still tries both addresses of a host');
     return { isKept, seconds };
   }
 
