@@ -16,6 +16,8 @@ import type { RemoteHost } from './remote-host.ts';
 const FILE = 'moving-hosts.json';
 const VERSION = 1;
 const POLL_MS = 2000;
+/** The polls after which a refused login is repeated. fail2ban bans an address after five failures. */
+const RETRY_POLLS = [3, 20];
 
 /** Another machine may have taken over the address. */
 const LOST: readonly ConnectionState['kind'][] = ['unreachable', 'unknown-key', 'changed-key'];
@@ -48,6 +50,7 @@ export class MovingHosts {
   readonly #directory: string;
   readonly #fleet: Fleet;
   readonly #warn: (message: string) => void;
+  readonly #refusedPolls = new WeakMap<RemoteHost, number>();
   #hosts: readonly MovingHost[];
   #timer: NodeJS.Timeout | undefined;
 
@@ -89,9 +92,18 @@ export class MovingHosts {
     const change = host.observation?.addressChange;
     if (host.connection.kind === 'connected' && change?.state === 'absent' && change.atMs > sinceMs)
       return this.#replace(id, []);
+    this.#retryKeys(host);
     const isLost = (): boolean => this.#fleet.host(id) === host && LOST.includes(host.connection.kind);
     if (isLost() && (await respondsAt(host, other)) && this.#hosts.includes(moving) && isLost())
       moveHost(this.#fleet, id, other);
+  }
+
+  /** Proxmox VE refuses root's keys while the change restarts pmxcfs. The host would then wait for a password, even if its address goes. */
+  #retryKeys(host: RemoteHost): void {
+    if (!host.mayRetryKeys) return;
+    const polls = (this.#refusedPolls.get(host) ?? 0) + 1;
+    this.#refusedPolls.set(host, polls);
+    if (RETRY_POLLS.includes(polls)) host.reconnect();
   }
 
   /** Keeps the records that another running app has saved. */

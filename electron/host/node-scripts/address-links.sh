@@ -18,7 +18,7 @@ reload_corosync() { limited 10 corosync-cfgtool -R >/dev/null 2>&1; }
 # Reads the file only once, because pmxcfs may replace it with another file of the chain at any moment.
 is_foreign() {
   seen=$(digest "$1")
-  ! sha256sum "$dir"/conf.* | grep -q "^$seen "
+  ! sha256sum "$dir"/conf.* | grep "^$seen " >/dev/null
 }
 
 move_to() {

@@ -14,7 +14,7 @@ import { saveSettings, EMPTY } from '../../../electron/host/settings.ts';
 const makeKey = () => ssh2.utils.generateKeyPairSync('rsa', { bits: 2048 });
 
 /** Hosts has the new address, where nothing responds. The server at the old one asks for a password. */
-async function startApp(t: TestContext, isKeyKnown: boolean) {
+async function startApp(t: TestContext, isKeyKnown: boolean, listed = 1) {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-moving-'));
   const key = makeKey();
   const state = { connections: 0 };
@@ -33,7 +33,7 @@ async function startApp(t: TestContext, isKeyKnown: boolean) {
   }));
   const knownHostsFile = join(folder, 'known_hosts');
   writeFileSync(knownHostsFile, isKeyKnown ? `[127.0.0.1]:${port} ${key.public}\n` : '');
-  saveSettings(folder, { ...EMPTY, hosts: [{ id: 'host-1', host: entries[1] ?? assert.fail() }] }, EMPTY);
+  saveSettings(folder, { ...EMPTY, hosts: [{ id: 'host-1', host: entries[listed] ?? assert.fail() }] }, EMPTY);
   const file = join(folder, 'moving-hosts.json');
   writeFileSync(file, JSON.stringify({ version: 1, hosts: [{ id: 'host-1', entries, sinceMs: 0 }] }));
   const app = new HostApp({
@@ -48,7 +48,7 @@ async function startApp(t: TestContext, isKeyKnown: boolean) {
     server.close();
     rmSync(folder, { recursive: true });
   });
-  return { app, file, state, addressOf: () => app.snapshot().hosts[0]?.host.address };
+  return { app, file, server, state, addressOf: () => app.snapshot().hosts[0]?.host.address };
 }
 
 test('the entry moves to the address that has the known host key, and its record goes with the host', async (t) => {
@@ -63,4 +63,12 @@ test('a server with an unknown key at the other address changes nothing', async 
   // The second attempt shows that the first one has ended.
   assert.ok(await until(() => state.connections >= 2, 20_000, 50));
   assert.equal(addressOf(), '127.0.0.2');
+});
+
+test('a host that has refused the keys is tried again, so the app notices when its address goes', async (t) => {
+  const { app, server } = await startApp(t, true, 0);
+  const isState = (kind: string) => () => app.snapshot().hosts[0]?.connection.kind === kind;
+  assert.ok(await until(isState('needs-credentials'), 20_000, 50));
+  server.close();
+  assert.ok(await until(isState('unreachable'), 30_000, 50));
 });
