@@ -100,7 +100,7 @@ export class MovingHosts {
 
   /** Proxmox VE refuses root's keys while the change restarts pmxcfs. The host would then wait for a password, even if its address goes. */
   #retryKeys(host: RemoteHost): void {
-    if (!host.mayRetryKeys) return;
+    if (!host.mayRetryKeys()) return;
     const polls = (this.#refusedPolls.get(host) ?? 0) + 1;
     this.#refusedPolls.set(host, polls);
     if (RETRY_POLLS.includes(polls)) host.reconnect();

@@ -214,9 +214,7 @@ export class RemoteHost {
     this.#pause.wake();
   }
 
-  get mayRetryKeys(): boolean {
-    return this.#login.mayRetryKeys;
-  }
+  readonly mayRetryKeys = (): boolean => this.#login.mayRetryKeys;
 
   /** A booting node of Proxmox VE refuses root's keys until /etc/pve is mounted. Its peers tell when that is over. */
   noteMembership(isWorking: boolean): void {
