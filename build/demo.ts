@@ -2,14 +2,12 @@
  * Bundles the program of the demo's thread into dist/demo. It contains the agent as a function that takes Node's modules, `process`
  * and the timers as arguments, so that simulated machines can run it.
  */
-import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import type { BuildOptions, Metafile, Plugin } from 'esbuild';
 import { replaceFile } from '../agent/os/durable-file.ts';
-import { DEMO_PROGRAM, FIRST_REPORTS } from '../electron/demo/plan.ts';
-import { startThread } from '../electron/demo/start-thread.ts';
+import { DEMO_PROGRAM } from '../electron/demo/plan.ts';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { isBuildCurrent, recordBuild, type Build } from './build-record.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
@@ -21,7 +19,7 @@ export const demoDirectory = join(project, 'dist', 'demo');
 const DEMO_BUILD: Build = {
   root: project,
   recordFile: 'dist/demo-record.json',
-  outputs: [`dist/demo/${DEMO_PROGRAM}`, `dist/demo/${FIRST_REPORTS}`],
+  outputs: [`dist/demo/${DEMO_PROGRAM}`],
   extraInputs: ['build/{ascii,demo,shared-modules}.ts'],
 };
 const TIMERS = 'performance, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, AbortSignal';
@@ -33,25 +31,9 @@ export async function buildDemo(): Promise<string> {
   const startedMs = Date.now();
   mkdirSync(demoDirectory, { recursive: true });
   const { code, files } = await bundledDemo();
-  replaceFile(join(demoDirectory, FIRST_REPORTS), JSON.stringify(await reportsOfFirstRing(code)));
   replaceFile(join(demoDirectory, DEMO_PROGRAM), code);
   recordBuild(DEMO_BUILD, files, startedMs);
   return demoDirectory;
-}
-
-/**
- * Runs the demo until its ring has formed, and resolves to the nodes' reports. The page draws its first ring from this recording,
- * because the nodes need a second to boot.
- */
-async function reportsOfFirstRing(code: string): Promise<unknown[]> {
-  const thread = startThread({ source: Buffer.from(code), cachedData: undefined }, { onlyForms: true });
-  try {
-    const [answer] = (await once(thread, 'message')) as [unknown];
-    if (!Array.isArray(answer)) throw new Error(`The demo does not form its ring: ${JSON.stringify(answer)}`);
-    return answer as unknown[];
-  } finally {
-    await thread.terminate();
-  }
 }
 
 /** The code is a function that takes the thread's `require`. */

@@ -22,7 +22,7 @@ const save = (file: string, code: Uint8Array): void =>
 async function writeCache(dist: string): Promise<void> {
   tuneV8();
   const { port1: port, port2: codePort } = new MessageChannel();
-  const demoThread = startDemoThread(join(dist, 'demo'), { codePort });
+  const demoThread = startDemoThread(join(dist, 'demo'), codePort);
   const backEndFile = join(dist, 'electron', 'back-end.cjs');
   const { exports, script } = loadBundle(backEndFile);
   const host = await (exports as typeof BackEnd).startHost({

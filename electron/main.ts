@@ -2,6 +2,8 @@
  * The Electron shell: one window with the built page, connected to the back end in host/, which also runs without
  * Electron.
  */
+// This import comes first, because it starts the demo's thread.
+import { demoThread, dist, startsDemo } from './early-start.ts';
 import { writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -21,8 +23,7 @@ import * as z from 'zod';
 import { isManualPage } from '../agent/core/conf/manual.ts';
 import { messageOf } from '../agent/core/result.ts';
 import type * as BackEnd from './back-end.ts';
-import { loadBundle, tuneV8 } from './code-cache.ts';
-import { startDemoThread } from './demo/start-thread.ts';
+import { loadBundle } from './code-cache.ts';
 import { variablesOfShell } from './desktop.ts';
 import { filesAmong } from './file-arguments.ts';
 import { askWhereToDownload } from './file-dialogs.ts';
@@ -56,8 +57,6 @@ import {
   webPreferences,
 } from './window-settings.ts';
 
-/** dist/: this file is bundled to dist/electron/main.cjs. */
-const dist = join(import.meta.dirname, '..');
 /** Longer messages from the page are dropped, in characters. */
 const MAX_MESSAGE_SIZE = 4 * 1024 * 1024;
 
@@ -179,12 +178,8 @@ else {
 }
 
 async function start(): Promise<void> {
-  tuneV8();
   // `npm start` passes the directories of its lab and of the agent.
   const labDirectory = selfTest === null ? app.commandLine.getSwitchValue('lab') : '';
-  const startsDemo = app.commandLine.hasSwitch('demo') && labDirectory === '' && selfTest === null;
-  // The simulated nodes take longest, so they boot on another core while Chromium and the back end start.
-  const demoThread = startsDemo ? startDemoThread(join(dist, 'demo')) : undefined;
   const variables = selfTest === null ? variablesOfShell(process.env, process.platform) : {};
   const [ofShell] = await Promise.all([variables, app.whenReady()]);
   Object.assign(process.env, ofShell);

@@ -6,24 +6,14 @@ import { MessageChannel, type Worker } from 'node:worker_threads';
 import { BUNDLED } from '../../agent/core/conf/engines.ts';
 import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
 import { err, messageOf, ok, type Result } from '../../agent/core/result.ts';
-import type { NodeReport } from '../../agent/rpc/api.ts';
 import { AGENT_SESSION } from '../host/agent/client.ts';
 import { finish } from '../host/ssh/command.ts';
 import type { ConnectFailure, OpenedCommand, SshConnection } from '../host/ssh/connection.ts';
 import { CONNECTION_CLOSED } from '../host/ssh/login-failures.ts';
 import type { Lab, LabStatus } from '../lab/lab.ts';
-import {
-  FIRST_REPORTS,
-  hostIsSimulated,
-  LINKS,
-  MACHINES,
-  type DemoNode,
-  type Notice,
-  type Order,
-  type Output,
-} from './plan.ts';
+import { hostIsSimulated, LINKS, MACHINES, type DemoNode, type Notice, type Order, type Output } from './plan.ts';
 import { DemoPace } from './pace.ts';
-import { readDemoFile, startDemoThread } from './start-thread.ts';
+import { startDemoThread } from './start-thread.ts';
 
 /** A simulated node stays off for this time during a reboot. */
 const REBOOT_MS = 3_000;
@@ -37,8 +27,7 @@ export class Demo implements Lab {
   readonly #connections = new Map<(reason: string) => void, string>();
   #nodes: readonly DemoNode[] = MACHINES.map(({ name }) => ({ name, state: 'running', cut: false, cutLinks: [] }));
   #failure: string | null = null;
-  /** The page draws its first ring from these reports. The nodes accept no login until they have simulated their past day. */
-  readonly firstReports: readonly NodeReport[];
+  readonly #shown = Promise.withResolvers<void>();
   readonly pace = new DemoPace((isSlow) => this.#thread.postMessage({ kind: 'pace', isSlow } satisfies Order));
 
   /**
@@ -46,7 +35,6 @@ export class Demo implements Lab {
    * `changed` is called whenever a simulated node reboots. `thread`: one that has already started.
    */
   constructor(directory: string, changed: () => void, thread?: Worker) {
-    this.firstReports = JSON.parse(readDemoFile(directory, FIRST_REPORTS)) as NodeReport[];
     this.#thread = thread ?? startDemoThread(directory);
     const fail = (error: unknown): void => {
       this.#failure = `The demo cannot run: ${messageOf(error)}`;
@@ -68,7 +56,13 @@ export class Demo implements Lab {
 
   /** The guests would double the time of the start, so the app asks for them when it shows the cluster. */
   addGuests(): void {
+    this.#shown.resolve();
     setTimeout(() => this.#thread.postMessage({ kind: 'add-guests' } satisfies Order), DRAWING_MS).unref();
+  }
+
+  /** Resolves when the app shows the cluster, or the user changes it sooner. Questions that can wait until then do not delay the start. */
+  get shown(): Promise<void> {
+    return this.#shown.promise;
   }
 
   get failure(): string | null {
@@ -196,6 +190,7 @@ export class Demo implements Lab {
     if (unknown !== undefined) throw new Error(`The demo has no node ${unknown}.`);
     this.#nodes = this.#nodes.map((node) => (names.includes(node.name) ? { ...node, ...change(node) } : node));
     this.pace.noteNews();
+    this.#shown.resolve();
     this.#thread.postMessage({ kind: 'state', nodes: this.#nodes } satisfies Order);
   }
 }

@@ -6,7 +6,7 @@ import { createBirpc, type BirpcReturn } from 'birpc';
 import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
 import { jsonLines } from '../../agent/os/json-lines.ts';
 import type { FileSystemControl, MembershipControl } from '../../agent/core/pmxcfs/control.ts';
-import type { AgentApi, NodeReport } from '../../agent/rpc/api.ts';
+import type { AgentApi } from '../../agent/rpc/api.ts';
 import type { Clock } from '../simulator/clock.ts';
 import { pathOf, type Machine } from '../simulator/machine/machine.ts';
 import { FILE_SERVER, GUEST_NETWORK } from './plan.ts';
@@ -42,17 +42,6 @@ interface Stage {
   /** The members of the cluster, which are off, and its corosync.conf. */
   readonly members: readonly Machine[];
   readonly conf: string;
-}
-
-/** Plays only the start of the day, and resolves to the members' reports of their first ring. */
-export async function firstReports(stage: Stage): Promise<NodeReport[]> {
-  let reports: NodeReport[] = [];
-  await stage.clock.play(Date.now(), async () => {
-    const day = new Day(stage);
-    await day.form();
-    reports = await day.reports();
-  });
-  return reports;
 }
 
 function findTimes(): { readonly bootMs: number; readonly backupMs: number; readonly outageMs: number } {
@@ -106,10 +95,6 @@ class Day {
     await this.#until('all nodes are in sync', async () =>
       members.every(({ disk }) => disk.files.existsSync('/etc/pve/corosync.conf')),
     );
-  }
-
-  reports(): Promise<NodeReport[]> {
-    return Promise.all(this.#stage.members.map(({ hostname }) => this.#agent(hostname).watch()));
   }
 
   async setUp(): Promise<void> {

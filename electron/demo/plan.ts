@@ -1,14 +1,8 @@
 /** The machines of the demo, and the messages from the app to their thread. */
 import type { MessagePort } from 'node:worker_threads';
 
-/** The files in dist/demo (build/demo.ts). */
+/** The file in dist/demo (build/demo.ts). */
 export const DEMO_PROGRAM = 'demo.cjs';
-export const FIRST_REPORTS = 'first-reports.json';
-
-export interface ThreadData {
-  /** The thread only forms the ring, and posts the members' reports. */
-  readonly onlyForms?: true;
-}
 
 export const CLUSTER_NAME = 'demo';
 

@@ -1,10 +1,9 @@
-/** Starts the thread of the demo. It imports little, because electron/main.ts calls it before anything else is loaded. */
-import { readFileSync } from 'node:fs';
+/** Starts the thread of the demo. It imports little, because electron/early-start.ts calls it before anything else is loaded. */
 import { join } from 'node:path';
 import { Worker, type MessagePort } from 'node:worker_threads';
 import { messageOf } from '../../agent/core/result.ts';
 import { readBundle, type Bundle } from '../code-cache.ts';
-import { DEMO_PROGRAM, type ThreadData } from './plan.ts';
+import { DEMO_PROGRAM } from './plan.ts';
 
 /**
  * V8 would let the space for new objects grow by 100 MB during the start, and that makes the start no faster (measured). It also lets
@@ -29,15 +28,14 @@ try {
   parentPort.postMessage({ kind: 'failed', reason: String(error) });
 }`;
 
-interface ThreadOptions extends ThreadData {
-  /** The thread answers a message on this port with the code that V8 has compiled so far. */
-  readonly codePort?: MessagePort;
-}
-
-/** The thread takes the memory of `bundle` over. */
-export function startThread(bundle: Bundle, options: ThreadOptions = {}): Worker {
-  const transferList = [bundle.source.buffer, bundle.cachedData?.buffer, options.codePort].flatMap((one) => one ?? []);
-  const workerData = { ...options, bundle };
+/**
+ * `directory` is the output of build/demo.ts. A missing file there throws an error for the user. The thread answers a message on
+ * `codePort` with the code that V8 has compiled so far.
+ */
+export function startDemoThread(directory: string, codePort?: MessagePort): Worker {
+  const bundle = readProgram(directory);
+  const transferList = [bundle.source.buffer, bundle.cachedData?.buffer, codePort].flatMap((one) => one ?? []);
+  const workerData = { bundle, codePort };
   return new Worker(LOADER, {
     eval: true,
     name: 'demo',
@@ -48,16 +46,9 @@ export function startThread(bundle: Bundle, options: ThreadOptions = {}): Worker
   });
 }
 
-/** `directory` is the output of build/demo.ts. A missing file there throws an error for the user. */
-export const startDemoThread = (directory: string, options?: ThreadOptions): Worker =>
-  explainFailure(() => startThread(readBundle(join(directory, DEMO_PROGRAM)), options));
-
-export const readDemoFile = (directory: string, file: string): string =>
-  explainFailure(() => readFileSync(join(directory, file), 'utf8'));
-
-function explainFailure<T>(work: () => T): T {
+function readProgram(directory: string): Bundle {
   try {
-    return work();
+    return readBundle(join(directory, DEMO_PROGRAM));
   } catch (error) {
     throw new Error(`The demo cannot run: ${messageOf(error)}`, { cause: error });
   }

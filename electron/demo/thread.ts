@@ -1,6 +1,6 @@
 /** The thread in which the machines of the demo run. build/demo.ts bundles it. */
 import { posix } from 'node:path';
-import { parentPort, workerData } from 'node:worker_threads';
+import { parentPort } from 'node:worker_threads';
 import { model, newConf, parse } from '../../agent/core/conf/index.ts';
 import { newAuthkey } from '../../agent/node/key-files.ts';
 import { messageOf } from '../../agent/core/result.ts';
@@ -11,7 +11,7 @@ import { imageBytes } from '../simulator/machine/disk.ts';
 import { addFileServer, Machine, pathOf, type AgentProgram } from '../simulator/machine/machine.ts';
 import { containerTemplate } from '../simulator/programs/containers.ts';
 import { SSH_PORT } from '../simulator/programs/network-tools.ts';
-import { addGuests, firstReports, IMAGE, playPastDay } from './past-day.ts';
+import { addGuests, IMAGE, playPastDay } from './past-day.ts';
 import {
   APP_ADDRESS,
   CLUSTER_NAME,
@@ -23,7 +23,6 @@ import {
   type Notice,
   type Order,
   type Output,
-  type ThreadData,
 } from './plan.ts';
 
 declare const RINGMASTER_AGENT: AgentProgram;
@@ -185,7 +184,6 @@ async function obey(order: Order): Promise<void> {
 }
 
 async function begin(): Promise<void> {
-  if ((workerData as ThreadData).onlyForms) return parentPort?.postMessage(await firstReports(stage));
   await playPastDay(stage);
   for (const machine of machines.values()) machine.boot();
   // The app's messages queue up in the port during the past day. This listener now handles them in order.

@@ -259,8 +259,6 @@ export interface LabView {
     readonly tried: readonly DemoStep[];
     /** Why its machines have ended. */
     readonly failure: string | null;
-    /** The ring as its nodes have formed it, while they run through the rest of their past day. No call takes its id yet. */
-    readonly firstRing?: ClusterView;
   };
 }
 

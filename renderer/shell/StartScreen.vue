@@ -1,10 +1,15 @@
 <script setup lang="ts">
 import { RefreshCw, Unplug } from '@lucide/vue';
-import { computed } from 'vue';
+import { computed, ref } from 'vue';
 import { connectionState, retryNow } from '../connection/backend.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
+
+/** The back end usually answers sooner. Without a graphics card, drawing the spinner would delay that answer. */
+const SPINS_AFTER_MS = 1000;
+const isSlow = ref(false);
+setTimeout(() => (isSlow.value = true), SPINS_AFTER_MS);
 
 const lost = computed(() => connectionState.value.kind === 'lost' && connectionState.value.failures > 1);
 </script>
@@ -18,7 +23,7 @@ const lost = computed(() => connectionState.value.kind === 'lost' && connectionS
         <Button :icon="RefreshCw" @click="retryNow()">Retry now</Button>
       </template>
     </EmptyState>
-    <Loading v-else text="Connecting to Ringmaster" />
+    <Loading v-else-if="isSlow" text="Connecting to Ringmaster" />
   </main>
 </template>
 

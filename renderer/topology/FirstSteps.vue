@@ -10,7 +10,6 @@ import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
 import { whyNotCreate } from '../words/procedure-words.ts';
 import NextStep from '../ui/NextStep.vue';
-import FirstRing from './FirstRing.vue';
 import Welcome from './Welcome.vue';
 
 const fleet = useFleet();
@@ -44,7 +43,10 @@ function startingWords(host: HostView): string {
     {{ fleet.lab.demo.failure }}
     <template #action><Button @click="startDemo()">Try again</Button></template>
   </EmptyState>
-  <FirstRing v-else-if="fleet.lab?.demo?.firstRing" :cluster="fleet.lab.demo.firstRing" />
+  <!-- It has no spinner: without a graphics card, drawing one would take processor time from the nodes. -->
+  <EmptyState v-else-if="fleet.startingDemo !== null" :icon="FlaskConical" title="The demo is starting" role="status">
+    The simulated nodes are forming their cluster. This takes a moment.
+  </EmptyState>
   <EmptyState v-else-if="fleet.lab?.starting === true" :icon="FlaskConical" title="The lab is starting">
     The lab nodes are booting and forming a cluster on this computer. This takes a few seconds.
     <ul class="nodes">

@@ -4,7 +4,6 @@ import { computed, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import LinksPanel from '../addresses/LinksPanel.vue';
 import { linksOf } from '../addresses/choices.ts';
 import type { ClusterMember, HostView } from '../../electron/host/api.ts';
-import StartingPanel from './StartingPanel.vue';
 import { useGuestDrag } from './drag-guest.ts';
 import { useGuests } from '../stores/guests.ts';
 import HealthPanel from '../health/HealthPanel.vue';
@@ -68,7 +67,6 @@ const drawer = useDrawer();
 const joining = useJoining();
 
 const cluster = computed(() => fleet.cluster);
-const titled = computed(() => cluster.value ?? fleet.startingDemo?.firstRing ?? null);
 /** The address names the selected node: `#/topology/pve3`. */
 const selected = computed(() => cluster.value?.members.find(({ name }) => name === route.value.rest) ?? null);
 const selectedId = computed(() => selected.value?.nodeId ?? null);
@@ -119,7 +117,7 @@ function selectLink(link: number | null): void {
 }
 
 const subtitle = computed(() => {
-  const shown = titled.value;
+  const shown = cluster.value;
   if (shown === null) return '';
   const links = linksOf(shown).length;
   const engine = softwareWords(shown);
@@ -221,7 +219,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
 </script>
 
 <template>
-  <ScreenFrame :title="titled?.name ?? 'Topology'" :subtitle="subtitle">
+  <ScreenFrame :title="cluster?.name ?? 'Topology'" :subtitle="subtitle">
     <template #actions>
       <template v-if="cluster !== null">
         <Views :model-value="view" :views="VIEWS" label="Node view" @update:model-value="choose" />
@@ -297,7 +295,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
         </div>
       </Menu>
       <aside
-        v-if="cluster !== null || fleet.hosts.length > 0"
+        v-if="cluster !== null || (fleet.startingDemo === null ? fleet.hosts : fleet.freeHosts).length > 0"
         ref="side"
         class="side side-column"
         :class="{ wide: planned !== null || isRunOpen }"
@@ -362,9 +360,8 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             :adopted="cluster.adopted"
           />
         </template>
-        <StartingPanel v-else-if="fleet.startingDemo !== null" />
         <FreeHosts
-          v-if="!trial && fleet.capture === null && (fleet.startingDemo === null || fleet.freeHosts.length > 0)"
+          v-if="!trial && fleet.capture === null"
           :cluster="cluster"
           :placed-ids="ghosts.map(({ hostId }) => hostId)"
           @press="pressHosts"

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- window [--starts-only] [FOLDER]`: the packaged app with `--demo` in a real window, without a graphics card. It measures the seconds to
- * the window, to the visible ring and to a demo that can be used, the idle load and the memory of all its processes, and the memory after
+ * the window and to a demo that can be used, the idle load and the memory of all its processes, and the memory after
  * resets. A bare Electron window and the app without the demo show the floor. FOLDER is one that `npm run dist` has made; without it the
  * bench makes one.
  */
@@ -190,7 +190,7 @@ export async function benchWindow(args: readonly string[]): Promise<void> {
         title: 'The demo',
         folder,
         args: ['--demo'],
-        stages: { 'ring visible': RING, usable: READY },
+        stages: { usable: READY },
         afterIdle: resets,
       },
     ];

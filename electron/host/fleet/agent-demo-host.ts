@@ -16,6 +16,7 @@ export class AgentDemoHost extends RemoteHost {
   }
 
   async #readCabling(demo: Demo, name: string): Promise<void> {
+    await demo.shown;
     const login = await demo.connect(name);
     if (!login.ok) return;
     const { stdout } = await login.value.exec(CABLING_SHELL).finally(() => login.value.close());

@@ -5,11 +5,10 @@
 import { randomBytes } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { Demo } from '../../demo/demo.ts';
-import { CLUSTER_NAME, LINKS } from '../../demo/plan.ts';
+import { LINKS } from '../../demo/plan.ts';
 import { ProxmoxDemo } from '../../demo/proxmox/proxmox-demo.ts';
-import type { Capabilities, ClusterState, DemoKind, DemoStep, LabView, OperationView } from '../api.ts';
+import type { ClusterState, DemoKind, DemoStep, LabView, OperationView } from '../api.ts';
 import { AgentDemoHost } from './agent-demo-host.ts';
-import { clusterView } from './cluster-view.ts';
 import type { RemoteHostOptions } from './host-options.ts';
 import { ProxmoxDemoHost } from './proxmox-demo-host.ts';
 import type { RemoteHost } from './remote-host.ts';
@@ -87,26 +86,13 @@ export class DemoRuns {
   }
 
   /** The demo as the page gets it; null while none runs. */
-  view(capabilities: (cluster: ClusterState) => Capabilities): NonNullable<LabView['demo']> | null {
+  view(): NonNullable<LabView['demo']> | null {
     if (this.present === null) return null;
-    const { demo, isStarting, name, tried } = this.present;
+    const { demo, name, tried } = this.present;
     const view = { run: name, links: LINKS, tried: [...tried] };
-    if (demo instanceof ProxmoxDemo) return { ...view, kind: 'proxmox', failure: null };
-    const nowMs = Date.now();
-    const reports = (isStarting ? demo.firstReports : []).map((report) => ({
-      report,
-      hostId: `${name}:host:${report.hostname}`,
-      reachable: true,
-      reportedMs: nowMs,
-      heardMs: nowMs,
-    }));
-    const first = clusterView(`${name}:${CLUSTER_NAME}`, CLUSTER_NAME, reports, [], null, nowMs);
-    return {
-      ...view,
-      kind: 'agent',
-      failure: demo.failure,
-      ...(first !== null && { firstRing: { ...first, capabilities: capabilities(first) } }),
-    };
+    return demo instanceof ProxmoxDemo
+      ? { ...view, kind: 'proxmox', failure: null }
+      : { ...view, kind: 'agent', failure: demo.failure };
   }
 
   hasEnded(id: string): boolean {

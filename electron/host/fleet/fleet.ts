@@ -341,7 +341,7 @@ export class Fleet {
   lab(): LabView | null {
     const status = this.#labStatus;
     if (status === null) return null;
-    const demo = this.demos.view((cluster) => this.#events.capabilities(cluster));
+    const demo = this.demos.view();
     return {
       starting: this.demos.present?.isStarting ?? status.starting,
       nodes: status.nodes.map(({ name, state, cut, cutLinks }) => ({

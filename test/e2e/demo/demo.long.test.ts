@@ -44,19 +44,15 @@ const stored = (): Promise<string> => page.evaluate('JSON.stringify(localStorage
 test('the empty app offers the demo, which shows a ring of three and a spare', async () => {
   await page.getByTestId('try-demo').waitFor();
   await view.screenshot('demo-0-offered');
-  // The first ring is there for a few seconds, which a starved test could miss.
-  await page.evaluate(`window.layout = () => JSON.stringify(
-    ['[data-testid="ring"]', 'nav[aria-label="Screens"]'].map((one) => document.querySelector(one).getBoundingClientRect().top),
-  );
+  // The message is there for a moment, which a starved test could miss.
+  await page.evaluate(`window.linksTop = () => document.querySelector('nav[aria-label="Screens"]').getBoundingClientRect().top;
   new MutationObserver(() => {
-    if (document.querySelector('[data-testid="first-ring"]')) window.firstLayout = layout();
-    window.firstRing ??= document.querySelector('[data-testid="first-ring"] [data-testid="ring"]')?.ariaLabel;
+    if (document.body.textContent.includes('The demo is starting')) window.topWhileStarting = linksTop();
   }).observe(document.body, { childList: true, subtree: true })`);
   await page.getByTestId('try-demo').click();
   await demo.ready();
   await page.getByTestId('host-spare1').waitFor();
-  assert.match(await page.evaluate('window.firstRing'), /^Topology of demo: Quorate: 3 of 3 votes/);
-  assert.equal(await page.evaluate('layout()'), await page.evaluate('window.firstLayout'));
+  assert.equal(await page.evaluate('linksTop()'), await page.evaluate('window.topWhileStarting'));
   for (const name of ['demo1', 'demo2', 'demo3']) await node(name, 'member').waitFor();
   await view.screenshot('demo-1-topology');
   assert.deepEqual(await accessibilityProblems(page), []);

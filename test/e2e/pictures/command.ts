@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { globSync, statSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { ensurePackages } from '../../../build/fresh-machine.ts';
@@ -15,6 +17,11 @@ const DIRECTORY = join(project, 'agent/manual/pictures');
 const MAX_BYTES = 3_000_000;
 /** The help reserves this aspect ratio for a picture. */
 const SIZE = { width: 1280, height: 800 };
+
+// The app names the author of a change, and a picture must not show the account or the machine that made it.
+const account = { ...os.userInfo(), username: 'admin' };
+Object.assign(os, { hostname: () => 'workstation', userInfo: () => account });
+syncBuiltinESMExports();
 
 async function capture(page: Page, name: string): Promise<void> {
   const path = join(artefacts, `guide-${name}.png`);
