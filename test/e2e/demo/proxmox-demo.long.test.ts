@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { until } from '../../../agent/os/wait.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { DemoApp } from '../serve-demo.ts';
@@ -9,8 +10,8 @@ import { DemoApp } from '../serve-demo.ts';
 let demo: DemoApp;
 let view: OpenPage;
 let page: Page;
-/** The ids of the page's calls that the back end has not answered yet. */
-const openCalls = new Set<string>();
+/** The page's calls that the back end has not answered yet, by their ids. */
+const openCalls = new Map<string, string>();
 
 before(async () => {
   demo = await DemoApp.open();
@@ -18,7 +19,8 @@ before(async () => {
   page = view.page;
   page.setDefaultTimeout(60_000);
   page.on('websocket', (socket) => {
-    socket.on('framesent', ({ payload }) => noteCall(payload, 'q', (id) => openCalls.add(id)));
+    openCalls.clear();
+    socket.on('framesent', ({ payload }) => noteCall(payload, 'q', (id) => openCalls.set(id, String(payload))));
     socket.on('framereceived', ({ payload }) => noteCall(payload, 's', (id) => openCalls.delete(id)));
   });
   await page.reload();
@@ -28,9 +30,9 @@ after(async () => {
   await demo?.close();
 });
 
-/** birpc marks a question with `q`, and its answer with `s`. */
+/** birpc marks a question with `q`, and its answer with `s`. The calls for local files have a prefix. */
 function noteCall(payload: string | Buffer, type: 'q' | 's', note: (id: string) => void): void {
-  const { i: id, t } = JSON.parse(String(payload)) as { i?: string; t?: string };
+  const { i: id, t } = JSON.parse(String(payload).replace(/^files:/, '')) as { i?: string; t?: string };
   if (t === type && id !== undefined) note(id);
 }
 
@@ -194,7 +196,7 @@ async function visitEveryScreen(): Promise<void> {
     await link.click();
     await page.getByTestId('demo-bar').getByText('Simulated').waitFor();
     await link.and(page.locator('[aria-current="page"]')).waitFor();
-    await demo.waitFor('the screen has loaded', isLoaded);
+    assert.ok(await until(isLoaded, 60_000, 100), `${page.url()} has not loaded: ${[...openCalls.values()].join()}`);
     await view.screenshot(`proxmox-demo/8-${(await link.innerText()).split(/\s/)[0]}`);
     assert.deepEqual(await page.getByText(/does not simulate this|not responding/).allInnerTexts(), []);
   }
