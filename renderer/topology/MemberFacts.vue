@@ -34,6 +34,7 @@ function sinceWords(sinceMs: number): string {
 
 const versions = computed(() => {
   const { runningVersion, diskVersion } = member;
+  if (cluster.facts.isPartial) return `${runningVersion || diskVersion || 'unknown'}`;
   if (runningVersion === null && diskVersion === null) return 'unknown (unreachable)';
   if (runningVersion === 0 && diskVersion === null && cluster.configVersion === 0) return 'no config_version';
   const differs = runningVersion !== null && runningVersion !== cluster.configVersion;
@@ -124,7 +125,7 @@ const report = computed(() => fleet.reportOf(member.hostId));
     <dd>{{ versions }}</dd>
     <dt>Node ID</dt>
     <dd>{{ member.nodeId }}<template v-if="member.votes !== 1">, {{ count(member.votes, 'vote') }}</template></dd>
-    <template v-if="host === null || host.host.name !== member.name || !isConnected">
+    <template v-if="!cluster.facts.isPartial && (host === null || host.host.name !== member.name || !isConnected)">
       <dt>Host</dt>
       <dd v-if="host !== null">{{ host.host.name }}<span class="sub">{{ hostWords(host).label }}</span></dd>
       <dd v-else>not added<span class="sub">To manage this node, add it under Hosts.</span></dd>

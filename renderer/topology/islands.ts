@@ -43,7 +43,8 @@ export function centreWords(
           ? 'Split brain'
           : 'Quorate';
   const tone = part === null ? clusterTone(cluster) : state === 'Quorate' ? 'good' : 'bad';
-  if (needed === 0) return { tone, state, votes: NO_VOTES, needed: '' };
+  if (needed === 0)
+    return { tone, state, votes: cluster.facts.isPartial ? 'The votes are unknown' : NO_VOTES, needed: '' };
   const effect = effectOf(cluster, part);
   return {
     tone,

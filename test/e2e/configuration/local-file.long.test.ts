@@ -1,6 +1,6 @@
 /** A local file in a browser: through the File System Access API, by download without it, and from the command line. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -12,6 +12,7 @@ import { LocalFiles } from '../../../electron/host/local-files/local-files.ts';
 import { settingsIn } from '../../../electron/host/settings-folder.ts';
 import { serveBrowser, type BrowserServer } from '../../../electron/host/web/server.ts';
 import { waitFor } from '../../../electron/page-driver.ts';
+import { PVEREPORT } from '../../unit/intake/sent-texts.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, project, type OpenPage } from '../app.ts';
 import { inAllLooks } from '../looks.ts';
@@ -21,6 +22,7 @@ const directory = mkdtempSync(join(tmpdir(), 'ringmaster-local-file-'));
 const path = join(directory, 'given.conf');
 
 let app: HostApp;
+let files: LocalFiles;
 let server: BrowserServer;
 let view: OpenPage;
 let page: Page;
@@ -28,7 +30,7 @@ let page: Page;
 before(async () => {
   writeFileSync(path, conf(1));
   app = new HostApp({ ...settingsIn(directory), lab: null, bundleDirectory: directory, shell: 'browser' });
-  const files = new LocalFiles(directory, null);
+  files = new LocalFiles(directory, null);
   files.openPaths([path]);
   server = await serveBrowser(
     { connectRenderer: (channel) => files.connect(channel, (rest) => app.connectRenderer(rest)) },
@@ -172,5 +174,16 @@ test('without that API, Open uploads and Save downloads, and Close still asks', 
   }
   await at('close-file').click();
   await page.getByRole('dialog', { name: 'Was up.conf downloaded?' }).waitFor();
+  assert.deepEqual(view.complaints, []);
+});
+
+test('a directory on the command line opens by its content, also with a file beyond the limit of the editor', async () => {
+  await page.keyboard.press('Escape');
+  const sent = join(directory, 'sent');
+  mkdirSync(sent);
+  writeFileSync(join(sent, 'corosync.conf'), PVEREPORT.replace('==== info', `${'filler\n'.repeat(200_000)}$&`));
+  files.openPaths([sent]);
+  await at('capture-bar').getByText('From pvereport').waitFor();
+  await at('node-hp3').waitFor();
   assert.deepEqual(view.complaints, []);
 });

@@ -71,3 +71,12 @@ test('a second link over the same interface is no redundancy', () => {
   assert.equal(outcomeOf(on(['eth0', 'eth1']), [], { nodeIds: [], link: 0, parts: [] }).quorate, true);
   assert.equal(outcomeOf(on(['eth0', 'eth0']), [], { nodeIds: [], link: 0, parts: [] }).quorate, false);
 });
+
+test('a partial capture promises only quorum, and says nothing of its links', () => {
+  const cluster = shown({ nodes: 3 });
+  const rows = survivals({ ...cluster, facts: { ...cluster.facts, isPartial: true } }, []);
+  assert.deepEqual(
+    rows.map(({ answer, text }) => `${text}: ${answer}`),
+    ['Any one node: quorum only'],
+  );
+});
