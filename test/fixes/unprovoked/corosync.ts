@@ -5,7 +5,7 @@ const NO_COROSYNC_2 = 'Debian 12 and 13 have only Corosync 3.';
 
 const onBond = (fault: string): Unprovoked => ({
   fault,
-  reason: 'The test hosts share the kernel of this machine, which may have no bonding driver.',
+  reason: 'The test hosts share one kernel, which may have no bonding driver.',
   source: 'Proxmox VE 9 administration guide, section 5.7.2, "Corosync Over Bonds"',
 });
 
