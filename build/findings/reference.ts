@@ -30,7 +30,7 @@ function describeEffect(fault: Fault): string {
 const describeProof = (untested: Unprovoked | undefined): string =>
   untested === undefined
     ? 'The fix is tested.'
-    : `**The fix is untested.** ${escapeMarkdown(untested.reason)} The advice is based on: ${escapeMarkdown(untested.source).replace(/\.?$/, '.')}`;
+    : `**The fix is untested.** Reason: ${escapeMarkdown(untested.reason)} The advice is based on: ${escapeMarkdown(untested.source).replace(/\.?$/, '.')}`;
 
 function formatEntry(fault: Fault, unprovoked: readonly Unprovoked[]): string {
   const { explanation, id, releasedId = id } = fault;

@@ -21,7 +21,7 @@ export const UNPROVOKED: readonly Unprovoked[] = [
   },
   {
     fault: 'disk-slow',
-    reason: 'All test hosts write to the disk of one machine, which no test may overload.',
+    reason: 'All test hosts share one disk, which no test may overload.',
     source: 'agent/pmxcfs/store/store.ts, which flushes each write, and the Proxmox VE administration guide, chapter 6',
   },
   {

@@ -3,8 +3,7 @@ import type { Unprovoked } from '../proof.ts';
 export const UNPROVOKED: readonly Unprovoked[] = [
   {
     fault: 'no-fencing',
-    reason:
-      'No rule reports it any more. It describes the findings that an earlier release has stored, with their own advice.',
-    source: 'Ringmaster ca6ff8d6, whose rules reported it.',
+    reason: 'The current version never reports this finding. It appears only in stored results of an earlier version.',
+    source: 'the source code of Ringmaster 0.3.0.',
   },
 ];

@@ -80,7 +80,7 @@ export const TIMER_STOPPED_FAULT: Fault = {
   impact: 'redundancy',
   during: 'never',
   allowsChanges: true,
-  explanation: 'A change is on trial, and the timer that would roll it back is not running.',
+  explanation: 'An applied change is waiting to be confirmed, and the timer that would roll it back is not running.',
   find: (_hosts, { cluster: { stoppedTrial } }) =>
     stoppedTrial === undefined ? [] : describeStoppedTrial(stoppedTrial),
 };

@@ -20,7 +20,8 @@ export const CHANGE_FAULTS: readonly Fault[] = [
     id: 'trial-losses',
     severity: 'error',
     impact: 'redundancy',
-    explanation: 'A change is waiting for you to keep it, and something that worked before the change no longer works.',
+    explanation:
+      'An applied change is waiting for you to confirm it, and something that worked before the change no longer works.',
   },
   {
     ...OF_CHANGE,

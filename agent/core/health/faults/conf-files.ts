@@ -287,7 +287,7 @@ export const CONF_FAULTS: readonly Fault[] = [
   {
     ...WARNING,
     id: 'stale',
-    explanation: 'corosync.conf was changed, but the cluster engine has not loaded it.',
+    explanation: 'corosync.conf was changed, but Corosync or the Ringmaster agent’s bundled engine has not loaded it.',
     find: onceSpread('stale', findUnloadedFiles),
   },
   {

@@ -17,17 +17,32 @@ const entry = (id: string, check: CheckId, explanation: string, more: Partial<Fa
 
 /** Only the node itself can see these. */
 export const NODE_FAULTS: readonly Fault[] = [
-  entry('failed', 'quorum', 'The cluster engine or pmxcfs was stopped, has exited, or does not start.', {
-    fix: 'repair',
-  }),
-  entry('starting', 'quorum', 'The cluster engine or pmxcfs is starting.', { allowsChanges: true }),
-  entry('silent', 'quorum', 'The cluster engine or pmxcfs is running, but is not responding.', {
-    precedesRepair: true,
-  }),
+  entry(
+    'failed',
+    'quorum',
+    'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) has stopped or does not start.',
+    {
+      fix: 'repair',
+    },
+  ),
+  entry(
+    'starting',
+    'quorum',
+    'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) is starting.',
+    { allowsChanges: true },
+  ),
+  entry(
+    'silent',
+    'quorum',
+    'A service of the Ringmaster agent (pmxcfs, or its Corosync or bundled engine) is running, but is not responding.',
+    {
+      precedesRepair: true,
+    },
+  ),
   entry(
     'port-taken',
     'quorum',
-    'The cluster engine cannot use its UDP port, usually because another program has taken it.',
+    'Corosync or the Ringmaster agent’s bundled engine cannot use its UDP port, usually because another program has taken it.',
     { precedesRepair: true },
   ),
   entry(

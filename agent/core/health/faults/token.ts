@@ -105,7 +105,8 @@ export const TOKEN_FAULTS = onDemand(TOKEN, {
   },
   'token-short': {
     needs: ['clock'],
-    explanation: 'The cluster engine has stalled for about as long as the token timeout, or longer.',
+    explanation:
+      'Corosync or the Ringmaster agent’s bundled engine has stalled for about as long as the token timeout, or longer.',
     find: findLongPauses,
   },
 });
