@@ -75,7 +75,6 @@ const DESCRIPTIONS: readonly string[] = [
   'run "pvecm leave" without --alone',
   '--skiplock bypassed the lock',
   'regained quorum without the other nodes, as it does after',
-  '| exits with 0 |',
   '`pvesr delete --force`, which deletes no volume',
 ];
 
