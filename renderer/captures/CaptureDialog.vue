@@ -55,7 +55,7 @@ function paste(): void {
       </li>
       <li>Drop the files on this window. They stay on this computer.</li>
     </ol>
-    <p class="muted">
+    <p class="others muted">
       A pvereport, an sos report, a crm report and the output of <code>pvecm status</code> also open, but show less.
     </p>
     <template #actions>
@@ -78,6 +78,10 @@ function paste(): void {
 .steps {
   margin: 0;
   padding: 0;
+}
+
+.others {
+  margin-top: var(--gap-3);
 }
 
 .code {

@@ -2,6 +2,7 @@
 import { computed } from 'vue';
 import { listed } from '../../agent/core/conf/named-node.ts';
 import type { ClusterMember, ClusterView, HostView } from '../../electron/host/api.ts';
+import { captureOf } from '../routing/address.ts';
 import { route, type Screen } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -27,7 +28,9 @@ const MAX_NAMES = 6;
 const strips = computed(() => {
   // The nodes of a lab become hosts by themselves.
   const isOfLab = (hostId: string | null): boolean => fleet.host(hostId)?.lab === true;
+  // The nodes of a capture are not this user's to connect to.
   return fleet.clusters
+    .filter(({ id }) => captureOf(id) === null)
     .filter(({ id }) => OF_ALL_CLUSTERS.includes(route.value.screen) || id === fleet.cluster?.id)
     .filter(({ members }) => !members.some(({ hostId }) => isOfLab(hostId)))
     .map((cluster) => ({ cluster, names: unaskedNodes(cluster, fleet.hosts).map(({ name }) => name) }))

@@ -20,7 +20,9 @@ function showScript(): void {
   <Dialog :title="TITLES[state.kind]" :width="560" data-testid="intake-dialog" @close="closeIntake()">
     <Loading v-if="state.kind === 'reading'" :text="`Reading the files: ${state.percent} %`" />
     <div v-else class="stack-2">
-      <p v-for="message in state.messages" :key="message" class="breaks">{{ message }}</p>
+      <p v-for="message in state.messages" :key="message" class="breaks">
+        {{ message.replace(/^pasted text/, 'The pasted text') }}
+      </p>
     </div>
     <template #actions>
       <Button @click="closeIntake()">{{ state.kind === 'reading' ? 'Cancel' : 'Close' }}</Button>

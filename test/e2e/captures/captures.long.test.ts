@@ -200,7 +200,7 @@ test('a dropped pvereport and an archive of captures open as captures, also on t
   await page.getByTestId('capture-bar').getByText('From pvereport').waitFor();
   await page.getByTestId('node-hp3').waitFor();
   await inBothThemes('partial-pvereport');
-  assert.doesNotMatch(await page.locator('.app').innerText(), /Healthy/);
+  assert.doesNotMatch(await page.locator('.app').innerText(), /Healthy|is not connected to/);
   await closeCapture();
 
   const captures = splitNodes(readSample('proxmox')).map((text, index) => [`${index}.log`, Buffer.from(text)]);
