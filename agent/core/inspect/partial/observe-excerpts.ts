@@ -17,7 +17,7 @@ import { listSentHosts, type SentConf } from './sent-hosts.ts';
 import { fieldOf, findLocalId, findMemberships, groupByCluster, listNodes, readConf, readHost } from './sent-nodes.ts';
 import type { Node, ReadHost } from './sent-nodes.ts';
 
-export interface PartialHost {
+interface PartialHost {
   readonly name: string;
   readonly observation: Observation;
   /** The text for the editor. It may be a fragment, or a copy whose node is unknown. */
