@@ -98,8 +98,7 @@ export async function planAdoptedConf(
     ...new Set([wanted.text, survey.running].flatMap((text) => namesToResolve(parse(text)))),
   ]);
   // The survey has just read the nodes again. The demo does not simulate the update of a node that returns.
-  const off =
-    survey.view.simulated === true || survey.manager !== 'proxmox' ? [] : listOffMembers(fleet.cluster(clusterId));
+  const off = survey.view.simulated === true ? [] : listOffMembers(fleet.cluster(clusterId));
   const plan = planAdopted({ ...survey, machines, off }, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
   const step = stepOf(survey, plan.value);

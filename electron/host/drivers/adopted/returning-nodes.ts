@@ -50,7 +50,7 @@ export class ReturningNodes {
     const { fleet, history, offMarks, operations } = this.#context;
     const { adopted, apply, id, name, quorum, simulated } = cluster;
     const { hostId } = member;
-    if (adopted?.manager !== 'proxmox' || simulated === true || hostId === null) return;
+    if (adopted === null || simulated === true || hostId === null) return;
     if (!fleet.host(hostId).adoptedLive) return void this.#tried.delete(hostId);
     if (record.state === 'leaving' || record.version >= newestVersionOf(cluster) || this.#tried.has(hostId)) return;
     // The app finishes only its own changes. Repair handles all others, after a review.
