@@ -18,10 +18,11 @@ mark() {
 }
 is_marked() { [ -e "$dir/mark.$1" ]; }
 
+# The unit reloads systemd after the job. A unit that is reloaded without its file gets the default start timeout of 90 s, so systemd
+# would kill a longer job before it has written its outcome.
 remove_unit() {
   systemctl --quiet --no-reload disable "$job_unit"
   rm -f "/etc/systemd/system/$job_unit"
-  systemctl daemon-reload
 }
 
 # A job that has not ended keeps its unit, so that the next boot or "systemctl start" continues it.

@@ -83,6 +83,12 @@ test('a host that was joined by hand since releases nothing, and a mark ends its
   assert.deepEqual([node.runJob(JOIN_GUESTS_SHELL), node.takeCalls(/^ssh/)], ['undone', []]);
 });
 
+test('a job that ends does not reload systemd, which would kill it after 90 s', (context) => {
+  const node = openImport(context);
+  assert.equal(node.runJob(JOIN_GUESTS_SHELL), 'done');
+  assert.deepEqual(node.takeCalls(/^systemctl/), ['systemctl --quiet --no-reload disable ringmaster-job.service']);
+});
+
 /** Returns what the member has left of the node, its storage, its directory and its placeholder. */
 function release(context: TestContext, files: Record<string, string>): string[] {
   const { 'release.sh': script } = formatMemberScripts({
