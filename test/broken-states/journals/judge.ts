@@ -8,7 +8,7 @@ import { findState, type BrokenState } from '../states.ts';
 import type { Journals, Texts } from './journals.ts';
 
 /** `right`: an incident names the fault. `honest`: none does, and nothing false is said. */
-export type Verdict = 'right' | 'honest' | 'wrong';
+type Verdict = 'right' | 'honest' | 'wrong';
 
 export interface Judgement {
   readonly verdict: Verdict;
