@@ -30,9 +30,9 @@ after(async () => {
   await demo?.close();
 });
 
-/** birpc marks a question with `q`, and its answer with `s`. The calls for local files have a prefix. */
+/** birpc marks a question with `q`, and its answer with `s`. The calls for local files have a prefix, which also comes alone. */
 function noteCall(payload: string | Buffer, type: 'q' | 's', note: (id: string) => void): void {
-  const { i: id, t } = JSON.parse(String(payload).replace(/^files:/, '')) as { i?: string; t?: string };
+  const { i: id, t } = JSON.parse(String(payload).replace(/^files:/, '') || '{}') as { i?: string; t?: string };
   if (t === type && id !== undefined) note(id);
 }
 
