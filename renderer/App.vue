@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { TooltipProvider } from 'reka-ui';
-import { computed, defineAsyncComponent, type Component } from 'vue';
+import { computed, defineAsyncComponent, ref, type Component } from 'vue';
 import StoppedTrialBar from './apply/StoppedTrialBar.vue';
 import TrialBar from './apply/TrialBar.vue';
 import CaptureBar from './shell/CaptureBar.vue';
@@ -12,15 +12,10 @@ import { silentSince } from './connection/freshness.ts';
 import { useConsoles } from './console/consoles.ts';
 import DemoBar from './demo/DemoBar.vue';
 import NeedsRoot from './demo/NeedsRoot.vue';
-import FilesScreen from './files/FilesScreen.vue';
 import FirewallTrial from './firewall/FirewallTrial.vue';
-import GuestsScreen from './guests/GuestsScreen.vue';
-import HostsScreen from './hosts/HostsScreen.vue';
 import NewLoginBar from './hosts/NewLoginBar.vue';
 import UnaskedNodes from './hosts/UnaskedNodes.vue';
 import MarkBar from './marks/MarkBar.vue';
-import NetworkScreen from './network/NetworkScreen.vue';
-import OverviewScreen from './overview/OverviewScreen.vue';
 import Overlays from './palette/Overlays.vue';
 import OperationsBar from './operation/OperationsBar.vue';
 import RollingBar from './rolling/RollingBar.vue';
@@ -28,15 +23,14 @@ import { helpOpen } from './routing/overlays.ts';
 import { lazyScreen } from './ui/lazy-screen.ts';
 import { route, type Screen } from './routing/route.ts';
 import { useAlarm } from './shell/alarm.ts';
-import AppDialogs from './shell/AppDialogs.vue';
 import MissingCluster from './shell/MissingCluster.vue';
 import Sidebar from './shell/Sidebar.vue';
 import StateBanner from './shell/StateBanner.vue';
 import StartScreen from './shell/StartScreen.vue';
+import { useDialogs } from './stores/dialogs.ts';
 import { useFleet } from './stores/fleet.ts';
 import { useTheme } from './stores/theme.ts';
 import FileIntake from './intake/FileIntake.vue';
-import TimelineScreen from './timeline/TimelineScreen.vue';
 import TopologyScreen from './topology/TopologyScreen.vue';
 import Toasts from './ui/Toasts.vue';
 
@@ -46,19 +40,25 @@ const consoles = useConsoles();
 const ConsolePanel = defineAsyncComponent(() => import('./console/ConsolePanel.vue'));
 /** Holds the manual, so it is loaded when somebody opens the help. */
 const HelpPanel = defineAsyncComponent(() => import('./help/HelpPanel.vue'));
+/** The dialogs would delay the first screen. They load soon after it, or when one is opened. */
+const AppDialogs = defineAsyncComponent(() => import('./shell/AppDialogs.vue'));
+const DIALOGS_LOAD_AFTER_MS = 3000;
+const dialogs = useDialogs();
+const hasStarted = ref(false);
+setTimeout(() => (hasStarted.value = true), DIALOGS_LOAD_AFTER_MS);
 useTheme();
 
 const screens: Record<Screen, Component> = {
-  overview: OverviewScreen,
+  overview: lazyScreen(() => import('./overview/OverviewScreen.vue')),
   topology: TopologyScreen,
   configuration: lazyScreen(loadConfigurationScreen),
-  guests: GuestsScreen,
+  guests: lazyScreen(() => import('./guests/GuestsScreen.vue')),
   storage: lazyScreen(() => import('./storage/StorageScreen.vue')),
   firewall: lazyScreen(() => import('./firewall/FirewallScreen.vue')),
-  network: NetworkScreen,
-  files: FilesScreen,
-  timeline: TimelineScreen,
-  hosts: HostsScreen,
+  network: lazyScreen(() => import('./network/NetworkScreen.vue')),
+  files: lazyScreen(() => import('./files/FilesScreen.vue')),
+  timeline: lazyScreen(() => import('./timeline/TimelineScreen.vue')),
+  hosts: lazyScreen(() => import('./hosts/HostsScreen.vue')),
   node: lazyScreen(() => import('./node/NodeScreen.vue')),
 };
 const screen = computed(() => screens[route.value.screen]);
@@ -130,7 +130,7 @@ const isOld = computed(
         <OperationsBar />
       </main>
       <HelpPanel v-if="helpOpen" />
-      <AppDialogs />
+      <AppDialogs v-if="hasStarted || dialogs.current !== null" />
       <FileDialogs />
       <Overlays />
       <FileIntake />
