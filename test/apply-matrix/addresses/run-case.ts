@@ -335,6 +335,7 @@ export class AddressMatrix {
       await Promise.all(target.hosts.map((host) => target.setPower(host, false)));
       await Promise.all(target.hosts.map((host) => target.setPower(host, true)));
       await this.#waitForFacts(expected);
+      assert.ok(await until(areRunning, SETTLE_MS, 1000), 'a guest or resource has not started after the reboot');
     }
     await this.#waitForApp();
     const hasForgotten = (): boolean => !readFileOrNull(join(this.#settings, 'moving-hosts.json'))?.includes('address');
