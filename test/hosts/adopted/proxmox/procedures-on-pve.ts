@@ -117,8 +117,12 @@ export class ProceduresOnPve extends AppOnCluster {
     );
     assert.equal(deviceOf(conf) !== null, hasQDevice);
     await this.assertVotes(names, names.length + Number(hasQDevice));
+    // Each node writes its own file, because another node's deletion may arrive between the lookup and the write.
     for (const name of names)
-      await this.run(name, `cmp ${SHARED_CONF} ${LOCAL_CONF} && echo > /etc/pve/probe && rm /etc/pve/probe`);
+      await this.run(
+        name,
+        `cmp ${SHARED_CONF} ${LOCAL_CONF} && cd /etc/pve && echo > probe-${name} && rm probe-${name}`,
+      );
     await this.hosts.assertKeysAuthorized(names);
   }
 
