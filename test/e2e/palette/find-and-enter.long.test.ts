@@ -302,8 +302,10 @@ test('a dialog that destroys takes a second Enter or a typed confirmation, and a
 test('in a text area Enter is a line break, and Ctrl+Enter submits', async () => {
   const { page } = view;
   await open('pasted', /^Analyze pasted/);
-  await page.keyboard.type('one\ntwo');
-  assert.equal(await page.getByLabel('Log lines').inputValue(), 'one\ntwo');
+  const lines = `Mar 03 10:00:01 pve1 corosync[900]:   [KNET  ] link: host: 2 link: 0 is down
+Mar 03 10:00:05 pve1 corosync[900]:   [QUORUM] Members[1]: 1`;
+  await page.keyboard.type(lines);
+  assert.equal(await page.getByLabel('Log lines').inputValue(), lines);
   await page.keyboard.press('Control+Enter');
   await closed();
   await page.waitForURL(/#\/timeline\/files/);
