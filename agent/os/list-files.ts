@@ -28,7 +28,7 @@ export function listFiles(paths: readonly string[]): { files: ListedFile[]; note
         const place = entry.isSymbolicLink() ? realpathSync(join(top, path)) : join(top, path);
         const found = statSync(place);
         if (entry.isDirectory()) addFolder(top, `${path}/`, shown);
-        // The links of an unpacked sosreport lead to this machine's own files.
+        // Symbolic links inside a folder are skipped: in an unpacked sos report, they point to files of this computer.
         else if (found.isFile() && (below === '' || !entry.isSymbolicLink()))
           addFile(place, name, found.mtimeMs, found.size);
         else if (!entry.isSymbolicLink() || !place.startsWith(top + sep)) passed.push(name);

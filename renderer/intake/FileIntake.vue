@@ -48,7 +48,7 @@ function drop(event: DragEvent): void {
   // The editor would insert the name of the file.
   event.preventDefault();
   event.stopPropagation();
-  // The browser empties the transfer after this event.
+  // The browser clears dataTransfer when this handler returns, so its contents are copied now.
   const files = [...event.dataTransfer.files];
   const entries = [...event.dataTransfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
   const [only] = files.length === 1 ? files : [];

@@ -23,7 +23,7 @@ export type IntakeState =
   /** `partly`: something has opened, and the messages are about the rest. */
   | { readonly kind: 'failed' | 'partly'; readonly messages: readonly string[]; readonly offersScript: boolean };
 
-/** What the dialog shows. */
+/** The dialog shows this progress or error. It is closed while the value is null. */
 export const intake = shallowRef<IntakeState | null>(null);
 
 const PASTED = 'pasted text';

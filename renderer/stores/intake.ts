@@ -10,7 +10,7 @@ export interface DroppedFile {
 }
 
 export interface Purpose {
-  /** What the screen or the menu entry is for. It only matters where the content allows several readers. */
+  /** The screen or menu entry expects this kind of file. It decides only when the content suits several readers. */
   readonly wanted?: Destination;
   /** The id of the partial capture that gets the files. */
   readonly addTo?: string;

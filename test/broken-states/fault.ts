@@ -11,7 +11,7 @@ export interface Step {
   readonly script: string;
 }
 
-/** What an incident may say about these nodes. */
+/** An incident may make these statements about the nodes. */
 export interface Fact {
   readonly nodes: readonly NodeName[];
   readonly causes: readonly IncidentCause[];

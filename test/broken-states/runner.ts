@@ -12,7 +12,7 @@ export interface Report {
   readonly headlines: readonly string[];
   readonly mistakes: readonly string[];
   readonly repair: RepairReport | null;
-  /** What the nodes had logged before the repair. */
+  /** The nodes had logged these lines before the repair. */
   readonly journals: Journals;
 }
 

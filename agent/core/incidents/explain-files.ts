@@ -220,7 +220,7 @@ function settleUndated(found: Findings): string[] {
 }
 
 export interface ReadFiles {
-  /** What the files have besides logs. */
+  /** Lists the contents of the files that are not logs. */
   readonly sorted: SortedFiles;
   readonly explained: Result<Explanation, Unexplained>;
   /** Sentences on the files that no reader can use. */

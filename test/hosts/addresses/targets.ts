@@ -109,7 +109,7 @@ const AGENT_FACTS = String.raw`
 echo "pvecm status=$(timeout 20 pvecm status | awk '/^(Quorate|Nodes):/ { print $2 }' | xargs)"
 echo "links that are down=$(timeout 20 pvecm link status | grep -c down)"`;
 
-/** With ifupdown and a netmask line. It runs the bundled engine, unless ADDRESS_MATRIX_ENGINE is `corosync`. */
+/** Starts a cluster of our agent whose hosts use ifupdown. It runs the bundled engine, unless ADDRESS_MATRIX_ENGINE is `corosync`. */
 export async function openAgent(): Promise<AddressTarget> {
   const hasCorosync = process.env['ADDRESS_MATRIX_ENGINE'] === 'corosync';
   const lab = await HostLab.up(3, ['ifupdown', ...(hasCorosync ? COROSYNC_PACKAGES : [])]);

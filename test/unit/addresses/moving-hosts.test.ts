@@ -13,7 +13,7 @@ import { saveSettings, EMPTY } from '../../../electron/host/settings.ts';
 
 const makeKey = () => ssh2.utils.generateKeyPairSync('rsa', { bits: 2048 });
 
-/** Hosts has the new address, where nothing responds. The server at the old one asks for a password. */
+/** The app's host list has the new address, which is unreachable. The server at the old address asks for a password. */
 async function startApp(t: TestContext, isKeyKnown: boolean, listed = 1) {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-moving-'));
   const key = makeKey();

@@ -169,7 +169,7 @@ export interface AgentFacts {
   readonly setAside?: readonly SetAsideSummary[] | undefined;
 }
 
-/** What a report or pasted status output tells only indirectly. */
+/** These facts are derived from a report or pasted status output, which does not state them directly. */
 interface PartialFacts {
   readonly isProxmox: boolean;
   readonly major: 1 | 2 | 3 | null;

@@ -9,7 +9,7 @@ export const OWN_PREFIX = /^(?:engine|pmxcfs|supervisor|cluster): (?:info|notice
 export const mayBeOwn = ({ 0: first }: string): boolean =>
   first === 'e' || first === 'p' || first === 's' || first === 'c';
 
-/** The pmxcfs of Proxmox VE gives a longer reason, and needs another remedy. */
+/** Our agent logs this reason. The pmxcfs of Proxmox VE logs a longer one, which needs a different remedy. */
 export const DAMAGED_DATABASE = 'config.db is damaged';
 
 const numberIn = (pattern: RegExp, text: string): number => Number(pattern.exec(text)?.[1] ?? 0);

@@ -40,7 +40,7 @@ const MAX_CONF_LENGTH = 128 * 1024;
 const NO_CONF = model(parse(''));
 export const UNNAMED_CLUSTER = 'Unnamed cluster';
 
-/** What all hosts of one cluster share. */
+/** These facts are the same for all hosts of one cluster. */
 interface Cluster {
   readonly hosts: readonly ReadHost[];
   readonly name: string;

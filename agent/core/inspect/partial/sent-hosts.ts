@@ -11,7 +11,7 @@ export interface SentConf {
   readonly isFragment: boolean;
 }
 
-/** What somebody has sent about one host. */
+/** Holds the reports and status output that were sent for one host. */
 export interface SentHost {
   readonly source: ExcerptSource;
   /** From its report, or from its shell prompt. */
@@ -86,7 +86,7 @@ export function listSentHosts(excerpts: readonly Excerpt[]): { hosts: SentHost[]
   return { hosts, confs };
 }
 
-/** The last state that the outputs of a host show. */
+/** Holds the state of a host according to its most recent status output. */
 export interface HostStatus {
   /** Null without the votes. Its table is empty unless it has every member. */
   readonly tool: QuorumTool | null;

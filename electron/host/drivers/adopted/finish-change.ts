@@ -141,7 +141,7 @@ const STEPS = [
   { id: 'rejoin', title: 'Start or reload Corosync, and wait until the node has rejoined', command: null },
 ];
 
-/** Starts the operation. `onInstalled` gets the config_version that the node has from then on. */
+/** Starts updating the corosync.conf of a node that has returned. `onInstalled` receives the config_version of the installed file. */
 export function finishChange(
   { fleet, operations }: Pick<DriverContext, 'fleet' | 'operations'>,
   clusterId: string,
