@@ -51,7 +51,7 @@ function claimsOf(path: string, { files, importsOf, importersOf }: LandingFacts)
   const simulations = importing.filter(isSimulation).map((file) => ({ file, path, distance: IMPORT_DISTANCE }));
   if (path.startsWith('test/'))
     return importing.length > MAX_IMPORTERS ? simulations : importing.map((file) => ({ file, path, distance: 0 }));
-  if (path.endsWith('.md')) return [];
+  if (/\.(md|webp)$/.test(path)) return [];
 
   // Some folders, such as agent/os, have no long test of their own. The tests of their users cover them.
   const claims: Claim[] = [];

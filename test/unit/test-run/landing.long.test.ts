@@ -68,6 +68,7 @@ test('a changed test is due, and so are the files of a changed suite', () => {
     long('node/health/health-totem'),
   ]);
   assert.deepEqual(chosenFor('test/node/lab-nodes.ts', 'README.md', 'agent/core/rolling/README.md'), []);
+  assert.deepEqual(chosenFor('agent/manual/pictures/add-qdevice.webp'), []);
 });
 
 test('a changed source folder gets the tests of its name, the most direct and the cheapest first', () => {
