@@ -34,7 +34,12 @@ function selectStates(type: TargetType): BrokenState[] {
   return Array.from({ length }, (_, index) => generateState(type, seed, index + 1));
 }
 
-export function describeBrokenStates(type: TargetType, open: (directory: string) => Promise<Runner>): void {
+/** `addMore` adds tests that run last on the same cluster. A run with chosen or seeded states leaves them out. */
+export function describeBrokenStates(
+  type: TargetType,
+  open: (directory: string) => Promise<Runner>,
+  addMore?: () => void,
+): void {
   const states = selectStates(type);
   const directory = process.env['BROKEN_STATES_RECORD'] ?? '';
   const journalDirectory = process.env['BROKEN_STATES_JOURNALS'] ?? '';
@@ -100,5 +105,6 @@ export function describeBrokenStates(type: TargetType, open: (directory: string)
         const details = `tools: ${tools} | app: ${headlines.join(' / ') || 'no cluster'} | repair: ${repair?.result ?? 'none'}`;
         finish(result, details, [...mistakes, ...failures]);
       });
+    if (!['ONLY', 'SEED', 'COUNT'].some((name) => process.env[`BROKEN_STATES_${name}`])) addMore?.();
   });
 }

@@ -1,7 +1,7 @@
 /** Three hosts with our agent on Corosync, created by `pvecm create` and `pvecm add`, as a target of the apply matrix. */
 import assert from 'node:assert/strict';
 import type { StartingPoint, Target } from '../apply-matrix/target.ts';
-import { connect, installAgent, presentAgent } from './app-on-host.ts';
+import { installAgentOn, presentAgent } from './app-on-host.ts';
 import { HostLab } from './lab/host-lab.ts';
 import { DISABLE, type Host } from './lab/host.ts';
 import { mapNodes, setEnabled, toTargetNode, unitFacts, unitLogs } from './matrix-hosts.ts';
@@ -42,15 +42,8 @@ corosync-quorumtool -s | grep -q '^Expected votes: *3 *$' || corosync-quorumtool
 
 /** `hasCorosync`: the hosts have `COROSYNC_PACKAGES`. */
 export async function installOnHosts(lab: HostLab, hosts: readonly Host[], hasCorosync: boolean): Promise<void> {
-  const bundle = await presentAgent();
-  const install = async (host: Host): Promise<void> => {
-    if (hasCorosync) await host.run(`${STOP_EXAMPLE}; ${DISABLE} --now corosync-qnetd`);
-    const connection = await connect(lab, host);
-    assert.ok(connection.ok, JSON.stringify(connection));
-    await installAgent(connection.value, bundle);
-    connection.value.close();
-  };
-  await Promise.all(hosts.map(install));
+  if (hasCorosync) await Promise.all(hosts.map((host) => host.run(`${STOP_EXAMPLE}; ${DISABLE} --now corosync-qnetd`)));
+  await installAgentOn(lab, hosts);
 }
 
 /** Resolves to corosync.conf as it was before the QDevice was set up. Its certificates stay in the database. */

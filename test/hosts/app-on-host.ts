@@ -33,13 +33,15 @@ export async function installAgent(connection: SshConnection, bundle?: string): 
   assert.ok(installed.ok, JSON.stringify(installed));
 }
 
-export async function installAgentOn(lab: HostLab): Promise<void> {
-  for (const host of lab.hosts) {
+export async function installAgentOn(lab: HostLab, hosts = lab.hosts): Promise<void> {
+  const bundle = await presentAgent();
+  const install = async (host: Host): Promise<void> => {
     const connection = await connect(lab, host);
     assert.ok(connection.ok, JSON.stringify(connection));
-    await installAgent(connection.value);
+    await installAgent(connection.value, bundle);
     connection.value.close();
-  }
+  };
+  await Promise.all(hosts.map(install));
 }
 
 /** The app's back end with the hosts that these settings have. */

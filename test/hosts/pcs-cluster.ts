@@ -11,7 +11,7 @@
  * the fence agent, but is not in the fence device's `pcmk_host_list`.
  */
 import assert from 'node:assert/strict';
-import { readdirSync, readlinkSync, symlinkSync, unlinkSync } from 'node:fs';
+import { appendFileSync, readdirSync, readlinkSync, symlinkSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
 import { HostLab } from './lab/host-lab.ts';
@@ -62,6 +62,9 @@ systemctl enable --quiet --now corosync pacemaker`;
 const START_PCSD = `echo hacluster:${PASSWORD} | chpasswd
 systemctl start pcsd || systemctl start pcsd || { journalctl -n 30 -u pcsd -u pcsd-ruby; exit 1; }
 timeout 60 bash -c 'until (: > /dev/tcp/127.0.0.1/2224) 2> /dev/null; do sleep 0.5; done'`;
+
+/** Each of pcsd's ten workers takes a second of processor time at every start. With a single one, some requests hang for a minute. */
+const FEWER_WORKERS = 'PCSD_WORKER_COUNT=3\n';
 
 /** pcsd and Debian's example cluster would take most of the time that a host has for its first boot. They stay enabled. */
 async function bootWithoutServices(host: Host): Promise<void> {
@@ -118,6 +121,7 @@ export class PcsCluster {
   static async up({ hasSpare = false } = {}): Promise<PcsCluster> {
     const lab = await HostLab.install(hasSpare ? 5 : 4, PACKAGES);
     try {
+      for (const host of lab.hosts) appendFileSync(host.path('/etc/default/pcsd'), FEWER_WORKERS);
       await Promise.all(lab.hosts.map((host) => (host.number > 4 ? host.start() : bootWithoutServices(host))));
       const [hp1, hp2, hp3, hp4, ...spares] = lab.hosts;
       assert.ok(hp1 && hp2 && hp3 && hp4);

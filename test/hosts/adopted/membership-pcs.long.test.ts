@@ -6,6 +6,7 @@ import type { Host } from '../lab/host.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
 import { PASSWORD } from '../pcs-setup.ts';
 import { listCommands, PcsApp, readHostStates, readStarts, waitForOutput } from '../pcs-membership.ts';
+import { checkFootprint } from '../security/footprint.ts';
 
 const FENCE_SPARE = "pcs stonith update power pcmk_host_list='hp1 hp2 hp3 hp5'";
 const DESTROY_QNETD = 'pcs qdevice destroy net --force';
@@ -21,7 +22,7 @@ echo '{"format_version": 1, "data_version": 99, "known_hosts": {}}' > /var/lib/p
 
 describe('membership changes with the real pcs', { skip: whyNoHosts() }, () => {
   let cluster: PcsCluster;
-  let ours: PcsApp | undefined;
+  let ours: PcsApp;
   let hp1: Host, hp2: Host, hp3: Host, qnetd: Host, spare: Host;
   const byHand: Partial<Record<'qdevice' | 'join' | 'removal' | 'noQDevice', Record<string, string>>> = {};
   const readStates = () => readHostStates([hp1, hp2, hp3, spare]);
@@ -87,10 +88,11 @@ pcs cluster node add hp5 addr=${spare.address} --start --enable --wait=120`);
   });
 
   it('adds a QDevice, without a password', async () => {
-    assert.ok(ours);
     const id = await ours.findCluster(cluster.nodes);
     const starts = await readStarts(cluster.nodes);
-    await ours.finish(ours.app.api.addWitness(id, ours.hostId(qnetd)));
+    await checkFootprint(cluster.lab.hosts, 'QDevice', () =>
+      ours.finish(ours.app.api.addWitness(id, ours.hostId(qnetd))),
+    );
     const states = await readHostStates(cluster.nodes);
     assert.deepEqual(states, byHand.qdevice);
     assert.match(states['hp3'] ?? '', /TLS active:\s+Yes/);
@@ -99,7 +101,6 @@ pcs cluster node add hp5 addr=${spare.address} --start --enable --wait=120`);
   });
 
   it('joins a host with an old CIB while the QDevice is configured', async () => {
-    assert.ok(ours);
     const id = await ours.findCluster(cluster.nodes);
     const operation = await ours.finish(ours.app.api.join(id, [ours.hostId(spare)]));
     assert.ok(operation.steps.some(({ command }) => command === `pcs cluster node add hp5 addr=${spare.address}`));
@@ -120,14 +121,13 @@ pcs cluster node add hp5 addr=${spare.address} --start --enable --wait=120`);
   });
 
   it('removes two nodes while the QDevice is configured', async () => {
-    assert.ok(ours);
     const id = await ours.findCluster([hp1, hp2, hp3, spare]);
-    await ours.finish(ours.app.api.removeNodes(id, [ours.nodeId(id, hp3), ours.nodeId(id, spare)], false));
+    const nodeIds = [ours.nodeId(id, hp3), ours.nodeId(id, spare)];
+    await checkFootprint(cluster.lab.hosts, 'Removal', () => ours.finish(ours.app.api.removeNodes(id, nodeIds, false)));
     assert.deepEqual(await readStates(), byHand.removal);
   });
 
   it('removes the QDevice, and leaves corosync-qnetd running', async () => {
-    assert.ok(ours);
     const id = await ours.findCluster([hp1, hp2]);
     await hp1.run('crm_resource --wait --timeout 120s');
     const starts = await readStarts([hp1, hp2]);

@@ -6,16 +6,15 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../../../agent/os/wait.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import type { ClusterType } from '../../broken-states/cluster.ts';
-import { breakCluster, resetCluster, waitUntilStill } from '../../broken-states/drive-cluster.ts';
+import { breakCluster, resetCluster, reuseCluster, waitUntilStill } from '../../broken-states/drive-cluster.ts';
 import { FreshApp } from '../../broken-states/fresh-app.ts';
 import { describeState, generateState } from '../../broken-states/states.ts';
 import type { Target } from '../../broken-states/target.ts';
-import { whyNoHosts } from '../lab/host-lab.ts';
 
 const ATTEMPTS = 3;
 const CATCH_UP_MS = 40_000;
@@ -74,7 +73,8 @@ async function listAdvice({ api }: HostApp, clusterId: string): Promise<unknown>
   };
 }
 
-export function describeCaptures(type: ClusterType, open: () => Promise<Target>, defaultStates: string): void {
+/** These tests leave the cluster broken. */
+export function describeCaptures(type: ClusterType, getTarget: () => Target, defaultStates: string): void {
   const states = (process.env['CAPTURE_STATES'] ?? defaultStates).split(',').filter((id) => id !== '');
   const record = (name: string, text: string): void => {
     const directory = process.env['CAPTURE_RECORD'];
@@ -83,14 +83,13 @@ export function describeCaptures(type: ClusterType, open: () => Promise<Target>,
     writeFileSync(join(directory, `${type}-${name}.capture`), text);
   };
 
-  describe(`captures of ${type}`, { skip: whyNoHosts() }, () => {
+  describe(`captures of ${type}`, () => {
     let target: Target;
     let isBroken = false;
     before(async () => {
-      target = await open();
-      await resetCluster(target, ignore);
+      target = getTarget();
+      await reuseCluster(target, '', ignore);
     });
-    after(() => target.close());
 
     /** A cluster may still change, so the comparison is repeated. */
     async function compare(name: string, hosts: readonly string[]): Promise<void> {

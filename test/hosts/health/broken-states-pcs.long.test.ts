@@ -1,6 +1,14 @@
-/** What the app says about generated broken states of a Pacemaker cluster that the real pcs created. */
+/** What the app says about generated broken states of a Pacemaker cluster that the real pcs created, live and from a capture. */
 import { createRunner } from '../../broken-states/run-state.ts';
 import { describeBrokenStates } from '../../broken-states/suite.ts';
+import type { Target } from '../../broken-states/target.ts';
+import { describeCaptures } from '../captures/capture-suite.ts';
 import { openPcsTarget } from './pcs-states-target.ts';
 
-describeBrokenStates('pcs', async (directory) => createRunner(await openPcsTarget(), directory));
+let target: Target;
+
+describeBrokenStates(
+  'pcs',
+  async (directory) => createRunner((target = await openPcsTarget()), directory),
+  () => describeCaptures('pcs', () => target, '1.21'),
+);

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { BUNDLED } from '../../../agent/core/conf/engines.ts';
 import { setValue } from '../../../agent/core/conf/index.ts';
-import { isWorse } from '../../../agent/core/health/checks/membership.ts';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import { until } from '../../../agent/os/wait.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
@@ -14,6 +13,8 @@ import type { HostApp } from '../../../electron/host/app.ts';
 import { appOn, installAgentOn, presentAgent } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
+import { checkNodeThatIsOff } from '../off-nodes/off-on-agent.ts';
+import { assertNoAlarm } from './no-alarm.ts';
 
 const PMXCFS = 'ringmaster-pmxcfs';
 const SHOWN_MS = 45_000;
@@ -55,24 +56,12 @@ for (const engine of [BUNDLED, 'corosync'] as const)
       return find() ?? assert.fail(describeView());
     }
 
-    async function expectNoAlarm(operation: () => Promise<unknown>): Promise<void> {
-      const alarms = new Set<string>();
-      const timer = setInterval(() => {
-        for (const { findings, health } of app.snapshot().clusters) {
-          if (isWorse(health.level, 'notice')) alarms.add(health.headline);
-          for (const { message, severity } of findings) if (severity === 'error') alarms.add(message);
-        }
-      }, 100);
-      try {
-        await operation();
-        await waitForHealthy();
-        await until(() => alarms.size > 0, 3000, 200);
-      } finally {
-        clearInterval(timer);
-      }
-      if (alarms.size > 0) console.log([...alarms].join('\n'));
-      assert.deepEqual([...alarms], []);
-    }
+    const expectNoAlarm = (operation: () => Promise<unknown>): Promise<void> =>
+      assertNoAlarm(
+        () => app.snapshot().clusters,
+        () => operation().then(waitForHealthy),
+        3000,
+      );
 
     before(async () => {
       lab = await HostLab.up(3);
@@ -114,7 +103,7 @@ for (const engine of [BUNDLED, 'corosync'] as const)
       assert.ok(await until(passes, OPERATION_MS, 200), JSON.stringify(view().health.checks));
       await last.run(`systemctl disable --quiet ${PMXCFS}`);
       const { remedy } = await waitForFinding('not-enabled');
-      await last.run(/"(.*)"/.exec(remedy?.text ?? '')?.[1] ?? assert.fail());
+      for (const { command } of remedy?.steps ?? assert.fail('the finding has no commands')) await last.run(command);
       await waitForHealthy();
     });
 
@@ -132,32 +121,37 @@ for (const engine of [BUNDLED, 'corosync'] as const)
       }));
 
     // The rule and the capture do not depend on the engine.
-    if (engine !== BUNDLED) return;
+    if (engine === BUNDLED)
+      test('the rules of other hosts find a masked unit, also in a capture', async () => {
+        await last.run(`mv /etc/systemd/system/${PMXCFS}.service /root && systemctl mask ${PMXCFS}`);
+        try {
+          assert.match((await waitForFinding('masked')).message, new RegExp(PMXCFS));
+          const { fileName, text } = await app.api.saveCapture(view().id);
+          const { clusterId } = await app.api.openCapture([{ name: fileName, text }]);
+          const [capture] = app.snapshot().captures ?? [];
+          const captured = capture?.clusters[0] ?? assert.fail('the capture has no cluster');
+          assert.deepEqual(
+            [captured.engine, captured.adopted, captured.quorum.totalVotes, captured.findings.map(({ id }) => id)],
+            [engine, null, 3, ['masked']],
+          );
+          console.log(
+            captured.health.headline,
+            captured.checkup.error,
+            captured.checkup.last?.findings.map(({ message }) => message),
+          );
+          assert.equal((await app.api.openConf(clusterId)).file.text, await last.run('cat /etc/pve/corosync.conf'));
+          await app.api.closeCapture(capture?.id ?? '');
+        } finally {
+          await last.run(
+            `systemctl unmask ${PMXCFS} && mv /root/${PMXCFS}.service /etc/systemd/system && systemctl daemon-reload && systemctl enable ${PMXCFS}`,
+          );
+        }
+        await waitForHealthy();
+      });
 
-    test('the rules of other hosts find a masked unit, also in a capture', async () => {
-      await last.run(`mv /etc/systemd/system/${PMXCFS}.service /root && systemctl mask ${PMXCFS}`);
-      try {
-        assert.match((await waitForFinding('masked')).message, new RegExp(PMXCFS));
-        const { fileName, text } = await app.api.saveCapture(view().id);
-        const { clusterId } = await app.api.openCapture([{ name: fileName, text }]);
-        const [capture] = app.snapshot().captures ?? [];
-        const captured = capture?.clusters[0] ?? assert.fail('the capture has no cluster');
-        assert.deepEqual(
-          [captured.engine, captured.adopted, captured.quorum.totalVotes, captured.findings.map(({ id }) => id)],
-          [engine, null, 3, ['masked']],
-        );
-        console.log(
-          captured.health.headline,
-          captured.checkup.error,
-          captured.checkup.last?.findings.map(({ message }) => message),
-        );
-        assert.equal((await app.api.openConf(clusterId)).file.text, await last.run('cat /etc/pve/corosync.conf'));
-        await app.api.closeCapture(capture?.id ?? '');
-      } finally {
-        await last.run(
-          `systemctl unmask ${PMXCFS} && mv /root/${PMXCFS}.service /etc/systemd/system && systemctl daemon-reload && systemctl enable ${PMXCFS}`,
-        );
-      }
-      await waitForHealthy();
+    test('a node that is off on purpose raises no alarm, allows a reload, and has it after its return', () => {
+      // The test opens an app of its own.
+      app.close();
+      return checkNodeThatIsOff(lab, engine);
     });
   });

@@ -50,13 +50,15 @@ const withoutIds = (command: string): string => command.replace(/[0-9a-f]{8}-[0-
 const isTimed = (command: string): boolean =>
   /echo effect > \S+phase$|^least=|\narm_ha$/m.test(command) && !command.includes('give_up');
 
-export async function checkApply(setting: Setting): Promise<void> {
+/** Adds a line to the totem section, and keeps the change. Resolves to the message of Keep. */
+export async function checkApply(setting: Setting, line = 'max_messages: 15'): Promise<string> {
   const { app, clusterId, nodes } = setting;
-  const request = await planEdit(setting, 'max_messages: 15');
+  const request = await planEdit(setting, line);
+  let message = '';
   const planned = await app.api.planApplyCommands(clusterId, request);
   const changed = await checkFootprint(nodes, 'Apply', async () => {
     await setting.finish(app.api.applyConf(clusterId, request));
-    await app.api.confirmConf(clusterId);
+    message = await app.api.confirmConf(clusterId);
   });
   assert.ok(
     nodes.every(({ name }) => changed.includes(`${name}:/etc/corosync/corosync.conf`)),
@@ -89,6 +91,7 @@ export async function checkApply(setting: Setting): Promise<void> {
       )
       .sort(),
   );
+  return message;
 }
 
 /** A line is a purpose with its nodes, or a command. */

@@ -274,7 +274,7 @@ test('a link that is down does not hide that HA is disarmed', () => {
   assert.match(assess(hosts).health.headline, /link is down.* HA is disarmed: it does not fence nodes/);
 });
 
-/** hosts/health/quiet-operations has this state on a real Corosync. */
+/** hosts/security/footprint-pcs has this state on a real Corosync. */
 test('after a reload without a quorum section Corosync still has quorum, but would not get it again', () => {
   const text = said(conf.replace(/quorum \{[^}]*\}\n/, ''));
   const reloaded = (name: string): HostReading => {
