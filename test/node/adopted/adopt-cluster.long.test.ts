@@ -132,7 +132,7 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
       () => on.cluster.findings.find(({ id, nodes }) => id === 'drift' && nodes.join() === 'db3') ?? null,
     );
     assert.equal(found.message, 'db3 has a different corosync.conf than db1 and db2: both are version 1.');
-    assert.match(found.remedy?.text ?? '', /apply the correct one/);
+    assert.match(found.remedy?.text ?? '', /The repair shows the differences, and installs one file on all nodes/);
     await hosts.run('db3', `sed -i 's/token: 2500/token: 2000/' /${LOCAL_CONF}`);
     await until('no finding', 20_000, () => on.cluster.findings.every(({ id }) => id !== 'drift'));
   });
