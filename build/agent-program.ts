@@ -1,7 +1,7 @@
 /**
- * Builds the agent's program, the same for every architecture: agent.mjs (all code in one file, with the code of the store's
- * thread as a string), ringmaster-agent (sh), units/, manifest.json, share/ (manual pages, completions), and the notices. Its
- * bytes are the same on every system, so that a Mac and a Linux machine give the same source the same version.
+ * Builds the agent's program, the same for every architecture: commands.js (all code in one file, with the code of the store's
+ * thread as a string), agent.mjs (which runs it), ringmaster-agent (sh), units/, manifest.json, share/ (manual pages, completions), and
+ * the notices. Its bytes are the same on every system, so that a Mac and a Linux machine give the same source the same version.
  */
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
@@ -19,9 +19,11 @@ export async function buildProgram(
   ids: Readonly<Record<Arch, string>>,
   packageVersion: string,
 ): Promise<{ version: string; program: Archive }> {
-  const { code, files } = await bundledAgent();
+  const { code, files } = await bundledCommands();
+  const start = await bundled(join(project, 'agent', 'cli', 'installed-main.ts'), { format: 'esm' });
   const entries: TarEntry[] = [
-    { name: 'agent.mjs', mode: 0o644, data: Buffer.from(code) },
+    { name: 'agent.mjs', mode: 0o644, data: Buffer.from(start.code) },
+    { name: 'commands.js', mode: 0o644, data: Buffer.from(code) },
     { name: NOTICES_FILE, mode: 0o644, data: Buffer.from(agentNotices(files)) },
     { name: 'ringmaster-agent', mode: 0o755, data: Buffer.from(wrapper(ids)) },
   ];
@@ -45,8 +47,24 @@ export async function buildProgram(
 /** A checkout on Windows may have CRLF, which sh and systemd take for a part of the line. */
 const withLf = (text: string): Buffer => Buffer.from(text.replaceAll('\r\n', '\n'));
 
-/** agent.mjs. */
-export async function bundledAgent(): Promise<Bundled> {
+/** The agent as one module, for the npm package. */
+export const bundledAgent = (): Promise<Bundled> =>
+  withEmbeddedParts((define) => bundledModule(join(project, 'agent', 'cli', 'main.ts'), define));
+
+/** The text is the function of a CommonJS module, which agent/cli/installed-main.ts calls. */
+const bundledCommands = (): Promise<Bundled> =>
+  withEmbeddedParts((define) =>
+    bundled(join(project, 'agent', 'cli', 'run-command.ts'), {
+      format: 'cjs',
+      define: { ...define, 'import.meta.url': '__filename', 'import.meta.dirname': '__dirname' },
+      supported: { 'dynamic-import': false },
+      banner: { js: "(function (module, require, __filename, __dirname) {\n'use strict';" },
+      footer: { js: '})' },
+    }),
+  );
+
+/** `bundle` gets the definitions of the help texts and of the store's thread. */
+async function withEmbeddedParts(bundle: (define: Record<string, string>) => Promise<Bundled>): Promise<Bundled> {
   const storeThread = await bundled(join(project, 'agent', 'pmxcfs', 'store', 'thread-program.ts'), {
     format: 'cjs',
     // Names the code in stack traces: a Worker made from a string has no file name.
@@ -55,7 +73,7 @@ export async function bundledAgent(): Promise<Bundled> {
     define: { 'import.meta.url': '""' },
   });
   const { helpTexts } = await import('../agent/cli/manual/help-texts.ts');
-  const { code, files } = await bundledModule(join(project, 'agent', 'cli', 'main.ts'), {
+  const { code, files } = await bundle({
     RINGMASTER_HELP_TEXTS: JSON.stringify(JSON.stringify(helpTexts())),
     RINGMASTER_STORE_THREAD: JSON.stringify(storeThread.code),
   });
@@ -124,7 +142,7 @@ case $(uname -m) in
   aarch64 | arm64) runtime=${ids.arm64} ;;
   *) echo "ringmaster-agent: no runtime for $(uname -m)" >&2; exit 1 ;;
 esac
-# Code is compiled once per version: a start then takes 0.28 s of CPU instead of 0.37 s (measured).
+# The program keeps its compiled code there.
 NODE_COMPILE_CACHE="$here/compile-cache"
 case $here in /usr/*) NODE_COMPILE_CACHE=/var/cache/ringmaster-agent ;; esac
 export NODE_COMPILE_CACHE

@@ -144,7 +144,7 @@ function currentVersion(layout: NodeLayout): string | null {
   }
 }
 
-/** `import('koffi')` looks for node_modules beside agent.mjs. It depends on the architecture, so it comes with the runtime. */
+/** `require('koffi')` looks for node_modules beside the program. It depends on the architecture, so it comes with the runtime. */
 function linkRuntimeModules(folder: string): void {
   const modules = join(dirname(process.execPath), 'node_modules');
   if (existsSync(modules)) linkAtomically(relative(folder, modules), join(folder, 'node_modules'));

@@ -32,7 +32,8 @@ const NO_NODE =
 
 const baseOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 const stemOf = (path: string): string => baseOf(path).replace(/(?:\.[a-z]\w{1,3}|[.-]\d{8}|\.\d+)+$/i, '');
-const byName = new Intl.Collator('en', { numeric: true }).compare;
+/** An `Intl.Collator` at this place would delay the start of every pvecm command. */
+const byName = (left: string, right: string): number => left.localeCompare(right, 'en', { numeric: true });
 const some = (names: readonly string[]): string =>
   names.slice(0, MOST_NAMED).join(', ') + (names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '');
 

@@ -63,7 +63,7 @@ function faultsOf(words: readonly string[], programs: readonly Command[], owners
   const found = commandOf(words, programs);
   if (found === null) return [];
   const { command, rest } = found;
-  // agent/cli/main.ts answers this for every program.
+  // agent/cli/run-command.ts answers this for every program.
   if (command.parent === null && rest.join() === '--version') return [];
   const isUnknown = command.commands.length > 0 && /^[a-z]/.test(rest[0] ?? '');
   return isUnknown ? ['no such command'] : faultsOfOptions(command, rest);
