@@ -8,7 +8,6 @@ import { openAgent, type AgentClient } from '../host/agent/client.ts';
 import { joinHosts, requestOf } from '../host/drivers/agent/join.ts';
 import { openConnection, type SshConnection } from '../host/ssh/connection.ts';
 import type { LabNode, LabStatus } from './lab.ts';
-import { model, parse } from '../../agent/core/conf/index.ts';
 
 const CLUSTER_NAME = 'lab';
 
@@ -247,27 +246,6 @@ function missingInRing(report: NodeReport, away: readonly string[]): string | nu
   const absent = engine.members.filter(({ name, state }) => state === 'absent' && !away.includes(name ?? ''));
   if (absent.length === 0) return null;
   return `it does not report ${absent.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ')} as a member`;
-}
-
-/** The text of each node's corosync.conf; null where it has none. */
-type ConfTexts = ReadonlyMap<string, string | null>;
-
-/**
- * The nodes that are members: their own file lists them, and so does the newest file of that cluster. A node that was
- * removed while it was down still has the old file. Pure.
- */
-export function membersOf(texts: ConfTexts): Set<string> {
-  const confs = [...texts].flatMap(([name, text]) => (text === null ? [] : [{ name, conf: model(parse(text)) }]));
-  const members = new Set<string>();
-  for (const { name, conf } of confs) {
-    const newest = confs
-      .map((other) => other.conf)
-      .filter((other) => other.totem.clusterName === conf.totem.clusterName)
-      .reduce((one, other) => ((other.totem.configVersion ?? 0) > (one.totem.configVersion ?? 0) ? other : one), conf);
-    const lists = (list: typeof conf): boolean => list.nodelist.some((node) => node.name === name);
-    if (lists(conf) && lists(newest)) members.add(name);
-  }
-  return members;
 }
 
 const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);

@@ -1,11 +1,9 @@
 /** Opens, starts and removes a lab, for the app, the command line and the tests. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { rm, rmdir } from 'node:fs/promises';
-import { userInfo } from 'node:os';
 import { extname, join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
-import type { Lab, LabOptions, LabStatus, LabBackend } from './lab.ts';
-import { form, membersOf } from './form-cluster.ts';
+import type { Lab, LabOptions, LabBackend } from './lab.ts';
 import { startGuests } from './guests/start-guests.ts';
 import { endPowerSwitch, equip, isEquipped } from './ha/equipment.ts';
 import { lockPurpose, withLock } from './lock.ts';
@@ -78,7 +76,12 @@ function openedLab(paths: LabPaths): Lab {
     await writeState(paths, next);
   };
   return {
-    status: async () => statusOf(paths, needState(paths), (await lockPurpose(paths.id)) === 'up'),
+    async status() {
+      // This module and form-cluster.ts load slowly, and commands such as `kill` need neither.
+      const { statusOf } = await import('./status.ts');
+      const state = needState(paths);
+      return statusOf(paths, state, backendOf(state), (await lockPurpose(paths.id)) === 'up');
+    },
     kill: (...names) => onEach('kill', names, (state, node) => backendOf(state).end(paths, node)),
     start: (...names) => onEach('start', names, (state, node) => backendOf(state).boot(paths, state, node)),
     cut: (names) =>
@@ -102,31 +105,6 @@ export function enterNode(
   const paths = labPaths(directory);
   const state = needState(paths);
   return backendOf(state).enter(paths, state, needNode(state, name), command);
-}
-
-function statusOf(paths: LabPaths, state: LabState, starting: boolean): LabStatus {
-  const backend = backendOf(state);
-  const texts = new Map(
-    state.nodes.map(({ name }) => [name, readOrNull(join(paths.node(name), 'etc/corosync/corosync.conf'))]),
-  );
-  const members = membersOf(texts);
-  return {
-    directory: paths.directory,
-    kind: state.kind,
-    engine: state.engine,
-    user: state.kind === 'namespaces' ? 'root' : userInfo().username,
-    identityFile: paths.clientKey,
-    knownHostsFile: paths.knownHosts,
-    starting,
-    nodes: state.nodes.map((node) => ({
-      name: node.name,
-      address: node.address,
-      port: state.port,
-      state: backend.isRunning(paths, node) ? 'running' : 'stopped',
-      member: members.has(node.name),
-      cut: node.group !== 0,
-    })),
-  };
 }
 
 /**
@@ -155,8 +133,9 @@ export async function bringUp(options: BringUpOptions, onProgress: Progress): Pr
     const runtime = await unpacking;
     if (runtime !== null) for (const { name } of state.nodes) await linkRuntime(runtime, paths.node(name));
     if (options.bare !== true) {
+      const [{ form }, { statusOf }] = await Promise.all([import('./form-cluster.ts'), import('./status.ts')]);
       await form({
-        status: () => statusOf(paths, state, true),
+        status: () => statusOf(paths, state, backendOf(state), true),
         freeHosts: state.nodes.filter((node) => node.free).map((node) => node.name),
         logsOf: (name) => join(paths.node(name), 'var/log/ringmaster'),
         bundleDirectory: await bundle,
@@ -345,12 +324,4 @@ async function removeFiles(paths: LabPaths): Promise<void> {
   const retries = { maxRetries: 10, retryDelay: 100 };
   for (const name of CONTENTS) await rm(join(paths.directory, name), { recursive: true, force: true, ...retries });
   await rmdir(paths.directory).catch(() => undefined);
-}
-
-function readOrNull(file: string): string | null {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return null;
-  }
 }
