@@ -1,6 +1,7 @@
 /** The second node joins a Proxmox VE cluster whose HA is armed. The join costs quorum for a moment, so it disarms HA as a step. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { shortenLease } from '../../apply-matrix/addresses/node-timers.ts';
 import { until } from '../../node/lab-nodes.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
@@ -53,6 +54,7 @@ for (const release of [9, 8] as const)
       await until('HA to be disarmed', 240_000, () => isDisarmed() || on.operation(operation).state !== 'running');
       on.app.close();
       assert.equal(await pve.isWatchdogActive(node), false, on.operation(operation).error ?? '');
+      await shortenLease(node);
       await pve.waitForHa();
       await waitForNoTimer();
       await on.reopen();

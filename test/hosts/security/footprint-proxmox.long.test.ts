@@ -29,7 +29,7 @@ describe('the footprint of the app on Proxmox VE', { skip: whyNoHosts() }, () =>
   test('reading and planning change no file', () => checkReading(setting));
   test('a token change shows few commands, and a script for this cluster only', (context) =>
     checkTokenCommands(context, setting, /pve-firewall|iptables|crm_attribute|cibadmin|SBD_/));
-  test('an apply sends the commands that it has shown', () => checkApply(setting));
+  test('an apply sends the commands that it has shown', async () => void (await checkApply(setting)));
   test('the copied commands roll back unless the change is kept', () =>
     checkCopiedApply(setting, 'window_size', '60', 'no'));
 

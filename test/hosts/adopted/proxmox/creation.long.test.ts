@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
+import { shortenLease } from '../../../apply-matrix/addresses/node-timers.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { whyNoHosts } from '../../lab/host-lab.ts';
 import { CLUSTER_NAME } from '../../proxmox/pve-hosts.ts';
@@ -72,6 +73,7 @@ describe('a creation with HA armed on Proxmox VE', { skip: whyNoHosts() }, () =>
     on.app.close();
     await on.run('hp1', 'rm /usr/local/sbin/pvecm');
     assert.equal(await isWatchdogActive(), false);
+    await shortenLease(on.hosts.get('hp1'));
     await on.hosts.cluster.waitForHa();
     await assertArmed();
     on.reopen();

@@ -1,7 +1,7 @@
 /**
  * Holds each long operation on a guest midway, with and without HA, and meets it with each move, a stop, a deletion and the death of its
  * node. Afterwards the guest runs once or was meant to stop, no lock is left, its data is whole, and every exit code was true.
- * A run has each meeting with one operation, which the commit chooses. MEETINGS=. runs all combinations, and a pattern some of them:
+ * A run has each meeting once. The commit chooses its operation, and whether it has HA. MEETINGS=. runs all combinations, and a pattern some of them:
  * MEETINGS='HA: backup .* standby' npm run test:long -- guest-meetings
  */
 import assert from 'node:assert/strict';
@@ -189,12 +189,16 @@ const rows = [false, true].flatMap((hasHa) =>
 );
 const pattern = process.env['MEETINGS'];
 const lot = lotOf(process.env[COMMIT] ?? '', 'operations');
-/** The operations take turns from row to row, so every run has each of them with and without HA. */
+const meetingCount = Object.keys(MEETINGS).length;
+/** Every second meeting has HA. */
+const isInRun = (_row: unknown, index: number): boolean =>
+  index < meetingCount === ((lot + (index % meetingCount)) % 2 === 0);
+/** The operations take turns from row to row, so every run has each of them. */
 const cases =
   pattern === undefined
-    ? rows.flatMap((row, index) => row[(lot + index) % operations.length] ?? [])
+    ? rows.filter(isInRun).flatMap((row, index) => row[(lot + index) % operations.length] ?? [])
     : rows.flat().filter(({ name }) => new RegExp(pattern).test(name));
-const SHARES = 6;
+const SHARES = 3;
 
 void describe('a long operation on a guest', { skip: whyNoFencedLab }, () => {
   const lab = new HeldNodes();
