@@ -29,7 +29,7 @@ const USAGE = `usage: npm test -- [OPTION...] [SUITE | FILE ...]
   --pictures      save screenshots of the app in artefacts/
   --minutes N     begin no file that would end after N minutes, and name those; a file that has begun runs to its end
   --both-engines  has no effect, because every run has both engines
-  --note-seconds  run one file for each core, and write the seconds to test/seconds.json, which orders later runs`;
+  --note-seconds  run one file at a time, and write the seconds to test/seconds.json, which orders later runs`;
 
 /** When more files fail than this, the cause is not a busy machine, and none is tried again. */
 const MAX_SECOND_TRIES = 4;
@@ -135,7 +135,7 @@ function beginsBy(file: string): number {
 }
 
 const cores = availableParallelism();
-// A recording run has one file for each core. With more, a file's duration would mostly depend on the files next to it.
+// A recording run has one file at a time. Otherwise a file's duration would depend on the files next to it.
 const isRecording = options['note-seconds'];
 const first = await runJobs(
   [
@@ -145,7 +145,7 @@ const first = await runJobs(
       ...fileJobs(files, env, { hasBackground: !isRecording }).map((job) => ({ ...job, beginsBy: beginsBy(job.name) })),
     ]),
   ],
-  { least: cores, most: isRecording ? cores : 3 * cores },
+  isRecording ? { least: 1, most: 1 } : { least: cores, most: 3 * cores },
 );
 
 // Nodes and hosts run on real clocks: on a busy machine they may miss a deadline that they meet otherwise.
