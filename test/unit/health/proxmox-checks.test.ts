@@ -4,6 +4,8 @@ import { describe, test } from 'node:test';
 import { predictRecovery } from '../../../agent/core/health/cluster/ha-recovery.ts';
 import { describeHa } from '../../../agent/core/health/cluster/ha-scene.ts';
 import type { CheckId, Finding } from '../../../agent/core/health/finding.ts';
+import { QUESTIONS, type Change } from '../../../agent/core/inspect/observation/questions.ts';
+import { listDueQuestions } from '../../../agent/core/inspect/observation/signs.ts';
 import type { ClusterState } from '../../../electron/host/api.ts';
 import { conf, NAMES, partition, said } from '../adopted/recorded-cluster.ts';
 import {
@@ -174,6 +176,18 @@ describe('an HA guest', () => {
       [without({ state: 'migrate' }), 'unknown HA is migrating it from db1.'],
     ] as const)
       assert.deepEqual([why(scene), see(scene).health.label], [answer, 'Healthy']);
+  });
+
+  test("is compared with a new status of HA once its process has ended, because that may be a migration's end", () => {
+    const last = read(() => ({}))[0]?.observation ?? assert.fail();
+    const answers = new Map(QUESTIONS.map(({ name }) => [name, { ...said(''), atMs: 0 }]));
+    const listDue = (...changes: Change[]): string[] =>
+      listDueQuestions({ answers, last, nowMs: 1000 }, new Set(changes), false).map(({ name }) => name);
+    assert.ok(!listDue().includes('ha-manager'));
+    assert.deepEqual(
+      listDue('guests').filter((name) => name === 'guests' || name === 'ha-manager'),
+      ['guests', 'ha-manager'],
+    );
   });
 
   test('is an outage when it is down, with the reason', () => {

@@ -180,10 +180,11 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
     everyS: haFilesInterval,
     needs: 'pmxcfs',
   },
+  // A guest's process also ends in a migration. With an older status of the manager, that would look like a crash.
   {
     name: 'ha-manager',
     command: HA_MANAGER_SHELL,
-    after: ['pmxcfs', 'services'],
+    after: ['pmxcfs', 'services', 'guests'],
     everyS: haFilesInterval,
     needs: 'pmxcfs',
   },
