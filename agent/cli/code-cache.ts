@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
 
-/** V8 reads the code that follows fastest at a multiple of 8 bytes. */
+/** The length of the header is a multiple of 8, because V8 reads aligned code faster. */
 const HEADER_BYTES = 32;
 
 export interface CompiledBundle {
@@ -21,7 +21,7 @@ interface Cache {
   readonly isComplete: boolean;
 }
 
-/** V8 would run the code of any text of the same length, and does not notice that the code is damaged. */
+/** The header has checksums of the bundle and of the compiled code. V8 checks only the length of the bundle, and not the code. */
 const formatHeader = (sourceSum: number, { code, isComplete }: Cache): string =>
   `${sourceSum} ${crc32(code)} ${isComplete ? 'complete' : 'partial'}`.padEnd(HEADER_BYTES);
 
@@ -36,7 +36,7 @@ function readCache(path: string, sourceSum: number): Cache | null {
   }
 }
 
-/** Needs no rename, because a reader ignores a file that is incomplete. */
+/** Writes the file in place. If the write is interrupted, the checksum does not match, and the next command ignores the file. */
 function writeCache(path: string, sourceSum: number, cache: Cache): void {
   try {
     writeFileSync(path, Buffer.concat([Buffer.from(formatHeader(sourceSum, cache)), cache.code]), { mode: 0o600 });
@@ -51,8 +51,8 @@ function writeCache(path: string, sourceSum: number, cache: Cache): void {
 }
 
 /**
- * `file` has only ASCII. Without a `folder`, nothing is cached. `isComplete`: this command loads most modules of the bundle, so its
- * code replaces that of the other commands.
+ * Compiles the bundle in `file`, which must contain only ASCII. Without a `folder`, nothing is cached. Set `isComplete` for a command
+ * that loads most modules of the bundle. Its compiled code then replaces a cache that a smaller command has written.
  */
 export function compileBundle(file: string, folder: string | undefined, isComplete: boolean): CompiledBundle {
   const source = readFileSync(file);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { compileBundle } from './code-cache.ts';
 import type * as Commands from './run-command.ts';
 
-/** A daemon has loaded its modules by then. */
+/** A daemon does not exit, so it saves the cache after this delay, when it has loaded its modules. */
 const SAVE_AFTER_MS = 3000;
 
 const file = join(import.meta.dirname, 'commands.js');

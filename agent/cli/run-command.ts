@@ -11,7 +11,7 @@ interface Command {
 }
 
 const commands: Readonly<Record<string, (args: string[]) => Promise<Command>>> = {
-  // Saved logs need no node. In a checkout, loading the other commands of pvecm takes longer than explaining most logs.
+  // `pvecm explain` can read saved logs without a cluster node. It then skips the other pvecm commands, which are slow to load in a checkout.
   pvecm: async (args) =>
     (args[0] === 'explain' ? (await import('./health/pvecm-explain.ts')).ofSavedLogs(args.slice(1)) : null) ??
     import('./pvecm.ts'),

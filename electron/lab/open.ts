@@ -77,7 +77,7 @@ function openedLab(paths: LabPaths): Lab {
   };
   return {
     async status() {
-      // This module and form-cluster.ts load slowly, and commands such as `kill` need neither.
+      // status.ts and form-cluster.ts are slow to load. They are imported on demand, so that commands such as `kill` start faster.
       const { statusOf } = await import('./status.ts');
       const state = needState(paths);
       return statusOf(paths, state, backendOf(state), (await lockPurpose(paths.id)) === 'up');

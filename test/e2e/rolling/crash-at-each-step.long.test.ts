@@ -1,6 +1,7 @@
 /**
- * Kills and restarts a node at each step of a rolling reboot: the node in turn, or the target of its guest's migration. The commit
- * chooses which one, and CRASHES=all runs both. sim/rolling/faults crashes the nodes at many more moments, in virtual time.
+ * Kills and restarts a node at each step of a rolling reboot. The victim is either the node that is being rebooted, or the node to which
+ * its guest migrates. The hash of the commit selects one victim for each step, and CRASHES=all tests both.
+ * sim/rolling/faults crashes the nodes at many more moments, in virtual time.
  */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';

@@ -11,7 +11,7 @@ import { FIRST_CIB } from '../pcs-setup.ts';
 const NO_THROTTLING = `CIB_file=${FIRST_CIB} crm_attribute --name load-threshold --update 10000%`;
 const VERSIONS = `echo $(pacemakerd --version | head -1), $(corosync -v | head -1), Debian $(cat /etc/debian_version)`;
 
-/** These tests run without pcsd. Without its tokens the app sees a cluster that does not use pcsd, and does not report it as stopped. */
+/** These tests stop pcsd to save processor time. They also delete its tokens, because the app would otherwise report the stopped pcsd. */
 const DELETE_TOKENS = 'rm /var/lib/pcsd/known-hosts';
 
 export async function openPcsTarget(): Promise<Target> {

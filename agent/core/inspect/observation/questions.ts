@@ -180,7 +180,7 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
     everyS: haFilesInterval,
     needs: 'pmxcfs',
   },
-  // A guest's process also ends in a migration. With an older status of the manager, that would look like a crash.
+  // Read the HA status again whenever a guest starts or stops. Otherwise a guest that has just migrated away would look as if it had crashed.
   {
     name: 'ha-manager',
     command: HA_MANAGER_SHELL,

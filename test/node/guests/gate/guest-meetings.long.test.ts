@@ -193,7 +193,7 @@ const meetingCount = Object.keys(MEETINGS).length;
 /** Every second meeting has HA. */
 const isInRun = (_row: unknown, index: number): boolean =>
   index < meetingCount === ((lot + (index % meetingCount)) % 2 === 0);
-/** The operations take turns from row to row, so every run has each of them. */
+/** Each selected meeting is combined with the next operation of the list, so that every run covers all operations. */
 const cases =
   pattern === undefined
     ? rows.filter(isInRun).flatMap((row, index) => row[(lot + index) % operations.length] ?? [])
