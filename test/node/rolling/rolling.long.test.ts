@@ -51,7 +51,7 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
     assert.match(refusal(), /Permission denied.*Run "pvecm updatecerts" on pve2/);
     assert.match(lab.on('pve2', 'pvecm status').out, /authorized_keys is missing the cluster’s SSH keys/);
     const isTold = (): boolean =>
-      /cannot log in to pve2.*"pvecm updatecerts" on pve2/.test(lab.on('pve1', 'pvecm status').out);
+      /cannot log in to pve2.*On pve2, run "pvecm updatecerts"/.test(lab.on('pve1', 'pvecm status').out);
     await until('the warning on another node', 90_000, () => isTold() || null);
     assert.doesNotMatch(lab.run('pve2', 'pvecm updatecerts; pvecm status'), /authorized_keys/);
     await until('the end of that warning', 90_000, () => !isTold() || null);
