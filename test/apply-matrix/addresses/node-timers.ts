@@ -16,9 +16,11 @@ export const HAS_ENDED = `[ ! -s ${TRIAL}/outcome ] || touch ${TRIAL}/read; [ ! 
  * It resolves when the app has asked for the vote of this host, which never gives it.
  */
 export async function holdVote(host: Host): Promise<void> {
-  await host.runOnConsole(`rm -f /run/voting; ${waitFor(`[ -s ${TRIAL}/deadline ]`, 120)}
+  // The directory of an earlier trial may still be there.
+  const hasBegun = `[ -s ${TRIAL}/deadline ] && [ -s ${TRIAL}/address-change.sh ] && [ ! -e ${TRIAL}/decided ]`;
+  await host.runOnConsole(`set -e; rm -f /run/voting; ${waitFor(hasBegun, 120)}
 echo 'vote() { unlock; touch /run/voting; sleep 20; false; }' >> ${TRIAL}/address-change.sh`);
-  await host.runOnConsole(`${waitFor('[ -e /run/voting ]', 240)}; sleep 2`);
+  await host.runOnConsole(`${waitFor('[ -e /run/voting ]', 240)} && sleep 2`);
 }
 
 /** Saves the wait for a dead app. Each node's own deadline moves, so a deadline that is missing or too late still fails the case. */
