@@ -109,7 +109,8 @@ const damagedProgram = onThirdNode(
 export const deletedAgent = (...effects: string[]): AgentProof => ({
   faults: ['agent-missing', ...effects],
   async provoke({ nodes }) {
-    await nodes[2].runOnConsole(`rm -rf ${HOME}`);
+    // The running agent may write a file while rm empties its directory.
+    await nodes[2].runOnConsole(waitFor(`rm -rf ${HOME}`, 10));
     await nodes[2].reboot();
   },
   async byHand(rig, finding) {
