@@ -72,11 +72,11 @@ async function readAgain(rig: ProofRig, faults: readonly string[]): Promise<void
 async function waitFor(rig: ProofRig, faults: readonly string[], isThere: () => boolean): Promise<boolean> {
   const needsCheckup = faults.some((id) => entryOf({ id }).healthCheck === 'only');
   const look = async (): Promise<boolean> => {
-    if (await until(isThere, needsCheckup ? 0 : 3000, 200).catch(() => false)) return true;
+    if (await until(isThere, needsCheckup ? 0 : 1000, 200).catch(() => false)) return true;
     await readAgain(rig, faults).catch((error: unknown) => log(`reading failed: ${messageOf(error)}`));
     return until(isThere, 1000, 200).catch(() => false);
   };
-  return until(look, FINDING_MS, 2000);
+  return until(look, FINDING_MS, 500);
 }
 
 const describePlan = ({ blockers, causes, steps }: ReviewedRepair): string =>
