@@ -18,8 +18,8 @@ import { findDoubleStarts, findOutages } from '../run-log.ts';
 
 const WAIT_MS = 240_000;
 
-export function describeFrozenGuests(release: Release): void {
-  void describe(`HA during an apply on Proxmox VE ${release}`, { skip: whyNoHosts() }, () => {
+function describeFrozenGuests(release: Release): void {
+  void describe(`on Proxmox VE ${release}`, { concurrency: 1 }, () => {
     let pve: PveCluster;
     let on: AppOnPve;
     let server: BrowserServer;
@@ -154,3 +154,9 @@ echo $(( $(cut -d. -f1 /proc/uptime) + 8 )) > /var/lib/ringmaster-trial/deadline
     });
   });
 }
+
+// Most of the time is spent waiting for HA, so both releases run at once.
+void describe('HA during an apply', { skip: whyNoHosts(), concurrency: true }, () => {
+  describeFrozenGuests(8);
+  describeFrozenGuests(9);
+});

@@ -1,3 +1,0 @@
-import { describeFrozenGuests } from './frozen-guests-suite.ts';
-
-describeFrozenGuests(8);

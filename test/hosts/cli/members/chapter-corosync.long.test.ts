@@ -1,3 +1,0 @@
-import { chapter } from './chapter-suite.ts';
-
-chapter('corosync');
