@@ -7,6 +7,9 @@ import { whyNoHosts } from '../../lab/host-lab.ts';
 import { LOCAL_CONF, NODES } from '../../proxmox/pve-hosts.ts';
 import { raise, RepairRig, WAIT_MS } from './repair-rig.ts';
 
+/** Each node restores its former file after 90 s. A command with another limit stays as it is, so a limit that is too long still fails. */
+const withShortGuard = (command: string): string => command.replace('$(seq 90)', () => '$(seq 20)');
+
 describe('the repair of the membership of a Proxmox VE cluster', { skip: whyNoHosts() }, () => {
   let rig: RepairRig;
 
@@ -53,7 +56,7 @@ describe('the repair of the membership of a Proxmox VE cluster', { skip: whyNoHo
     // The app dies before the reload.
     const { steps } = await planAgain();
     const reload = steps.findIndex(({ action }) => action.kind === 'reload');
-    for (const { command, where } of steps.slice(0, reload)) await rig.run(where, command);
+    for (const { command, where } of steps.slice(0, reload)) await rig.run(where, withShortGuard(command));
     assert.notEqual((await readFiles())[0], former);
     await until('the former files', 2 * WAIT_MS, async () => (await readFiles()).every((text) => text === former));
 
