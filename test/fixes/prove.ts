@@ -14,6 +14,8 @@ import type { Proof } from './proof.ts';
 /** The runner needs this much of a rig. A `Host` of the lab and a `TargetNode` both serve as a node. */
 export interface ProofRig {
   readonly app: HostApp;
+  /** False until a proof has formed the cluster, on a rig that starts without one. */
+  readonly hasApp?: boolean;
   /** Every host on which a printed command may run. */
   readonly nodes: readonly { readonly name: string; attempt(script: string): Promise<Ran> }[];
 }
@@ -186,7 +188,8 @@ async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>
   };
   try {
     // The previous proof may have rebooted a node. Repair cannot run commands on it until the app has reconnected.
-    await waitFor(rig, [], () => !listShown(rig).some((found) => reports(found, ['unreachable'])));
+    if (rig.hasApp !== false)
+      await waitFor(rig, [], () => !listShown(rig).some((found) => reports(found, ['unreachable'])));
     log(`provoking ${faults.join()}`);
     for (const proof of proofs) await proof.provoke(rig);
     if (!(await waitFor(rig, faults, () => listReported().length === faults.length)))

@@ -116,6 +116,10 @@ export class SbdCluster {
     return this.#app ?? assert.fail('the cluster has not been started');
   }
 
+  get hasApp(): boolean {
+    return this.#app !== undefined;
+  }
+
   static async up(): Promise<SbdCluster> {
     const lab = await HostLab.install(3, [...PACEMAKER_PACKAGES, 'corosync-qdevice', 'corosync-qnetd', 'sbd']);
     const [hp1, hp2, hp3] = lab.hosts;
