@@ -14,7 +14,7 @@ import type { Proof } from './proof.ts';
 /** The runner needs this much of a rig. A `Host` of the lab and a `TargetNode` both serve as a node. */
 export interface ProofRig {
   readonly app: HostApp;
-  /** False until a proof has formed the cluster, on a rig that starts without one. */
+  /** False while `app` must not be read. SbdCluster starts its app only when a test or a proof creates the cluster. */
   readonly hasApp?: boolean;
   /** Every host on which a printed command may run. */
   readonly nodes: readonly { readonly name: string; attempt(script: string): Promise<Ran> }[];

@@ -16,7 +16,7 @@ export const HAS_ENDED = `[ ! -s ${TRIAL}/outcome ] || touch ${TRIAL}/read; [ ! 
  * It resolves when the app has asked for the vote of this host, which never gives it.
  */
 export async function holdVote(host: Host): Promise<void> {
-  // The directory of an earlier trial may still be there.
+  // An earlier trial may have left its files in the same directory. The file "decided" marks a trial that has ended.
   const hasBegun = `[ -s ${TRIAL}/deadline ] && [ -s ${TRIAL}/address-change.sh ] && [ ! -e ${TRIAL}/decided ]`;
   await host.runOnConsole(`set -e; rm -f /run/voting; ${waitFor(hasBegun, 120)}
 echo 'vote() { unlock; touch /run/voting; sleep 20; false; }' >> ${TRIAL}/address-change.sh`);

@@ -109,7 +109,7 @@ const damagedProgram = onThirdNode(
 export const deletedAgent = (...effects: string[]): AgentProof => ({
   faults: ['agent-missing', ...effects],
   async provoke({ nodes }) {
-    // The running agent may write a file while rm empties its directory.
+    // rm fails with "Directory not empty" if the running agent writes a file at that moment, so repeat it until it succeeds.
     await nodes[2].runOnConsole(waitFor(`rm -rf ${HOME}`, 10));
     await nodes[2].reboot();
   },

@@ -155,7 +155,7 @@ echo $(( $(cut -d. -f1 /proc/uptime) + 8 )) > /var/lib/ringmaster-trial/deadline
   });
 }
 
-// Most of the time is spent waiting for HA, so both releases run at once.
+// These tests mostly wait for HA, so the clusters of Proxmox VE 8 and 9 run at the same time.
 void describe('HA during an apply', { skip: whyNoHosts(), concurrency: true }, () => {
   describeFrozenGuests(8);
   describeFrozenGuests(9);

@@ -7,7 +7,10 @@ import { whyNoHosts } from '../../lab/host-lab.ts';
 import { LOCAL_CONF, NODES } from '../../proxmox/pve-hosts.ts';
 import { raise, RepairRig, WAIT_MS } from './repair-rig.ts';
 
-/** Each node restores its former file after 90 s. A command with another limit stays as it is, so a limit that is too long still fails. */
+/**
+ * A repair step that installs corosync.conf restores the former file after 90 s, unless Corosync has loaded the new one. This shortens
+ * that wait to 20 s. It replaces only the value 90, so the test still times out if the product's wait becomes much longer.
+ */
 const withShortGuard = (command: string): string => command.replace('$(seq 90)', () => '$(seq 20)');
 
 describe('the repair of the membership of a Proxmox VE cluster', { skip: whyNoHosts() }, () => {

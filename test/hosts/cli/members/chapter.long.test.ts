@@ -43,7 +43,7 @@ function describeChapter(engine: EngineKind): void {
     let hp1: Host | undefined, hp2: Host | undefined, hp3: Host | undefined;
     const onEngine = engine === 'corosync' ? ' --engine corosync' : '';
 
-    /** Types lines on a host. Each must succeed. Resolves to what they print. */
+    /** Runs command lines on a host, and resolves to their output. Rejects if one fails. */
     async function types(host: Host | undefined, lines: string): Promise<string> {
       assert.ok(host);
       return host.run(`set -e\n${lines}`);
@@ -51,7 +51,7 @@ function describeChapter(engine: EngineKind): void {
     const shows = async (host: Host | undefined, line: string, expected: string): Promise<void> =>
       assert.equal(plain(await types(host, line)), plain(expected));
 
-    /** Every host counts all of them, has quorum and can write. */
+    /** Waits until each of these hosts counts the votes of all of them, and can write to /etc/pve. */
     async function together(...hosts: (Host | undefined)[]): Promise<void> {
       const script = `pvecm status | grep -q "^Total votes: *${hosts.length}$" && touch /etc/pve/written`;
       const is = await until(
@@ -110,7 +110,7 @@ function describeChapter(engine: EngineKind): void {
       await types(hp3, 'systemctl stop pve-cluster');
       assert.equal(await types(hp1, login), 'hp3\n');
       await types(hp3, 'systemctl start pve-cluster');
-      // A key that an administrator adds there works on every node.
+      // A key that is added to /etc/pve/priv/authorized_keys on one node must also work on the others.
       await types(hp1, 'ssh-keygen -q -t ed25519 -N "" -f other && cat other.pub >> /etc/pve/priv/authorized_keys');
       const isAccepted = (): Promise<boolean> =>
         types(hp1, 'ssh -i other -o IdentitiesOnly=yes -o BatchMode=yes hp2 true').then(
@@ -172,7 +172,7 @@ function describeChapter(engine: EngineKind): void {
       for (const host of [hp1, hp2, hp3]) await types(host, 'systemctl stop corosync');
       for (const host of [hp1, hp2, hp3]) await types(host, 'systemctl start corosync');
       await together(hp1, hp2, hp3);
-      // The first network fails, and the ring stays.
+      // The cluster must keep all its members when one of the two networks fails.
       await types(hp3, 'ip link set net10 down');
       await sleep(8_000);
       await together(hp1, hp2, hp3);
@@ -200,7 +200,7 @@ function describeChapter(engine: EngineKind): void {
       await types(hp1, `pvecm create test --ring0_addr 10.10.10.1 --bindnet0_addr 10.10.10.0${onEngine}`);
       assert.match(await types(hp1, 'systemctl status corosync'), /Active: active \(running\)/);
       await types(hp2, `pvecm add ${hp1?.address} -ring0_addr 10.10.10.2`);
-      // Without an address the node finds its own in that network. The fingerprint is compared in place of known_hosts.
+      // Without -ring0_addr, hp3 must find its own address in the cluster network. It checks hp1's host key by --fingerprint only.
       const key = /SHA256:\S+/.exec(await types(hp1, 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub'))?.[0];
       await types(hp3, 'rm ~/.ssh/known_hosts');
       const wrong = await hp3?.attempt(`pvecm add ${hp1?.address} --fingerprint SHA256:${'A'.repeat(43)}`);
@@ -233,7 +233,7 @@ function describeChapter(engine: EngineKind): void {
   });
 }
 
-// The commands run one at a time, so two clusters fit on two cores.
+// Each test types one command after the other and uses about one core, so the clusters of both engines run at the same time.
 describe('the chapter', { skip: whyNoHosts(), concurrency: true }, () => {
   describeChapter('totem');
   describeChapter('corosync');
