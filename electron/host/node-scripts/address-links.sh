@@ -153,8 +153,14 @@ read_votes() {
 # publish FILE: writes it to /etc/pve, unless somebody else has written there. Fails while that has to be tried again.
 publish() {
   [ "$manager" = proxmox ] || return 0
-  case $(shared_digest) in '') return 1 ;; "$original") ;; *) return 0 ;; esac
-  limited 10 sh -c 'cat "$1" > "$3" && cmp -s "$1" "$3" && mv -f "$3" "$2"' sh "$1" "$conf" "$conf.ringmaster.$(uname -n)" 2>/dev/null
+  temporary="$conf.ringmaster.$(uname -n)"
+  case $(shared_digest) in
+    '') return 1 ;;
+    "$original") ;;
+    # An earlier try may have lost quorum before its rename.
+    *) limited 5 rm -f "$temporary" 2>/dev/null; return 0 ;;
+  esac
+  limited 10 sh -c 'cat "$1" > "$3" && cmp -s "$1" "$3" && mv -f "$3" "$2"' sh "$1" "$conf" "$temporary" 2>/dev/null
 }
 
 note_foreign_file() { echo 'corosync.conf was edited during the change, and was left as it is. Compare it on all nodes.' > "$dir/incomplete"; }

@@ -75,8 +75,11 @@ write_shared_file() {
   # All nodes do this at once. With a shared temporary name, one would rename the file that another has just truncated.
   limited 10 sh -c 'cat "$1" > "$3" && cmp -s "$1" "$3" && [ "$(sha256sum < "$2" | cut -c 1-64)" = "$4" ] && mv -f "$3" "$2"' \
     sh "$dir/back.conf" "$conf" "$temporary" "$seen" >/dev/null 2>&1 && return 0
+  # Another node was faster, or quorum is lost.
+  remove_temporary
   return 1
 }
+remove_temporary() { [ -z "$temporary" ] || limited 5 rm -f "$temporary" 2>/dev/null; }
 
 # Without quorum /etc/pve takes no write. The node then runs the old settings from its local file, which pmxcfs leaves alone
 # because of its higher config_version, and restore_stack writes /etc/pve later.
@@ -302,5 +305,7 @@ restore_stack() {
   done
   # No other node has appeared.
   [ ! -e "$dir/start.conf" ] || ! is_current || limited 10 corosync-cfgtool -R >/dev/null 2>&1 # only: local-file
-  [ -z "$temporary" ] || limited 5 rm -f "$temporary" 2>/dev/null # only: proxmox
+  # After a restart of Corosync, pmxcfs accepts writes some seconds later than the cluster has quorum.
+  end=$(( $(now) + 20 )) # only: proxmox
+  until remove_temporary || [ "$(now)" -ge "$end" ]; do sleep 1; done # only: proxmox
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -81,7 +81,15 @@ ${STAND_INS}\n${settings}\n`,
     run(timer, dir);
     const events = read('events').split('\n').slice(0, -1);
     const starts = events.filter((event) => event.startsWith('start'));
-    return { events, starts, file: read('conf'), runs: read('corosync').trim(), incomplete: read('incomplete') };
+    const temporary = readdirSync(dir).filter((name) => name.startsWith('shared.'));
+    return {
+      events,
+      starts,
+      temporary,
+      file: read('conf'),
+      runs: read('corosync').trim(),
+      incomplete: read('incomplete'),
+    };
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
@@ -133,6 +141,24 @@ test('a Proxmox VE node keeps the later file that an administrator has copied to
   const later = conf(7, 5000);
   const { file, runs } = rollBack({ ...PROXMOX, reboots: true, local: later, settings: `${PROXMOX.settings} peers=7` });
   assert.deepEqual([file, runs], [later, '7']);
+});
+
+test('a Proxmox VE node removes its temporary file from /etc/pve when another node has restored the file first', () => {
+  // Another node renames its file while this one writes. Then /etc/pve is read-only in the given seconds.
+  const leftWhenReadOnly = (from: number, to: number): string[] =>
+    rollBack({
+      ...PROXMOX,
+      settings: `${PROXMOX.settings}
+limited() {
+  shift
+  case $1 in
+    sh) cp "$dir/back.conf" "$conf"; "$@" ;;
+    rm) { [ "$(now)" -lt ${from} ] || [ "$(now)" -ge ${to} ]; } && "$@" ;;
+    sha256sum) "$@" ;;
+  esac
+}`,
+    }).temporary;
+  assert.deepEqual([leftWhenReadOnly(1, 9999), leftWhenReadOnly(0, 12)], [[], []]);
 });
 
 test('a file that somebody has edited during the trial stays, and the rollback is incomplete', () => {
