@@ -188,8 +188,9 @@ async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>
   };
   try {
     // The previous proof may have rebooted a node. Repair cannot run commands on it until the app has reconnected.
-    if (rig.hasApp !== false)
-      await waitFor(rig, [], () => !listShown(rig).some((found) => reports(found, ['unreachable'])));
+    const reachesAll = (): boolean => !listShown(rig).some((found) => reports(found, ['unreachable']));
+    if (rig.hasApp !== false && !(await waitFor(rig, [], reachesAll)))
+      assert.fail(`before the proof, the app does not reach all nodes:\n${describeShown(rig)}`);
     log(`provoking ${faults.join()}`);
     for (const proof of proofs) await proof.provoke(rig);
     if (!(await waitFor(rig, faults, () => listReported().length === faults.length)))
