@@ -113,7 +113,7 @@ describe('a cluster with Debian 12 and 13', { skip }, () => {
     assert.ok(await until(async () => (await next.attempt('touch /etc/pve/alone')).code === 0, 60_000, 300));
     await next.run('qm start 200');
     assert.equal(await machineOf(next, 200), 'pc-i440fx-7.2', 'a node that is away still counts');
-    await next.run('qm stop 200 && pvecm delnode hp1 && qm start 200 && qm start 101');
+    await next.run('qm stop 200 && pvecm delnode hp1 --yes && qm start 200 && qm start 101');
     assert.deepEqual([await machineOf(next, 200), await machineOf(next, 101)], ['pc-i440fx-10.0', 'pc-q35-7.2']);
   });
 });
