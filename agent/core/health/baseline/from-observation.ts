@@ -53,10 +53,10 @@ export function observeProxmoxHa(nodes: readonly ObservedNode[]): ClusterSnapsho
   if (maintenance && haOf(source)?.manager?.disarm === null)
     return { maintenance, online: quorateOf(nodes).map(({ name }) => name) };
   const nowS = clockOf(source.observation) / 1000;
-  return {
-    maintenance,
-    online: [...findLrmReports(nodes)].flatMap(([name, atS]) => (nowS - atS <= LRM_DEAD_S ? name : [])).sort(),
-  };
+  const fresh = [...findLrmReports(nodes)].flatMap(([name, atS]) => (nowS - atS <= LRM_DEAD_S ? name : []));
+  // The last report of a removed node stays in /etc/pve, and is still fresh when the next change starts at once.
+  const configured = valueOf(source.observation.pmxcfsView)?.nodes.map(({ name }) => name) ?? [];
+  return { maintenance, online: fresh.filter((name) => configured.length === 0 || configured.includes(name)).sort() };
 }
 
 /** Null unless every member has reported its own guests. */
