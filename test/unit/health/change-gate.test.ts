@@ -7,6 +7,7 @@ import { readProbe } from '../../../electron/host/drivers/probe-members.ts';
 import { whyRefused } from '../../../electron/host/drivers/check-gate.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { facts, NAMES, pacemaker, partition, proxmox, reportOf, said } from '../adopted/recorded-cluster.ts';
+import { haFiles, see } from './proxmox-scenes.ts';
 
 type Answers = Record<string, Answer>;
 
@@ -73,6 +74,12 @@ describe('/etc/pve', () => {
   test('that works refuses nothing, also when the nodes cannot log in to each other', () => {
     assert.equal(refusal(all, withThird(WORKS)), 'allowed');
     assert.equal(refusal([pve, pve, null], withThird('ssh 255')), 'allowed');
+  });
+
+  test('that lacks the directory for the guests of a node refuses nothing', () => {
+    const view = see(() => ({ 'ha-files': `${haFiles()}nodes/db1/qemu-server\nnodes/db2/qemu-server\n` }));
+    assert.match(JSON.stringify(view.health.checks), /pve-directory-missing/);
+    assert.equal(whyRefused(view, new Map(), 'start'), null);
   });
 
   for (const [what, output, words] of [

@@ -75,6 +75,7 @@ const DIRECTORY_MISSING: Fault = {
   impact: 'redundancy',
   during: ['membership'],
   explains: ['login-failed', 'lrm-dead', 'no-recovery'],
+  allowsChanges: true,
   explanation: 'The directory of a Proxmox VE node in /etc/pve/nodes was deleted.',
   find: (_hosts, facts) =>
     listReplicating(facts)
