@@ -133,7 +133,10 @@ function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesM
   const [detour] = detours;
   if (changing > 0) return `${counted(changing, 'node')} being changed`;
   if (absent.length > 0) return `${counted(absent.length, 'node')} in ${nameStandby(cluster)}`;
-  if (faulty('files') > 0) return `/etc/pve is not working on ${counted(faulty('files'), 'node')}`;
+  // A finding about the same node begins with the same sentence, and the headline has each sentence once.
+  const [broken, ...more] = nodes.filter(({ fault }) => fault === 'files');
+  if (broken !== undefined)
+    return `/etc/pve is not working on ${more.length === 0 ? broken.name : counted(more.length + 1, 'node')}`;
   if (detours.length > 1) return `${detours.length} pairs of nodes can reach each other only through other nodes`;
   if (detour !== undefined)
     return `${nameOf(detour.from)} and ${nameOf(detour.to)} reach each other only through ${nameOf(detour.through)}`;

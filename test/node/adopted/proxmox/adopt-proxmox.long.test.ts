@@ -177,7 +177,8 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     await assert.rejects(migrate(100), /The HA rule "licence" restricts the guest to pve1, pve3/);
     assert.ok(!existsSync(hosts.path('pve1', 'root/qm.log')));
     for (const name of NAMES) {
-      mkdirSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server'), { recursive: true });
+      // A real node creates its directory at its start, and the health check reports one that is missing.
+      for (const node of NAMES) mkdirSync(hosts.path(name, `etc/pve/nodes/${node}/qemu-server`), { recursive: true });
       writeFileSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server/105.conf'), 'usb0: host=046d:c52b\n');
     }
     const { limits } = await on.app.api.askBeforeStop(on.cluster.id, 1);
@@ -324,7 +325,8 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     await whileHealthy(async () => {
       try {
         await hosts.run('pve2', 'kill -STOP "$(cat /root/slow.pid)"; touch /etc/pve/slow/file >/dev/null 2>&1 &');
-        await headlineBegins('/etc/pve is not working on 1 node');
+        await headlineBegins('At risk. /etc/pve is not working on pve2.');
+        assert.equal(headline().match(/not working/g)?.length, 1, headline());
         assert.match(on.cluster.members[1]?.trouble?.reason ?? '', /to \/etc\/pve time out/);
         assert.match(foundIn(await checkUp(), 'tree-hangs', 'error'), /on pve2/);
       } finally {
