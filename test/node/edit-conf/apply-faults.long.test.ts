@@ -158,7 +158,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     await api.revertConf(on.cluster.id);
     await applies.allIsAsBefore();
 
-    lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 120')}`);
+    lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 60')}`);
     process.kill(processesIn(lab.directory, 'pve3', COMMANDS.pmxcfs)[0] ?? assert.fail(), 'SIGSTOP');
     await waitForAlarm('pve3', 'open');
     await until('a ring without pve3', 60_000, () => lab.quorate('pve1', 2));

@@ -61,6 +61,10 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     } finally {
       process.kill(pid, 'SIGCONT');
     }
+    // Corosync has kept all votes, so they do not show that pmxcfs answers again.
+    await until('pve2 stores changes again', 30_000, () =>
+      PAIR.every((node) => !/cannot store|not responding/.test(lab.on(node, 'pvecm status').out)),
+    );
     await allVote();
     for (const node of PAIR) assert.doesNotMatch(lab.run(node, `cat ${CONF}`), /join: 60/);
   });

@@ -42,7 +42,7 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
     assert.match(nodes.on('pve2', 'echo y > /etc/pve/later').err, /Permission denied/);
     assert.match(
       nodes.run('pve2', 'pvecm status'),
-      /File system\n~+\n\/etc\/pve is read-only on this node\. .*the disk that holds \S+config\.db reports an error/,
+      /Node health\n~+\nthe disk that holds \S+config\.db reports an error.*\n\nFile system\n~+\n\/etc\/pve is read-only on this node\.\n/,
     );
     assert.equal(reads('pve2', 'before'), 'kept', 'it can still be read');
     for (const node of ['pve1', 'pve3']) assert.ok(write(node, `while-${node}`, node), `${node} goes on`);
