@@ -140,9 +140,11 @@ find_obstacle() {
 note_obstacle() {
   found=$(find_obstacle)
   [ "$found" = "$obstacle" ] || obstacle=$found obstacle_since=$(now)
+  # A restarted timer keeps the obstacle that it had reported. Otherwise the fault would seem to be gone until the delay is over.
+  [ -z "$obstacle" ] || ! grep -qsx "$obstacle" "$dir/obstacle" || return 0
   case $obstacle in other) delay=300 ;; commands) delay=0 ;; *) delay=20 ;; esac
   if [ -z "$obstacle" ] || [ $(( $(now) - obstacle_since )) -lt "$delay" ]; then rm -f "$dir/obstacle"
-  elif ! grep -qsx "$obstacle" "$dir/obstacle"; then echo "$obstacle" > "$dir/obstacle"; fi
+  else echo "$obstacle" > "$dir/obstacle"; fi
 }
 
 run_round() {

@@ -133,6 +133,10 @@ function loseNodeInVote(
   if (isDecided) return expectOutcome(survivors, cluster, plan, true);
 
   for (const { read } of survivors) assert.deepEqual([read('obstacle'), read('outcome')], ['nodes 3\n', '']);
+  // Repair restarts a stopped timer first. It would then skip the steps for a node whose finding has gone for a moment.
+  first.remove('memory');
+  world.call(first, 'run_round');
+  assert.equal(first.read('obstacle'), 'nodes 3\n');
   for (const node of survivors) node.write('lost-nodes', '3\n');
   runRounds(survivors);
   expectOutcome(survivors, cluster, plan, false);
