@@ -64,10 +64,11 @@ describe('a node and its disk', { skip: whyNoLab }, () => {
   });
 
   test('all nodes are killed at once during writes: all acknowledged writes are there', async () => {
+    // close() acknowledges a write. tee reports its error, and a redirection of the shell does not.
     const writers = ['pve1', 'pve2', 'pve3'].map((node) =>
       nodes.begin(
         node,
-        'for i in $(seq 2000); do echo $i > /etc/pve/all-$(hostname)-$i || break; echo $i; done; exit 0',
+        'for i in $(seq 2000); do echo $i | tee /etc/pve/all-$(hostname)-$i > /dev/null || break; echo $i; done; exit 0',
       ),
     );
     await sleep(1_500);
