@@ -43,9 +43,10 @@ describe('a file in the desktop app', { skip }, () => {
   }
   const until = (isTrue: () => boolean): Promise<boolean> => waitFor(async () => isTrue(), TIMEOUT_MS, String(isTrue));
   const hasWindow = (title: string): Promise<boolean> =>
-    waitFor(async () => desktop.windows().includes(title), TIMEOUT_MS, title).catch(() =>
-      assert.fail(`no "${title}" among: ${desktop.windows().join(', ')}`),
-    );
+    waitFor(async () => desktop.windows().includes(title), TIMEOUT_MS, title).catch(async () => {
+      const page = await window.evaluate('`${location.hash}\n${document.body.innerText}`').catch(String);
+      return assert.fail(`no "${title}" among: ${desktop.windows().join(', ')}\n${String(page)}`);
+    });
   const shows = (text: string): Promise<void> =>
     window.until(`document.body.innerText.replaceAll('\u00a0', ' ').includes(${JSON.stringify(text)})`, TIMEOUT_MS);
   const press = (...keys: string[]): void => keys.forEach((key) => desktop.press(MAIN, key));
