@@ -140,7 +140,7 @@ find_obstacle() {
 note_obstacle() {
   found=$(find_obstacle)
   [ "$found" = "$obstacle" ] || obstacle=$found obstacle_since=$(now)
-  # A restarted timer keeps the obstacle that it had reported. Otherwise the fault would seem to be gone until the delay is over.
+  # Keep the file if it already names this obstacle. Otherwise a restart of the timer would hide the fault until the delay has passed again.
   [ -z "$obstacle" ] || ! grep -qsx "$obstacle" "$dir/obstacle" || return 0
   case $obstacle in other) delay=300 ;; commands) delay=0 ;; *) delay=20 ;; esac
   if [ -z "$obstacle" ] || [ $(( $(now) - obstacle_since )) -lt "$delay" ]; then rm -f "$dir/obstacle"

@@ -61,7 +61,7 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     } finally {
       process.kill(pid, 'SIGCONT');
     }
-    // Corosync has kept all votes, so they do not show that pmxcfs answers again.
+    // Corosync was never frozen, so allVote() passes at once. Wait for pmxcfs too, or the next apply is refused.
     await until('pve2 stores changes again', 30_000, () =>
       PAIR.every((node) => !/cannot store|not responding/.test(lab.on(node, 'pvecm status').out)),
     );

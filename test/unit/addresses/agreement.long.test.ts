@@ -133,7 +133,7 @@ function loseNodeInVote(
   if (isDecided) return expectOutcome(survivors, cluster, plan, true);
 
   for (const { read } of survivors) assert.deepEqual([read('obstacle'), read('outcome')], ['nodes 3\n', '']);
-  // Repair restarts a stopped timer first. It would then skip the steps for a node whose finding has gone for a moment.
+  // Simulate a restart of the timer. The obstacle must stay, or Repair would consider the node fixed and skip its next step.
   first.remove('memory');
   world.call(first, 'run_round');
   assert.equal(first.read('obstacle'), 'nodes 3\n');

@@ -1,4 +1,4 @@
-/** The part of a baseline that comes from the observations of the hosts. */
+/** Tests which Proxmox VE nodes count as online for HA in the health snapshot that is taken before and after a change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { observeProxmoxHa } from '../../../agent/core/health/baseline/from-observation.ts';

@@ -54,7 +54,7 @@ export function observeProxmoxHa(nodes: readonly ObservedNode[]): ClusterSnapsho
     return { maintenance, online: quorateOf(nodes).map(({ name }) => name) };
   const nowS = clockOf(source.observation) / 1000;
   const fresh = [...findLrmReports(nodes)].flatMap(([name, atS]) => (nowS - atS <= LRM_DEAD_S ? name : []));
-  // The last report of a removed node stays in /etc/pve, and is still fresh when the next change starts at once.
+  // A removed node leaves its lrm_status file in /etc/pve, and would count as online for 30 s. So only listed nodes count.
   const configured = valueOf(source.observation.pmxcfsView)?.nodes.map(({ name }) => name) ?? [];
   return { maintenance, online: fresh.filter((name) => configured.length === 0 || configured.includes(name)).sort() };
 }

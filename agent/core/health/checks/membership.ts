@@ -133,7 +133,7 @@ function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesM
   const [detour] = detours;
   if (changing > 0) return `${counted(changing, 'node')} being changed`;
   if (absent.length > 0) return `${counted(absent.length, 'node')} in ${nameStandby(cluster)}`;
-  // A finding about the same node begins with the same sentence, and the headline has each sentence once.
+  // For one node, use the same words as its finding. The headline then drops the duplicate sentence (join in verdict.ts).
   const [broken, ...more] = nodes.filter(({ fault }) => fault === 'files');
   if (broken !== undefined)
     return `/etc/pve is not working on ${more.length === 0 ? broken.name : counted(more.length + 1, 'node')}`;

@@ -31,7 +31,10 @@ export interface Fault {
   readonly during?: readonly ChangeEffect[] | 'never';
   /** The ids of the faults that it causes. Their findings on the same nodes or subjects are shown below its own. */
   readonly explains?: readonly string[];
-  /** It passes by itself, concerns only the mount or the guests, or has its own refusal. Any other error of the second check refuses a change. */
+  /**
+   * An error of the check "Shared configuration" blocks all changes of the cluster, unless this is set. Set it for a fault that ends by
+   * itself, that affects only the mount or the guests, or that blocks changes with a message of its own.
+   */
   readonly allowsChanges?: true;
   /** It stays when its node returns, so it counts also while that node is offline. */
   readonly isLasting?: true;

@@ -177,7 +177,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     await assert.rejects(migrate(100), /The HA rule "licence" restricts the guest to pve1, pve3/);
     assert.ok(!existsSync(hosts.path('pve1', 'root/qm.log')));
     for (const name of NAMES) {
-      // A real node creates its directory at its start, and the health check reports one that is missing.
+      // Create the directory for all nodes, as Proxmox VE does. Otherwise the health check reports the missing ones.
       for (const node of NAMES) mkdirSync(hosts.path(name, `etc/pve/nodes/${node}/qemu-server`), { recursive: true });
       writeFileSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server/105.conf'), 'usb0: host=046d:c52b\n');
     }
