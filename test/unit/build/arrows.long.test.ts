@@ -66,7 +66,7 @@ fails('a pure folder may not take a type from one above it', 'pure-totem-knows-o
   'agent/core/health/reading.ts': 'export type Reading = number;\n',
   'agent/core/totem/links.ts': "import type { Reading } from '../health/reading.ts';\nexport type Links = Reading[];\n",
 });
-fails('pure folders on one floor may not know each other', 'pure-ceph-.*updates-knows-only-folders-below-it', {
+fails('pure folders on one floor may not know each other', 'pure-ceph-intake-updates-knows-only-folders-below-it', {
   'agent/core/ceph/maps.ts': 'export const maps = 1;\n',
   'agent/core/updates/upgrade.ts': "import '../ceph/maps.ts';\n",
 });
