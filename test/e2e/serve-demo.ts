@@ -10,6 +10,7 @@ import { project } from '../../build/project.ts';
 import type { BackendApi, ClusterView, OperationView } from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import { serveBrowser, type BrowserServer } from '../../electron/host/web/server.ts';
+import { inRealTime } from './fast-clock.ts';
 
 const PATIENCE_MS = 60_000;
 /** The demo's past day and its guests take seven processor seconds, and may get a tenth of a core in a test run. */
@@ -89,7 +90,7 @@ export class DemoApp {
 
   /** Fails with the last events of the nodes. */
   async waitFor(what: string, look: () => boolean | Promise<boolean>, withinMs = PATIENCE_MS): Promise<void> {
-    if (await until(look, withinMs, 100)) return;
+    if (await until(look, inRealTime(withinMs), 100)) return;
     const events = (await this.api.eventLog()).slice(-30).map(({ hostName, message }) => `${hostName}: ${message}`);
     assert.fail(`not seen: ${what}\n${events.join('\n')}`);
   }

@@ -1,8 +1,10 @@
 /** Keep and rollback on the demo compare the cluster with its baseline. No browser is needed. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { useFastClock } from '../fast-clock.ts';
 import { DemoApp } from '../serve-demo.ts';
 
+useFastClock();
 let demo: DemoApp;
 before(async () => void (demo = await DemoApp.start()));
 after(() => demo.close());

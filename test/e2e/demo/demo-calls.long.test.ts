@@ -8,8 +8,10 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import type { GuestsRequest } from '../../../electron/host/api.ts';
+import { useFastClock } from '../fast-clock.ts';
 import { DemoApp } from '../serve-demo.ts';
 
+useFastClock();
 let demo: DemoApp;
 before(async () => void (demo = await DemoApp.start()));
 after(() => demo?.close());

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { QUIET_MS } from '../../../electron/demo/pace.ts';
 import type { Order } from '../../../electron/demo/plan.ts';
+import { useFastClock } from '../fast-clock.ts';
 import { DemoApp } from '../serve-demo.ts';
 
 /** At a quarter of the pace, the nodes read their links twice in this time. */
@@ -19,6 +20,7 @@ const paces = (): boolean[] =>
     .flatMap((one) => (one.kind === 'pace' ? one.isSlow : []));
 const slowMotion = (): Promise<void> => demo.waitFor('slow motion', () => demo.cluster() && paces().at(-1) === true);
 
+useFastClock();
 let demo: DemoApp;
 before(async () => {
   demo = await DemoApp.start();

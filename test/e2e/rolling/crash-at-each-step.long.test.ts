@@ -12,6 +12,7 @@ import { runText } from '../../../agent/core/rolling/words.ts';
 import { COMMIT } from '../../../build/test-run/environment.ts';
 import { lotOf } from '../../../build/test-run/turns.ts';
 import { inTurn } from '../../turns.ts';
+import { useFastClock } from '../fast-clock.ts';
 import {
   begin,
   demo,
@@ -64,6 +65,7 @@ const cases = Object.entries(STEPS).flatMap(([step, isDue], index) => {
     .map((victim) => ({ isDue, step, victim }));
 });
 
+useFastClock();
 before(startDemo);
 
 for (const { isDue, step, victim } of inTurn('steps at which a node dies', cases, 0))
