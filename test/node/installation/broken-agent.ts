@@ -14,32 +14,36 @@ interface GuardTimes {
 }
 
 /** Makes a copy of the agent in `folder` that works like the original. Returns the path of the copy. */
-export const otherAgent = (bundle: string, folder: string): string => changed(bundle, folder, '0.1.0-other', '');
+export const otherAgent = (bundle: string, folder: string): string => changed(bundle, folder, '0.1.0-other', {});
 
-/** Makes a copy whose pmxcfs ends at once on the host `hostname`. */
+/** Makes a copy whose pmxcfs ends at once on the host `hostname`, and whose `pvecm upgrade` waits only 20 s for a node. */
 export const brokenAgent = (bundle: string, folder: string, hostname: string, guard?: GuardTimes): string =>
-  changed(
-    bundle,
-    folder,
-    '0.1.0-broken',
-    `import { hostname as ownName } from 'node:os';
-if (process.argv[2] === 'pmxcfs' && ownName() === '${hostname}') process.exit(1);\n`,
-    guard,
-  );
+  changed(bundle, folder, '0.1.0-broken', {
+    'agent.mjs': (text) => `import { hostname as ownName } from 'node:os';
+if (process.argv[2] === 'pmxcfs' && ownName() === '${hostname}') process.exit(1);\n${text}`,
+    'commands.js': withShortWait,
+    ...(guard && { 'units/upgrade-guard.sh': (text) => withTimes(text, guard) }),
+  });
 
-/** `begin`: code that the program runs first. */
-function changed(bundle: string, folder: string, version: string, begin: string, guard?: GuardTimes): string {
+/** Fails unless the limit is 90 s, so that a test notices a change of it. */
+function withShortWait(program: string): string {
+  const [, name] =
+    /(\w+), `\$\{\w+\} did not come back online`/.exec(program) ?? assert.fail('the agent has no such wait');
+  assert.ok(program.includes(` ${name} = 9e4;`), 'the agent does not wait for 90 s');
+  return program.replace(` ${name} = 9e4;`, ` ${name} = 2e4;`);
+}
+
+/** The edit of each file, by its path in the program's archive. */
+type Edits = Readonly<Record<string, (text: string) => string>>;
+
+function changed(bundle: string, folder: string, version: string, edits: Edits): string {
   const copy = join(folder, version);
   cpSync(bundle, copy, { recursive: true });
   const unpacked = mkdtempSync(join(folder, 'program-'));
   const archive = join(copy, 'program.tar.gz');
   execFileSync('tar', ['-xzf', archive, '-C', unpacked]);
-  const program = join(unpacked, 'agent.mjs');
-  writeFileSync(program, begin + readFileSync(program, 'utf8'));
-  if (guard !== undefined) {
-    const script = join(unpacked, 'units', 'upgrade-guard.sh');
-    writeFileSync(script, withTimes(readFileSync(script, 'utf8'), guard));
-  }
+  for (const [path, edit] of Object.entries(edits))
+    writeFileSync(join(unpacked, path), edit(readFileSync(join(unpacked, path), 'utf8')));
   const change = (file: string, more: object): void => {
     const manifest = JSON.parse(readFileSync(file, 'utf8')) as object;
     writeFileSync(file, JSON.stringify({ ...manifest, version, ...more }));

@@ -35,7 +35,7 @@ function failureTests(lab: ReleasedLab, writers: () => Writers): void {
     const former = lab.versionOn('pve2');
     const { code, err } = await lab.begin('pve1', 'pvecm upgrade').ended;
     assert.equal(code, 1, err);
-    assert.match(err, /pve2 did not come back online within 90 s: .* pve2 was rolled back to agent .*\.$/m);
+    assert.match(err, /pve2 did not come back online within 20 s: .* pve2 was rolled back to agent .*\.$/m);
     assert.deepEqual([lab.versionOn('pve2'), lab.versionOn('pve3')], [former, former]);
     await until('three votes', 30_000, () => lab.quorate('pve2', 3));
     assert.ok(!isGuarded('pve2'));

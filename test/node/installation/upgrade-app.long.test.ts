@@ -62,10 +62,17 @@ describe('"Upgrade all nodes" in the app', { skip: whyNoLab || whyNoRelease }, (
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('gives a node its former agent again when the new one does not work, and goes no further', async () => {
+  test('gives a node its former agent again when the new one does not work, and goes no further', async (context) => {
     const former = lab.versionOn('pve1');
     await open(brokenAgent(lab.bundle, folder, 'pve1'));
-    const { error, state } = await upgrade();
+    const upgrading = upgrade();
+    const isWaiting = ({ steps }: OperationView): boolean =>
+      steps.some(({ id, output }) => id === 'back' && output.length > 0);
+    await until('the wait for pve1', 120_000, () => app?.snapshot().operations.some(isWaiting) === true);
+    // The app gives the node 90 s, and the test skips most of that time.
+    const realNow = Date.now;
+    context.mock.method(Date, 'now', () => realNow() + 80_000);
+    const { error, state } = await upgrading;
     assert.equal(state, 'failed');
     assert.match(error ?? '', /^pve1 did not come back with the new agent and was rolled back/);
     assert.deepEqual(
