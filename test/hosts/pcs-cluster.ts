@@ -117,8 +117,8 @@ export class PcsCluster {
     return this.#spare;
   }
 
-  /** Resolves when all resources run. */
-  static async up({ hasSpare = false } = {}): Promise<PcsCluster> {
+  /** Resolves when all resources run. `editConf` changes corosync.conf before the first start. */
+  static async up({ hasSpare = false, editConf = (text: string) => text } = {}): Promise<PcsCluster> {
     const lab = await HostLab.install(hasSpare ? 5 : 4, PACKAGES);
     try {
       for (const host of lab.hosts) appendFileSync(host.path('/etc/default/pcsd'), FEWER_WORKERS);
@@ -134,7 +134,7 @@ export class PcsCluster {
           host.run(`${DISABLE} --now corosync-qnetd\ncp /etc/corosync/corosync.conf ${EXAMPLE_CONF}`),
         ),
       ]);
-      await cluster.restart(await provideClusterFiles(nodes));
+      await cluster.restart(editConf(await provideClusterFiles(nodes)));
       await cluster.waitForResources();
       return cluster;
     } catch (error) {

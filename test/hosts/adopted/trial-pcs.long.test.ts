@@ -92,9 +92,7 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
   }
 
   before(async () => {
-    cluster = await PcsCluster.up();
-    await cluster.restart(setConfigVersion(await cluster.nodes[0].run(`cat ${CONF}`), 3));
-    await cluster.waitForResources();
+    cluster = await PcsCluster.up({ editConf: (text) => setConfigVersion(text, 3) });
     app = appWith(cluster.lab, settings);
     for (const { address, name } of cluster.nodes)
       await app.api.addHost({ name, address, port: 22, user: 'root', identityFile: cluster.lab.identityFile });
@@ -105,7 +103,7 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
     rmSync(settings, { recursive: true, force: true });
   });
 
-  test('a restart of all nodes and its rollback stop the DC last, and outwait SBD_DELAY_START', async (t) => {
+  test('a restart of all nodes outwaits SBD_DELAY_START, and it and its rollback stop the DC last', async (t) => {
     await showsOnline(3);
     await onAll(SLOW_SBD);
     t.after(() => onAll(NO_SBD));
@@ -113,6 +111,8 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
       const { log } = await apply(toOtherPort);
       assert.match(log.join('\n'), /waiting for Pacemaker to stop on hp\d \(the DC\)/);
     });
+    // unit/adopted/rollback-start tests a rollback with a long delay, on a virtual clock.
+    await onAll("sed -i 's/^SBD_DELAY_START=.*/SBD_DELAY_START=5/' /etc/default/sbd");
     await checkDcStopsLast(() => app.api.revertConf(id()));
     await cluster.waitForResources();
     assert.deepEqual(cluster.power.fenced, []);

@@ -5,10 +5,7 @@ import { PREPARE_NODE, saveFiles } from '../../broken-states/restore.ts';
 import type { Target } from '../../broken-states/target.ts';
 import { setEnabled } from '../matrix-hosts.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
-import { FIRST_CIB } from '../pcs-setup.ts';
 
-/** Pacemaker sees the load of this machine, and would run one action at a time. */
-const NO_THROTTLING = `CIB_file=${FIRST_CIB} crm_attribute --name load-threshold --update 10000%`;
 const VERSIONS = `echo $(pacemakerd --version | head -1), $(corosync -v | head -1), Debian $(cat /etc/debian_version)`;
 
 /** These tests stop pcsd to save processor time. They also delete its tokens, because the app would otherwise report the stopped pcsd. */
@@ -23,7 +20,6 @@ export async function openPcsTarget(): Promise<Target> {
     const prepare = `set -e
 ${stopUnit('pcsd pcsd-ruby')}
 ${DELETE_TOKENS}
-${NO_THROTTLING}
 ${setEnabled('pcsd pcsd-ruby', false)}
 ${PREPARE_NODE}
 ${writeFile(CONF, conf)}

@@ -9,23 +9,18 @@ import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
 import { appOn, hasReported } from '../app-on-host.ts';
 import { CrmCluster } from '../crm-cluster.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
-import { FIRST_CIB } from '../pcs-setup.ts';
 import { PveCluster } from '../proxmox/pve-cluster.ts';
 
 const pacemakerWorks = (names: string): string =>
   `crm_mon -1 | grep 'Online: . ${names} ' && crm_resource --locate -r app | grep -c running | grep -x 1`;
 
-/** Pacemaker sees the load of this machine, and would run one action at a time. */
-const PREPARE_PCS = `CIB_file=${FIRST_CIB} crm_attribute --name load-threshold --update 10000%
-SYSTEMCTL_SKIP_SYSV=1 systemctl enable corosync pacemaker`;
+const addSecondLink = (conf: string): string =>
+  conf.replace(/^( *)ring0_addr: .*\.(\d+)$/gm, '$&\n$1ring1_addr: 10.10.10.$2');
 
 async function startPcs(): Promise<CorosyncCluster> {
-  const pcs = await PcsCluster.up();
+  const pcs = await PcsCluster.up({ editConf: addSecondLink });
   const { lab, nodes, power, qnetd } = pcs;
-  const conf = await nodes[0].run(`cat ${CONF}`);
-  await runOn(nodes, PREPARE_PCS);
-  await pcs.restart(conf.replace(/^( *)ring0_addr: .*\.(\d+)$/gm, '$&\n$1ring1_addr: 10.10.10.$2'));
-  await pcs.waitForResources();
+  await runOn(nodes, 'SYSTEMCTL_SKIP_SYSV=1 systemctl enable corosync pacemaker');
   return {
     type: 'pcs',
     name: 'web',

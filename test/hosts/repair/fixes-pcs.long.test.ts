@@ -14,9 +14,6 @@ import { appOn } from '../app-on-host.ts';
 import { whyNoHosts } from '../lab/host-lab.ts';
 import { PcsCluster } from '../pcs-cluster.ts';
 
-/** Pacemaker sees the load of this machine, and would run one action at a time. */
-const NO_THROTTLING = 'crm_attribute --name load-threshold --update 10000%';
-
 describe('the fixes on a pcs cluster', { skip: whyNoHosts() }, () => {
   const settings = mkdtempSync(join(tmpdir(), 'ringmaster-fixes-'));
   let rig: PcsRig;
@@ -27,7 +24,6 @@ describe('the fixes on a pcs cluster', { skip: whyNoHosts() }, () => {
     rig = { cluster, nodes: cluster.lab.hosts, app: await appOn(cluster.lab, settings) };
     conf = await run(rig, 'cat /etc/corosync/corosync.conf');
     await runOnAll(rig, INSTALL_AGENT);
-    await run(rig, NO_THROTTLING);
   });
   // A proof that has failed leaves its fault behind.
   afterEach(async (context) => {
@@ -36,7 +32,6 @@ describe('the fixes on a pcs cluster', { skip: whyNoHosts() }, () => {
     await rig.cluster.restart(conf);
     await runOnAll(rig, 'rm -f /run/Service-* /run/fail-*; systemctl enable --quiet --now --no-block pcsd');
     await rig.cluster.waitForResources();
-    await run(rig, NO_THROTTLING);
   });
   after(async () => {
     rig?.app.close();

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { signReader } from '../../../agent/core/incidents/signs/read-sign.ts';
+import { rollBackTrial, type EndingTrial } from '../../../electron/host/drivers/adopted/trial/trial-end.ts';
 import { NODE_SHELL, STACK_SHELL, TIMER_FILES } from '../../../electron/host/node-scripts/scripts.ts';
 
 const conf = (version: number, token: number): string =>
@@ -214,4 +215,31 @@ start_service pacemaker`;
   assert.equal(limitWith('SBD_DELAY_START=yes\nSBD_DEVICE="/dev/a;/dev/b"'), 120);
   assert.equal(limitWith('SBD_DELAY_START=1\nSBD_WATCHDOG_TIMEOUT=70'), 140);
   assert.equal(limitWith('SBD_DELAY_START=216', '4min 19.200000s'), 259);
+});
+
+test('the timer reports nothing while SBD_DELAY_START holds up Pacemaker on another node', () => {
+  const listReports = (delayS: number): string[] =>
+    rollBack({
+      files: { stack: 'corosync\npacemaker\n', pacemaker: '', 'pacemaker-nodes': '1\n2\n' },
+      settings: `logger() { event "$3"; }
+sbd_start_delay() { echo ${delayS}; }
+pacemaker_nodes() { ! has_process pacemaker || echo 1; [ "$(now)" -lt 12 ] || echo 2; }`,
+    }).events.flatMap((event) => /Pacemaker is not running|all nodes are online/.exec(event)?.[0] ?? []);
+  assert.deepEqual(listReports(0), ['Pacemaker is not running', 'all nodes are online']);
+  assert.deepEqual(listReports(12), ['all nodes are online']);
+});
+
+test('the app adds SBD_DELAY_START to its wait for the rollback of a restart', async () => {
+  async function measureWait(delayMs: number): Promise<number> {
+    const host = {
+      sbdStartDelayMs: async () => delayMs,
+      rollBack: async (_id: string, _reason: string, withinMs: number) => `${withinMs}`,
+    };
+    const nodes = [{ name: 'n1', host, link: { inspect: async () => null } }];
+    const meta = { id: 'r', method: 'whole-restart' };
+    const trial = { meta, nodes, survey: { nodes }, texts: { before: OLD, after: NEW }, baseline: null };
+    const { reports } = await rollBackTrial(trial as unknown as EndingTrial, '');
+    return Number(reports[0]?.slice('n1: '.length));
+  }
+  assert.equal((await measureWait(125_000)) - (await measureWait(0)), 125_000);
 });
