@@ -62,7 +62,10 @@ async function serve(repository: string, request: IncomingMessage, response: Ser
   const folder = await mkdtemp(join(tmpdir(), 'ringmaster-mirror-'));
   try {
     const file = join(folder, 'file');
-    const { code, stdout, stderr } = await run('/usr/lib/apt/apt-helper', [
+    const { code, stdout, stderr } = await run('env', [
+      // A host asks for many files at once. A name server may then drop a query, which costs 5 s by default.
+      'RES_OPTIONS=timeout:1 attempts:5',
+      '/usr/lib/apt/apt-helper',
       '-o',
       'APT::Sandbox::User=root',
       '-o',
