@@ -179,6 +179,17 @@ async function applyFixes<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof
   return all;
 }
 
+async function checkAgain(rig: ProofRig, found: Finding): Promise<void> {
+  let outcome = '';
+  const isGone = async (): Promise<boolean> => {
+    const result = await rig.app.api.checkAgain(clusterOf(rig).id, toFixTarget(found));
+    outcome = JSON.stringify(result);
+    // Another fault of the rig, such as missing fencing, may fail the same check.
+    return result.state === 'fixed' || result.state === 'fails';
+  };
+  assert.ok(await until(isGone, VERIFY_MS, 3000), `"Check again" of ${findingKey(found)} says ${outcome}`);
+}
+
 /** Proves these at once, so they must be independent. Throws at the first failure. */
 async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>[]): Promise<void> {
   const faults = proofs.flatMap((proof) => proof.faults);
@@ -206,16 +217,8 @@ async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>
     const fixed = await applyFixes(rig, proofs);
     if (!(await waitFor(rig, faults, () => listReported().length === 0)))
       assert.fail(`after the fix, the app still reports ${listReported().join()}:\n${describeShown(rig)}`);
-    for (const found of fixed.filter((cause) => !isRun(cause))) {
-      let outcome = '';
-      const isGone = async (): Promise<boolean> => {
-        const result = await rig.app.api.checkAgain(clusterOf(rig).id, toFixTarget(found));
-        outcome = JSON.stringify(result);
-        // Another fault of the rig, such as missing fencing, may fail the same check.
-        return result.state === 'fixed' || result.state === 'fails';
-      };
-      assert.ok(await until(isGone, VERIFY_MS, 3000), `"Check again" of ${findingKey(found)} says ${outcome}`);
-    }
+    // Calls at the same time share one reading of the nodes.
+    await Promise.all(fixed.filter((cause) => !isRun(cause)).map((found) => checkAgain(rig, found)));
     for (const proof of proofs) {
       const passes = (): Promise<boolean> =>
         proof.verify(rig).then(
