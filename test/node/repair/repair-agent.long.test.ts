@@ -58,9 +58,12 @@ for (const [engine, skip] of [
       }
     }
 
-    /** Gives a node another address in the cluster network. The app keeps its connection, which uses the lab's network. */
+    /** Gives a node another address in the cluster network. The app keeps its connection, which uses the lab's random 10.X.Y.0/24. */
     const changeAddress = (name: string, address: string): void =>
-      void lab.run(name, `ip address flush dev eth0 to 10.96.0.0/14 && ip address add ${address}/24 dev eth0`);
+      void lab.run(
+        name,
+        `ip address flush dev eth0 to 10.98.0.0/24; ip address flush dev eth0 to 10.99.0.0/24; ip address add ${address}/24 dev eth0`,
+      );
 
     async function cutOff(name: string, address: string): Promise<void> {
       changeAddress(name, address);
