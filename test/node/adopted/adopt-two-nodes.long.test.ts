@@ -69,7 +69,12 @@ describe('an adopted cluster of one node', { skip: whyNoCorosyncLab, timeout: 24
     await until('the loss of quorum', 30_000, () => !on.cluster.quorum.quorate);
     const running = on.onDisk('one');
     const tolerated = () => consequencesOf(running, { ...knownFactsOf(on.cluster), running }).rows[0]?.after;
-    await until('the live consequences', 20_000, () => tolerated() === '0 (no quorum now: two is offline)');
+    await until(
+      'the live consequences',
+      20_000,
+      () => tolerated() === '0 (no quorum now: two is offline)',
+      () => `${tolerated()}`,
+    );
     await assert.rejects(
       on.plan((text) => text),
       { message: /no quorum/ },

@@ -90,6 +90,15 @@ test('offline nodes and a QDevice that does not vote lower the failures tolerate
     }
 });
 
+test('the same draft is evaluated again when a node that seemed cut off turns out to be offline', () => {
+  const ring = ringOf(THREE, { offline: [3] });
+  const describe = (isCutOff: boolean): string | undefined => {
+    const members = ring.members.map((member) => ({ ...member, isCutOff }));
+    return consequencesOf(THREE, factsOf(THREE, { ring: { ...ring, members } })).rows[0]?.after;
+  };
+  assert.deepEqual([describe(true), describe(false)], ['1 (0 now: n3 is cut off)', '1 (0 now: n3 is offline)']);
+});
+
 test('a change that is harmless by design is worse while a node is offline', () => {
   const draft = confOf([1, 1, 1, 2], 2);
   const running = confOf([2, 1, 1, 1], 2);

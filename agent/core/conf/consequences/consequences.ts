@@ -9,7 +9,6 @@ import { causeAmong } from '../restore.ts';
 import type { Diagnostic, Mistake } from '../rules/report.ts';
 import { lineRange, parse, print, type ConfDocument } from '../syntax.ts';
 import { unjoinedNodes } from './absent-nodes.ts';
-import { findBrokenPairs } from './link-faults.ts';
 import { LINKS, SECURITY } from './network.ts';
 import { OUTAGE } from './outage.ts';
 import { NODES, VOTES } from './quorum.ts';
@@ -52,10 +51,7 @@ const known = perDocument((_draft: ConfDocument) => new Map<string, Consequences
 
 /** Never throws. */
 export function consequencesOf(text: string, facts: ConfFacts): Consequences {
-  const { dialect, hasTree, joining, proxmox, ring, running, watchdog } = facts;
-  const votes = ring?.members.map(({ state, votes: own }) => (state === 'member' ? own : null));
-  const live = [votes, ring?.quorum, ring && findBrokenPairs(ring)];
-  const key = `${JSON.stringify([dialect, hasTree, joining, proxmox, watchdog, live])}${running}`;
+  const key = JSON.stringify(facts);
   const document = parse(text);
   const answers = known(document);
   const found = answers.get(key) ?? consequencesIn(document, facts);
