@@ -180,6 +180,27 @@ test('a failed service that was reset gives no sign, and is seen by a procedure 
   }
 });
 
+test('the votes are read again after a reload, which brings no new membership', async (t) => {
+  t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
+  const { host, watcher } = watchedHost(member());
+  t.after(() => watcher.close());
+  const countQuorumReadings = async (): Promise<number> => {
+    host.asked.length = 0;
+    for (const _ of [1, 2, 3]) {
+      t.mock.timers.tick(3000);
+      await watcher.poll();
+    }
+    return host.asked.filter((name) => name === 'quorum').length;
+  };
+  await countQuorumReadings();
+  assert.equal(await countQuorumReadings(), 0);
+  Object.assign(host.answers, {
+    'file-signs': '/etc/corosync/corosync.conf 2',
+    cmap: recorded('knet.cmap').replace(/(quorum_votes \(u32\) =) 1/, '$1 2'),
+  });
+  assert.equal(await countQuorumReadings(), 1);
+});
+
 test('a notification of Corosync reads the membership without a poll', async (t) => {
   const { host, watcher } = watchedHost(member());
   t.after(() => watcher.close());

@@ -219,7 +219,7 @@ function isUseless({ name, needs }: ObservationQuestion, last: Observation, chan
 
 /** True if a question must be repeated because its answer can change unnoticed: after a reload, a QDevice vote or `systemctl reset-failed`. */
 function isAwaited({ name }: Question, contact: Contact, last: Observation, isThorough: boolean): boolean {
-  const { diskConf, engine, guests, standby, units } = last;
+  const { diskConf, engine, guests, runningConf, standby, units } = last;
   const hasFailedUnit = Object.values(valueOf(units) ?? {}).some(({ state }) => state === 'failed');
   if (name === 'units') return hasFailedUnit && (isThorough || isOlder(contact, name, 60));
   // A guest runs twice only if two readings overlap in time, so a new list is soon confirmed.
@@ -236,9 +236,11 @@ function isAwaited({ name }: Question, contact: Contact, last: Observation, isTh
       diskConf.state === 'known' && keys.size > 0 && findDrift(diskConf.value, keys).some((key) => key !== 'totem.key')
     );
   }
+  if (name !== 'quorum' || contact.isReported === true) return false;
+  // A reload can change the votes without a new membership.
+  if (runningConf.state === 'known' && runningConf.sinceMs > (contact.answers.get(name)?.atMs ?? 0)) return true;
   const device = valueOf(engine)?.quorum.witness;
-  if (name !== 'quorum' || device === undefined || contact.isReported === true) return false;
-  return isOlder(contact, name, device.members.every(({ votes }) => votes) ? 15 : 3);
+  return device !== undefined && isOlder(contact, name, device.members.every(({ votes }) => votes) ? 15 : 3);
 }
 
 const LIVE: readonly Change[] = ['files', 'services', 'ring', 'pacemaker', 'pmxcfs', 'guests'];
