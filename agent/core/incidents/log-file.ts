@@ -57,6 +57,8 @@ class OpenTrack extends Track {
   direction = 0;
   pmxcfsPid = '';
   corosyncPid = '';
+  /** When systemd last started Corosync: -Infinity after a stop, and NaN while the log has no such line. */
+  unitStartMs = NaN;
   lastProgram = '';
   /** The program and process id of the last warning about the watchdog. */
   starving = '';
@@ -110,6 +112,19 @@ function withLessNoise(entries: readonly Entry[]): Entry[] | null {
 
 /** `corosync -t` checks a file, and logs only this line. A daemon that stops has logged others under its process id before. */
 const isFileCheck = ({ message }: LogLine): boolean => message.includes('Cluster Engine exiting normally');
+
+const OF_COROSYNC_UNIT = /^(Starting|Started|Stopped) (?:corosync\.service|Corosync Cluster Engine)/;
+/** The default TimeoutStartSec of systemd. */
+const UNIT_START_MS = 90_000;
+
+function noteUnitStart(track: OpenTrack, { message, timeMs }: LogLine): void {
+  const verb = OF_COROSYNC_UNIT.exec(message)?.[1];
+  if (verb !== undefined) track.unitStartMs = verb === 'Stopped' ? -Infinity : timeMs;
+}
+
+/** `corosync -t` logs the same errors as a start that fails. They come from a check if systemd was not starting Corosync. */
+const isFailedFileCheck = ({ direction, unitStartMs }: OpenTrack, { timeMs }: LogLine, sign?: Sign): boolean =>
+  sign?.kind === 'bad-config' && direction > 0 && timeMs - unitStartMs > UNIT_START_MS;
 
 export class LogFile {
   /** Its stem names the node where the lines name no host. */
@@ -219,8 +234,9 @@ export class LogFile {
     if (name !== track.lastProgram && !track.programs.has(name) && track.programs.size < MAX_PROGRAMS)
       track.programs.add(name);
     track.lastProgram = name;
+    if (program === 'systemd') noteUnitStart(track, line);
     if (program === 'corosync' && pid !== track.corosyncPid) {
-      if (isFileCheck(line)) return;
+      if (isFileCheck(line) || isFailedFileCheck(track, line, meaning?.sign)) return;
       track.corosyncPid = pid;
     }
     if (meaning !== null) this.#take(track, line, meaning);

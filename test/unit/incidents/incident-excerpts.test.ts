@@ -340,6 +340,20 @@ test('the check of a file with corosync -t is no stop', async () => {
   assert.deepEqual((await explained(quiet)).incidents, []);
 });
 
+test('an error of corosync -t is no failed start, if systemd was not starting Corosync', async () => {
+  const stop = [
+    'systemd[1]: Stopping corosync.service - Corosync Cluster Engine...',
+    'corosync[320]: [MAIN  ] Node was shut down by a signal',
+    'systemd[1]: Stopped corosync.service - Corosync Cluster Engine.',
+  ];
+  const start = 'systemd[1]: Starting corosync.service - Corosync Cluster Engine...';
+  const error = "corosync[505]: Can't read file /etc/corosync/corosync.conf: No such file or directory";
+  const tell = async (...lines: string[]): Promise<string> =>
+    (await explained(pasted(...lines))).incidents.map((incident) => incident.summary).join();
+  assert.doesNotMatch(await tell(...stop, error), /refused to start/);
+  assert.match(await tell(...stop, start, error), /refused to start/);
+});
+
 test('packets that fail their check between a trial of corosync.conf and a join are no wrong key', async () => {
   const logs = new Logs().whole(0, 300).ring(1, [1, 2], 'joined: 2');
   for (let at = 20; at < 34; at += 0.5)
