@@ -14,7 +14,7 @@ interface BrokenPair {
 const bitOf = (link: number): number => (link < 31 ? 1 << link : 0);
 
 /** The links to an offline node are left out: that is a fault of the node. */
-export const findBrokenPairs = perDocument((ring: KnownRing): BrokenPair[] => {
+const findBrokenPairs = perDocument((ring: KnownRing): BrokenPair[] => {
   const online = new Set(ring.members.flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : [])));
   const pairs = new Map<string, BrokenPair>();
   const add = (link: number, reporter: number, { peer, state }: { peer: number; state: string }): void => {
