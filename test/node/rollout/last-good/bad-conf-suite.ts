@@ -162,17 +162,7 @@ export function badConfSuite(engine: EngineKind): void {
       });
     }
 
-    for (const [name, edit] of MISTAKES.filter(isForThisEngine).filter(isTaken)) {
-      test(`with ${name} moved to /etc/pve/corosync.conf`, async () => {
-        const { code, err } = moveIntoTree(next(edit));
-        assert.equal(code, 0, err);
-        await sleep(SETTLED_MS);
-        // Corosync turns a token timeout of 1 ms into 651 ms with three nodes: a busy machine may lose the token for a moment.
-        await until('the running cluster keeps its quorum', 3_000, () => lab.status('pve1')?.quorum.quorate === true);
-        await powerCut();
-      });
-    }
-
+    // These come first. The tests below can leave a rollout open, and its file would replace the mistake before the check.
     for (const name of ON_DISK.filter(isForThisEngine)) {
       test(`with ${name} put on the disk of every node`, async () => {
         const edit = MISTAKES.find(([mistake]) => mistake === name)?.[1] ?? assert.fail(name);
@@ -185,6 +175,17 @@ export function badConfSuite(engine: EngineKind): void {
             writeFileSync(join(lab.directory, 'nodes', node, 'etc/corosync/corosync.conf'), text);
         });
         assert.match(lab.run('pve1', 'pvecm status'), /cannot be used: /);
+      });
+    }
+
+    for (const [name, edit] of MISTAKES.filter(isForThisEngine).filter(isTaken)) {
+      test(`with ${name} moved to /etc/pve/corosync.conf`, async () => {
+        const { code, err } = moveIntoTree(next(edit));
+        assert.equal(code, 0, err);
+        await sleep(SETTLED_MS);
+        // Corosync turns a token timeout of 1 ms into 651 ms with three nodes: a busy machine may lose the token for a moment.
+        await until('the running cluster keeps its quorum', 3_000, () => lab.status('pve1')?.quorum.quorate === true);
+        await powerCut();
       });
     }
 
