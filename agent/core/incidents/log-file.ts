@@ -219,6 +219,8 @@ export class LogFile {
     track.samples.noteGap(line, track.lines, this.#isNewBoot ? 'boot' : this.#isAfterGap ? 'omission' : 'silence');
     track.samples.add(line, track.lines, meaning?.sign);
     this.#lastTrack = track;
+    // The start of Corosync may be among the omitted lines.
+    if (this.#isAfterGap || this.#isNewBoot) track.unitStartMs = NaN;
     if (this.#isAfterGap && track.lines > 1) this.#keep(track, (track.lastMs + timeMs) / 2, GAP);
     this.#isAfterGap = false;
     if (this.#isNewBoot && track.lines > 1) track.between.set(this.#keep(track, timeMs, BOOT), track.lastMs);

@@ -352,6 +352,8 @@ test('an error of corosync -t is no failed start, if systemd was not starting Co
     (await explained(pasted(...lines))).incidents.map((incident) => incident.summary).join();
   assert.doesNotMatch(await tell(...stop, error), /refused to start/);
   assert.match(await tell(...stop, start, error), /refused to start/);
+  const cutLog = pasted(...stop, error)['ash.log']?.replace(/^.*Can't read file/m, '[...]\n$&') ?? '';
+  assert.match((await explained({ 'ash.log': cutLog })).incidents.map((one) => one.summary).join(), /refused to start/);
 });
 
 test('packets that fail their check between a trial of corosync.conf and a join are no wrong key', async () => {
