@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { signReader } from '../../../agent/core/incidents/signs/read-sign.ts';
-import { rollBackTrial, type EndingTrial } from '../../../electron/host/drivers/adopted/trial/trial-end.ts';
+import { rollBackNodes } from '../../../electron/host/drivers/adopted/trial/trial-end.ts';
 import { NODE_SHELL, STACK_SHELL, TIMER_FILES } from '../../../electron/host/node-scripts/scripts.ts';
 
 const conf = (version: number, token: number): string =>
@@ -235,10 +235,8 @@ test('the app adds SBD_DELAY_START to its wait for the rollback of a restart', a
       sbdStartDelayMs: async () => delayMs,
       rollBack: async (_id: string, _reason: string, withinMs: number) => `${withinMs}`,
     };
-    const nodes = [{ name: 'n1', host, link: { inspect: async () => null } }];
-    const meta = { id: 'r', method: 'whole-restart' };
-    const trial = { meta, nodes, survey: { nodes }, texts: { before: OLD, after: NEW }, baseline: null };
-    const { reports } = await rollBackTrial(trial as unknown as EndingTrial, '');
+    const meta = { id: 'r', method: 'whole-restart' } as const;
+    const reports = await rollBackNodes([{ name: 'n1', host }], meta, { before: OLD, after: NEW }, '');
     return Number(reports[0]?.slice('n1: '.length));
   }
   assert.equal((await measureWait(125_000)) - (await measureWait(0)), 125_000);

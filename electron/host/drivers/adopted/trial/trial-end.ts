@@ -62,17 +62,32 @@ export interface Rollback {
   readonly isComplete: boolean;
 }
 
-/** Has every node roll back now, and compares the result with the baseline. */
-export async function rollBackTrial(trial: EndingTrial, reason: string): Promise<Rollback> {
-  const { baseline, meta, nodes, survey, texts } = trial;
+interface RollbackNode {
+  readonly name: string;
+  readonly host: Pick<SurveyedNode['host'], 'rollBack' | 'sbdStartDelayMs'>;
+}
+
+/** Tells all nodes to roll back, and waits for them. Resolves to the report or the error of each node. */
+export function rollBackNodes(
+  nodes: readonly RollbackNode[],
+  meta: Pick<TrialMeta, 'id' | 'method'>,
+  texts: Pick<TrialTexts, 'after' | 'before'>,
+  reason: string,
+): Promise<string[]> {
   const turns = meta.method === 'rolling-restart' ? nodes.length : 1;
   const turnMs = RESTART_WAIT_MS + 2 * evidenceTimeouts(texts.before, texts.after).membershipMs;
-  const reports = await Promise.all(
+  return Promise.all(
     nodes.map(async ({ host, name }) => {
       const delayMs = meta.method === 'reload' ? 0 : await host.sbdStartDelayMs().catch(() => 0);
       return host.rollBack(meta.id, reason, (turnMs + delayMs) * turns).then((words) => `${name}: ${words}`, messageOf);
     }),
   );
+}
+
+/** Has every node roll back now, and compares the result with the baseline. */
+export async function rollBackTrial(trial: EndingTrial, reason: string): Promise<Rollback> {
+  const { baseline, meta, nodes, survey, texts } = trial;
+  const reports = await rollBackNodes(nodes, meta, texts, reason);
   const isHaAffected = meta.disarmed || meta.method !== 'reload';
   const links = survey.nodes.map(({ link }) => link);
   const { losses = [] } =
