@@ -1,6 +1,6 @@
 /**
- * Runs the clock of this process, and of the demo threads that it starts, faster than real time. Most of a test on the demo is waiting
- * for timeouts of the simulated nodes. Do not use it with a browser or a real node, because they keep the real time.
+ * Speeds up time for the app and the demo, because tests on the demo mostly wait for timeouts of the simulated nodes.
+ * Do not use it with a browser or a real node, because they keep the real time.
  */
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers/promises';
@@ -10,10 +10,10 @@ const FACTOR = 3;
 
 let factor = 1;
 
-/** Converts a limit in real time to the clock of this process. A busy machine needs as long for its work as before. */
+/** Scales a test's timeout, so that it lasts as long in real time with the fast clock as without it. */
 export const inRealTime = (ms: number): number => ms * factor;
 
-/** A thread gets this function as text, so it must use nothing else from this file. */
+/** The source code of this function is also run in the demo's thread, so it cannot use imports such as `dateClassAt`. */
 function scaleGlobals(by: number, sinceMs: number): void {
   const { Date: RealDate, setInterval: realInterval, setTimeout: realTimeout } = globalThis;
   const realUptime = performance.now.bind(performance);

@@ -184,7 +184,7 @@ async function checkAgain(rig: ProofRig, found: Finding): Promise<void> {
   const isGone = async (): Promise<boolean> => {
     const result = await rig.app.api.checkAgain(clusterOf(rig).id, toFixTarget(found));
     outcome = JSON.stringify(result);
-    // Another fault of the rig, such as missing fencing, may fail the same check.
+    // "fails" means that this fault is gone, but its check still fails for another reason, such as missing fencing.
     return result.state === 'fixed' || result.state === 'fails';
   };
   assert.ok(await until(isGone, VERIFY_MS, 3000), `"Check again" of ${findingKey(found)} says ${outcome}`);

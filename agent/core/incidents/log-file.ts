@@ -57,7 +57,7 @@ class OpenTrack extends Track {
   direction = 0;
   pmxcfsPid = '';
   corosyncPid = '';
-  /** When systemd last started Corosync: -Infinity after a stop, and NaN while the log has no such line. */
+  /** The time of the last start of corosync.service. It is -Infinity while the unit is stopped, and NaN while its state is unknown. */
   unitStartMs = NaN;
   lastProgram = '';
   /** The program and process id of the last warning about the watchdog. */
@@ -114,7 +114,7 @@ function withLessNoise(entries: readonly Entry[]): Entry[] | null {
 const isFileCheck = ({ message }: LogLine): boolean => message.includes('Cluster Engine exiting normally');
 
 const OF_COROSYNC_UNIT = /^(Starting|Started|Stopped) (?:corosync\.service|Corosync Cluster Engine)/;
-/** The default TimeoutStartSec of systemd. */
+/** systemd gives up the start of a unit after this time by default (TimeoutStartSec). */
 const UNIT_START_MS = 90_000;
 
 function noteUnitStart(track: OpenTrack, { message, timeMs }: LogLine): void {
@@ -122,7 +122,10 @@ function noteUnitStart(track: OpenTrack, { message, timeMs }: LogLine): void {
   if (verb !== undefined) track.unitStartMs = verb === 'Stopped' ? -Infinity : timeMs;
 }
 
-/** `corosync -t` logs the same errors as a start that fails. They come from a check if systemd was not starting Corosync. */
+/**
+ * Returns true if a configuration error was logged by `corosync -t`, and not by a failed start. Both log the same text, so the error
+ * counts as a failed start unless the log shows that systemd was not starting Corosync at that time.
+ */
 const isFailedFileCheck = ({ direction, unitStartMs }: OpenTrack, { timeMs }: LogLine, sign?: Sign): boolean =>
   sign?.kind === 'bad-config' && direction > 0 && timeMs - unitStartMs > UNIT_START_MS;
 

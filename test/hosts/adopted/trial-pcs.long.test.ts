@@ -189,7 +189,7 @@ describe('a trial on a pcs cluster', { skip: whyNoHosts() }, () => {
     await apply((text) => setValue(text, 'totem', 'token', '4200'));
     await hp3.run('systemctl mask --runtime ringmaster-trial && systemctl stop ringmaster-trial');
     await waitFor('the alarm', () => /The rollback timer has stopped on hp3/.test(view()?.health.headline ?? ''));
-    // Set the deadline to now. The app reports a timer as stopped if its deadline passed more than a minute ago.
+    // End the countdown now. An older deadline would make the app report these working timers as stopped.
     const expire = 'cut -d. -f1 /proc/uptime > /var/lib/ringmaster-trial/deadline';
     await Promise.all([hp1, hp2].map((host) => host.run(expire)));
     await waitFor('the rollback of the others', () => view()?.trial === undefined);

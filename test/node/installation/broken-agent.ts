@@ -16,7 +16,7 @@ interface GuardTimes {
 /** Makes a copy of the agent in `folder` that works like the original. Returns the path of the copy. */
 export const otherAgent = (bundle: string, folder: string): string => changed(bundle, folder, '0.1.0-other', {});
 
-/** Makes a copy whose pmxcfs ends at once on the host `hostname`, and whose `pvecm upgrade` waits only 20 s for a node. */
+/** Makes a broken copy of the agent: its pmxcfs exits at once on `hostname`. To save time, its `pvecm upgrade` gives up after 20 s. */
 export const brokenAgent = (bundle: string, folder: string, hostname: string, guard?: GuardTimes): string =>
   changed(bundle, folder, '0.1.0-broken', {
     'agent.mjs': (text) => `import { hostname as ownName } from 'node:os';
@@ -25,7 +25,7 @@ if (process.argv[2] === 'pmxcfs' && ownName() === '${hostname}') process.exit(1)
     ...(guard && { 'units/upgrade-guard.sh': (text) => withTimes(text, guard) }),
   });
 
-/** Fails unless the limit is 90 s, so that a test notices a change of it. */
+/** Lowers the time that `pvecm upgrade` waits for a node from 90 s to 20 s. Fails if the product no longer uses 90 s. */
 function withShortWait(program: string): string {
   const [, name] =
     /(\w+), `\$\{\w+\} did not come back online`/.exec(program) ?? assert.fail('the agent has no such wait');
@@ -33,7 +33,7 @@ function withShortWait(program: string): string {
   return program.replace(` ${name} = 9e4;`, ` ${name} = 2e4;`);
 }
 
-/** The edit of each file, by its path in the program's archive. */
+/** Maps the path of a file in program.tar.gz to a function that changes its text. */
 type Edits = Readonly<Record<string, (text: string) => string>>;
 
 function changed(bundle: string, folder: string, version: string, edits: Edits): string {

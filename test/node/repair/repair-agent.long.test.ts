@@ -58,7 +58,7 @@ for (const [engine, skip] of [
       }
     }
 
-    /** Gives a node another address in the cluster network. The app keeps its connection, which uses the lab's random 10.X.Y.0/24. */
+    /** Replaces the address that a node uses for the cluster. Its lab address must stay, because the app connects to that one. */
     const changeAddress = (name: string, address: string): void =>
       void lab.run(
         name,

@@ -133,7 +133,7 @@ function faultWords(cluster: ReportedFacts, absent: readonly NodeFacts[], losesM
   const [detour] = detours;
   if (changing > 0) return `${counted(changing, 'node')} being changed`;
   if (absent.length > 0) return `${counted(absent.length, 'node')} in ${nameStandby(cluster)}`;
-  // For one node, use the same words as its finding. The headline then drops the duplicate sentence (join in verdict.ts).
+  // If only one node is affected, repeat the text of its finding exactly. verdict.ts can then remove the duplicate from the headline.
   const [broken, ...more] = nodes.filter(({ fault }) => fault === 'files');
   if (broken !== undefined)
     return `/etc/pve is not working on ${more.length === 0 ? broken.name : counted(more.length + 1, 'node')}`;

@@ -162,7 +162,7 @@ export function badConfSuite(engine: EngineKind): void {
       });
     }
 
-    // These come first. The tests below can leave a rollout open, and its file would replace the mistake before the check.
+    // These tests must run first. The later ones can leave a change unfinished, which the nodes would install over the bad file.
     for (const name of ON_DISK.filter(isForThisEngine)) {
       test(`with ${name} put on the disk of every node`, async () => {
         const edit = MISTAKES.find(([mistake]) => mistake === name)?.[1] ?? assert.fail(name);
