@@ -29,7 +29,7 @@ class PlayedHost extends TrialHost {
     if (this.conf === null) throw new Error(`${this.name} is not responding.`);
     const line =
       script
-        .replace(/\n\} 2>&1$/, '')
+        .replace(/\n\} 2>&1.*$/, '')
         .split('\n')
         .at(-1) ?? '';
     this.calls.push({ line, timeoutMs, conf: this.conf });

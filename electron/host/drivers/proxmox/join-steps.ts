@@ -12,7 +12,7 @@ import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { PROXMOX_DATABASE_SHELL } from '../../node-scripts/scripts.ts';
 import { backupStep, type Backup } from '../adopted/membership/backup.ts';
 import { connectTo } from '../adopted/membership/node-job.ts';
-import { commandStep, type HostAction, type HostStep } from '../adopted/membership/procedure.ts';
+import { commandStep, withBufferedOutput, type HostAction, type HostStep } from '../adopted/membership/procedure.ts';
 import type { TrialHost } from '../adopted/trial/trial-host.ts';
 import { notSeen, until } from '../adopted/wait.ts';
 import { backupDatabaseStep } from './database-backup.ts';
@@ -162,9 +162,9 @@ async function hasClusterFiles({ host, member }: HostJoin): Promise<boolean> {
 
 /** Resolves to the reason why pvecm has failed, or null. */
 async function runPvecm(join: HostJoin, log: (line: string) => void): Promise<string | null> {
-  const script = `limited ${PVECM_S} ${formatAddCommand(join)} </dev/null 2>&1
+  const script = `limited ${PVECM_S} ${formatAddCommand(join)} </dev/null
 case $? in 124 | 137) echo 'error: pvecm did not finish within ${PVECM_S} s' ;; esac`;
-  const output = await join.host.shell(script, (PVECM_S + 20) * 1000);
+  const output = await join.host.shell(withBufferedOutput(script), (PVECM_S + 20) * 1000);
   const lines = output.split('\n').filter((line) => line.trim() !== '');
   for (const line of lines) log(line);
   if (/successfully added node/.test(output)) return null;

@@ -7,7 +7,7 @@ import { valueOf, type Observation } from '../../../../agent/core/health/observa
 import { fullSentence } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
-import type { StepContext } from '../adopted/membership/procedure.ts';
+import { withBufferedOutput, type StepContext } from '../adopted/membership/procedure.ts';
 import { treeUnread, type SurveyedNode } from '../adopted/survey.ts';
 import { renewLease } from '../adopted/trial/lease.ts';
 import type { TrialHost } from '../adopted/trial/trial-host.ts';
@@ -72,7 +72,7 @@ export async function deleteNode(
     firstMissing(nodes, (node, facts) => whyStillThere(node.name, facts.observation, name));
   const endReloads = renewLease(others, (other) => reloadIfBehind(other, name));
   try {
-    const command = `limited ${PVECM_S} ${deleteNodeCommand(name)} </dev/null 2>&1`;
+    const command = withBufferedOutput(`limited ${PVECM_S} ${deleteNodeCommand(name)} </dev/null`);
     const output = await member.host.shell(command, (PVECM_S + 15) * 1000);
     // pvecm tries to stop Corosync on the node, which fails when the node is off.
     if (output !== '') log(/CS_ERR_NOT_EXIST/.test(output) ? `${name} was already offline.` : output);

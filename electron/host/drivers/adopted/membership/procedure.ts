@@ -175,6 +175,13 @@ interface Command {
   readonly input?: (context: StepContext) => string;
 }
 
+/**
+ * Collects the output on the host, and prints it when the command has ended. If the app's connection is lost, a tool that writes to
+ * it directly fails at its next message, and leaves its change half done.
+ */
+export const withBufferedOutput = (command: string): string =>
+  `output=$({\n${command}\n} 2>&1); code=$?; printf '%s\\n' "$output"; exit "$code"`;
+
 /** A step that runs exactly the command that the plan shows, and logs its output. It fails unless the command exits with 0. */
 export const commandStep = (host: TrialHost, { command, id, input, timeoutMs, title }: Command): HostAction => ({
   id,
@@ -182,7 +189,7 @@ export const commandStep = (host: TrialHost, { command, id, input, timeoutMs, ti
   command,
   where: host.name,
   async run(context) {
-    const output = await host.shell(`{\n${command}\n} 2>&1`, timeoutMs ?? COMMAND_MS, input?.(context));
+    const output = await host.shell(withBufferedOutput(command), timeoutMs ?? COMMAND_MS, input?.(context));
     for (const line of output.split('\n')) if (line.trim() !== '') context.log(line);
   },
 });
