@@ -63,7 +63,10 @@ export class EmptiedWatch {
     const hasReturned = hasConf && this.#hasSeenFiles;
     this.#isUnrecorded = isEmpty || (this.#isUnrecorded && !isRecorded && !hasReturned);
     if (hasConf && isSynced && !this.#isUnrecorded) this.#hasSeenFiles = true;
-    if (!isRecorded && !this.#isUnrecorded) return null;
+    const isEmptied = isRecorded || this.#isUnrecorded;
+    // Until the note is stored, a new file followed by a restart would end the alarm. So this case does not wait for the next tick.
+    if (!this.#hasSeenFiles) this.#record();
+    if (!isEmptied) return null;
     return this.#backup === undefined ? {} : { backup: this.#backup };
   }
 
@@ -75,7 +78,7 @@ export class EmptiedWatch {
   /** Call this every second. */
   tick(): void {
     const isEmptied = this.status() !== null;
-    if (this.#isUnrecorded && !this.#isWriting) this.#record();
+    this.#record();
     if (isEmptied === this.#wasEmptied) return;
     this.#wasEmptied = isEmptied;
     this.#backup = undefined;
@@ -87,6 +90,7 @@ export class EmptiedWatch {
 
   /** A failed write is repeated with the next tick. */
   #record(): void {
+    if (!this.#isUnrecorded || this.#isWriting) return;
     const { submit } = this.#ports;
     const data = Buffer.from(`${JSON.stringify({ format: 1, sinceMs: Date.now() })}\n`);
     const operation = { kind: 'write', target: EMPTIED_FILE, data, create: true } as const;
@@ -94,8 +98,9 @@ export class EmptiedWatch {
     this.#isWriting = true;
     submit({ kind: 'mkdir', path: EMPTIED_FILE.replace(/\/.*/, '') }, () =>
       submit({ kind: 'conditional', conditions, operation }, () => {
-        this.#isWriting = false;
+        // In this order, so that a failed write does not start the next one at once.
         this.status();
+        this.#isWriting = false;
       }),
     );
   }

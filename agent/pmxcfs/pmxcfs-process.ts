@@ -257,7 +257,8 @@ export class PmxcfsProcess {
         wasMember: hasTakenPart(layout.home),
         tree: () => this.#service.tree,
         isSynced: () => this.#service.status().synced,
-        submit: (operation, done) => this.#service.submit(operation, done),
+        // The watch is also asked in the middle of a step of the service, which must end before the next one begins.
+        submit: (operation, done) => queueMicrotask(() => this.#service.submit(operation, done)),
         listBackups: () => store.listBackups(),
         localConf: localConf(layout).read,
         log: (message) => log('error', message),

@@ -82,6 +82,13 @@ test('a tree with only the files of the agents is an alarm, which outlasts new f
   assert.equal(first.status(), null);
 });
 
+test('the alarm outlasts a new file and a restart that come before the next tick', async () => {
+  const node = await createTree();
+  assert.notEqual(watch(node).status(), null);
+  await node.write('notes', 'new');
+  assert.notEqual(watch(node).status(), null);
+});
+
 test('a new node, a node that waits for the files, and the removal of files are no alarm', async () => {
   assert.equal(watch(await createTree(), { wasMember: false }).status(), null);
   assert.equal(watch(await createTree(), { isSynced: false }).status(), null);
