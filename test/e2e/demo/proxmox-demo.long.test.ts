@@ -62,10 +62,13 @@ async function chooseInLab(entry: string): Promise<void> {
   await page.getByRole('menu').waitFor({ state: 'detached' });
 }
 
+/** Moves the cursor with the keyboard, because a click can hit another line while the editor scrolls. `text` is a line of the saved file. */
 async function addLineAfter(text: string, line: string): Promise<void> {
+  const index = (await readConf()).split('\n').findIndex((saved) => saved.trim() === text);
+  assert.ok(index >= 0, `corosync.conf has no line "${text}"`);
   await page.getByTestId('conf-editor').locator('.view-lines').click();
-  await page.keyboard.press('Control+End');
-  await page.getByTestId('conf-editor').locator('.view-line').filter({ hasText: text }).click();
+  await page.keyboard.press('Control+Home');
+  for (let row = 0; row < index; row += 1) await page.keyboard.press('ArrowDown');
   await page.keyboard.press('End');
   await page.keyboard.press('Enter');
   await page.keyboard.insertText(line);
@@ -126,7 +129,8 @@ async function changeToken(): Promise<void> {
 async function seeRollback(): Promise<void> {
   await findNext('See a rollback').click();
   await page.getByTestId('edit-tab').click();
-  for (const link of [0, 1]) await addLineAfter(`linknumber: ${link}`, `mcastport: ${6000 + link}`);
+  // From the bottom up, so that the line numbers of the saved file still apply.
+  for (const link of [1, 0]) await addLineAfter(`linknumber: ${link}`, `mcastport: ${6000 + link}`);
   await page.getByTestId('apply').click();
   await page.getByTestId('plan-nodes').waitFor();
   await showInBothThemes('3-plan');
