@@ -7,7 +7,7 @@ import { notedSeconds } from './seconds.ts';
 import { lotOf, SHARES } from './turns.ts';
 
 /** The noted seconds that fit into a landing on two cores, where about three files run side by side. */
-export const LANDING_SECONDS = 3_900;
+export const LANDING_SECONDS = 3_600;
 /** A module that more files import is part of the test rig. The core tests it, and its change makes no file due. */
 const MAX_IMPORTERS = 3;
 /** An import counts as so many folders of distance. */
