@@ -16,6 +16,7 @@ const LEAST_RIGHT = [
   ['pcs', 11, 14],
   ['proxmox', 29, 45],
   ['agent-bundled', 8, 11],
+  ['agent-corosync', 1, 0],
 ] as const;
 
 const phasesOf = ({ broken, healed }: Journals): Texts[] => (healed === undefined ? [broken] : [broken, healed]);
@@ -65,6 +66,14 @@ test('the messages of our own agent are not called unrecognized, and get the rem
   );
   for (const { remedy, summary } of answers.flatMap(({ incidents }) => incidents))
     assert.doesNotMatch(`${summary} ${remedy}`, /Unrecognized|corosync -t|pve-cluster/);
+});
+
+test('a cut soon after the start is not called packet loss when one node has not logged that its link came up', async () => {
+  const journals = loadJournals(FIXTURES, 'agent-corosync').find(({ id }) => id === '2.10') ?? assert.fail();
+  // Other runs of this state lacked these lines, although the link worked.
+  const hp1 = journals.broken['hp1']?.replace(/.* link: 0 is up\n/g, '') ?? assert.fail();
+  const { mistakes, verdict } = await judgeJournals(journals, { ...journals.broken, hp1 });
+  assert.deepEqual([verdict, mistakes], ['right', []]);
 });
 
 test('the judge calls the answer for another state wrong', async () => {

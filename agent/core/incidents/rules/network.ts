@@ -101,7 +101,11 @@ function falseReturn(timeline: Timeline, { entry, pair }: Symptom): Symptom | []
   const up = timeline
     .find('link', node, timeMs - FLAP_MS, timeMs)
     .findLast((one) => one.sign.isUp && one.sign.peer === sign.peer && one.sign.link === sign.link);
-  return up === undefined || isMutual(timeline, up) ? [] : { beginMs: up.timeMs, endMs: timeMs, entry: up, pair };
+  if (up === undefined || isMutual(timeline, up)) return [];
+  // After a start of Corosync, a link can work although only one end has logged that it is up.
+  const hasJustStarted = (end: string): boolean =>
+    timeline.find('start', end, up.timeMs - FLAP_MS, up.timeMs).some((one) => one.sign.daemon === 'engine');
+  return pair?.some(hasJustStarted) === true ? [] : { beginMs: up.timeMs, endMs: timeMs, entry: up, pair };
 }
 
 /**
