@@ -64,7 +64,7 @@ export class EmptiedWatch {
     this.#isUnrecorded = isEmpty || (this.#isUnrecorded && !isRecorded && !hasReturned);
     if (hasConf && isSynced && !this.#isUnrecorded) this.#hasSeenFiles = true;
     const isEmptied = isRecorded || this.#isUnrecorded;
-    // Until the note is stored, a new file followed by a restart would end the alarm. So this case does not wait for the next tick.
+    // Write EMPTIED_FILE now. If somebody created a file and pmxcfs restarted before the next tick, the alarm would be lost.
     if (!this.#hasSeenFiles) this.#record();
     if (!isEmptied) return null;
     return this.#backup === undefined ? {} : { backup: this.#backup };
@@ -98,7 +98,7 @@ export class EmptiedWatch {
     this.#isWriting = true;
     submit({ kind: 'mkdir', path: EMPTIED_FILE.replace(/\/.*/, '') }, () =>
       submit({ kind: 'conditional', conditions, operation }, () => {
-        // In this order, so that a failed write does not start the next one at once.
+        // Call status() while #isWriting is still set. Otherwise it would retry a failed write in an endless loop.
         this.status();
         this.#isWriting = false;
       }),

@@ -257,7 +257,7 @@ export class PmxcfsProcess {
         wasMember: hasTakenPart(layout.home),
         tree: () => this.#service.tree,
         isSynced: () => this.#service.status().synced,
-        // The watch is also asked in the middle of a step of the service, which must end before the next one begins.
+        // EmptiedWatch may submit from inside a TreeService callback. TreeService is not reentrant, so the write is deferred.
         submit: (operation, done) => queueMicrotask(() => this.#service.submit(operation, done)),
         listBackups: () => store.listBackups(),
         localConf: localConf(layout).read,

@@ -112,7 +112,7 @@ async function travel(trip: Trip, { change, fault }: MembershipCombination): Pro
   const { before, target, timeoutMs, violations } = trip;
   const hasJoined = await changeMembership(trip, true, change === 'join' ? fault : 'none');
   const wasRemoved = change === 'remove-node' && hasJoined && (await changeMembership(trip, false, fault));
-  // The nodes may still be about to roll back a join whose app was killed.
+  // If the app was killed during a join, the nodes roll the join back by themselves. Wait for that before checking the node list.
   if (fault === 'app-killed') violations.push(...(await waitUntilClean(target, timeoutMs, findLeftovers)));
   // Whatever a fault has left, a removal through the app must be the way back.
   if (violations.length === 0 && (await isListed(trip))) await changeMembership(trip, false, 'none');

@@ -10,7 +10,7 @@ const FACTOR = 3;
 
 let factor = 1;
 
-/** Scales a test's timeout, so that it lasts as long in real time with the fast clock as without it. */
+/** Converts real milliseconds to milliseconds of the fast clock. Use it for a test's timeout, which must not expire sooner. */
 export const inRealTime = (ms: number): number => ms * factor;
 
 /** The source code of this function is also run in the demo's thread, so it cannot use imports such as `dateClassAt`. */

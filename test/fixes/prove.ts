@@ -217,7 +217,7 @@ async function prove<Rig extends ProofRig>(rig: Rig, proofs: readonly Proof<Rig>
     const fixed = await applyFixes(rig, proofs);
     if (!(await waitFor(rig, faults, () => listReported().length === 0)))
       assert.fail(`after the fix, the app still reports ${listReported().join()}:\n${describeShown(rig)}`);
-    // Calls at the same time share one reading of the nodes.
+    // Check all findings in parallel, because the app then queries the nodes only once.
     await Promise.all(fixed.filter((cause) => !isRun(cause)).map((found) => checkAgain(rig, found)));
     for (const proof of proofs) {
       const passes = (): Promise<boolean> =>

@@ -117,7 +117,7 @@ export class PcsCluster {
     return this.#spare;
   }
 
-  /** Resolves when all resources run. `editConf` changes corosync.conf before the first start. */
+  /** Creates the cluster, and waits until all resources run. `editConf` can change corosync.conf before Corosync first starts. */
   static async up({ hasSpare = false, editConf = (text: string) => text } = {}): Promise<PcsCluster> {
     const lab = await HostLab.install(hasSpare ? 5 : 4, PACKAGES);
     try {

@@ -123,8 +123,8 @@ function noteUnitStart(track: OpenTrack, { message, timeMs }: LogLine): void {
 }
 
 /**
- * Returns true if a configuration error was logged by `corosync -t`, and not by a failed start. Both log the same text, so the error
- * counts as a failed start unless the log shows that systemd was not starting Corosync at that time.
+ * `corosync -t` and a failed start of Corosync log the same configuration error. Returns true if the log shows that systemd was not
+ * starting Corosync at that time, which means that the error came from `corosync -t`.
  */
 const isFailedFileCheck = ({ direction, unitStartMs }: OpenTrack, { timeMs }: LogLine, sign?: Sign): boolean =>
   sign?.kind === 'bad-config' && direction > 0 && timeMs - unitStartMs > UNIT_START_MS;

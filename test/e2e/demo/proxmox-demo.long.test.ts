@@ -129,7 +129,7 @@ async function changeToken(): Promise<void> {
 async function seeRollback(): Promise<void> {
   await findNext('See a rollback').click();
   await page.getByTestId('edit-tab').click();
-  // From the bottom up, so that the line numbers of the saved file still apply.
+  // Edit link 1 first. addLineAfter uses the line numbers of the saved file, and a new line moves all lines below it.
   for (const link of [1, 0]) await addLineAfter(`linknumber: ${link}`, `mcastport: ${6000 + link}`);
   await page.getByTestId('apply').click();
   await page.getByTestId('plan-nodes').waitFor();

@@ -25,7 +25,7 @@ if (process.argv[2] === 'pmxcfs' && ownName() === '${hostname}') process.exit(1)
     ...(guard && { 'units/upgrade-guard.sh': (text) => withTimes(text, guard) }),
   });
 
-/** Lowers the time that `pvecm upgrade` waits for a node from 90 s to 20 s. Fails if the product no longer uses 90 s. */
+/** Patches `pvecm upgrade` to wait 20 s for a node instead of 90 s. Throws if it cannot find the 90 s timeout in the code. */
 function withShortWait(program: string): string {
   const [, name] =
     /(\w+), `\$\{\w+\} did not come back online`/.exec(program) ?? assert.fail('the agent has no such wait');

@@ -58,7 +58,7 @@ for (const [engine, skip] of [
       }
     }
 
-    /** Replaces the address that a node uses for the cluster. Its lab address must stay, because the app connects to that one. */
+    /** Changes the node's Corosync address. The node keeps its other address, which the app uses for SSH. */
     const changeAddress = (name: string, address: string): void =>
       void lab.run(
         name,

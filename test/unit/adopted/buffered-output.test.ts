@@ -1,4 +1,4 @@
-/** A cluster tool that the app has started on a host must finish when the connection is lost. */
+/** Tests that a command such as pcs keeps running on the host after the app's SSH connection is lost. */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

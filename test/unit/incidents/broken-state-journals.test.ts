@@ -70,7 +70,7 @@ test('the messages of our own agent are not called unrecognized, and get the rem
 
 test('a cut soon after the start is not called packet loss when one node has not logged that its link came up', async () => {
   const journals = loadJournals(FIXTURES, 'agent-corosync').find(({ id }) => id === '2.10') ?? assert.fail();
-  // Other runs of this state lacked these lines, although the link worked.
+  // Remove the "link is up" lines of hp1. In another real run of this fault, Corosync did not log them for a working link.
   const hp1 = journals.broken['hp1']?.replace(/.* link: 0 is up\n/g, '') ?? assert.fail();
   const { mistakes, verdict } = await judgeJournals(journals, { ...journals.broken, hp1 });
   assert.deepEqual([verdict, mistakes], ['right', []]);

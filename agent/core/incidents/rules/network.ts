@@ -102,7 +102,7 @@ function falseReturn(timeline: Timeline, { entry, pair }: Symptom): Symptom | []
     .find('link', node, timeMs - FLAP_MS, timeMs)
     .findLast((one) => one.sign.isUp && one.sign.peer === sign.peer && one.sign.link === sign.link);
   if (up === undefined || isMutual(timeline, up)) return [];
-  // After a start of Corosync, a link can work although only one end has logged that it is up.
+  // Just after Corosync starts, one of the two nodes may not log "link is up" for a working link. That is not packet loss.
   const hasJustStarted = (end: string): boolean =>
     timeline.find('start', end, up.timeMs - FLAP_MS, up.timeMs).some((one) => one.sign.daemon === 'engine');
   return pair?.some(hasJustStarted) === true ? [] : { beginMs: up.timeMs, endMs: timeMs, entry: up, pair };

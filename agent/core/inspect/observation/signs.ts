@@ -237,7 +237,7 @@ function isAwaited({ name }: Question, contact: Contact, last: Observation, isTh
     );
   }
   if (name !== 'quorum' || contact.isReported === true) return false;
-  // A reload can change the votes without a new membership.
+  // Reloading corosync.conf can change the votes while the members stay the same, so the votes must be read again.
   if (runningConf.state === 'known' && runningConf.sinceMs > (contact.answers.get(name)?.atMs ?? 0)) return true;
   const device = valueOf(engine)?.quorum.witness;
   return device !== undefined && isOlder(contact, name, device.members.every(({ votes }) => votes) ? 15 : 3);

@@ -176,8 +176,8 @@ interface Command {
 }
 
 /**
- * Collects the output on the host, and prints it when the command has ended. If the app's connection is lost, a tool that writes to
- * it directly fails at its next message, and leaves its change half done.
+ * Buffers the output of a command on the host, and prints it at the end. Without this, a tool such as pcs would die of a broken pipe
+ * when the SSH connection is lost, and leave its change half done.
  */
 export const withBufferedOutput = (command: string): string =>
   `output=$({\n${command}\n} 2>&1); code=$?; printf '%s\\n' "$output"; exit "$code"`;

@@ -84,7 +84,7 @@ export function rollBackNodes(
   );
 }
 
-/** Has every node roll back now, and compares the result with the baseline. */
+/** Rolls back the change on all nodes, and then compares the cluster's health with its health before the change. */
 export async function rollBackTrial(trial: EndingTrial, reason: string): Promise<Rollback> {
   const { baseline, meta, nodes, survey, texts } = trial;
   const reports = await rollBackNodes(nodes, meta, texts, reason);
