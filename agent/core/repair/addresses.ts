@@ -1,5 +1,6 @@
 /** Finds nodes that no longer have their address in corosync.conf, proposes the new one, and names stale entries of /etc/hosts. */
 import { familyOf, isInSubnet, isLinkLocalIpv6, networkOf, specialOf } from '../conf/address.ts';
+import { parseHostsFile } from '../conf/hosts-file.ts';
 import { linksOf, setNodeKey } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
@@ -130,10 +131,9 @@ export function checkAddresses(text: string, members: readonly Member[]): Findin
 }
 
 function findStaleHosts({ name: where, node }: Member, members: readonly Member[]): string[] {
-  return node.hostsFile.split('\n').flatMap((line) => {
-    const [address = '', ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
+  return parseHostsFile(node.hostsFile).flatMap(({ address, names }) => {
     const named = members.find(({ name }) => names.some((alias) => shortName(alias) === shortName(name)));
-    if (named === undefined || familyOf(address) === null || specialOf(address) !== null) return [];
+    if (named === undefined || specialOf(address) !== null) return [];
     if (ownsAddress(named.node, address)) return [];
     return `/etc/hosts on ${where} maps ${named.name} to ${address}, which ${named.name} does not have. Correct that line.`;
   });

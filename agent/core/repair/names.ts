@@ -1,5 +1,6 @@
 /** Finds the nodes on which a host name of the nodelist resolves wrongly. They get a line in /etc/hosts, and corosync.conf stays. */
 import { familyOf, plainAddress, specialOf } from '../conf/address.ts';
+import { editHostsFile, hasAddress, hasName, parseHostsFile } from '../conf/hosts-file.ts';
 import { isHostName } from '../conf/index.ts';
 import { runtimeMembers } from '../health/readers/read-cmap.ts';
 import { quote } from '../shell-word.ts';
@@ -16,9 +17,6 @@ export interface NameFix {
   /** The node's Corosync has resolved the name wrongly at its start. */
   readonly needsRestart: boolean;
 }
-
-const wordsOf = (line: string): string[] => line.replace(/#.*/, '').trim().split(/\s+/);
-const hasName = (line: string, hostname: string): boolean => wordsOf(line).slice(1).includes(hostname);
 
 /** The address to which most nodes resolve the name. For a reachable node it must be one of its own. */
 function findRightAddress(hostname: string, owner: Member | undefined, members: readonly Member[]): string | undefined {
@@ -42,8 +40,8 @@ function checkName(listedNode: ListedNode, hostname: string, members: readonly M
     const works = inUse.some((used) => plainAddress(used.address) === plainAddress(address));
     const isListed = [...cmap].some(([key, value]) => key.endsWith('_addr') && value === hostname);
     // If a name has several records, Corosync may use a different one than getent prints first.
-    const lines = hostsFile.split('\n').filter((line) => hasName(line, hostname));
-    const hasOnlyWrongLines = lines.length > 0 && !lines.some((line) => wordsOf(line)[0] === address);
+    const lines = parseHostsFile(hostsFile).filter((line) => hasName(line, hostname));
+    const hasOnlyWrongLines = lines.length > 0 && !lines.some((line) => hasAddress(line, address));
     if (works && isListed && found !== undefined && !hasOnlyWrongLines) return [];
     return { member, hostname, address, needsRestart: isListed && !works };
   });
@@ -54,7 +52,7 @@ function checkOwnName(member: Member, members: readonly Member[]): NameFix[] {
   const { entry, name: hostname, node } = member;
   const found = node.resolved.get(hostname);
   const isUsable = (address = ''): boolean => familyOf(address) !== null && specialOf(address) !== 'loopback';
-  const isListed = node.hostsFile.split('\n').some((line) => hasName(line, hostname) && isUsable(wordsOf(line)[0]));
+  const isListed = parseHostsFile(node.hostsFile).some((line) => hasName(line, hostname) && isUsable(line.address));
   // Without any line, /etc/hosts was not read.
   if (isRunning(node, 'pmxcfs') || isUsable(found) || isListed || node.hostsFile === '') return [];
   const login = node.sshArguments.at(-1)?.replace(/^.*@/, '') ?? '';
@@ -81,11 +79,12 @@ export function findNameFixes(text: string, { hosts, kind }: ClusterEvidence): N
 export function withNameFixes(node: RepairHost, fixes: readonly NameFix[]): RepairHost {
   const own = fixes.filter(({ member }) => member.node === node);
   if (own.length === 0) return node;
-  const lines = node.hostsFile.split('\n').filter((line) => !own.some(({ hostname }) => hasName(line, hostname)));
   return {
     ...node,
     resolved: new Map([...node.resolved, ...own.map(({ address, hostname }) => [hostname, address] as const)]),
-    hostsFile: lines.join('\n'),
+    hostsFile: editHostsFile(node.hostsFile, (entry) =>
+      own.some(({ hostname }) => hasName(entry, hostname)) ? null : entry.line,
+    ),
   };
 }
 

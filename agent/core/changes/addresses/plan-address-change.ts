@@ -1,4 +1,5 @@
 /** Plans new addresses for the interfaces of a running cluster, with all that has to follow. One plan serves every type of cluster. Pure. */
+import { editHostsFile, hasAddress, withAddress } from '../../conf/hosts-file.ts';
 import { listed } from '../../conf/named-node.ts';
 import { err, ok, type Result } from '../../result.ts';
 import type { DependentAnswer } from '../dependents/change.ts';
@@ -27,9 +28,9 @@ export interface AddressChangePlan extends LinkPlan {
 
 /** Updates the text of /etc/hosts. Names, comments and spacing stay as they are. */
 const editHosts = (text: string, moves: readonly Move[]): string =>
-  text.replaceAll(/^([ \t]*)([\d.]+)(?=[ \t])/gm, (line, indent: string, address: string) => {
-    const move = moves.find(({ from }) => from?.address === address);
-    return move === undefined ? line : indent + move.to.address;
+  editHostsFile(text, (entry) => {
+    const move = moves.find(({ from }) => from !== null && hasAddress(entry, from.address));
+    return move === undefined ? entry.line : withAddress(entry, move.to.address);
   });
 
 function planNode(node: KnownNode, moves: readonly Move[], { manager }: KnownCluster): Result<NodePlan, string> {

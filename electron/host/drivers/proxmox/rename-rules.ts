@@ -1,6 +1,7 @@
 /** The checks before a Proxmox VE node is renamed, and the edits that its host needs. Pure. */
 import { describeCeph, type LineEdit, type NameUses } from '../../../../agent/core/changes/rename/name-uses.ts';
 import type { Rename } from '../../../../agent/core/changes/rename/plan-rename.ts';
+import { hasAddress, hasName, HOSTS_FILE, parseHostsLine } from '../../../../agent/core/conf/hosts-file.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { counted } from '../../../../agent/core/counted.ts';
 import type { ProxmoxHa } from '../../../../agent/core/health/readers/proxmox-ha.ts';
@@ -135,8 +136,8 @@ export function planHostsLine(
 ): { line: string; edits: LineEdit[] } {
   const line = `${address} ${to} # added by Ringmaster`;
   const isRenamed = edits.some(({ next, path }) => {
-    const [first, ...names] = next.replace(/#.*/, '').trim().split(/\s+/);
-    return path === '/etc/hosts' && first === address && names.includes(to);
+    const entry = path === HOSTS_FILE ? parseHostsLine(next) : null;
+    return entry !== null && hasAddress(entry, address) && hasName(entry, to);
   });
-  return { line, edits: isRenamed ? [{ path: '/etc/hosts', line, next: '' }] : [] };
+  return { line, edits: isRenamed ? [{ path: HOSTS_FILE, line, next: '' }] : [] };
 }

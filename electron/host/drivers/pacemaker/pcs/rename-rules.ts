@@ -2,6 +2,7 @@
 import type { Element } from '@xmldom/xmldom';
 import type { FoundLine, LineEdit } from '../../../../../agent/core/changes/rename/name-uses.ts';
 import type { Rename } from '../../../../../agent/core/changes/rename/plan-rename.ts';
+import { hasName, HOSTS_FILE, parseHostsLine, withNames } from '../../../../../agent/core/conf/hosts-file.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { PCS_WITH_RENAME } from '../../../../../agent/core/conf/refusals/adopted.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from '../../../../../agent/core/pacemaker/xml.ts';
@@ -83,7 +84,7 @@ function readFenceDevice(device: Element, name: string) {
 export function findCibUses(cib: string, name: string): CibUses {
   const root = readXml(cib, 'The CIB');
   const word = asWord(name);
-  const hasName = ({ attributes, tagName }: Element): boolean =>
+  const isMention = ({ attributes, tagName }: Element): boolean =>
     tagName !== 'node' && [...attributes].some((found) => found.name !== 'id' && word.test(found.value));
   const having = (tag: string, wanted: Readonly<Record<string, string>>): Element[] =>
     allIn(root, tag).filter((found) => Object.entries(wanted).every(([key, value]) => valueOf(found, key) === value));
@@ -98,7 +99,7 @@ export function findCibUses(cib: string, name: string): CibUses {
   const idOf = (element: Element): string => valueOf(element, 'id') || element.tagName;
   return {
     following: following.map(idOf),
-    others: allIn(root, '*').flatMap((found) => (hasName(found) && !following.includes(found) ? idOf(found) : [])),
+    others: allIn(root, '*').flatMap((found) => (isMention(found) && !following.includes(found) ? idOf(found) : [])),
     rewrites: devices.flatMap(({ rewrites }) => rewrites),
     unmapped: devices.flatMap(({ id, isUnmapped }) => (isUnmapped ? id : [])),
     patterns: allIn(root, 'fencing-level').flatMap((level) =>
@@ -132,11 +133,11 @@ export function renameHost(hostname: string, { from, to }: Names): string | null
 
 /** pcs may reach the host by its old name, so /etc/hosts has both names until the end. The old one stays the canonical name. */
 export function stageEdits(edits: readonly LineEdit[]): Record<'add' | 'done' | 'undone', LineEdit[]> {
-  const listNames = (line: string): string[] => line.replace(/#.*/, '').trim().split(/\s+/);
   const staged = edits.map((edit) => {
-    const added = listNames(edit.next).filter((name) => !listNames(edit.line).includes(name));
-    const isExtended = edit.path === '/etc/hosts' && added.length > 0;
-    return { ...edit, both: isExtended ? edit.line.replace(/\s*(?:#|$)/, ` ${added.join(' ')}$&`) : edit.line };
+    const entry = edit.path === HOSTS_FILE ? parseHostsLine(edit.line) : null;
+    if (entry === null) return { ...edit, both: edit.line };
+    const added = parseHostsLine(edit.next)?.names.filter((name) => !hasName(entry, name)) ?? [];
+    return { ...edit, both: withNames(entry, [...entry.names, ...added]) };
   });
   const extended = staged.filter(({ both, line }) => both !== line);
   return {
