@@ -13,9 +13,14 @@ sub run_task {
     return PVE::RPCEnvironment::get()->fork_worker("qm$command", $vmid, 'root@pam', $work);
 }
 
+sub options {
+    my ($parameters, @names) = @_;
+    return map { ("--$_", $parameters->{$_}) } grep { defined $parameters->{$_} } @names;
+}
+
 sub vm_start { run_task('start', $_[1]{vmid}) }
 sub vm_stop { run_task('stop', $_[1]{vmid}) }
-sub vm_shutdown { run_task('shutdown', $_[1]{vmid}) }
-sub migrate_vm { run_task('migrate', $_[1]{vmid}, $_[1]{target}) }
+sub vm_shutdown { run_task('shutdown', $_[1]{vmid}, options($_[1], 'timeout', 'forceStop')) }
+sub migrate_vm { run_task('migrate', $_[1]{vmid}, $_[1]{target}, options($_[1], 'online')) }
 
 1;
