@@ -8,6 +8,8 @@ export interface Run {
   readonly startMs: number;
   /** Null while it runs. */
   readonly endMs: number | null;
+  /** It ended without an orderly shutdown or migration. */
+  readonly wasKilled: boolean;
 }
 
 export interface Outage {
@@ -17,13 +19,13 @@ export interface Outage {
   readonly endMs: number;
 }
 
-/** Reads lines `MS start ID NODE`, `MS stop ID NODE` and `MS off - NODE`, in any order. The last kind ends all runs on the node. */
+/** Reads lines `MS start|stop|kill ID NODE` and `MS off - NODE`, in any order. The last kind kills all runs on the node. */
 export function parseRuns(log: string): Run[] {
   const events = log
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => {
-      const [, time, action, id, node] = /^(\d+) (start|stop|off) (\S+) (\S+)$/.exec(line) ?? [];
+      const [, time, action, id, node] = /^(\d+) (start|stop|kill|off) (\S+) (\S+)$/.exec(line) ?? [];
       if (id === undefined || node === undefined) throw new Error(`The run log has an invalid line: ${line}`);
       return { atMs: Number(time), action, id, node };
     })
@@ -32,8 +34,9 @@ export function parseRuns(log: string): Run[] {
   for (const { action, atMs, id, node } of events) {
     const isOpen = (run: Run): boolean =>
       run.endMs === null && run.node === node && (action === 'off' || run.id === id);
-    if (action !== 'start') runs = runs.map((run) => (isOpen(run) ? { ...run, endMs: atMs } : run));
-    else if (!runs.some(isOpen)) runs.push({ id, node, startMs: atMs, endMs: null });
+    const end = { endMs: atMs, wasKilled: action !== 'stop' };
+    if (action !== 'start') runs = runs.map((run) => (isOpen(run) ? { ...run, ...end } : run));
+    else if (!runs.some(isOpen)) runs.push({ id, node, startMs: atMs, endMs: null, wasKilled: false });
   }
   return runs;
 }

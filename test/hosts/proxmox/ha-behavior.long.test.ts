@@ -217,7 +217,7 @@ describe('HA of Proxmox VE', { skip: whyNoHosts(), concurrency: true }, () => {
     it('only queues "qm stop" of an HA guest, and the manager then changes the requested state', async () => {
       const cluster = get();
       const [, hp2] = cluster.nodes;
-      assert.equal(await hp2.run('qm stop 101 && qm status 101'), 'status: running\n');
+      assert.equal(await hp2.run('qm stop 101 && qm status 101'), 'Requesting HA stop for VM 101\nstatus: running\n');
       await waitFor('the stop', async () => (await cluster.nodesRunning(101)).length === 0);
       assert.match(await hp2.run('ha-manager config'), /state stopped/);
     });

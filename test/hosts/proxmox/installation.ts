@@ -16,6 +16,7 @@ const UNITS = 'pvedaemon pveproxy pvestatd pve-ha-crm pve-ha-lrm pve-guests';
 /** pveproxy links root's keys into /etc/pve. */
 export const START_SERVICES = `set -e
 systemctl --quiet enable ${UNITS}
+[ ! -e /usr/sbin/qmeventd ] || systemctl --quiet enable qmeventd pve-firewall pvescheduler
 systemctl start multi-user.target
 test -L /root/.ssh/authorized_keys`;
 
@@ -49,8 +50,12 @@ export async function installProxmox(host: Host, programs: Programs): Promise<vo
 
 /** Only pve-cluster and Corosync start at boot until `START_SERVICES` has run. */
 export async function installPrograms(host: Host, programs: Programs): Promise<void> {
-  const trees = ['always', programs.isReal ? 'real' : 'stand-ins'];
-  await must('cp', ['-R', ...trees.map((tree) => `${import.meta.dirname}/node-files/${tree}/.`), host.path('/')]);
+  const trees = programs.hasRealManager
+    ? ['always', 'qemu']
+    : ['always', 'manager-stand-ins', programs.isReal ? 'real' : 'stand-ins'];
+  const sources = trees.map((tree) => `${import.meta.dirname}/node-files/${tree}/.`);
+  // Debian's /usr/bin/kvm is a link to QEMU.
+  await must('cp', ['-R', '--remove-destination', ...sources, host.path('/')]);
   if (!programs.isReal) await installStandIns(host, programs);
   await recordVersions(host, programs.versions);
   await must('chroot', [host.path('/'), 'sh', '-ec', configure(host.name)]);

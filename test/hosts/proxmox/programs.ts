@@ -19,6 +19,8 @@ const VERSIONS = {
 
 export interface Programs {
   readonly isReal: boolean;
+  /** The daemons, `pvesh`, `pvesm`, the firewall and `qm` are real too, and guests run in QEMU. */
+  readonly hasRealManager: boolean;
   readonly description: string;
   readonly release: Release;
   /** The time between two rounds of an active HA service. */
@@ -43,6 +45,7 @@ export function choosePrograms(release: Release, hasShortHaRounds = false): Prog
     const haRoundSeconds = hasShortHaRounds ? 2 : HA_ROUND_SECONDS;
     return {
       isReal: false,
+      hasRealManager: false,
       description,
       release,
       haRoundSeconds,
@@ -60,14 +63,17 @@ export function choosePrograms(release: Release, hasShortHaRounds = false): Prog
   };
   const readLines = (name: string): string[] => readFileSync(find(name), 'utf8').split('\n').filter(Boolean);
   const replaced = readLines('versions').map((line) => line.split(' ') as [string, string]);
+  const hasRealManager = existsSync(join(directory, 'manager'));
+  const guests = hasRealManager ? 'the daemons and QEMU' : 'stand-ins for the daemons and qm';
   return {
     isReal: true,
-    description: `the real programs in ${directory}, with pve-ha-manager ${versions['pve-ha-manager']}`,
+    hasRealManager,
+    description: `the real programs in ${directory}, with pve-ha-manager ${versions['pve-ha-manager']}, ${guests}`,
     release,
     haRoundSeconds: HA_ROUND_SECONDS,
     debian: 13,
     packages: [...PACKAGES, ...readLines('packages')],
-    overlays: [find(`release-${release}`), find('root')],
+    overlays: [...(hasRealManager ? ['manager'] : []), `release-${release}`, 'root'].map(find),
     pvecmDirectory: find('root'),
     versions: { ...versions, ...Object.fromEntries(replaced) },
   };

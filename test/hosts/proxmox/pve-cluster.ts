@@ -103,6 +103,10 @@ export class PveCluster {
     return this.#programs.isReal;
   }
 
+  get hasRealManager(): boolean {
+    return this.#programs.hasRealManager;
+  }
+
   get nodes(): readonly [Host, Host, Host] {
     const [hp1, hp2, hp3] = this.members;
     assert.ok(hp1 && hp2 && hp3, 'the cluster was started with fewer than three nodes');

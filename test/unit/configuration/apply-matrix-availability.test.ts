@@ -16,6 +16,14 @@ describe('the run log', () => {
     );
   });
 
+  test('only a stop is an orderly end', () => {
+    const starts = ['a', 'b', 'c'].map((id) => `1 start ${id} n1`);
+    assert.deepEqual(
+      toRuns([...starts, '2 stop a n1', '2 kill b n1', '3 off - n1']).map(({ wasKilled }) => wasKilled),
+      [false, true, true],
+    );
+  });
+
   test('a repeated start on the same node is one run, and an invalid line is an error', () => {
     assert.equal(toRuns(['1 start a n1', '2 start a n1']).length, 1);
     assert.throws(() => parseRuns('1 begin a n1'), /invalid line: 1 begin a n1/);
