@@ -218,6 +218,10 @@ export interface OperationView {
   };
   /** Set when the trial of its change has ended: whether the change was kept. */
   readonly isKept?: boolean;
+  /** Its changes are made, and it only waits for their effect. It no longer keeps other operations from starting. */
+  readonly isWatching?: true;
+  /** Its changes are made, but workloads that should be running are not. The result names them and the next step. */
+  readonly isIncomplete?: true;
   readonly startedMs: number;
   readonly endedMs: number | null;
 }

@@ -19,6 +19,7 @@ import { findMissedChanges, noteVersions } from './drivers/adopted/missed-change
 import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
 import { ReturningNodes } from './drivers/adopted/returning-nodes.ts';
 import { capabilitiesOf, requireFeature } from './drivers/capabilities.ts';
+import { checkWorkloads, openWorkloadReader } from './drivers/check-workloads.ts';
 import { driverOf } from './drivers/pick-driver.ts';
 import { emptyEventLog } from './event-log.ts';
 import { ApplyChecks } from './fleet/apply-checks.ts';
@@ -101,6 +102,7 @@ export class HostApp {
       },
       (view) => this.#ownTasks.begin(view),
       (id) => this.#rolling.whyHeld(id),
+      (id, restores) => checkWorkloads(openWorkloadReader(context, id), restores),
     );
     const warn = (message: string): void =>
       this.#event(null, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { ClusterOperation } from '../../agent/core/health/cluster/assess.ts';
 import { ALL_EFFECTS } from '../../agent/core/health/cluster/running-changes.ts';
 import type { ChangeEffect } from '../../agent/core/health/cluster/facts.ts';
+import { fullSentence } from '../../agent/core/procedure.ts';
 import { messageOf } from '../../agent/core/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';
@@ -23,13 +24,31 @@ export interface Running {
   step(step: PlacedStep): void;
   /** Appends a sentence to the result. */
   addToResult(sentence: string): void;
+  /** Replaces the result of the plan, and keeps what was appended. */
+  setResult(sentence: string): void;
+  /** The work only watches from now on. Other operations may start, and no fault is expected any more. */
+  release(): void;
 }
+
+/** Begins with an operation that can stop workloads. drivers/check-workloads.ts has it. */
+export interface WorkloadCheck {
+  isNeeded(): boolean;
+  /** Resolves to null when all are running, or else to sentences that name the others and the next step. Never rejects. */
+  wait(signal: AbortSignal, onWaiting: (sentences: string) => void): Promise<string | null>;
+  /** After a failure: the same sentences for those that have stopped since the beginning, as far as the app has seen. */
+  describeStopped(): string | null;
+}
+
+/** `restores`: the operation is meant to bring workloads back. */
+type BeginWorkloadCheck = (clusterId: string, restores: boolean) => WorkloadCheck;
 
 interface OperationPlan {
   readonly kind: OperationKind;
   readonly title: string;
   /** The new state as a sentence, for when it is done. */
   readonly result: string;
+  /** Takes the place of `result` while workloads are missing, where that would no longer be true. */
+  readonly incompleteResult?: string;
   readonly cancellable: boolean;
   /** Ids of hosts and clusters. Operations with a common id never run at the same time. */
   readonly locks: readonly string[];
@@ -45,6 +64,7 @@ interface Entry {
   readonly abort: AbortController;
   readonly holds: readonly string[];
   readonly again: (() => string) | null;
+  readonly workloads: WorkloadCheck | null;
   /** Records the end of the operation in the log of tasks. */
   readonly note: (end: OperationView) => void;
 }
@@ -54,8 +74,11 @@ const MAX_ENDED = 30;
 
 const stillRunning = (title: string): string => `"${title}" is still running. Wait until it ends, or cancel it.`;
 
-export const changesNodes = ({ guests, kind, state }: Pick<OperationView, 'guests' | 'kind' | 'state'>): boolean =>
-  state === 'running' && guests === undefined && kind !== 'download-image';
+const isActing = ({ isWatching, state }: Pick<OperationView, 'isWatching' | 'state'>): boolean =>
+  state === 'running' && isWatching !== true;
+
+export const changesNodes = (view: Pick<OperationView, 'guests' | 'isWatching' | 'kind' | 'state'>): boolean =>
+  isActing(view) && view.guests === undefined && view.kind !== 'download-image';
 
 const CHANGES_MEMBERS: readonly ChangeEffect[] = ['files', 'membership', 'ha'];
 
@@ -88,11 +111,46 @@ const EFFECTS: Readonly<Record<OperationKind, readonly ChangeEffect[]>> = {
   'uninstall-agent': [],
 };
 
+/**
+ * When each operation checks the workloads of its cluster. `trial`: after Keep or the rollback; until then the trial compares them
+ * itself. `restores`: at its end too, and it answers for those that were down before. An operation on guests verifies its own guests.
+ */
+const CHECKS_WORKLOADS: Readonly<Record<OperationKind, 'end' | 'trial' | 'restores' | null>> = {
+  repair: 'restores',
+  'emergency-conf': 'restores',
+  'wake-node': 'restores',
+  'move-engine': 'end',
+  'restart-engine': 'end',
+  join: 'end',
+  'remove-node': 'end',
+  'add-witness': 'end',
+  'remove-witness': 'end',
+  'live-change': 'end',
+  'keep-running': 'end',
+  'finish-change': 'end',
+  'create-bridge': 'end',
+  'upgrade-agents': 'end',
+  'apply-conf': 'trial',
+  'apply-firewall': 'trial',
+  create: null,
+  'stand-alone': null,
+  dissolve: null,
+  'test-network': null,
+  'change-guests': null,
+  'change-storage': null,
+  'download-image': null,
+  'install-agent': null,
+  'uninstall-agent': null,
+};
+
+const WORKLOADS_STEP = { id: 'workloads', title: 'Check that the workloads are running', command: null } as const;
+
 export class Operations {
   readonly #entries = new Map<string, Entry>();
   readonly #changed: () => void;
   readonly #begun: (view: OperationView) => (end: OperationView) => void;
   readonly #whyHeld: (id: string) => string | null;
+  readonly #beginWorkloadCheck: BeginWorkloadCheck | null;
 
   /**
    * `begun` is called when an operation begins, and the function that it returns when the operation ends. `whyHeld` gives a sentence
@@ -102,7 +160,9 @@ export class Operations {
     changed: () => void,
     begun: (view: OperationView) => (end: OperationView) => void = () => () => undefined,
     whyHeld: (id: string) => string | null = () => null,
+    beginWorkloadCheck: BeginWorkloadCheck | null = null,
   ) {
+    this.#beginWorkloadCheck = beginWorkloadCheck;
     this.#changed = changed;
     this.#begun = begun;
     this.#whyHeld = whyHeld;
@@ -125,9 +185,7 @@ export class Operations {
   changing(hostId: string): string | null {
     const isAtWork = ({ kind, steps }: OperationView): boolean =>
       kind === 'upgrade-agents' && steps.some((step) => step.state === 'running' && step.hostId === hostId);
-    const found = this.views().find(
-      (one) => one.state === 'running' && (one.hostIds.includes(hostId) || isAtWork(one)),
-    );
+    const found = this.views().find((one) => isActing(one) && (one.hostIds.includes(hostId) || isAtWork(one)));
     return found?.title ?? null;
   }
 
@@ -141,7 +199,7 @@ export class Operations {
 
   /** Returns a sentence that names the running operation which locks this host or cluster, or null when none does. */
   whyLocked(id: string): string | null {
-    const found = [...this.#entries.values()].find(({ holds, view }) => view.state === 'running' && holds.includes(id));
+    const found = [...this.#entries.values()].find(({ holds, view }) => isActing(view) && holds.includes(id));
     return found === undefined ? null : stillRunning(found.view.title);
   }
 
@@ -166,8 +224,13 @@ export class Operations {
       hostIds: plan.hostIds ?? [],
       ...(plan.guests !== undefined && { guests: plan.guests }),
     };
+    const moment = CHECKS_WORKLOADS[plan.kind];
     const entry: Entry = {
       view,
+      workloads:
+        moment === null || plan.clusterId === undefined
+          ? null
+          : (this.#beginWorkloadCheck?.(plan.clusterId, moment === 'restores') ?? null),
       note: this.#begun(view),
       abort: new AbortController(),
       holds: plan.locks,
@@ -176,14 +239,37 @@ export class Operations {
     this.#entries.set(id, entry);
     this.#forgetOld();
     this.#changed();
-    const addToResult = (sentence: string): void => {
-      entry.view = { ...entry.view, result: `${entry.view.result} ${sentence}` };
+    const additions: string[] = [];
+    let lead = plan.result;
+    const showResult = (): void => {
+      entry.view = { ...entry.view, result: [lead, ...additions].join(' ') };
     };
-    const running: Running = { id, signal: entry.abort.signal, step: (step) => this.#step(entry, step), addToResult };
-    void runChange({ title: plan.title }, () => work(running)).then(
-      () => this.#end(entry, null),
-      (error: unknown) => this.#end(entry, messageOf(error)),
-    );
+    const running: Running = {
+      id,
+      signal: entry.abort.signal,
+      step: (step) => this.#step(entry, step),
+      addToResult(sentence) {
+        additions.push(sentence);
+        showResult();
+      },
+      setResult(sentence) {
+        lead = sentence;
+        showResult();
+      },
+      release: () => this.#release(entry),
+    };
+    const finish = async (): Promise<void> => {
+      const missing = moment === 'trial' ? null : await this.#checkWorkloads(entry);
+      if (missing !== null) {
+        entry.view = { ...entry.view, isIncomplete: true };
+        running.setResult(`${plan.incompleteResult ?? lead} ${missing}`);
+      }
+      this.#end(entry, null);
+    };
+    void runChange({ title: plan.title }, () => work(running)).then(finish, (error: unknown) => {
+      const stopped = entry.workloads?.describeStopped() ?? null;
+      this.#end(entry, stopped === null ? messageOf(error) : `${fullSentence(error)} ${stopped}`);
+    });
     return id;
   }
 
@@ -204,6 +290,7 @@ export class Operations {
     if (entry?.view.state !== 'done') return;
     entry.view = { ...entry.view, ...end, isKept: end.state === 'done' };
     this.#changed();
+    void this.#checkAfterTrial(entry);
   }
 
   cancel(id: string): void {
@@ -229,6 +316,37 @@ export class Operations {
     const view = this.#entries.get(id)?.view;
     if (view?.state === 'running') throw new Error(stillRunning(view.title));
     this.#entries.delete(id);
+    this.#changed();
+  }
+
+  #release(entry: Entry): void {
+    if (!isActing(entry.view)) return;
+    entry.view = { ...entry.view, isWatching: true };
+    this.#changed();
+  }
+
+  /** Resolves to null when no workload is missing. A cancel only ends the wait: the change itself is made. */
+  async #checkWorkloads(entry: Entry): Promise<string | null> {
+    const { abort, view, workloads } = entry;
+    if (workloads?.isNeeded() !== true) return null;
+    const steps = view.steps.map((step): PlacedStep => (step.state === 'running' ? { ...step, state: 'done' } : step));
+    entry.view = { ...view, steps, cancellable: !abort.signal.aborted };
+    this.#release(entry);
+    const show = (state: Step['state'], output: string | null): void =>
+      this.#step(entry, { ...WORKLOADS_STEP, where: 'all nodes', state, output: output === null ? [] : [output] });
+    show('running', null);
+    const missing = await workloads.wait(abort.signal, (sentences) => show('running', sentences));
+    show(missing === null ? 'done' : 'failed', null);
+    return missing;
+  }
+
+  async #checkAfterTrial(entry: Entry): Promise<void> {
+    const { workloads } = entry;
+    const missing = workloads?.isNeeded() === true ? await workloads.wait(entry.abort.signal, () => undefined) : null;
+    if (missing === null) return;
+    const { error, result } = entry.view;
+    const words = error === null ? { result: `${result} ${missing}` } : { error: `${error} ${missing}` };
+    entry.view = { ...entry.view, ...words, isIncomplete: true };
     this.#changed();
   }
 

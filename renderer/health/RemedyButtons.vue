@@ -99,7 +99,9 @@ const label = computed(() => (finding.remedy?.command === undefined ? 'Run on a 
 const mayChange = computed(
   () =>
     fleet.whyReadOnly === null &&
-    !fleet.operations.some(({ clusterId, state }) => clusterId === cluster.id && state === 'running'),
+    !fleet.operations.some(
+      ({ clusterId, isWatching, state }) => clusterId === cluster.id && state === 'running' && !isWatching,
+    ),
 );
 </script>
 

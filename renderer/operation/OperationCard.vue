@@ -19,7 +19,7 @@ import { useDrawer } from '../stores/drawer.ts';
 import OperationIcon from './OperationIcon.vue';
 import PlanRepairAgain from './PlanRepairAgain.vue';
 import { runbook } from './runbook.ts';
-import { remediesOf, shownSteps } from './steps.ts';
+import { remediesOf, shownState, shownSteps } from './steps.ts';
 import StepLine from './StepLine.vue';
 
 /** One operation: its live steps, its result, and ways to fix a failure. */
@@ -87,9 +87,9 @@ const dismiss = (): void =>
   >
     <header class="head">
       <button type="button" class="name" :aria-expanded="open" @click="chosen = !open">
-        <OperationIcon class="state" :state="operation.state" />
+        <OperationIcon class="state" :state="shownState(operation)" />
         <span class="words stack-0 fills breaks">
-          <span class="title">{{ operation.title }}<span class="unseen">, {{ operation.state }}</span></span>
+          <span class="title">{{ operation.title }}<span class="unseen">, {{ shownState(operation) }}</span></span>
           <span class="faint small-text">{{ times }}</span>
         </span>
         <ChevronDown class="chevron" :class="{ open }" aria-hidden="true" />
@@ -98,7 +98,12 @@ const dismiss = (): void =>
     </header>
 
     <div v-if="open" class="body">
-      <Banner v-if="operation.state === 'done'" tone="done" data-testid="operation-done">{{ operation.result }}</Banner>
+      <Banner
+        v-if="operation.state === 'done'"
+        :tone="operation.isIncomplete ? 'warn' : 'done'"
+        data-testid="operation-done"
+        >{{ operation.result }}</Banner
+      >
       <Banner v-else-if="operation.state === 'failed' && !isExplained" tone="bad" data-testid="operation-failed">
         {{ operation.error }}
       </Banner>

@@ -1,16 +1,17 @@
 <script setup lang="ts">
-import { CircleAlert, CircleCheck, CircleSlash, LoaderCircle } from '@lucide/vue';
+import { CircleAlert, CircleCheck, CircleSlash, LoaderCircle, TriangleAlert } from '@lucide/vue';
 import type { OperationView } from '../../electron/host/api.ts';
 
 /** The icon of an operation, by its state. */
 const STATE_ICONS = {
   running: LoaderCircle,
   done: CircleCheck,
+  incomplete: TriangleAlert,
   failed: CircleAlert,
   cancelled: CircleSlash,
 } as const;
 
-const { state } = defineProps<{ state: OperationView['state'] }>();
+const { state } = defineProps<{ state: OperationView['state'] | 'incomplete' }>();
 </script>
 
 <template>
@@ -25,6 +26,10 @@ const { state } = defineProps<{ state: OperationView['state'] }>();
 
 .done {
   color: var(--accent);
+}
+
+.incomplete {
+  color: var(--warn);
 }
 
 .failed {

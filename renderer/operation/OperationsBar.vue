@@ -10,7 +10,7 @@ import { useDrawer } from '../stores/drawer.ts';
 import OperationIcon from './OperationIcon.vue';
 import OperationsDrawer from './OperationsDrawer.vue';
 import PlanRepairAgain from './PlanRepairAgain.vue';
-import { stepLine } from './steps.ts';
+import { shownState, stepLine } from './steps.ts';
 
 /** The bar shows the latest operation on every page. It is always there and never grows, so that no operation moves or covers the page. */
 const drawer = useDrawer();
@@ -39,9 +39,10 @@ const progress = computed(() => {
     <OperationsDrawer v-if="drawer.isOpen" class="drawer" />
     <div class="fills" role="status">
       <div v-if="first !== null" class="row-2" :data-testid="isRunning ? 'running-line' : 'ended-line'">
-        <OperationIcon :state="first.state" />
+        <OperationIcon :state="shownState(first)" />
         <p class="truncate" :title="words" :data-testid="`operation-${first.kind}`" :data-state="first.state">
-          <strong v-if="first.state !== 'done'" class="title">{{
+          <strong v-if="shownState(first) === 'incomplete'" class="title">{{ first.title }}: incomplete</strong>
+          <strong v-else-if="first.state !== 'done'" class="title">{{
             first.state === 'failed' ? `${first.title}: failed` : first.title
           }}</strong>
           <span :class="{ muted: first.state !== 'done' }" :data-testid="`operation-${first.state}`">{{ words }}</span>

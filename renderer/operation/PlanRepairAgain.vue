@@ -2,15 +2,18 @@
 import type { OperationView } from '../../electron/host/api.ts';
 import { openRepair } from '../stores/repair-offer.ts';
 import Button from '../ui/Button.vue';
+import { shownState } from './steps.ts';
 
-/** A repair that has failed or was cancelled is not retried: it has changed the cluster, so it needs a new plan. */
+/** A repair that has failed, was cancelled or is incomplete is not retried: it has changed the cluster, so it needs a new plan. */
 const { operation } = defineProps<{ operation: OperationView }>();
 </script>
 
 <template>
   <Button
     v-if="
-      operation.kind === 'repair' && operation.clusterId !== null && ['failed', 'cancelled'].includes(operation.state)
+      operation.kind === 'repair' &&
+      operation.clusterId !== null &&
+      ['failed', 'cancelled', 'incomplete'].includes(shownState(operation))
     "
     size="s"
     data-testid="repair-again"

@@ -13,6 +13,9 @@ export interface ShownSteps {
   readonly skipped: readonly PlacedStep[];
 }
 
+export const shownState = ({ isIncomplete, state }: Pick<OperationView, 'isIncomplete' | 'state'>) =>
+  state === 'done' && isIncomplete === true ? 'incomplete' : state;
+
 export function shownSteps(steps: readonly PlacedStep[]): ShownSteps {
   const hasWarning = ({ checks = [] }: PlacedStep): boolean => checks.some(({ state }) => state !== 'pass');
   const of = (state: PlacedStep['state']): PlacedStep[] => steps.filter((step) => step.state === state);

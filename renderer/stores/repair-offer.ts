@@ -10,7 +10,8 @@ import { useFleet } from './fleet.ts';
 export function canRepair(cluster: ClusterView): boolean {
   const { allHosts, operations } = useFleet();
   const isRepairing = operations.some(
-    ({ clusterId, kind, state }) => clusterId === cluster.id && kind === 'repair' && state === 'running',
+    ({ clusterId, isWatching, kind, state }) =>
+      clusterId === cluster.id && kind === 'repair' && state === 'running' && !isWatching,
   );
   const isReachable = allHosts.some(
     ({ clusterId, connection, id }) =>

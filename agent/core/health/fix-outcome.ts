@@ -1,11 +1,12 @@
 /** Decides whether a fix has worked: its finding is gone, and its check passes. Repair and "Check again" share this. Pure. */
 import { listed } from '../conf/named-node.ts';
 import type { CheckResult } from './checks/check.ts';
+import { HA_FAILED } from './checks/ha-faults.ts';
 import type { Checkup } from './checkup/checkup.ts';
 import { UNCHECKED_SUBJECTS } from './checkup/unchecked.ts';
 import type { Assessment } from './cluster/assess.ts';
 import { entryOf } from './faults/catalogue.ts';
-import { withEffects, type Finding, type FixTarget } from './finding.ts';
+import { toFixTarget, withEffects, type Finding, type FixTarget } from './finding.ts';
 import { NOT_COLLECTED } from './observation/observation.ts';
 
 export type FixOutcome =
@@ -86,4 +87,27 @@ export function evaluateFix(
     state: 'unknown',
     reason: open.message ?? `The state of ${listed(open.subjects) || 'the cluster'} is unknown.`,
   };
+}
+
+/** Notices that HA has tried a workload again after a fix, and has given up again. No wait can help then. */
+export class RelapseWatch {
+  readonly #targets: readonly FixTarget[];
+  readonly #retried = new Set<FixTarget>();
+  #readings = 0;
+
+  constructor(fixed: readonly Finding[]) {
+    this.#targets = fixed.filter(({ id }) => id === HA_FAILED.id).map(toFixTarget);
+  }
+
+  /** Takes each reading. The nodes are read at different times, so a fault must be back in two of them. */
+  hasRelapsed(assessment: Assessment): boolean {
+    const findings = listFreshFindings({ assessment, checkup: null });
+    const remains = (target: FixTarget): boolean => findings.some((found) => isSameFault(target, found));
+    const answered = assessment.verdict.checks.find(({ id }) => id === 'workloads')?.results ?? [];
+    const isAnswered = (name: string): boolean => answered.some(({ subjects }) => subjects.includes(name));
+    for (const target of this.#targets)
+      if (!remains(target) && target.subjects.some(isAnswered)) this.#retried.add(target);
+    this.#readings = [...this.#retried].some(remains) ? this.#readings + 1 : 0;
+    return this.#readings >= 2;
+  }
 }

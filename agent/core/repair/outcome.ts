@@ -1,7 +1,6 @@
 /** Decides from the checks of a fresh assessment whether a repair has succeeded. */
 import { hideInlineKey } from '../conf/inline-key.ts';
 import { listed } from '../conf/named-node.ts';
-import { isOrAre } from '../counted.ts';
 import type { Answer, CheckResult } from '../health/checks/check.ts';
 import type { Assessment } from '../health/cluster/assess.ts';
 import { withEffects, type CheckId, type Finding } from '../health/finding.ts';
@@ -31,7 +30,7 @@ const listAbandoned = ({ causes, strayNodes }: RepairPlan): string[] =>
 const staysInquorate = ({ causes }: RepairPlan): boolean =>
   causes.some(({ advice, kind }) => kind === 'no-majority' && advice !== null);
 
-/** A repair answers for the membership, the shared configuration, the workloads that ran before it, and the faults that it has steps for. */
+/** A repair answers for the membership, the shared configuration, and the faults that it has steps for. The operation checks the workloads afterwards. */
 function isOwed(found: Finding, plan: RepairPlan, before: Assessment): boolean {
   const { check, fix, id, impact, nodes, remedy, subjects } = found;
   const abandoned = listAbandoned(plan);
@@ -45,10 +44,7 @@ function isOwed(found: Finding, plan: RepairPlan, before: Assessment): boolean {
   if (impact === 'data' && check !== 'recovery') return true;
   if (nodes.length > 0 && nodes.every((name) => abandoned.includes(name))) return false;
   if (staysInquorate(plan)) return id === 'node-absent';
-  if (check === 'workloads') {
-    const running = listSubjects(before, check, 'yes');
-    return subjects?.some((name) => running.includes(name)) ?? (impact === 'unknown' || running.length > 0);
-  }
+  if (check === 'workloads') return subjects === undefined && impact === 'unknown';
   if (check !== 'quorum' && check !== 'configuration') return fix === 'repair' && remedy?.action === undefined;
   // The repair changes no network, and its steps have waited for the vote of the QDevice.
   if (check === 'quorum' && subjects !== undefined) return false;
@@ -83,12 +79,5 @@ export function findRemainingFaults(plan: RepairPlan, before: Assessment, now: A
     ...listSubjects(now, 'reboot', 'unknown').filter((name) => !listUnwatched(now).includes(name)),
   ];
   const unconfirmed = repaired.filter((name) => silent.includes(name));
-  if (unconfirmed.length > 0) return [`The state of ${listed(unconfirmed)} is unknown.`];
-
-  // The HA of Proxmox VE is still disarmed now, so only the resources of a restarted Pacemaker are awaited.
-  const awaited = listStarted(plan, 'pacemaker').length > 0 ? listSubjects(before, 'workloads', 'yes') : [];
-  const stopped = listSubjects(now, 'workloads', 'unknown').filter((name) => awaited.includes(name));
-  return stopped.length === 0
-    ? []
-    : [`${listed(stopped)} ran before the repair, and ${isOrAre(stopped)} not running yet.`];
+  return unconfirmed.length === 0 ? [] : [`The state of ${listed(unconfirmed)} is unknown.`];
 }

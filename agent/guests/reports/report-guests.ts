@@ -119,6 +119,7 @@ export class GuestReporter {
         ...descentOf(file),
         ...state,
         isInHa,
+        ...(state.state === 'off' && report?.starting?.includes(vmid) === true && { isBootPending: true }),
         ...(kind === 'vm' && { sockets: Number(conf.options.get('sockets')) || 1 }),
         address: addresses.get(vmid) ?? null,
         obstacles: obstaclesOf({ ...file, isOff, isInHa }, { storages, targets, noRunner }),

@@ -1,4 +1,5 @@
 /** The interface between the calls of the page and the kinds of cluster. `pick-driver.ts` chooses the driver. */
+import type { ConfiguredGuest } from '../../../agent/core/health/missing-workloads.ts';
 import type { FailureForecast, NodeLoss } from '../../../agent/core/health/failure-forecast.ts';
 import type { ApplyHealth } from '../../../agent/core/health/baseline/compare.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
@@ -81,6 +82,9 @@ interface DriverCore {
   readonly applyHealth: (context: DriverContext, clusterId: string) => Promise<ApplyHealth | null>;
   readonly confHistory: Answers<'confHistory'>;
   readonly expectVotes: Method<[hostId: string, votes: number], Promise<void>>;
+
+  /** Missing where all workloads belong to HA. */
+  readonly configuredGuests?: Method<[], Promise<readonly ConfiguredGuest[]>>;
 
   readonly askBeforeStop: Method<[node: ClusterMember], Promise<StopDetails>>;
   readonly forecastFailure: Method<[loss: NodeLoss], Promise<FailureForecast>>;

@@ -1,6 +1,7 @@
 /** The end of a repair reads the checks of the assessment. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { findMissingWorkloads } from '../../../agent/core/health/missing-workloads.ts';
 import { known, unreadable, type PacemakerResource } from '../../../agent/core/health/observation/observation.ts';
 import { findRemainingFaults } from '../../../agent/core/repair/outcome.ts';
 import type { RepairRequest } from '../../../agent/core/repair/plan-types.ts';
@@ -82,17 +83,23 @@ test('a guest that runs twice fails the repair, but not during its migration', (
   assert.deepEqual(listFaults(['vm:100']), []);
 });
 
-test('a resource that ran before the repair must run once after it, and one that had failed need not', () => {
+test('a resource that runs twice fails the repair, and one that is down is left to the check of the workloads', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
   cluster.stop(cluster.node(2));
-  const failed = { state: 'failed', nodes: [] } as const;
   const before = assess(cluster, undefined, {});
-  const failedBefore = assess(cluster, undefined, failed);
   const plan = repair(cluster);
-  const listFaults = (web: Partial<PacemakerResource>, start = before): string =>
-    findRemainingFaults(plan, start, assess(cluster, undefined, web)).join();
-  assert.deepEqual([listFaults({}), listFaults(failed, failedBefore)], ['', '']);
+  const listFaults = (web: Partial<PacemakerResource>): string =>
+    findRemainingFaults(plan, before, assess(cluster, undefined, web)).join();
+  assert.equal(listFaults({}), '');
   assert.match(listFaults({ nodes: ['n1', 'n3'] }), /web is running twice/);
-  for (const web of [failed, { state: 'stopped', nodes: [] }, { state: 'starting', nodes: [] }] as const)
-    assert.match(listFaults(web), /web/);
+  for (const state of ['failed', 'stopped', 'starting'] as const) {
+    const now = assess(cluster, undefined, { state, nodes: [] });
+    assert.deepEqual(findRemainingFaults(plan, before, now), [], state);
+    const missing = findMissingWorkloads({ before, now, guests: null, restores: true });
+    assert.deepEqual(
+      missing.flatMap(({ ids }) => ids),
+      ['web'],
+      state,
+    );
+  }
 });

@@ -43,6 +43,7 @@ async function failRepair(context: TestContext, faults: readonly string[], { mis
     plan,
     before,
     signal: UNWATCHED.signal,
+    release: () => undefined,
     timeoutMs: 0,
     probeAgain: () => assert.fail(),
     async runStep({ command }, log) {

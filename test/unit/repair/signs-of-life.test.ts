@@ -1,6 +1,9 @@
 /** Repair confirms the fencing of a node only when nothing shows that it runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { findingKey } from '../../../agent/core/health/finding.ts';
+import type { RepairRequest } from '../../../agent/core/repair/plan-types.ts';
+import { digestCommands, findApproved } from '../../../electron/host/drivers/repair/approved-plan.ts';
 import { UNWATCHED } from '../../../agent/core/procedure.ts';
 import { withFixes } from '../../../agent/core/repair/fixes.ts';
 import { planRepair } from '../../../agent/core/repair/plan.ts';
@@ -13,7 +16,7 @@ import { SimulatedCluster } from './simulated-cluster.ts';
 import type { HostState } from './simulated-host.ts';
 
 /** n3 is off. `edge` is a remote node. */
-function withUnfenced(name: string, ofN2: Partial<HostState> = {}): ClusterEvidence {
+function withUnfenced(name: string, ofN2: Partial<HostState> = {}, hasFailed = true): ClusterEvidence {
   const cluster = new SimulatedCluster('pacemaker', 3);
   cluster.stop(cluster.node(2));
   cluster.node(2).isOn = false;
@@ -23,7 +26,7 @@ function withUnfenced(name: string, ofN2: Partial<HostState> = {}): ClusterEvide
   ].map((node) => (node.name === name ? { ...node, state: 'unclean' } : node));
   const kind = { isFenceDevice: false, isClone: false, needsPromotion: false, isWanted: true, isManaged: true };
   const resources = [{ ...kind, id: 'app', state: 'stopped', nodes: [], promotedOn: [], lostOn: [name] }] as const;
-  const pacemaker = { dc: 'n1', isQuorate: true, isPaused: false, nodes, resources, unfenced: [name] };
+  const pacemaker = { dc: 'n1', isQuorate: true, isPaused: false, nodes, resources, unfenced: hasFailed ? [name] : [] };
   return cluster.evidence(({ hostname }) => ({ pacemaker, ...(hostname === 'n2' && ofN2) }));
 }
 
@@ -73,6 +76,7 @@ test('the node is probed again right before its fencing is confirmed', async () 
       plan,
       before,
       signal: UNWATCHED.signal,
+      release: () => undefined,
       probeAgain: async () => refuseWhileAlive(now.assessment.allFindings, now, logins),
       runStep: async ({ command }) => void ran.push(command),
     });
@@ -88,4 +92,25 @@ test('the node is probed again right before its fencing is confirmed', async () 
   assert.equal(ran.length, 0);
   await confirm(before);
   assert.deepEqual(ran, ['stonith_admin --confirm n3']);
+  await confirm(withUnfenced('n3', {}, false));
+  assert.equal(ran.length, 2, 'the step also runs when Pacemaker has begun another attempt');
+});
+
+test('an approved plan stays valid when an attempt to fence the node ends, but not when its commands change', () => {
+  const logins = new Map([['n1', { id: 'n1', sshArguments: [], needsSudo: false }]]);
+  const planner = (evidence: ClusterEvidence) => (request: RepairRequest) => {
+    const sources = { findings: evidence.assessment.allFindings, news: [], logins };
+    // Beside a fault of the network, the fix is in the plan only because the request selects it.
+    const causes = [{ kind: 'network', nodes: [], title: '', details: [], advice: '' }] as const;
+    const plan = withFixes({ ...planRepair(evidence, {}, '/backup'), causes, steps: [] }, sources, request, evidence);
+    return { ...plan, id: digestCommands(plan) };
+  };
+  const retrying = withUnfenced('n3', {}, false);
+  const found = retrying.assessment.allFindings.find(({ fault }) => fault === 'awaiting-fencing') ?? assert.fail();
+  const request = { fixes: { [findingKey(found)]: true } };
+  const { id, steps } = planner(retrying)(request);
+  assert.equal(steps.length, 1);
+  const verify = (now: ClusterEvidence) => findApproved(id, request, now.assessment.allFindings, planner(now)).id;
+  assert.equal(verify(withUnfenced('n3')), id);
+  assert.notEqual(verify(withUnfenced('edge')), id);
 });

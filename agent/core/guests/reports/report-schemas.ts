@@ -68,6 +68,8 @@ export const guestReport = z.object({
   /** The memory of a running machine, while a change of `memory` waits for its next start. */
   startedMemory: amount.optional().catch(undefined),
   isInHa: z.boolean().optional().catch(undefined),
+  /** It is off, and its node has yet to start it after the boot. */
+  isBootPending: z.boolean().optional().catch(undefined),
   /** The reason and the remedy for each operation that its node would refuse now (gate/obstacles.ts). */
   obstacles: z.record(name, z.string()).optional().catch(undefined),
 });

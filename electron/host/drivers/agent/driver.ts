@@ -23,7 +23,7 @@ import { createBridge, planBridge } from './bridge.ts';
 import { fileHistory } from './file-history.ts';
 import { guestBackups, guestDetails, openGuestConsole, openGuestScreen } from './guest-details.ts';
 import { addToHa, clearHaError, fenceParameters, haState, planHa, removeFromHa, standby } from './ha.ts';
-import { listGuests } from './list-guests.ts';
+import { configuredGuests, listGuests } from './list-guests.ts';
 import { renameThroughAgent } from './rename.ts';
 import { changeLive, planLiveChange } from './live-change.ts';
 import { agentOn, memberOf } from './members.ts';
@@ -73,6 +73,7 @@ export const agentDriver: ClusterDriver = {
   confirmConf,
   rollBackConf,
   applyHealth,
+  configuredGuests,
   confHistory: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confHistory(),
   expectVotes: ({ fleet }, _clusterId, hostId, votes) => expectVotesOn(fleet, hostId, votes),
   forecastFailure: ({ fleet }, clusterId, loss) =>

@@ -1,6 +1,7 @@
 /**
  * Lists the guests of a cluster. Each node reports its own guests; another node reports those of a node that cannot be asked.
  */
+import type { ConfiguredGuest } from '../../../../agent/core/health/missing-workloads.ts';
 import { withinOr } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { ClusterGuests, GuestView, HaResource } from '../../api.ts';
@@ -27,6 +28,18 @@ export async function listGuests(context: DriverContext, clusterId: string): Pro
   if (first === undefined || !merged.guests.some(({ isInHa }) => isInHa)) return merged;
   const resources = await recentResources(context, clusterId, first);
   return { ...merged, guests: merged.guests.map((guest) => withHaState(guest, resources)) };
+}
+
+export async function configuredGuests(context: DriverContext, clusterId: string): Promise<ConfiguredGuest[]> {
+  const { guests } = await listGuests(context, clusterId);
+  return guests.map(({ detail, isBootPending, kind, node, onBoot, state, vmid }) => ({
+    id: `${kind === 'vm' ? 'vm' : 'ct'}:${vmid}`,
+    node,
+    // A guest that is simply off was stopped on purpose: the agent reports each start that has failed.
+    ...(onBoot && (state === 'failed' || state === 'unknown') && { bootStart: 'over' }),
+    ...(isBootPending === true && { bootStart: 'starting' }),
+    ...(state === 'failed' && detail !== null && { failure: detail }),
+  }));
 }
 
 /** Pacemaker is asked at most this often, and the list waits at most this long for it. Milliseconds. */

@@ -10,6 +10,7 @@ import { expectVotesThrough } from '../adopted/operations.ts';
 import { renameWith } from '../adopted/rename.ts';
 import { AdoptedEdge } from '../adopted/rolling/edge.ts';
 import { standbyThrough } from '../adopted/standby.ts';
+import { listBootGuests } from './boot-guests.ts';
 import { bringBack } from './bring-back.ts';
 import { changeGuests, openGuestConsole, openGuestScreen } from './change-guest.ts';
 import { cleanUp, removedNodes } from './clean-up.ts';
@@ -50,6 +51,7 @@ export const proxmoxDriver: ClusterDriver = {
   },
 
   expectVotes: expectVotesThrough('pvecm expected'),
+  configuredGuests: ({ fleet }, clusterId) => listBootGuests(fleet, clusterId),
   forecastFailure: async ({ fleet }, clusterId, loss) => forecastRecovery(fleet, clusterId, loss),
   askBeforeStop: async ({ fleet }, clusterId, node) => sanitized(await askProxmox(fleet, clusterId, node)),
   haState: ({ fleet }, clusterId) => readHaPage(fleet, clusterId),

@@ -11,6 +11,7 @@ import {
 import {
   evaluateFix,
   isSameFault,
+  RelapseWatch,
   type FixOutcome,
   type FreshFacts,
 } from '../../../../agent/core/health/fix-outcome.ts';
@@ -28,6 +29,9 @@ const HOLD_MS = 3000;
 const COMPLETE_AT_MS = [0, 15_000, 60_000];
 /** After this time, the first part of a repair only has to end its own faults. */
 const PARTIAL_MS = 20_000;
+
+/** A fix that takes longer waits for the cluster, and must not block the next repair meanwhile. */
+const SLOW_MS = 10_000;
 
 const NOT_TESTED =
   'The login was not tested again, because fail2ban bans a node after five refusals in ten minutes. The app repeats the test by itself within that time.';
@@ -66,6 +70,7 @@ interface AwaitedFixes {
   /** The planner has yet to repair other faults, which may keep the checks from passing. */
   readonly isPartial: boolean;
   readonly timeoutMs: number;
+  onSlow(): void;
 }
 
 function describeOutcome(outcome: FixOutcome): string[] {
@@ -93,11 +98,13 @@ export async function waitForFixes(
   const startedMs = performance.now();
   let completeReadings = 0;
   let hasPassed = false;
+  const relapses = new RelapseWatch(awaited.fixed);
   for (;;) {
     throwIfCancelled(signal);
     const waitedMs = performance.now() - startedMs;
     const isComplete = waitedMs >= (COMPLETE_AT_MS[completeReadings] ?? Infinity);
     completeReadings += Number(isComplete);
+    if (waitedMs >= SLOW_MS) awaited.onSlow();
     let failures: string[];
     try {
       const assessment = await assessAgain(fleet, clusterId, isComplete ? chooseDepth(targets) : 'settled');
@@ -108,6 +115,7 @@ export async function waitForFixes(
         awaited.otherKeys,
         isExcused ? targets.map((target) => ({ ...target, check: null })) : targets,
       );
+      if (relapses.hasRelapsed(assessment)) return { hasWorked: false, sentences: failures };
       if (failures.length === 0 && hasPassed) return { hasWorked: true, sentences: describe(fresh, []) };
     } catch (error) {
       failures = [messageOf(error)];

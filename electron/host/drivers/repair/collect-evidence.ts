@@ -238,8 +238,8 @@ const isEngineChanging = (report: NodeReport | null): boolean =>
   report.services.some(({ name, state }) => name === 'engine' && state === 'running');
 
 /** Assesses the fresh observations. No operation excuses a fault here, and a host that has not answered counts as unreachable. */
-function assess(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[]): Assessment {
-  const { members, name } = fleet.cluster(clusterId);
+function assessOrNull(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[]): Assessment | null {
+  const { members } = fleet.cluster(clusterId);
   const views = fleet.hosts();
   const all = fleet.observations().map(({ hostId: id, observation }) => ({
     id,
@@ -247,7 +247,7 @@ function assess(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[])
     observation: fresh.find((host) => host.id === id)?.observation ?? observation,
   }));
   const isOwn = ({ id }: ObservedHost): boolean => views.some((host) => host.id === id && host.clusterId === clusterId);
-  const assessment = assessCluster({
+  return assessCluster({
     hosts: all.filter(isOwn),
     others: all.filter((host) => !isOwn(host)),
     // The view has found the entry of each node by its address.
@@ -256,8 +256,21 @@ function assess(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[])
     ),
     lastNodes: members,
   });
-  if (assessment === null) throw new Error(noMemberReachable(name));
+}
+
+function assess(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[]): Assessment {
+  const assessment = assessOrNull(fleet, clusterId, fresh);
+  if (assessment === null) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
   return assessment;
+}
+
+/** Asks no host. Null when the app knows nothing about the cluster. */
+export function assessLastSeen(fleet: Fleet, clusterId: string): Assessment | null {
+  const live = fleet
+    .observations()
+    .flatMap(({ hostId: id, isLive, observation }) => (isLive ? { id, isLive, observation } : []));
+  const isKnown = fleet.hosts().some((host) => host.clusterId === clusterId && live.some(({ id }) => id === host.id));
+  return isKnown && fleet.clusters().some(({ id }) => id === clusterId) ? assessOrNull(fleet, clusterId, live) : null;
 }
 
 /**

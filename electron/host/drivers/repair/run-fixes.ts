@@ -9,6 +9,7 @@ import type { Say } from '../../../../agent/core/procedure.ts';
 import type { RepairPlan, RepairStep } from '../../api.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';
 import type { DriverContext } from '../driver.ts';
+import { hasSameFix } from './approved-plan.ts';
 import { waitForFixes } from './check-fixes.ts';
 import { assessAgain } from './collect-evidence.ts';
 
@@ -29,6 +30,8 @@ interface FixRun {
   readonly signal: AbortSignal;
   /** Replaces the time that the check may take. */
   readonly timeoutMs?: number;
+  /** Lets other operations start while the check waits. */
+  release(): void;
   /** Collects the evidence again, and returns its findings. None of them confirms the fencing of a node that responds. */
   probeAgain(): Promise<readonly Finding[]>;
   runStep(step: RepairStep, log: Say): Promise<void>;
@@ -70,7 +73,9 @@ export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>,
   }
 
   async function readDueSteps(found: Finding, steps: readonly RepairStep[]): Promise<readonly RepairStep[]> {
-    const same = (await readFindings(found)).filter((now) => isSameFault(toFixTarget(found), now));
+    const same = (await readFindings(found)).filter(
+      (now) => isSameFault(toFixTarget(found), now) || hasSameFix(found, now),
+    );
     const refused = confirmsFencing(found) ? same.find(({ fix }) => fix === 'remedy') : undefined;
     if (refused !== undefined) throw new Error(`The fencing was not confirmed. ${refused.remedy?.text}`);
     const due = same.flatMap(({ fix, remedy }) => (fix === 'steps' && remedy?.steps) || []);
@@ -118,6 +123,7 @@ export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>,
   const awaited = {
     fixed,
     otherKeys,
+    onSlow: () => run.release(),
     isPartial: plan.isPartial === true,
     needsCheckup: !fixed.every(isLive),
     timeoutMs: run.timeoutMs ?? (waitsForHa ? PROXMOX_HA_MS : fixed.some(confirmsFencing) ? FENCING_MS : SETTLE_MS),

@@ -1,5 +1,4 @@
 /** Plans a repair from fresh evidence, runs the approved plan as an operation, and checks the result. */
-import { hash } from 'node:crypto';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { refuseWhileAlive } from '../../../../agent/core/repair/signs-of-life.ts';
 import { within } from '../../../../agent/os/wait.ts';
@@ -20,6 +19,7 @@ import { prepareProcedure, type HostStep } from '../adopted/membership/procedure
 import { HaHold } from '../proxmox/disarm.ts';
 import { until } from '../adopted/wait.ts';
 import type { DriverContext } from '../driver.ts';
+import { digestCommands, findApproved } from './approved-plan.ts';
 import { collectEvidence, assessAgain, listLogins } from './collect-evidence.ts';
 import { isLiveFinding, listFixSteps, listSelected } from './run-fixes.ts';
 
@@ -29,7 +29,7 @@ const UNIT_MS = 31 * 60_000;
 const SETTLE_MS = 90_000;
 const STAMP_LENGTH = 'YYYYMMDD-hhmmss'.length;
 
-/** `stamp` names the backup directory, and is part of the id, so that planning again gives the same commands. */
+/** Reads the cluster once. `stamp` names the backup directory, and is part of the id, so that planning again gives the same commands. */
 async function review({ checkups, fleet }: DriverContext, clusterId: string, request: RepairRequest, stamp: string) {
   const evidence = await collectEvidence(fleet, clusterId, request.text);
   const logins = listLogins(fleet, clusterId, evidence);
@@ -38,9 +38,11 @@ async function review({ checkups, fleet }: DriverContext, clusterId: string, req
   const cluster = fleet.cluster(clusterId);
   const planned = planRepair(evidence, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
   const sources = { findings: allFindings, news: checkups.stateOf(cluster).last?.news ?? [], logins };
-  const plan = withAssessedCauses(withFixes(planned, sources, request, evidence), findings, evidence);
-  const digest = hash('sha256', JSON.stringify([plan.steps, plan.confirmations]));
-  return { evidence, plan: { ...plan, id: `${stamp}-${digest.slice(0, 16)}` } };
+  const planWith = (choices: RepairRequest): ReviewedRepair => {
+    const plan = withAssessedCauses(withFixes(planned, sources, choices, evidence), findings, evidence);
+    return { ...plan, id: `${stamp}-${digestCommands(plan)}` };
+  };
+  return { evidence, planWith, findings: [...allFindings, ...sources.news] };
 }
 
 export async function reviewRepair(
@@ -49,13 +51,16 @@ export async function reviewRepair(
   request: RepairRequest,
 ): Promise<ReviewedRepair> {
   const stamp = new Date().toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, STAMP_LENGTH);
-  return (await review(context, clusterId, request, stamp)).plan;
+  return (await review(context, clusterId, request, stamp)).planWith(request);
 }
 
 const VERIFY = { id: 'verify', title: 'Check that the cluster has not changed since the plan', command: null };
 
 async function verifyPlan(context: DriverContext, clusterId: string, request: RepairRequest, planId: string) {
-  const planAgain = () => review(context, clusterId, request, planId.slice(0, STAMP_LENGTH));
+  const planAgain = async () => {
+    const { evidence, findings, planWith } = await review(context, clusterId, request, planId.slice(0, STAMP_LENGTH));
+    return { evidence, plan: findApproved(planId, request, findings, planWith) };
+  };
   let { evidence, plan } = await planAgain();
   // A finding of the last health check may be minutes old.
   if (!listSelected(plan).every((found) => isLiveFinding(found, evidence))) {
@@ -82,13 +87,13 @@ export function startRepair(
     {
       kind: 'repair',
       title: `Repair ${name}`,
-      // The plan decides how this sentence ends.
-      result: `The repair of ${name}`,
+      result: `The repair of ${name} is complete.`,
+      incompleteResult: `All steps are done, but the repair of ${name} is not complete.`,
       cancellable: true,
       locks: [clusterId],
       clusterId,
     },
-    async ({ addToResult, signal, step }) => {
+    async ({ addToResult, release, setResult, signal, step }) => {
       const verifying = new Procedure([VERIFY], { signal, onStep: (state) => step({ ...state, where: name }) });
       const { before, first, plan } = await verifying.step(VERIFY.id, () =>
         verifyPlan(context, clusterId, request, planId),
@@ -118,18 +123,17 @@ export function startRepair(
       // These are two procedures, so that HA is armed again before the steps of the findings run.
       const parts = [
         planned.length === 0 ? [] : [...toHostSteps(fleet, planned, before), check],
-        listFixSteps(context, { clusterId, plan, before, signal, probeAgain, runStep: runFix }),
+        listFixSteps(context, { clusterId, plan, before, signal, release, probeAgain, runStep: runFix }),
       ];
-      const outcomes = [
-        plan.isPartial ? 'has fixed the selected faults. Run Repair again for any that remain.' : 'is complete.',
-      ];
-      const onOutcome = (sentence: string): void => void outcomes.push(sentence);
+      if (plan.isPartial) {
+        setResult(`The repair of ${name} has fixed the selected faults.`);
+        addToResult('Run Repair again for any faults that remain.');
+      }
       try {
         for (const steps of parts.filter(({ length }) => length > 0)) {
           const { run } = prepareProcedure({ tool: null, confirmations: plan.confirmations, steps });
-          await run({ onStep: step, onOutcome, signal, author: author() }, { confirmed, passwords: {} });
+          await run({ onStep: step, onOutcome: addToResult, signal, author: author() }, { confirmed, passwords: {} });
         }
-        addToResult(outcomes.join(' '));
       } finally {
         for (const { id } of before.hosts) fleet.host(id).refresh();
       }

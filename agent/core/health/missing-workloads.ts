@@ -1,0 +1,224 @@
+/** Finds the workloads that should be running after an operation and are not, each with the reason and the next step. Pure. */
+import { listed } from '../conf/named-node.ts';
+import { isOrAre } from '../counted.ts';
+import type { CheckResult } from './checks/check.ts';
+import type { Assessment } from './cluster/assess.ts';
+import { findPacemaker } from './cluster/pacemaker.ts';
+import { findPacemakerStatus } from './cluster/workloads.ts';
+import { findingKey, isRepairable, remedyText, withEffects, worstFirst, type Finding } from './finding.ts';
+import { runsDaemon } from './observation/host-state.ts';
+import { valueOf } from './observation/observation.ts';
+import { isService, listWorkloads } from './pacemaker/workloads.ts';
+
+/** A guest, as its configuration and its node describe it. */
+export interface ConfiguredGuest {
+  /** `vm:100` or `ct:101`. */
+  readonly id: string;
+  /** The node that has its configuration. */
+  readonly node: string;
+  /**
+   * Only for a guest with `onboot` that nobody has stopped since the boot. `starting`: its node is still starting its guests.
+   * `over`: the node makes no further attempt, or is not known to.
+   */
+  readonly bootStart?: 'starting' | 'over';
+  /** Why its last start has failed. */
+  readonly failure?: string;
+}
+
+export interface MissingWorkloads {
+  /** Empty when the cluster cannot even list them. */
+  readonly ids: readonly string[];
+  /** They may be running where the app does not see them. */
+  readonly isUnknown?: true;
+  /** Whole sentences, like `nextStep`. */
+  readonly reason: string;
+  readonly nextStep: string;
+  /** The cluster may still start them by itself. */
+  readonly isPending: boolean;
+}
+
+export interface WorkloadScene {
+  /** Null when the cluster could not be assessed before the operation. */
+  readonly before: Assessment | null;
+  readonly now: Assessment;
+  /** Null where the guests were not listed. */
+  readonly guests: readonly ConfiguredGuest[] | null;
+  /** The operation is meant to bring workloads back, so it also waits for those that were down before it. */
+  readonly restores: boolean;
+}
+
+/** HA is still at work on the workloads of these faults. */
+const PASSING = ['awaiting-fencing', 'guest-down', 'ha-not-running', 'not-promoted', 'unverified'];
+const WATCH_HEALTH = 'Watch the check "Workloads" in the Health panel.';
+
+const resultsOf = ({ verdict }: Assessment): readonly CheckResult[] =>
+  verdict.checks.find(({ id }) => id === 'workloads')?.results ?? [];
+
+const listLive = ({ nodes }: Assessment) =>
+  nodes.flatMap(({ host, name, nodeId }) => (host?.isLive === true ? { ...host, name, nodeId } : []));
+
+/** The node of each guest that has a process. */
+const locateGuests = (assessment: Assessment): Map<string, number> =>
+  new Map(
+    listLive(assessment).flatMap(({ nodeId, observation }) =>
+      (valueOf(observation.guests)?.running ?? []).map((id) => [id, nodeId] as const),
+    ),
+  );
+
+const listRunning = (assessment: Assessment): string[] => [
+  ...resultsOf(assessment).flatMap(({ answer, subjects }) => (answer === 'yes' ? subjects : [])),
+  ...locateGuests(assessment).keys(),
+];
+
+/** The guests that the HA of Proxmox VE is asked to run. A node without quorum may have an old list. */
+function listRequested({ partitions }: Assessment): string[] {
+  const lists = (partitions[0]?.reporters ?? []).map(({ observation }) => valueOf(observation.proxmoxHa)?.requested);
+  const requested = lists.find((list) => list != null) ?? {};
+  return Object.keys(requested).filter((id) => requested[id] === 'started');
+}
+
+const hasResources = (assessment: Assessment): boolean =>
+  listLive(assessment).some(({ observation }) => valueOf(observation.cib)?.hasResources === true);
+
+/** False for a cluster on which no operation can stop anything. */
+export const hasWorkloads = (assessment: Assessment): boolean =>
+  listRunning(assessment).length > 0 || listRequested(assessment).length > 0 || hasResources(assessment);
+
+function describeFinding(found: Finding): Pick<MissingWorkloads, 'nextStep' | 'reason'> {
+  const { fix, message: reason, remedy } = found;
+  if (remedy === null) return { reason, nextStep: isRepairable(found) ? 'Run Repair.' : WATCH_HEALTH };
+  return { reason, nextStep: fix === 'steps' ? `${remedy.text} Repair offers the steps.` : remedyText(remedy) };
+}
+
+/** Explains why HA as a whole does nothing. Findings about quorum come first, because all else follows from them. */
+function describeStandstill({ allFindings }: Assessment): Pick<MissingWorkloads, 'nextStep' | 'reason'> {
+  const of = (check: Finding['check'], ...severities: Finding['severity'][]): Finding[] =>
+    worstFirst(allFindings.filter((found) => found.check === check && severities.includes(found.severity)));
+  const [cause] = [...of('quorum', 'error'), ...of('recovery', 'error', 'warning'), ...of('workloads', 'warning')];
+  return cause === undefined
+    ? { reason: 'HA has not reported its state.', nextStep: WATCH_HEALTH }
+    : describeFinding(cause);
+}
+
+/** The workloads that HA answers for: those that it cannot start, and those that it is starting. */
+function findReported({ now }: WorkloadScene): MissingWorkloads[] {
+  const results = resultsOf(now);
+  const isWorkload = (name: string): boolean => !now.nodes.some((node) => node.name === name);
+  const outages = results.flatMap(({ finding, subjects }) => {
+    if (finding?.impact !== 'service') return [];
+    const root = now.allFindings.find((found) => withEffects(found).map(findingKey).includes(findingKey(finding)));
+    return { root: root ?? finding, ids: subjects.filter(isWorkload) };
+  });
+  return [
+    ...[...Map.groupBy(outages, ({ root }) => root)].map(([root, same]) => ({
+      ids: [...new Set(same.flatMap(({ ids }) => ids))],
+      ...describeFinding(root),
+      isPending: withEffects(root).some(({ fault = '' }) => PASSING.includes(fault)),
+    })),
+    ...results.flatMap(({ answer, finding, message = '', subjects }) =>
+      answer === 'unknown' && finding === undefined
+        ? {
+            ids: subjects,
+            isUnknown: true as const,
+            reason: `${listed(subjects)}: ${message}`,
+            nextStep: WATCH_HEALTH,
+            isPending: true,
+          }
+        : [],
+    ),
+  ].filter(({ ids }) => ids.length > 0);
+}
+
+/** The workloads of an HA that gives no answers: it is disarmed or stopped, or has no quorum or no DC. */
+function findUnattended({ before, now }: WorkloadScene, named: readonly string[]): MissingWorkloads[] {
+  const running = listRunning(now);
+  const isQuorate = now.partitions[0]?.quorate === true;
+  const guests = listRequested(now).filter((id) => !running.includes(id) && !named.includes(id));
+  if (guests.length > 0) {
+    const isDisarmed = now.allFindings.some(({ fault }) => fault === 'ha-disarmed');
+    const isSeen = now.nodes.every(({ host }) => host?.isLive === true && host.observation.guests.state === 'known');
+    const isPending = isQuorate && !isDisarmed;
+    return [{ ids: guests, ...(!isSeen && { isUnknown: true }), ...describeStandstill(now), isPending }];
+  }
+  const answering = findPacemaker(now.facts)?.status;
+  if (!hasResources(now) || (answering?.isQuorate === true && answering.dc !== null)) return [];
+  const [status] = [now, before].flatMap((some) => (some && findPacemakerStatus(some)?.value) ?? []);
+  const wanted = (status ? listWorkloads(status) : []).filter((workload) => isService(workload) && workload.isWanted);
+  const isStarted = listLive(now).some(({ observation }) => runsDaemon(observation, 'pacemakerd'));
+  const ids = wanted.flatMap(({ id }) => (running.includes(id) ? [] : id));
+  if (wanted.length > 0 && ids.length === 0) return [];
+  return [{ ids, isUnknown: true, ...describeStandstill(now), isPending: isQuorate && isStarted }];
+}
+
+const formatStart = (id: string): string => `${id.startsWith('ct:') ? 'pct' : 'qm'} start ${id.slice('vm:'.length)}`;
+
+/** The guests without HA that ran before the operation, or that should have started with their node. */
+function findStoppedGuests({ before, guests, now, restores }: WorkloadScene): MissingWorkloads[] {
+  const ran = before === null ? new Map<string, number>() : locateGuests(before);
+  const known = [...listRunning(now), ...resultsOf(now).flatMap(({ subjects }) => subjects), ...listRequested(now)];
+  const configured =
+    guests ??
+    [...ran].flatMap(([id, nodeId]) =>
+      now.nodes.flatMap((node) => (node.nodeId === nodeId ? { id, node: node.name } : [])),
+    );
+  return configured.flatMap(({ bootStart, failure, id, node: name }: ConfiguredGuest): MissingWorkloads | [] => {
+    // A guest has left the cluster together with its node.
+    const node = now.nodes.find((candidate) => candidate.name === name);
+    if (node === undefined || known.includes(id) || !(ran.has(id) || (restores && bootStart !== undefined))) return [];
+    const ids = [id];
+    const isMember = node.state === 'member';
+    if (node.host?.isLive !== true || node.host.observation.guests.state !== 'known') {
+      // A member that the app has never seen tells nothing about this operation.
+      if (isMember && !ran.has(id)) return [];
+      const reason = `${name} ${isMember ? 'has not reported its guests' : 'is offline'}.`;
+      const nextStep = isMember ? `Check the connection to ${name}.` : `Bring ${name} back into the cluster.`;
+      return { ids, isUnknown: true, reason, nextStep, isPending: isMember };
+    }
+    const hasQuorum = now.partitions.some(({ nodeIds, quorate }) => quorate && nodeIds.includes(node.nodeId));
+    if (!hasQuorum)
+      return { ids, reason: `${name} has no quorum.`, nextStep: `Restore quorum on ${name} first.`, isPending: false };
+    if (bootStart === 'starting')
+      return { ids, reason: `${name} is still starting its guests.`, nextStep: WATCH_HEALTH, isPending: true };
+    const reason = ran.has(id) ? `${id} was running before the operation.` : `${id} is set to start at boot.`;
+    return {
+      ids,
+      reason: failure === undefined ? reason : `${reason} Its start failed: ${failure.replace(/\.?$/, '.')}`,
+      nextStep: `To start it, run "${formatStart(id)}" on ${name}.`,
+      isPending: false,
+    };
+  });
+}
+
+export function findMissingWorkloads(scene: WorkloadScene): MissingWorkloads[] {
+  const reported = findReported(scene);
+  const named = reported.flatMap(({ ids }) => ids);
+  const ofHa = [...reported, ...findUnattended(scene, named)];
+  const ran = scene.before === null ? [] : listRunning(scene.before);
+  return [...ofHa, ...findStoppedGuests(scene)].map((missing) => ({
+    ...missing,
+    isPending: missing.isPending && (scene.restores || missing.ids.some((id) => ran.includes(id))),
+  }));
+}
+
+/** Keeps those that were running before. After a failure, only they are news. */
+export function keepStoppedSince(before: Assessment, missing: readonly MissingWorkloads[]): MissingWorkloads[] {
+  const ran = listRunning(before);
+  return missing.filter(({ ids }) => ids.some((id) => ran.includes(id)));
+}
+
+/** The list of workloads is complete. The reasons are not, because fifty stopped guests have fifty of them. */
+const MAX_REASONS = 5;
+
+export function describeMissing(missing: readonly MissingWorkloads[]): string {
+  const idsOf = (some: readonly MissingWorkloads[]): string[] => [...new Set(some.flatMap(({ ids }) => ids))];
+  const down = idsOf(missing.filter(({ isUnknown }) => !isUnknown));
+  const unknown = idsOf(missing).filter((id) => !down.includes(id));
+  const reasons = [...new Set(missing.map(({ nextStep, reason }) => `${reason} ${nextStep}`))];
+  return [
+    ...(down.length > 0 ? [`${listed(down)} should be running, but ${isOrAre(down)} not.`] : []),
+    ...(unknown.length > 0 ? [`${listed(unknown)} ${isOrAre(unknown)} not confirmed to be running.`] : []),
+    ...(down.length + unknown.length === 0 ? ['The workloads are not confirmed to be running.'] : []),
+    ...reasons.slice(0, MAX_REASONS),
+    ...(reasons.length > MAX_REASONS ? ['The Guests page and the Health panel show the others.'] : []),
+  ].join(' ');
+}

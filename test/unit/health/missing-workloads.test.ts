@@ -1,0 +1,177 @@
+/** An operation is complete only when the workloads that should run are running. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { assessCluster, type Assessment } from '../../../agent/core/health/cluster/assess.ts';
+import { RelapseWatch } from '../../../agent/core/health/fix-outcome.ts';
+import {
+  describeMissing,
+  findMissingWorkloads,
+  type ConfiguredGuest,
+  type WorkloadScene,
+} from '../../../agent/core/health/missing-workloads.ts';
+import type { PacemakerStatus } from '../../../agent/core/health/observation/observation.ts';
+import { until } from '../../../agent/os/wait.ts';
+import type { OperationKind, OperationView } from '../../../electron/host/api.ts';
+import { checkWorkloads } from '../../../electron/host/drivers/check-workloads.ts';
+import { readBootGuests } from '../../../electron/host/drivers/proxmox/boot-guests.ts';
+import { Operations } from '../../../electron/host/operations.ts';
+import { SimulatedCluster } from '../repair/simulated-cluster.ts';
+import { haFiles, manager, on, read, type Scene } from './proxmox-scenes.ts';
+
+function onProxmox(scene: Scene = () => ({})): Assessment {
+  const hosts = read(scene).map(({ observation }, index) => ({ id: `${index}`, isLive: true, observation }));
+  return assessCluster({ hosts }) ?? assert.fail();
+}
+
+const withoutHaGuest = (service: object, more = {}): Assessment =>
+  onProxmox(() => ({ guests: '', 'ha-manager': manager(service), ...more }));
+
+/** n3 is off and not fenced. */
+function onPacemaker(status: Partial<PacemakerStatus>): Assessment {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  cluster.stop(cluster.node(2));
+  cluster.node(2).isOn = false;
+  const nodes = [1, 2, 3].map((nodeId) => ({ name: `n${nodeId}`, nodeId, state: nodeId === 3 ? 'unclean' : 'online' }));
+  const kind = { isFenceDevice: false, isClone: false, needsPromotion: false, isWanted: true, isManaged: true };
+  const resources = ['app', 'db'].map((id) => ({ ...kind, id, state: 'stopped' as const, nodes: [], promotedOn: [] }));
+  const pacemaker = { dc: 'n1', isQuorate: true, isPaused: false, nodes, resources, ...status };
+  return cluster.evidence(() => ({ pacemaker })).assessment;
+}
+
+function report(now: Assessment, scene: Partial<WorkloadScene> = {}): string {
+  const missing = findMissingWorkloads({ before: null, now, guests: null, restores: true, ...scene });
+  if (missing.length === 0) return 'complete';
+  return `${missing.some(({ isPending }) => isPending) ? 'waits' : 'ends'}: ${describeMissing(missing)}`;
+}
+
+describe('the missing workloads', () => {
+  test('of a cold start with a dead fence device are all resources, although none ran before', () => {
+    assert.match(
+      report(onPacemaker({ unfenced: ['n3'] })),
+      /^ends: app and db should be running, but are not\. .*fencing of n3 has failed.*power off n3 by hand.*Repair offers the steps\.$/,
+    );
+    assert.match(report(onPacemaker({})), /^waits: app and db should be running/);
+  });
+
+  test('are unknown while Pacemaker has no DC', () => {
+    assert.match(report(onPacemaker({ dc: null })), /^waits: app and db are not confirmed to be running\./);
+  });
+
+  test('include an HA guest that is starting, has failed, or is left alone by a disarmed HA', () => {
+    assert.equal(report(onProxmox()), 'complete');
+    assert.match(report(withoutHaGuest({ state: 'started' })), /^waits: vm:100 is not confirmed.*HA is starting it/);
+    assert.match(report(withoutHaGuest({ state: 'error' })), /^ends: vm:100 should be running.*Repair offers/);
+    const status = {
+      ...(JSON.parse(manager({ state: 'freeze' })) as object),
+      disarm: { mode: 'freeze', state: 'disarmed' },
+    };
+    assert.match(report(withoutHaGuest({}, { 'ha-manager': JSON.stringify(status) })), /^ends: vm:100 .*Arm HA/);
+    assert.equal(report(withoutHaGuest({ state: 'stopped' }, { 'ha-files': haFiles({}, 'stopped') })), 'complete');
+  });
+
+  test('are awaited by other operations than a repair only if they ran before', () => {
+    const now = withoutHaGuest({ state: 'started' });
+    assert.match(report(now, { before: now, restores: false }), /^ends: vm:100/);
+    assert.match(report(now, { before: onProxmox(), restores: false }), /^waits: vm:100/);
+  });
+
+  test('include a guest without HA that ran before, on the node that has it now', () => {
+    const before = onProxmox(on('db2', { guests: 'ct:101' }));
+    const after = (guests: ConfiguredGuest[] | null): string =>
+      report(onProxmox(), { before, guests, restores: false });
+    assert.match(after(null), /^ends: ct:101 should be running.*run "pct start 101" on db2\.$/);
+    assert.match(after([{ id: 'ct:101', node: 'db3' }]), /run "pct start 101" on db3\.$/);
+    assert.equal(after([{ id: 'ct:101', node: 'removed' }]), 'complete');
+    assert.equal(report(onProxmox(on('db3', { guests: 'ct:101' })), { before }), 'complete');
+  });
+
+  test('of a repair include a guest with onboot, unless a task has stopped it since the boot', () => {
+    const task = (time: string, type: string, status = 'OK'): string =>
+      `UPID:db2:00000A01:00000B02:${time}:${type}:102:root@pam: ${time} ${status}\n`;
+    const after = (lines: string, options = ' onboot:', restores = true): string => {
+      const printed = `btime ${0x60000000}\n${lines}\nguest db2/qemu-server/102.conf${options}`;
+      return report(onProxmox(), { guests: readBootGuests(new Map([['db2', printed]])), restores });
+    };
+    assert.match(after(''), /^ends: vm:102 should be running.*start at boot\. To start it, run "qm start 102" on db2/);
+    assert.match(after('job 77 pve-guests.service start running\n'), /^waits: .*db2 is still starting its guests/);
+    assert.match(after(task('5FFFFFF0', 'qmshutdown')), /^ends: vm:102/);
+    assert.match(after(task('60000010', 'qmstart', 'no such volume')), /Its start failed: no such volume\./);
+    assert.equal(after(task('60000010', 'qmstart') + task('60000020', 'qmshutdown')), 'complete');
+    assert.deepEqual(
+      [after('', ''), after('', ' onboot: template:'), after('', ' onboot:', false)],
+      Array(3).fill('complete'),
+    );
+  });
+});
+
+describe('an operation', () => {
+  /** The cluster is healthy at the start, and then in the state of `now`. */
+  function start(kind: OperationKind, now: Assessment, work = () => Promise.resolve()) {
+    const cluster = { now: onProxmox() };
+    const reader = { recall: () => cluster.now, assess: async () => cluster.now, listGuests: async () => null };
+    const waits = { pacemakerMs: 0, proxmoxMs: 5000, unreadMs: 0, pollMs: 1 };
+    const operations = new Operations(
+      () => undefined,
+      undefined,
+      undefined,
+      (_, restores) => checkWorkloads(reader, restores, waits),
+    );
+    const words = { title: kind, result: 'It is complete.', incompleteResult: 'Its steps are done.' };
+    const id = operations.start({ ...words, kind, cancellable: false, locks: ['c'], clusterId: 'c' }, work);
+    cluster.now = now;
+    const reaches = async (holds: (view: OperationView) => boolean): Promise<OperationView> => {
+      assert.ok(await until(() => operations.views().some(holds), 2000, 1), JSON.stringify(operations.views()));
+      return operations.views()[0] ?? assert.fail();
+    };
+    return { cluster, id, operations, reaches, ends: () => reaches(({ state }) => state !== 'running') };
+  }
+  const failed = (): Assessment => withoutHaGuest({ state: 'error' });
+
+  test('names the workloads that it has left stopped, whatever its kind', async () => {
+    for (const kind of ['repair', 'join', 'remove-node', 'live-change', 'restart-engine', 'keep-running'] as const) {
+      const { isIncomplete, result, state } = await start(kind, failed()).ends();
+      assert.deepEqual([state, isIncomplete], ['done', true], kind);
+      assert.match(result, /^Its steps are done\. vm:100 should be running, but is not\./);
+    }
+  });
+
+  test('waits for a start without blocking other operations, and is complete then', async () => {
+    const { cluster, ends, operations, reaches } = start('repair', withoutHaGuest({ state: 'started' }));
+    await reaches(({ steps }) => steps.some(({ output }) => output.join().includes('vm:100')));
+    assert.deepEqual([operations.whyLocked('c'), operations.changingCluster('c')], [null, null]);
+    cluster.now = onProxmox();
+    const { isIncomplete, result } = await ends();
+    assert.deepEqual([result, isIncomplete], ['It is complete.', undefined]);
+  });
+
+  test('that is canceled while it waits is done and incomplete', async () => {
+    const { ends, id, operations, reaches } = start('join', withoutHaGuest({ state: 'started' }));
+    await reaches(({ isWatching }) => isWatching === true);
+    operations.cancel(id);
+    const { isIncomplete, state } = await ends();
+    assert.deepEqual([state, isIncomplete], ['done', true]);
+  });
+
+  test('that fails names what has stopped meanwhile', async () => {
+    const { error } = await start('live-change', failed(), () => Promise.reject(new Error('It broke'))).ends();
+    assert.match(error ?? '', /^It broke\. vm:100 should be running/);
+  });
+
+  test('with a trial checks them after the trial', async () => {
+    const { ends, id, operations, reaches } = start('apply-conf', failed());
+    assert.equal((await ends()).isIncomplete, undefined);
+    operations.endTrial(id, { state: 'done', result: 'It is kept.' });
+    const { result } = await reaches(({ isIncomplete }) => isIncomplete === true);
+    assert.match(result, /^It is kept\. vm:100 should be running/);
+  });
+});
+
+test('the check of a fix ends when HA has retried a guest and it is in the error state again', () => {
+  const [error, starting] = [withoutHaGuest({ state: 'error' }), withoutHaGuest({ state: 'started' })];
+  const follow = (...readings: Assessment[]): boolean[] => {
+    const watch = new RelapseWatch(error.allFindings);
+    return readings.map((reading) => watch.hasRelapsed(reading));
+  };
+  assert.deepEqual(follow(error, error, error), [false, false, false]);
+  assert.deepEqual(follow(starting, error, error), [false, false, true]);
+});
