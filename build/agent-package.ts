@@ -5,6 +5,7 @@
 import { mkdir, readFile, readdir, rename, rm, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { quote } from '../agent/core/shell-word.ts';
 import type { AgentManifest, Arch } from './agent-bundle.ts';
 import { packDebian, placeFile, runPacker } from './debian-package.ts';
 import { maintainerScripts } from './maintainer-scripts.ts';
@@ -60,7 +61,7 @@ async function placeSystemFiles(root: string, program: string): Promise<void> {
     'sbin/pvesm',
     'bin/pvesh',
   ]) {
-    const text = `#!/bin/sh\nexec /var/lib/ringmaster/current/ringmaster-agent ${basename(command)} "$@"\n`;
+    const text = `#!/bin/sh\nexec /var/lib/ringmaster/current/ringmaster-agent ${quote(basename(command))} "$@"\n`;
     await placeFile(join(root, 'usr', command), text, 0o755);
   }
   const manual = join(program, 'share', 'man');

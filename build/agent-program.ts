@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
+import { quote } from '../agent/core/shell-word.ts';
 import type { Arch } from './agent-runtime.ts';
 import { writeArchive, type Archive, type TarEntry } from './archive.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
@@ -138,8 +139,8 @@ async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
 const wrapper = (ids: Readonly<Record<Arch, string>>): string => `#!/bin/sh
 here=$(dirname "$(readlink -f "$0")")
 case $(uname -m) in
-  x86_64 | amd64) runtime=${ids.x64} ;;
-  aarch64 | arm64) runtime=${ids.arm64} ;;
+  x86_64 | amd64) runtime=${quote(ids.x64)} ;;
+  aarch64 | arm64) runtime=${quote(ids.arm64)} ;;
   *) echo "ringmaster-agent: no runtime for $(uname -m)" >&2; exit 1 ;;
 esac
 # The program keeps its compiled code there.

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
+import { quoteAll } from '../agent/core/shell-word.ts';
 
 /** A command on the PATH, or a file, and the Debian package that contains it. */
 export type Need =
@@ -25,7 +26,7 @@ export async function ensurePackages(
 ): Promise<string[]> {
   const missing = missingPackages(needs);
   if (missing.length === 0) return [];
-  const command = `apt-get install --no-install-recommends ${missing.join(' ')}`;
+  const command = `apt-get install --no-install-recommends ${quoteAll(missing)}`;
   if (process.platform !== 'linux' || !existsSync(APT)) {
     say(
       `Not installed, and needed for ${purpose}: ${wanted(needs).join(', ')} (Debian's packages: ${missing.join(', ')}).`,

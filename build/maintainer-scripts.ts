@@ -3,6 +3,7 @@
  * do (dh_installsystemd(1)): deb-systemd-invoke asks policy-rc.d before it starts one, and deb-systemd-helper leaves disabled what an
  * administrator has disabled.
  */
+import { quote } from '../agent/core/shell-word.ts';
 
 /** Started and stopped by the package. */
 const SERVICES =
@@ -68,14 +69,14 @@ fi
 set -e
 case "$1" in configure | abort-upgrade | abort-deconfigure | abort-remove) ;; *) exit 0 ;; esac
 # The agent's own installation enables and starts the services. Here that is left to Debian's tools.
-PATH=${withoutServices}:$PATH ${program}/ringmaster-agent install > /dev/null
+PATH=${withoutServices}:$PATH ${quote(program)}/ringmaster-agent install > /dev/null
 for unit in ${UNITS}; do
   if deb-systemd-helper --quiet was-enabled $unit; then deb-systemd-helper enable $unit > /dev/null || true
   else deb-systemd-helper update-state $unit > /dev/null || true; fi
 done
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || true
-  case "$2" in '' | '${version}') action=start ;; *) action=restart ;; esac
+  case "$2" in '' | ${quote(version)}) action=start ;; *) action=restart ;; esac
   deb-systemd-invoke $action ${SERVICES} > /dev/null || true
 fi
 `,
@@ -84,7 +85,7 @@ set -e
 # An upgrade changes nothing until the new version is configured.
 [ "$1" = remove ] || exit 0
 [ ! -d /run/systemd/system ] || deb-systemd-invoke stop ${UNITS} > /dev/null || true
-PATH=${withoutServices}:$PATH ${program}/ringmaster-agent uninstall --keep-data
+PATH=${withoutServices}:$PATH ${quote(program)}/ringmaster-agent uninstall --keep-data
 `,
   postrm: `#!/bin/sh
 set -e

@@ -30,7 +30,7 @@ quietly() { said=$("$@" 2>&1) || { printf '%s\\n' "$said" >&2; exit 1; }; }`;
 const qnetdRecipe = (host: string, clusterName: string): QDeviceRecipe => ({
   greet: {
     title: `Install and start corosync-qnetd on ${host}`,
-    command: `ssh root@${host} 'apt-get install corosync-qnetd && corosync-qnetd-certutil -i && systemctl enable --now corosync-qnetd'`,
+    command: `ssh root@${quote(host)} 'apt-get install corosync-qnetd && corosync-qnetd-certutil -i && systemctl enable --now corosync-qnetd'`,
     script: `${BEGIN}
 if ! command -v corosync-qnetd >/dev/null; then
   command -v apt-get >/dev/null || { echo 'This host has no apt-get. Install the package corosync-qnetd by hand.' >&2; exit 3; }
@@ -50,7 +50,7 @@ base64 -w 0 ${DATABASE}/qnetd-cacert.crt`,
   },
   accept: {
     title: 'Get a certificate for the cluster',
-    command: `corosync-qdevice-net-certutil -r -n ${clusterName} && ssh root@${host} corosync-qnetd-certutil -s -c qdevice-net-node.crq -n ${clusterName}`,
+    command: `corosync-qdevice-net-certutil -r -n ${quote(clusterName)} && ssh root@${quote(host)} corosync-qnetd-certutil -s -c qdevice-net-node.crq -n ${quote(clusterName)}`,
     script: `${BEGIN}
 request=$(mktemp)
 trap 'rm -f "$request"' EXIT
@@ -70,7 +70,7 @@ const agentRecipe = (host: string, clusterName: string): QDeviceRecipe => ({
   },
   accept: {
     title: `Register the cluster ${clusterName} with the QDevice, using a dedicated key`,
-    command: `ssh root@${host} /var/lib/ringmaster/current/ringmaster-agent witness accept`,
+    command: `ssh root@${quote(host)} /var/lib/ringmaster/current/ringmaster-agent witness accept`,
     script: `exec ${HOME}/current/ringmaster-agent witness accept`,
   },
 });

@@ -1,5 +1,6 @@
 /** Plans a bridge for all nodes, and makes it on one after the other, so that the others keep their quorum. */
 import type { EngineStatus } from '../../core/engine/engine.ts';
+import { quote } from '../../core/shell-word.ts';
 import type { Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
@@ -116,7 +117,7 @@ export async function createBridge(
     const steps = changing.map(({ card, node }) => ({
       id: node,
       title: `Try ${bridge} on ${card} of ${node}`,
-      command: `pvecm bridge ${bridge} --card ${node}=${card}`,
+      command: `pvecm bridge ${quote(bridge)} --card ${quote(`${node}=${card}`)}`,
     }));
     const procedure = new Procedure(steps, watched);
     try {

@@ -3,6 +3,7 @@ import { BUNDLED, dialectOfEngine, type EngineKind } from '../../core/conf/engin
 import { diagnose, newConf } from '../../core/conf/index.ts';
 import { modelOf, versionOf } from '../../core/conf/read-model.ts';
 import { messageOf } from '../../core/result.ts';
+import { quote } from '../../core/shell-word.ts';
 import { formatRingId } from '../../core/totem/ids.ts';
 import { isExampleConf, ConfChanged, readTreeConf, replaceTreeConf, TREE_CONF } from '../../node/conf-write.ts';
 import { FOLDER } from '../../core/tree/file-calls.ts';
@@ -45,12 +46,12 @@ function stepsOf(node: Node, engine: EngineKind): PlannedStep[] {
     {
       id: 'tree',
       title: 'Write corosync.conf to the cluster file system',
-      command: `editor ${node.paths.mount}/corosync.conf`,
+      command: `editor ${quote(node.paths.mount)}/corosync.conf`,
     },
     {
       id: 'conf',
       title: `Write ${node.paths.conf}`,
-      command: `cp ${node.paths.mount}/corosync.conf ${node.paths.conf}`,
+      command: `cp ${quote(node.paths.mount)}/corosync.conf ${quote(node.paths.conf)}`,
     },
     { id: 'engine', title: 'Start the cluster engine', command: node.services.command('start', 'engine') },
     { id: 'pmxcfs', title: 'Restart pmxcfs in cluster mode', command: node.services.command('restart', 'pmxcfs') },

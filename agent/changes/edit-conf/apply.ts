@@ -6,6 +6,7 @@ import { dialectOfEngine, type EngineKind } from '../../core/conf/engines.ts';
 import { listed } from '../../core/conf/named-node.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { evidenceTimeouts } from '../../core/health/baseline/timeouts.ts';
+import { quote } from '../../core/shell-word.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
 import { needsQDeviceVote, runPreflight } from '../../core/health/baseline/preflight.ts';
 import { changesQDevice } from '../../core/health/baseline/promises.ts';
@@ -293,13 +294,13 @@ function applySteps({ engine, paths: { conf, mount } }: Node, method: ApplyMetho
   }[method];
   return [
     { id: 'begin', title: 'Check that no other change is in progress', command: 'pvecm conf history' },
-    { id: 'check', title: 'Validate the file on all nodes', command: `pvecm conf check ${conf}.new` },
+    { id: 'check', title: 'Validate the file on all nodes', command: `pvecm conf check ${quote(conf)}.new` },
     {
       id: 'install',
       title: 'Back up corosync.conf as corosync.conf.bak and install the new file on all nodes',
       command:
-        `editor ${mount}/corosync.conf.new && cp ${mount}/corosync.conf ${mount}/corosync.conf.bak && ` +
-        `mv ${mount}/corosync.conf.new ${mount}/corosync.conf && cp ${mount}/corosync.conf ${conf}`,
+        `editor ${quote(mount)}/corosync.conf.new && cp ${quote(mount)}/corosync.conf ${quote(mount)}/corosync.conf.bak && ` +
+        `mv ${quote(mount)}/corosync.conf.new ${quote(mount)}/corosync.conf && cp ${quote(mount)}/corosync.conf ${quote(conf)}`,
     },
     { id: 'load', ...load },
   ];

@@ -8,7 +8,7 @@ import { findEngineErrors, restingHost } from '../../core/conf/index.ts';
 import { allowanceOf } from '../../core/engine/allowance.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import { messageOf } from '../../core/result.ts';
-import { quoteAll } from '../../core/shell-word.ts';
+import { quote, quoteAll } from '../../core/shell-word.ts';
 import { ConfChanged, isEncrypted, readTreeConf, waitForRunningVersion } from '../../node/conf-write.ts';
 import { listed } from '../../core/conf/named-node.ts';
 import type { AddNodeRequest, KnownNodes } from '../../core/changes/join/new-node.ts';
@@ -62,7 +62,7 @@ export async function addNodeToCluster(
       {
         id: 'reload',
         title: 'Wait until this node has loaded the new corosync.conf',
-        command: `cat ${mount}/.members`,
+        command: `cat ${quote(mount)}/.members`,
       },
       {
         id: 'ticket',

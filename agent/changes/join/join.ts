@@ -5,6 +5,7 @@ import { modelOf } from '../../core/conf/read-model.ts';
 import { counted } from '../../core/counted.ts';
 import { messageOf } from '../../core/result.ts';
 import { allowanceMs } from '../../core/engine/allowance.ts';
+import { quote } from '../../core/shell-word.ts';
 import { bringBelongings, readBelongings } from './belongings.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 import { refuseForeign, refuseMembers } from '../create/create.ts';
@@ -36,18 +37,22 @@ export function joinSteps(node: Node, engine: EngineKind, { hasHa = false, hasQD
   return [
     { id: 'check', title: 'Validate the join information for this node', command: null },
     ...(engine === 'corosync' ? [installStep(node)] : []),
-    { id: 'belongings', title: "Read this node's guest configurations and files", command: `ls -R ${paths.mount}` },
+    {
+      id: 'belongings',
+      title: "Read this node's guest configurations and files",
+      command: `ls -R ${quote(paths.mount)}`,
+    },
     { id: 'stop', title: 'Stop pmxcfs', command: services.command('stop', 'pmxcfs') },
     {
       id: 'backup',
       title: 'Back up the current /etc/pve database',
-      command: `mv ${paths.tree}/config.db ${paths.tree}/config.db.before-join`,
+      command: `mv ${quote(paths.tree)}/config.db ${quote(paths.tree)}/config.db.before-join`,
     },
-    { id: 'conf', title: `Write ${paths.conf}`, command: `scp MEMBER:${paths.conf} ${paths.conf}` },
+    { id: 'conf', title: `Write ${paths.conf}`, command: `scp MEMBER:${quote(paths.conf)} ${quote(paths.conf)}` },
     { id: 'engine', title: 'Start the cluster engine', command: services.command('start', 'engine') },
     { id: 'pmxcfs', title: 'Start pmxcfs in cluster mode', command: services.command('start', 'pmxcfs') },
     { id: 'member', title: 'Wait until this node is a member of the quorate cluster', command: 'pvecm status' },
-    { id: 'sync', title: 'Wait until /etc/pve is synchronized', command: `ls ${paths.mount}` },
+    { id: 'sync', title: 'Wait until /etc/pve is synchronized', command: `ls ${quote(paths.mount)}` },
     ...trustSteps(node),
     { id: 'arrival', title: 'Import the guests and files of this node into the cluster', command: null },
     ...(hasQDevice ? [{ id: 'witness', title: 'Wait for the QDevice vote', command: 'pvecm qdevice status' }] : []),

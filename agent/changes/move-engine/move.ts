@@ -6,6 +6,7 @@ import { ENGINE_NAMES, BUNDLED, type EngineKind } from '../../core/conf/engines.
 import { raiseConfigVersion } from '../../core/conf/index.ts';
 import { versionOf } from '../../core/conf/read-model.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
+import { quote } from '../../core/shell-word.ts';
 import { agentVersion } from '../../os/program.ts';
 import { err, ok, type Result } from '../../core/result.ts';
 import { answerLines } from '../../core/changes/dependents/answer-words.ts';
@@ -129,7 +130,7 @@ export async function moveEngine(
       {
         id: 'install',
         title: 'Write the converted corosync.conf to /etc/pve',
-        command: `editor ${mount}/corosync.conf`,
+        command: `editor ${quote(mount)}/corosync.conf`,
       },
       {
         id: 'load',

@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { BUNDLED, type EngineKind } from '../../core/conf/engines.ts';
 import { modelOf } from '../../core/conf/read-model.ts';
 import type { EngineStatus } from '../../core/engine/engine.ts';
+import { quote } from '../../core/shell-word.ts';
 import { changeableConf, confStages, planText } from '../edit-conf/apply.ts';
 import type { ApplyPlan } from '../../core/changes/edit-conf/plan.ts';
 import { whyNoReload } from '../../core/changes/edit-conf/waiting-edits.ts';
@@ -63,7 +64,7 @@ const stepsFor = (node: Pick<Node, 'engine' | 'paths'>, host: string): readonly 
   {
     id: 'install',
     title: 'Add the QDevice to corosync.conf',
-    command: `editor ${node.paths.mount}/corosync.conf`,
+    command: `editor ${quote(node.paths.mount)}/corosync.conf`,
   },
   {
     id: 'load',
@@ -168,7 +169,7 @@ export async function removeWitness(self: Node, author: string, watcher: Watcher
     {
       id: 'install',
       title: 'Remove the QDevice from corosync.conf',
-      command: `editor ${self.paths.mount}/corosync.conf`,
+      command: `editor ${quote(self.paths.mount)}/corosync.conf`,
     },
     {
       id: 'load',

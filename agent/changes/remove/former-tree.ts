@@ -1,4 +1,5 @@
 /** `pvecm restore-tree`: gives a host that has left its cluster the tree from before it joined. */
+import { quote } from '../../core/shell-word.ts';
 import type { Node } from '../../node/node.ts';
 import { Procedure, type Watcher } from '../../core/procedure.ts';
 import { waitFor } from '../../node/wait-for.ts';
@@ -22,7 +23,7 @@ export async function restoreFormerTree(self: Node, wanted: string | null, watch
       {
         id: 'restore',
         title: `Replace the current /etc/pve with ${copy}`,
-        command: `pmxcfs restore ${paths.tree}/${copy}`,
+        command: `pmxcfs restore ${quote(paths.tree)}/${quote(copy)}`,
       },
       { id: 'start', title: 'Start pmxcfs', command: services.command('start', 'pmxcfs') },
     ],

@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { quote } from '../../core/shell-word.ts';
 import { replaceFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { programFolder } from '../../os/program.ts';
@@ -21,7 +22,7 @@ interface InstalledFile {
 function filesOf({ home }: NodeLayout): InstalledFile[] {
   const commands = COMMANDS.map((name) => ({
     path: `bin/${name}`,
-    text: `#!/bin/sh\n# ${MARK}\nexec '${home}/current/ringmaster-agent' ${name} "$@"\n`,
+    text: `#!/bin/sh\n# ${MARK}\nexec ${quote(home)}/current/ringmaster-agent ${name} "$@"\n`,
     mode: 0o755,
   }));
   // build/agent-bundle.ts puts manual pages and completions there. A checkout has none.

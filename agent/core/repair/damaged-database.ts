@@ -1,5 +1,6 @@
 /** Replaces a damaged config.db of our agent, on which pmxcfs does not start. */
 import { valueOf } from '../health/observation/observation.ts';
+import { quote } from '../shell-word.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { isRunning, nameOf } from './host.ts';
 import type { RepairCause } from './plan-types.ts';
@@ -27,7 +28,7 @@ export function withDamagedDatabases(plan: Draft, evidence: ClusterEvidence): Dr
     kind === 'service-stopped' && nodes.every((name) => names.includes(name));
   const causes = [...found, ...plan.causes.filter((other) => !isSymptom(other))];
   if (plan.steps.length === 0) return { ...plan, causes };
-  const agent = evidence.agentProgram;
+  const agent = quote(evidence.agentProgram);
   const command = `${agent} service stop pmxcfs && ${agent} pmxcfs restore --from-cluster > /dev/null`;
   const title = 'Set the damaged database aside, so that the node resynchronizes from the others';
   const resets = damaged.map((host) => stepOn(host, { kind: 'reset-database' }, title, command));

@@ -58,7 +58,7 @@ export function withEmptiedTree(plan: Draft, evidence: ClusterEvidence): Draft {
     { name, node },
     { kind: 'restore-files' },
     'Restore the files of /etc/pve from the newest backup',
-    `${evidence.agentProgram} ${RESTORE_MISSING} ${quote(file)}`,
+    `${quote(evidence.agentProgram)} ${RESTORE_MISSING} ${quote(file)}`,
   );
   const absent = plan.nodes.filter(({ state }) => state === 'unreachable').map((row) => row.name);
   return finish(

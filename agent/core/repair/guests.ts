@@ -1,5 +1,6 @@
 /** The guests of Proxmox VE, as a repair needs them. */
 import { formatGuestStop } from '../health/readers/proxmox-guests.ts';
+import { quote } from '../shell-word.ts';
 import type { RepairHost } from './evidence.ts';
 import { guestsOf } from './host.ts';
 
@@ -32,6 +33,6 @@ export function listOwnGuests(host: RepairHost, member: RepairHost | undefined):
 export const formatGuestStops = (ids: readonly string[]): string =>
   [
     'left=',
-    ...ids.map((id) => `${formatGuestStop(id)} || left="$left ${id}"`),
+    ...ids.map((id) => `${formatGuestStop(id)} || left="$left "${quote(id)}`),
     '[ -z "$left" ] || { echo "Still running after SIGKILL:$left. Check its storage, or power off this node."; exit 1; }',
   ].join('\n');

@@ -3,6 +3,7 @@ import { configVersionOf, diagnose } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { warnOfOfflineNodes } from '../health/cluster/missed-change.ts';
 import { packageOf } from '../health/observation/host-state.ts';
+import { quote } from '../shell-word.ts';
 import { haveSameSettings } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import { nameOf, isCorosyncSilent, listUnread, diskConfOf, engineOf } from './host.ts';
@@ -21,7 +22,7 @@ export function findHungServices({ hosts }: ClusterEvidence): RepairCause[] {
       title: `${unit} is suspended on ${where}`,
       details: ['"ps" shows its process in the state T, as after the signal STOP or in a debugger.'],
       advice: 'Let it continue, and read the nodes again.',
-      commands: [{ where, command: `systemctl kill --signal=CONT ${unit}` }],
+      commands: [{ where, command: `systemctl kill --signal=CONT ${quote(unit)}` }],
     }));
     if (!isCorosyncSilent(host) || pausedUnits.includes('corosync')) return paused;
     const advice =

@@ -1,5 +1,6 @@
 /** The plan and the state of a run as text. Pure. */
 import { listed } from '../conf/named-node.ts';
+import { quote } from '../shell-word.ts';
 import { ledgerOf } from './ledger.ts';
 import type { Placement } from './placement.ts';
 import type { PlannedNode, RollingPlan } from './plan.ts';
@@ -86,11 +87,11 @@ export function restWords({ kind, notes, outcome, pause }: Run): string {
 
 function choiceLines({ abort, pause, turn }: Run): string[] {
   if (pause === null) return [];
-  const ids = pause.ids.join(',');
+  const ids = quote(pause.ids.join(','));
   const choices: Readonly<Record<Choice, readonly [string, string]>> = {
     resume: ['resume', pause.kind === 'planned' ? 'continue' : 'try again'],
     'copy-disks': [`resume --copy-disks ${ids}`, 'migrate with the disks'],
-    migrate: [`resume --migrate ${idsOf(pause, 'migrate').join(',')}`, 'migrate anyway'],
+    migrate: [`resume --migrate ${quote(idsOf(pause, 'migrate').join(','))}`, 'migrate anyway'],
     'shut-down': [
       `resume --shut-down ${ids}`,
       `keep ${ids} shut down until ${turn?.node} is back online, then start the guest again`,

@@ -131,7 +131,7 @@ tell_last() {
 
 function folderOf(id: string): string {
   if (!/^[A-Za-z0-9][\w.-]{0,63}$/.test(id)) throw new Error(`"${id}" is not a valid update ID.`);
-  return `dir=${FOLDER}/${id}`;
+  return `dir=${FOLDER}/${quote(id)}`;
 }
 
 /**
@@ -150,7 +150,7 @@ put() { printf '%s\\n' "$2" > "$dir/$1.$$" && mv "$dir/$1.$$" "$dir/$1"; }
 umask 077
 mkdir -p "$dir" && put agreed ${quote(['-', ...mayRemove.map((name) => name.replace(/:.*/, ''))].join(' '))} && put check ${quote(CHECK)} && put run ${quote(RUN)} || exit
 ls -t ${FOLDER} | tail -n +${KEPT_UPDATES + 1} | while read -r old; do rm -rf ${FOLDER}/"$old"; done
-said=$(systemd-run --quiet --collect --unit=ringmaster-update-${id}.service --description='Update of this node (Ringmaster)' \\
+said=$(systemd-run --quiet --collect --unit=ringmaster-update-${quote(id)}.service --description='Update of this node (Ringmaster)' \\
   -p KillMode=process -p TimeoutStopSec=900 -p IgnoreSIGPIPE=no /bin/sh "$dir/run" "$dir" 2>&1) ||
   [ "$(state)" != not-begun ] || { echo "$said"; exit 1; }
 tell 0`;

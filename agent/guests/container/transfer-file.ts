@@ -1,4 +1,5 @@
 /** Copies a file between this node and one of its running containers (pct push, pct pull). */
+import { quote } from '../../core/shell-word.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import { type NamedGuest, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
@@ -19,7 +20,7 @@ export function transferFile(
   const { by, inside, outside } = request;
   const [from, to, word] = way === 'push' ? [outside, inside, 'to'] : [inside, outside, 'from'];
   const title = `Copy ${from} ${word} ${nameOf(named)}`;
-  const command = `pct ${way} ${named.vmid} ${from} ${to}`;
+  const command = `pct ${way} ${named.vmid} ${quote(from)} ${quote(to)}`;
   return stepThroughGate(ports, named, { operation: way, title, command, by }, watcher, async (guest) => {
     // The copy is a process in the container like any other, so no operation waits for it.
     await guest.endTurn();

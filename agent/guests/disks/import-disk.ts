@@ -4,6 +4,7 @@ import { readGuest } from '../../core/guests/conf/guest-conf.ts';
 import { namedVolumes } from '../../core/guests/conf/named-volumes.ts';
 import type { ImageFormat } from '../../core/guests/conf/vm-disks.ts';
 import { withChange, withUnused } from '../../core/guests/conf/unused-disks.ts';
+import { quote } from '../../core/shell-word.ts';
 import { editGuest } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import { storagesOf, type NamedGuest, nameOf } from '../guest-files.ts';
@@ -37,7 +38,7 @@ export function importDisk(
   const { node, tree } = ports;
   const { kind, vmid } = named;
   const title = `Import ${basename(source)} into ${nameOf(named)}`;
-  const command = `qm disk import ${vmid} ${source} ${storage}`;
+  const command = `qm disk import ${vmid} ${quote(source)} ${quote(storage)}`;
   const refuseTaken = (text: string): void => {
     if (slot !== undefined && readGuest(text).options.has(slot)) throw new Error(`${slot} is already in use`);
   };

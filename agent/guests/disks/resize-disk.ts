@@ -4,6 +4,7 @@ import { firstPart } from '../../core/guests/conf/named-volumes.ts';
 import { formatOf } from '../../core/guests/conf/vm-disks.ts';
 import { readProperties, writeProperties } from '../../core/guests/conf/properties.ts';
 import { readSize, writeSize } from '../../core/guests/conf/sizes.ts';
+import { quote } from '../../core/shell-word.ts';
 import { releaseContainerFiles } from '../container/container-files.ts';
 import { editGuest } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
@@ -39,7 +40,7 @@ export function resizeDisk(
 ): Promise<string> {
   const { by, size, skipLock, slot } = request;
   const title = `Enlarge ${slot} of ${nameOf(named)} (${size})`;
-  const command = `${toolOf(named)} resize ${named.vmid} ${slot} ${size}`;
+  const command = `${toolOf(named)} resize ${named.vmid} ${quote(slot)} ${quote(size)}`;
   return stepThroughGate(ports, named, { operation: 'resize', title, command, by, skipLock }, watcher, (guest) =>
     resize(ports, guest, request),
   );

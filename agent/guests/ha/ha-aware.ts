@@ -3,6 +3,7 @@
  * instead, so that the two never work against each other.
  */
 import type { HaResource } from '../../core/pacemaker/ha-state.ts';
+import { quote } from '../../core/shell-word.ts';
 import { holdsIn, isOfMove } from '../../pacemaker/holds.ts';
 import { clearMove, lookAtPacemaker, moveResource, refreshResource, setMeta } from '../../pacemaker/pacemaker.ts';
 import { escaped } from '../../core/pacemaker/xml.ts';
@@ -150,7 +151,7 @@ async function migrateThroughPacemaker(
   watcher: Watcher,
 ): Promise<void> {
   const title = `Migrate ${nameOf(guest)} to ${target}`;
-  const command = `crm_resource --move --resource ${id} --node ${target}`;
+  const command = `crm_resource --move --resource ${quote(id)} --node ${quote(target)}`;
   const procedure = new Procedure([{ id: 'move', title, command }], watcher);
   // Pacemaker's resource agent needs the turn.
   await guest.endTurn();

@@ -3,6 +3,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { modelOf } from '../../core/conf/read-model.ts';
+import { quote } from '../../core/shell-word.ts';
 import { bootId } from '../../os/boot-id.ts';
 import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
@@ -81,7 +82,7 @@ const POLL_MS = 100;
 
 const stepsOf = (guest: GuestFile, { online, target }: MigrationRequest): readonly PlannedStep[] => {
   const name = nameOf(guest);
-  const command = `${guest.kind === 'vm' ? 'qm' : 'pct'} migrate ${guest.vmid} ${target}${online ? ' --online' : ''}`;
+  const command = `${guest.kind === 'vm' ? 'qm' : 'pct'} migrate ${guest.vmid} ${quote(target)}${online ? ' --online' : ''}`;
   return [
     { id: 'check', title: `Check whether ${name} can be migrated to ${target}`, command: null },
     { id: 'prepare', title: `Prepare ${target} for ${name}`, command: null },

@@ -1,6 +1,7 @@
 /** Deletes a snapshot of a virtual machine of this node. The machine keeps its present data. */
 import { changeSnapshot, findSnapshot, withoutSnapshot } from '../../core/guests/conf/snapshots.ts';
 import { locateVolume } from '../../core/guests/conf/storage-conf.ts';
+import { quote } from '../../core/shell-word.ts';
 import { deleteVolumes } from '../deletion/delete.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { whileLocked } from '../gate/edit-guest.ts';
@@ -32,7 +33,7 @@ export function deleteSnapshot(
 ): Promise<void> {
   const { vmid } = named;
   const title = `Delete the snapshot ${name} of ${nameOf(named)}`;
-  const command = `qm delsnapshot ${vmid} ${name}`;
+  const command = `qm delsnapshot ${vmid} ${quote(name)}`;
   return stepThroughGate(
     ports,
     named,

@@ -4,6 +4,7 @@ import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { isOn } from '../../core/guests/conf/properties.ts';
 import { findSnapshot, rolledBack, type Snapshot } from '../../core/guests/conf/snapshots.ts';
 import { newUuid } from '../../core/guests/conf/typed-options.ts';
+import { quote } from '../../core/shell-word.ts';
 import { deletionView } from '../deletion/delete.ts';
 import { whyNotAlone, whyUnreadable } from '../deletion/may-delete.ts';
 import { readAgain, whileLocked } from '../gate/edit-guest.ts';
@@ -39,7 +40,7 @@ export function rollBackGuest(
   watcher: Watcher,
 ): Promise<readonly string[]> {
   const title = `Roll ${nameOf(named)} back to ${name}`;
-  const command = `qm rollback ${named.vmid} ${name}`;
+  const command = `qm rollback ${named.vmid} ${quote(name)}`;
   return stepThroughGate(ports, named, { operation: 'rollback', title, command, by }, watcher, async (guest) => {
     await ensureGuestService(self);
     const snapshot = await wholeSnapshot(ports, guest, name);

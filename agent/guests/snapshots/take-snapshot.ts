@@ -4,6 +4,7 @@ import type { GuestFile } from '../../core/guests/conf/guest-file.ts';
 import { snapshotDisks, whyNotName, withPrepared, withTaken } from '../../core/guests/conf/snapshots.ts';
 import { folderOf, locateVolume, type Storage } from '../../core/guests/conf/storage-conf.ts';
 import { vmSettings, type VmSettings } from '../../core/guests/conf/vm-settings.ts';
+import { quote } from '../../core/shell-word.ts';
 import { openStorage, type MadeDisk } from '../disks/make-disk.ts';
 import { whileLocked } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
@@ -40,7 +41,7 @@ export function takeSnapshot(
 ): Promise<readonly string[]> {
   const { by, name } = request;
   const title = `Take the snapshot ${name} of ${nameOf(named)}`;
-  const command = `qm snapshot ${named.vmid} ${name}`;
+  const command = `qm snapshot ${named.vmid} ${quote(name)}`;
   return stepThroughGate(ports, named, { operation: 'snapshot', title, command, by }, watcher, async (guest, say) => {
     await ensureGuestService(self);
     return take(ports, guest, request, say);

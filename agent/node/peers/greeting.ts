@@ -1,5 +1,6 @@
 /** The greeting, with which an agent tells another node what it can do. */
 import * as z from 'zod/mini';
+import { quote } from '../../core/shell-word.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 
 /**
@@ -27,7 +28,7 @@ const greeting = z.object({ abilities: z.array(z.string()) });
 /** What `ringmaster-agent greet` prints. */
 export const ownGreeting = (version: string): string => JSON.stringify({ version, abilities: ABILITIES });
 
-const said = (...abilities: readonly Ability[]): string => `echo '${JSON.stringify({ abilities })}'`;
+const said = (...abilities: readonly Ability[]): string => `echo ${quote(JSON.stringify({ abilities }))}`;
 
 /**
  * A script that prints the greeting of a node's agent. The first three releases have none, and exit with 2 for what they do not know.

@@ -8,6 +8,7 @@ import { NO_FILE, type Question } from '../../../agent/core/health/readers/secti
 import { questionsFor, QUESTION_S } from '../../../agent/core/inspect/checkup/questions.ts';
 import { CLOCK_QUESTIONS, pickQuestions, QUESTIONS } from '../../../agent/core/inspect/observation/questions.ts';
 import { CAPTURE_HEADER } from '../../../agent/core/intake/capture-format.ts';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import packageFile from '../../../package.json' with { type: 'json' };
 import { listNetworkQuestions } from '../../../agent/core/inspect/checkup/network-questions.ts';
@@ -69,7 +70,7 @@ function listRepairQuestions(): Question[] {
 function formatGroup(group: CaptureGroup, title: string, questions: readonly Question[], defaultS: number): string {
   const lines = questions.map(({ command, name, seconds = defaultS }) => {
     const text = withVariables(command);
-    const call = `ask ${group}/${name} ${seconds}`;
+    const call = `ask ${group}/${quote(name)} ${seconds}`;
     return /['\n]/.test(text) ? `${call} <<'END'\n${text}\nEND\n` : `${call} '${text}'`;
   });
   return `\n#### ${title}\n\n${lines.join('\n')}\n`;

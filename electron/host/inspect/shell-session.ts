@@ -23,7 +23,7 @@ const MAX_OUTPUT = 16 * 1024 * 1024;
 export const HOST_SILENT = 'The host did not respond.';
 
 const askInline = ({ command, name }: Question, mark: string): string =>
-  `echo '${mark} begin ${name}'; {\n${command}\n} </dev/null 2>&1; printf '\\n%s end %s %s\\n' '${mark}' ${name} "$?"\n`;
+  `echo ${quote(`${mark} begin ${name}`)}; {\n${command}\n} </dev/null 2>&1; printf '\\n%s end %s %s\\n' '${mark}' ${quote(name)} "$?"\n`;
 
 /** One output stream of the shell. It carries one request at a time. */
 class Lane {

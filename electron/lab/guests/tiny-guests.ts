@@ -1,5 +1,6 @@
 /** Scripts that make tiny guests on nodes of the lab, with the same files that `qm` and `pct` write. */
 import { dirname } from 'node:path';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { SHARED_STORAGE } from '../ha/equipment.ts';
 
 // Makes the disk of a virtual machine that is one boot sector long and needs no kernel, so that it starts in a second
@@ -102,9 +103,9 @@ export function vmScript(node: string, vmid: number, options: readonly string[],
   const disk = tinyDisk();
   const file = diskOf(vmid, storage);
   return `set -eu
-mkdir -p "$(dirname ${file})"
-echo ${disk.subarray(0, USED).toString('base64')} | base64 -d > ${file}
-truncate -s ${disk.length} ${file}
+mkdir -p "$(dirname ${quote(file)})"
+echo ${disk.subarray(0, USED).toString('base64')} | base64 -d > ${quote(file)}
+truncate -s ${Buffer.byteLength(disk)} ${quote(file)}
 ${confScript(`nodes/${node}/qemu-server/${vmid}.conf`, [
   `name: tiny${vmid}`,
   'memory: 16',
@@ -141,8 +142,8 @@ ${confScript(`nodes/${node}/lxc/${vmid}.conf`, [
 }
 
 /** Writes a file of the tree. */
-export const confScript = (path: string, lines: readonly string[]): string => `mkdir -p /etc/pve/${dirname(path)}
-cat > /etc/pve/${path} << 'END'
+export const confScript = (path: string, lines: readonly string[]): string => `mkdir -p /etc/pve/${quote(dirname(path))}
+cat > /etc/pve/${quote(path)} << 'END'
 ${lines.join('\n')}
 END
 `;

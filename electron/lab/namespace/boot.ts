@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { quoteAll } from '../../../agent/core/shell-word.ts';
 import { SYSTEM_PATH } from '../../../agent/os/run-program.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { EQUIPMENT_IN_NODE } from '../ha/fence-agent.ts';
@@ -183,7 +184,7 @@ mount -t tmpfs -o mode=1777,nosuid,nodev tmpfs /tmp
 # A device file here would be one of the machine.
 mkdir /run/dev
 mount -t tmpfs -o mode=755,nosuid tmpfs /run/dev
-(cd /dev && cp -a --parents $(ls -d ${DEVICES.join(' ')} 2>/dev/null) /run/dev)
+(cd /dev && cp -a --parents $(ls -d ${quoteAll(DEVICES)} 2>/dev/null) /run/dev)
 mkdir /run/dev/pts /run/dev/shm
 ln -s pts/ptmx /run/dev/ptmx
 ln -s /proc/self/fd /run/dev/fd

@@ -5,6 +5,7 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import ssh2 from 'ssh2';
 import type { Connection, ParsedKey, PublicKeyAuthContext, ServerChannel, Session, WindowChangeInfo } from 'ssh2';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 
 interface NodeServerOptions {
@@ -87,7 +88,7 @@ function serveTerminal(
   options: NodeServerOptions,
 ): (size: WindowChangeInfo) => void {
   const prompt = `${options.env['RINGMASTER_HOSTNAME'] ?? 'node'}:\\w\\$ `;
-  const shell = `tty >&3; exec 3>&-; stty rows ${rows} cols ${cols}; exec env PS1='${prompt}' bash --norc`;
+  const shell = `tty >&3; exec 3>&-; stty rows ${quote(`${rows}`)} cols ${quote(`${cols}`)}; exec env PS1=${quote(prompt)} bash --norc`;
   const child = spawn(SCRIPT, ['-qfec', shell, '/dev/null'], {
     env: { ...options.env, TERM: 'xterm-256color' },
     cwd: options.cwd,

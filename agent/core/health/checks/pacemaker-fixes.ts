@@ -47,12 +47,17 @@ export const retryResource = (cluster: PacemakerCluster, id: string): Remedy => 
 });
 
 export const setProperty = (cluster: PacemakerCluster, title: string, name: string, value: boolean): FixStep =>
-  clusterStep(cluster, title, `pcs property set ${name}=${value}`, `crm_attribute --name ${name} --update ${value}`);
+  clusterStep(
+    cluster,
+    title,
+    `pcs property set ${quote(name)}=${value}`,
+    `crm_attribute --name ${quote(name)} --update ${value}`,
+  );
 
 /** Without --force, crm_resource looks for the attribute in the clone or its member instead. */
 export function removeMeta(cluster: PacemakerCluster, owner: string, name: string, isBundle = false): FixStep {
-  const plain = `crm_resource --resource ${quote(owner)} --meta --delete-parameter ${name} --force`;
-  const pcs = isBundle ? plain : `pcs resource meta ${quote(owner)} ${name}=`;
+  const plain = `crm_resource --resource ${quote(owner)} --meta --delete-parameter ${quote(name)} --force`;
+  const pcs = isBundle ? plain : `pcs resource meta ${quote(owner)} ${quote(name)}=`;
   return clusterStep(cluster, `Remove the meta attribute ${name} from ${owner}`, pcs, plain);
 }
 

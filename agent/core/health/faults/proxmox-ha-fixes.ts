@@ -142,11 +142,15 @@ export function allowRecovery(facts: Facts, { crms }: HaScene, sid: string, obst
 
 /** In the error state, HA accepts no request but "disabled" (ha-manager(1), "Error Recovery"). */
 function listRetrySteps(node: string, { sid, wanted }: PlacedService): FixStep[] {
-  const wait = `until ha-manager status | grep -q "^service ${sid} (.*, disabled)"; do sleep 2; done`;
+  const wait = `until ha-manager status | grep -q ${quote(`^service ${sid} (.*, disabled)`)}; do sleep 2; done`;
   return [
     { node, title: `Clear the error of ${sid}`, command: `ha-manager set ${quote(sid)} --state disabled` },
     { node, title: `Wait until HA has disabled ${sid}`, command: `timeout 120 sh -c ${quote(wait)}` },
-    { node, title: `Request the state "${wanted}" again`, command: `ha-manager set ${quote(sid)} --state ${wanted}` },
+    {
+      node,
+      title: `Request the state "${wanted}" again`,
+      command: `ha-manager set ${quote(sid)} --state ${quote(wanted)}`,
+    },
   ];
 }
 

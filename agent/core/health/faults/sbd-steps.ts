@@ -1,7 +1,7 @@
 /** The commands that change the settings of sbd and its timers, and that restart it in a safe order. */
 import { describeSteps, SBD_DROP_IN, type TimerEdit, type TimerStep } from '../../conf/watchdogs/timer-advice.ts';
 import { LOAD_SOFTDOG, SOFTDOG_DROP_IN } from '../../conf/watchdogs/softdog.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { quote, quoteAll } from '../../shell-word.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import { runsCorosync, runsPacemaker } from '../observation/host-state.ts';
@@ -12,7 +12,7 @@ import { adviseOnTimers, listAdopted, listSbdNodes } from './sbd-timers.ts';
 export const setProperty = (node: string, name: string, value: string | number | null): FixStep => ({
   node,
   title: value === null ? `Delete ${name}` : `Set ${name} to ${value}`,
-  command: `crm_attribute --name ${name} ${value === null ? '--delete' : `--update ${value}`}`,
+  command: `crm_attribute --name ${quote(name)} ${value === null ? '--delete' : `--update ${value}`}`,
 });
 
 /** Undefined deletes a variable. The variables that already have their value are left alone. */

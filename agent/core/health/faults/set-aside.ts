@@ -1,5 +1,6 @@
 /** Changes to /etc/pve that a merge has discarded are a finding until an administrator dismisses it. Only our agent keeps them. */
 import { listed } from '../../conf/named-node.ts';
+import { quote } from '../../shell-word.ts';
 import type { AgentFacts } from '../observation/observation.ts';
 import { describeMissingCopy, describePaths, type SetAsideSummary } from '../set-aside.ts';
 import { agentOf } from '../cluster/nodes.ts';
@@ -20,7 +21,7 @@ export function describeSetAside(summary: SetAsideSummary): Occurrence {
       node,
       text: isGone ? `${file} has been deleted.` : `The previous database is saved as ${file}.`,
     })),
-    remedy: { text: advice, action: { kind: 'review-set-aside', id }, command: `pvecm set-aside list ${id}` },
+    remedy: { text: advice, action: { kind: 'review-set-aside', id }, command: `pvecm set-aside list ${quote(id)}` },
   };
 }
 

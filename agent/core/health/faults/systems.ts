@@ -1,7 +1,7 @@
 /** Faults of the operating systems of the nodes: time, versions, names of interfaces, and the programs that corosync.conf needs. */
 import { plainAddress } from '../../conf/address.ts';
 import type { Facts, HostFacts } from '../cluster/facts.ts';
-import { quote } from '../../shell-word.ts';
+import { quote, quoteAll } from '../../shell-word.ts';
 import { groupsBy } from '../cluster/hosts.ts';
 import type { Remedy } from '../finding.ts';
 import { hasGhostMemberBug } from '../cluster/missed-change.ts';
@@ -53,7 +53,7 @@ function updatePackages(hosts: Hosts, packagesOf: (host: HostFacts) => readonly 
     const names = packagesOf(host).join(' ');
     const updater = UPDATERS.find(([system]) => system.test(valueOf(host.observation.system)?.os ?? ''))?.[1];
     if (names === '' || updater === undefined) return [];
-    return { node: host.name, title: `Update ${names}`, command: `${updater} ${names}` };
+    return { node: host.name, title: `Update ${names}`, command: `${updater} ${quoteAll(packagesOf(host))}` };
   });
   const advice = `${text} Drain and update one node at a time, and restart its cluster services afterwards.`;
   return steps.length === 0 ? { text: advice } : { text: advice, steps, isManual: true };

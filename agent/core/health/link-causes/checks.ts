@@ -87,7 +87,7 @@ const checkAddress: Check = (own) => {
     ...found,
     advice:
       'Assign the address again. The command lasts until the next reboot, so check the log of the network service if the address was lost at boot.',
-    commands: [`ip address add ${address}/${prefix} dev ${quote(device)}`],
+    commands: [`ip address add ${quote(address)}/${prefix} dev ${quote(device)}`],
   };
 };
 
@@ -141,7 +141,7 @@ const checkRoute: Check = (own, peer) => {
     title: device === null ? `There is no route to ${destination}` : `The route to ${replaced} is wrong`,
     evidence,
     advice: `Route the cluster network directly through ${own.device}. ${MAKE_PERMANENT}`,
-    commands: [`${ipOf(own)} route replace ${replaced} dev ${quote(own.device)} src ${own.address}`],
+    commands: [`${ipOf(own)} route replace ${quote(replaced)} dev ${quote(own.device)} src ${quote(own.address)}`],
   };
 };
 
@@ -166,7 +166,7 @@ const checkNeighbor: Check = (own, peer) => {
     title: `The static neighbor entry for ${peer.address} is wrong`,
     evidence: `"ip neighbor" has ${entry.mac}, but ${peer.name} has ${nicOf(peer)?.mac}.`,
     advice: `Delete the entry. ${MAKE_PERMANENT}`,
-    commands: [`ip neighbor delete ${peer.address} dev ${quote(own.device)}`],
+    commands: [`ip neighbor delete ${quote(peer.address)} dev ${quote(own.device)}`],
   };
 };
 
@@ -227,7 +227,7 @@ function findFirewallFault(own: LinkEnd, peer: LinkEnd, hook: Packet['hook'], is
   });
   // Proxmox VE rewrites its chains every few seconds from /etc/pve, which a node cannot change without quorum.
   const describeProxmox = (service: string, reason: string): LinkFault => {
-    const peers = isInput ? `--type in --source ${subnet}` : `--type out --dest ${subnet}`;
+    const peers = isInput ? `--type in --source ${quote(subnet)}` : `--type out --dest ${quote(subnet)}`;
     const add = `pvesh create /nodes/${quote(own.name)}/firewall/rules ${peers} --proto udp --dport ${port} --action ACCEPT --enable 1`;
     if (own.node.engine?.quorum.quorate === true) return describe(service, reason, add, '');
     const advice = 'The firewall of the node and its guests is off until the node has quorum and can store the rule.';

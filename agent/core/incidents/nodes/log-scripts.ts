@@ -2,7 +2,7 @@
  * The POSIX scripts that print a node's logs. They need nothing installed, run with the lowest priority, end by themselves, and
  * touch nothing in /etc/pve, which may hang. Their output is gzip.
  */
-import { quote } from '../../shell-word.ts';
+import { quote, quoteAll } from '../../shell-word.ts';
 import { KNOWN_PROGRAMS } from '../signs/read-sign.ts';
 
 export const READ_SECONDS = 90;
@@ -53,7 +53,7 @@ export function journalScript(sinceMs: number, cursor: string | null, isOfAll: b
   // shellcheck allow SC2181: Both forms stand at the same place, after the command.
   const isWhole = cursor === null ? '[ $? != 124 ]' : '[ $? = 0 ]';
   const body = `if has_journal; then
-  { $limit journalctl --no-pager --utc --show-cursor -o short-iso-precise ${from} ${isOfAll ? '' : matches.join(' ')}; ${isWhole} && echo '${END_MARK}'; }${again} | grep -avE ${quote(NOISE)}
+  { $limit journalctl --no-pager --utc --show-cursor -o short-iso-precise ${from} ${isOfAll ? '' : quoteAll(matches)}; ${isWhole} && echo '${END_MARK}'; }${again} | grep -avE ${quote(NOISE)}
 else echo '${END_MARK}'; fi`;
   return isOfAll ? gently(body, OF_ALL.seconds, OF_ALL.lines) : gently(body);
 }

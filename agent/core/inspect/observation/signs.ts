@@ -19,6 +19,7 @@ import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
 import type { Answer, Question } from '../../health/readers/sections.ts';
 import { SBD_FILES } from '../../pacemaker/fencing/sbd.ts';
 import { CONFIGURATION_FILE } from '../../pacemaker/read-cib.ts';
+import { quoteAll } from '../../shell-word.ts';
 import { AGENT_GUEST_SIGNS } from './agent-guests.ts';
 import { CLOCK_QUESTIONS, QUESTIONS, TREE_CONF, UNITS, type Change, type ObservationQuestion } from './questions.ts';
 import type { TimedAnswers } from './read-observation.ts';
@@ -103,7 +104,7 @@ const listOldCounters = (last: Observation): string[] =>
 function ringSigns(last: Observation): Question {
   const connected = listKnetLinks(last).map(({ link, peer }) => `stats.knet.node${peer}.link${link}.connected`);
   const old = listOldCounters(last);
-  const keys = old.length > 0 ? `-g ${old.join(' ')}` : `-m stats -g ${[...COUNTERS, ...connected].join(' ')}`;
+  const keys = old.length > 0 ? `-g ${quoteAll(old)}` : `-m stats -g ${[...COUNTERS, ...connected].join(' ')}`;
   return { name: RING_SIGNS, isInline: true, command: `$limit corosync-cmapctl ${keys}` };
 }
 

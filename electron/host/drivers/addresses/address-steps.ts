@@ -90,7 +90,7 @@ function switchStep(trial: AddressTrial): HostStep {
   const commands = [
     'editor /etc/hosts',
     formatCommands(routed, ({ device, gateway }) => [
-      `ip route replace default via ${gateway?.to} dev ${quote(device)}`,
+      `ip route replace default via ${quote(gateway?.to ?? '')} dev ${quote(device)}`,
     ]),
     ...(restarting.length > 0 ? restart.commands : []),
   ];
@@ -170,7 +170,7 @@ export function listAddressSteps(
   });
   const removal: HostStep[] = [
     onNodes('remove-address', 'Remove the old address', leaving, 'drop_old_address', ({ device, from }) => [
-      `ip address delete ${from && formatCidr(from)} dev ${quote(device)}`,
+      `ip address delete ${quote(from === null ? '' : formatCidr(from))} dev ${quote(device)}`,
     ]),
     check('prove', 'Log in again, and compare the cluster health without the old address', async ({ log }) => {
       await trial.logIn(trial.nodes, log);
@@ -192,7 +192,7 @@ export function listAddressSteps(
       release: check('release', 'Remove the rollback timers', () => trial.close()),
     },
     onNodes('add-address', 'Add the new address', moving, 'add_new_address', ({ device, to }) => [
-      `ip address add ${formatCidr(to)} dev ${quote(device)}`,
+      `ip address add ${quote(formatCidr(to))} dev ${quote(device)}`,
     ]),
     {
       ...check('login', 'Check that this app can log in', ({ log }) => trial.logIn(moving, log)),

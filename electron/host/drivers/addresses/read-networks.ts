@@ -67,7 +67,9 @@ export async function readNetworks(
       const { device, to = '' } = wanted.find(({ nodeId }) => nodeId === member.nodeId) ?? {};
       const address = to.trim().replace(/\/.*/, '');
       const probe =
-        device !== undefined && isPlainIpv4(address) ? `! is_taken ${quote(device)} ${address} || echo taken` : '';
+        device !== undefined && isPlainIpv4(address)
+          ? `! is_taken ${quote(device)} ${quote(address)} || echo taken`
+          : '';
       return ask(fleet, member, `print_uses ${quoteAll(listOldTexts(wanted))}\n${probe}`);
     }),
   );

@@ -53,7 +53,7 @@ export function readEthersPlan(printed: string, { addresses, name }: Target, fro
   const interfaces = [...new Set(listValues(printed, 'interface'))];
   if (mac !== undefined && program !== undefined && interfaces.length > 0) {
     // The NIC that listens may be on any of the networks, and some interfaces cannot send Ethernet frames.
-    const command = `sent=1; for nic in ${interfaces.map(quote).join(' ')}; do ${quote(program)} -b -i "$nic" ${mac} && sent=0; done; [ $sent = 0 ]`;
+    const command = `sent=1; for nic in ${interfaces.map(quote).join(' ')}; do ${quote(program)} -b -i "$nic" ${quote(mac)} && sent=0; done; [ $sent = 0 ]`;
     return { kind: 'ready', from, command };
   }
   const missing = [

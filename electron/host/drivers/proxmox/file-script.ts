@@ -22,7 +22,7 @@ export const BACKUPS = '/var/lib/pve-cluster/backup';
 
 /** A script that copies a file of /etc/pve, readable only by root, and says where to. The name has the end of the path. */
 export const keepCopy = (path: string): string => `mkdir -p ${BACKUPS} || exit 1
-copy=$(mktemp ${BACKUPS}/${path.replaceAll(/[^\w.]/g, '-').slice(-200)}-"$(date +%s)".XXXXXX) || exit 1
+copy=$(mktemp ${BACKUPS}/${quote(path.replaceAll(/[^\w.]/g, '-').slice(-200))}-"$(date +%s)".XXXXXX) || exit 1
 limited 10 cat ${quote(`/etc/pve/${path}`)} > "$copy" && durable "$copy" || exit 1
 echo "The previous file is saved as $copy on $(uname -n)."`;
 

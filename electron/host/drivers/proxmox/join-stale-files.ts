@@ -1,6 +1,7 @@
 /** Plans the deletion of the stale guest files and of the HA configuration on a host that is about to join. Never touches a disk. */
 import { describeGuests } from '../../../../agent/core/changes/join/guest-import.ts';
 import { readSections } from '../../../../agent/core/guests/conf/sections.ts';
+import { quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { Check, Confirmation } from '../../api.ts';
 import { STANDALONE_SHELL } from '../../node-scripts/scripts.ts';
 import type { HostStep } from '../adopted/membership/procedure.ts';
@@ -45,7 +46,7 @@ const deleteCopiesStep = (host: Host, stale: readonly GuestFile[]): HostStep => 
   id: `stale-guests-${host.name}`,
   title: 'Delete the stale guest configuration files, but no disks',
   where: host.name,
-  command: `(cd /etc/pve && rm ${stale.map(({ path }) => path).join(' ')})`,
+  command: `(cd /etc/pve && rm ${quoteAll(stale.map(({ path }) => path))})`,
   async run({ log }) {
     const input = stale.map(({ digest, path }) => `${digest}  ${path}\n`).join('');
     await host.shell(`${STANDALONE_SHELL}\ndelete_stale_guests 2>&1`, DELETE_MS, input);

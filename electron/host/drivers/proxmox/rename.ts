@@ -86,17 +86,17 @@ function renameStep(survey: Survey, node: SurveyedNode, facts: ProxmoxRenameFact
     where: from,
     commits: true,
     command: [
-      ...resources.map(([id]) => `ha-manager set ${id} --state ignored`),
+      ...resources.map(([id]) => `ha-manager set ${quote(id)} --state ignored`),
       'systemctl stop pve-ha-lrm; systemctl stop pve-ha-crm',
       `editor ${TREE_CONF}`,
-      `hostnamectl set-hostname ${newHostname}`,
-      `for kind in qemu-server lxc; do mv /etc/pve/nodes/${from}/$kind/*.conf /etc/pve/nodes/${to}/$kind/; done`,
+      `hostnamectl set-hostname ${quote(newHostname)}`,
+      `for kind in qemu-server lxc; do mv /etc/pve/nodes/${quote(from)}/$kind/*.conf /etc/pve/nodes/${quote(to)}/$kind/; done`,
       'systemctl restart pve-cluster',
-      ...(uses.edits.length === 0 ? [] : [`editor ${[...new Set(uses.edits.map(({ path }) => path))].join(' ')}`]),
+      ...(uses.edits.length === 0 ? [] : [`editor ${quoteAll([...new Set(uses.edits.map(({ path }) => path))])}`]),
       'pvecm updatecerts --force',
       'systemctl try-reload-or-restart pve-firewall pvedaemon pveproxy pvestatd pvescheduler spiceproxy postfix',
-      `rm -r /etc/pve/nodes/${from}`,
-      ...resources.map(([id, state]) => `ha-manager set ${id} --state ${state}`),
+      `rm -r /etc/pve/nodes/${quote(from)}`,
+      ...resources.map(([id, state]) => `ha-manager set ${quote(id)} --state ${quote(state)}`),
       'systemctl start pve-ha-crm pve-ha-lrm',
     ].join('\n'),
     async run({ log }) {
@@ -109,15 +109,15 @@ function renameStep(survey: Survey, node: SurveyedNode, facts: ProxmoxRenameFact
 
 /** PVE/SSHInfo.pm. ssh_known_hosts has the name in its content too, and each migration fails while that is the old one. */
 function loginStep(node: SurveyedNode, peers: readonly Peer[], { to }: Rename): HostStep {
-  const options = `-o BatchMode=yes -o HostKeyAlias=${to} -o UserKnownHostsFile=/etc/pve/nodes/${to}/ssh_known_hosts -o GlobalKnownHostsFile=none`;
-  const script = String.raw`address=$(sed -n 's/.*"${to}": .*"online": 1, "ip": "\([^"]*\)".*/\1/p' /etc/pve/.members)
-[ -n "$address" ] || { echo '/etc/pve/.members has no address for ${to}'; exit 1; }
+  const options = `-o BatchMode=yes -o HostKeyAlias=${quote(to)} -o UserKnownHostsFile=/etc/pve/nodes/${quote(to)}/ssh_known_hosts -o GlobalKnownHostsFile=none`;
+  const script = String.raw`address=$(sed -n 's/.*"'${quote(to)}'": .*"online": 1, "ip": "\([^"]*\)".*/\1/p' /etc/pve/.members)
+[ -n "$address" ] || { echo ${quote(`/etc/pve/.members has no address for ${to}`)}; exit 1; }
 limited 30 ssh -n ${options} "root@$address" true 2>&1`;
   return {
     id: 'login',
     title: `Log in to ${to} from the other nodes, as a migration does`,
     where: listed(peers.map((peer) => peer.node.name)),
-    command: `ssh ${options} root@${addressOf(node, node.nodeId)} true`,
+    command: `ssh ${options} root@${quote(addressOf(node, node.nodeId) ?? to)} true`,
     async run({ log }) {
       for (const { link, name } of peers.map((peer) => peer.node)) {
         const logIn = async (): Promise<null> =>
@@ -171,7 +171,7 @@ function searchStep(node: SurveyedNode, peers: readonly Peer[], rename: Rename):
     id: 'search',
     title: 'Search the configuration for the old name',
     where: to,
-    command: `grep -rwF ${from} /etc/pve /etc/hostname ${OWN_FILES.join(' ')}`,
+    command: `grep -rwF ${quote(from)} /etc/pve /etc/hostname ${OWN_FILES.join(' ')}`,
     async run({ log }) {
       const own = await findUses(node, rename, true);
       const onPeers = await Promise.all(
@@ -179,9 +179,9 @@ function searchStep(node: SurveyedNode, peers: readonly Peer[], rename: Rename):
           (await findUses(peer.node, rename, false)).edits.map(({ path }) => `${path} on ${peer.node.name}`),
         ),
       );
-      const script = `[ ! -e /etc/pve/nodes/${from} ] || echo /etc/pve/nodes/${from}
-[ "$(cut -d . -f 1 /etc/hostname)" = ${to} ] || echo /etc/hostname
-openssl x509 -noout -checkhost ${to} -in /etc/pve/nodes/${to}/pve-ssl.pem 2>&1 | grep -q 'does match' || echo 'the node certificate'`;
+      const script = `[ ! -e /etc/pve/nodes/${quote(from)} ] || echo /etc/pve/nodes/${quote(from)}
+[ "$(cut -d . -f 1 /etc/hostname)" = ${quote(to)} ] || echo /etc/hostname
+openssl x509 -noout -checkhost ${quote(to)} -in /etc/pve/nodes/${quote(to)}/pve-ssl.pem 2>&1 | grep -q 'does match' || echo 'the node certificate'`;
       const rest = (await connectTo(node.link).shell(script, ASK_MS)).split('\n').filter((line) => line !== '');
       const left = [...new Set([...own.edits.map(({ path }) => path), ...onPeers.flat(), ...rest])];
       if (left.length > 0)
@@ -208,7 +208,7 @@ export const planProxmoxRename: PlanRename = async (survey, node, to) => {
   const obstacles = [...checkCluster(survey, rename), ...(await checkNoJob(host))];
   if (obstacles.length > 0) return refuse(obstacles);
 
-  const question = `limited 20 getent ahosts ${to} | sed 's/ .*//; s/^/address /' | sort -u
+  const question = `limited 20 getent ahosts ${quote(to)} | sed 's/ .*//; s/^/address /' | sort -u
 for service in /var/lib/ceph/mon/* /var/lib/ceph/mgr/* /var/lib/ceph/mds/* /var/lib/ceph/osd/*; do [ ! -d "$service" ] || echo ceph; done`;
   const others = survey.nodes.filter((other) => other !== node);
   const [answers, guests, uses, peers] = await Promise.all([

@@ -18,7 +18,7 @@ export interface Backup extends HostStep {
  */
 export function backupStep(host: TrialHost, label: string, paths: readonly string[]): Backup {
   const members = paths.map((path) => quote(path.replace(/^\//, ''))).join(' ');
-  const name = `${BACKUP_DIRECTORY}/"$(date +%Y%m%d-%H%M%S)"-${label}`;
+  const name = `${BACKUP_DIRECTORY}/"$(date +%Y%m%d-%H%M%S)"-${quote(label)}`;
   // tar exits with 1 when a file changed while it was read. The archive is then complete, but may be inconsistent.
   const script = `umask 077
 cd / && mkdir -p ${BACKUP_DIRECTORY} || exit

@@ -47,7 +47,7 @@ const runScript = (host: TrialHost, script: string, input: readonly string[] = [
 /** Null when root has no key yet. */
 async function readPublicKey(host: TrialHost, keyFile = KEY_FILE): Promise<string | null> {
   const unusable = `${keyFile} has a passphrase or is damaged, so it cannot be used unattended. Move the file elsewhere, or remove its passphrase.`;
-  const script = `[ -e ${keyFile} ] || exit 0\nread_public_key ${keyFile} || { echo ${quote(unusable)}; exit 1; }`;
+  const script = `[ -e ${quote(keyFile)} ] || exit 0\nread_public_key ${quote(keyFile)} || { echo ${quote(unusable)}; exit 1; }`;
   return (await runScript(host, script)) || null;
 }
 

@@ -15,12 +15,12 @@ const MAKE_FOLDER = `mkdir -p -m 700 ${FOLDER}`;
 /** The leading app renews its marker on the nodes whenever it reads them. */
 const LED_MINUTES = 3;
 
-const noteOf = ({ id }: Pick<Run, 'id'>): string => `${FOLDER}/led-${id}`;
+const noteOf = ({ id }: Pick<Run, 'id'>): string => `${FOLDER}/led-${quote(id)}`;
 
 export const releaseScript = (run: Pick<Run, 'id'>): string => `rm -f ${noteOf(run)}`;
 
 function marksScript(led: Run | undefined): string {
-  const own = led === undefined ? '' : `! -name led-${led.id}`;
+  const own = led === undefined ? '' : `! -name led-${quote(led.id)}`;
   const note = led && `${MAKE_FOLDER} && printf 'led-by %s\\n' ${quote(led.author)} > ${noteOf(led)}`;
   return `${note ?? ''}
 [ ! -d ${FOLDER} ] || find ${FOLDER} -name 'led-*' ${own} -mmin -${LED_MINUTES} -exec cat {} +

@@ -6,6 +6,7 @@ import { adviseTimers } from '../../../../../agent/core/conf/watchdogs/timer-adv
 import { computeStartTimeoutS, findShortMsgwait } from '../../../../../agent/core/conf/watchdogs/timer-limits.ts';
 import { clusterFencingOf, fencingSetupOf } from '../../../../../agent/core/health/observation/fencing.ts';
 import type { Say } from '../../../../../agent/core/procedure.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { PlannedTimers } from '../../../api.ts';
 import { onAll, onAnyNode } from '../on-nodes.ts';
 import { absentOf, type Survey, type SurveyedNode } from '../survey.ts';
@@ -95,7 +96,7 @@ export const timersStep = (changes: readonly TimerChange[]) => ({
   command: changes
     .map(({ name, timer, toS }) =>
       timer === 'fencing-timeout'
-        ? `crm_attribute --name ${name} --update ${toS}`
+        ? `crm_attribute --name ${quote(name)} --update ${toS}`
         : timer === 'start-delay'
           ? `sed -i --follow-symlinks 's/^SBD_DELAY_START=.*/SBD_DELAY_START=${toS}/' /etc/*/sbd`
           : `printf '[Service]\\nTimeoutStartSec=${toS}\\n' | install -D -m 644 /dev/stdin /etc/systemd/system/sbd.service.d/sbd_delay_start.conf && systemctl daemon-reload`,

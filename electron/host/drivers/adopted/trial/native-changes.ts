@@ -7,6 +7,7 @@ import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { runsDaemonOf } from '../../../../../agent/core/health/baseline/from-observation.ts';
 import { valueOf, type Observation } from '../../../../../agent/core/health/observation/observation.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../../../agent/core/inspect/observation/questions.ts';
+import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { NativeChange } from '../../../api/commands.ts';
 import type { Disarmed } from '../active-ha.ts';
 import { DISARM_COMMANDS } from '../disarm.ts';
@@ -105,5 +106,5 @@ export function describeSbdTimers(changes: readonly TimerChange[]): NativeChange
 
 export const describeFencingTimeout = ({ name, toS }: TimerChange): NativeChange => ({
   purpose: `Raise ${name} to ${toS} s`,
-  commands: [`crm_attribute --type crm_config --name ${name} --update ${toS}`],
+  commands: [`crm_attribute --type crm_config --name ${quote(name)} --update ${toS}`],
 });

@@ -117,7 +117,7 @@ export class TrialHost {
       ...(settings.disarmed !== null && { disarmed: '' }),
     };
     const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
-    const script = `[ "$(digest ${conf})" = ${settings.original} ] || give_up 75 'its corosync.conf has changed in the meantime'
+    const script = `[ "$(digest ${conf})" = ${quote(settings.original)} ] || give_up 75 'its corosync.conf has changed in the meantime'
 running_stack > ${dir}/stack
 pacemaker_nodes > ${dir}/pacemaker-nodes
 ! has_qdevice_vote || touch ${dir}/qdevice-vote
@@ -201,7 +201,7 @@ give_up 77 'its rollback timer does not start'
   async install({ id, original, proxmox }: TimerSettings): Promise<void> {
     const { backUp, change, conf, next, replace } = describeInstall(proxmox);
     const script = `${NOT_ROLLED_BACK}
-[ "$(digest ${conf})" = ${original} ] || { echo 'its corosync.conf was changed in the meantime'; exit 75; }
+[ "$(digest ${conf})" = ${quote(original)} ] || { echo 'its corosync.conf was changed in the meantime'; exit 75; }
 touch ${dir}/installed; durable ${dir}
 ${proxmox ? backUp : `${backUp} && cp -p ${conf} ${next}`} &&
   cat ${dir}/after.conf > ${next} && durable ${next} && ${replace} && exit 0
@@ -231,7 +231,7 @@ durable ${dir}/mtime.*`;
 
   /** On Proxmox VE: has pmxcfs put it into /etc/corosync here? */
   async hasLocal(digest: string): Promise<boolean> {
-    const script = `${NODE_SHELL}\n[ "$(digest ${LOCAL_CONF})" = ${digest} ]`;
+    const script = `${NODE_SHELL}\n[ "$(digest ${LOCAL_CONF})" = ${quote(digest)} ]`;
     return (await runReading(() => this.#run(script, STEP_MS))).code === 0;
   }
 

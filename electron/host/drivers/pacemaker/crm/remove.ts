@@ -211,7 +211,7 @@ function csync2Steps({ crm, host }: CrmHost, names: readonly string[]): HostStep
     commandStep(host, {
       id: `csync2-${host.name}`,
       title: `Remove ${listed(names)} from the csync2 hosts`,
-      command: `kept=$(grep -vxF ${patterns} ${path}) && printf '%s\\n' "$kept" > ${path}`,
+      command: `kept=$(grep -vxF ${patterns} ${quote(path)}) && printf '%s\\n' "$kept" > ${quote(path)}`,
     }),
   ];
 }

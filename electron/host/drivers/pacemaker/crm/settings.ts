@@ -89,8 +89,10 @@ export const describeDelayChanges = (changes: readonly SettingChange[]): string[
 
 export function toCommand({ name, scope, value }: Setting): string {
   if (typeof scope === 'string')
-    return `crm_attribute --type ${scope} --name ${name} ${value === null ? '--delete' : `--update ${quote(value)}`}`;
+    return `crm_attribute --type ${scope} --name ${quote(name)} ${value === null ? '--delete' : `--update ${quote(value)}`}`;
   const change =
-    value === null ? `--delete-parameter ${name}` : `--set-parameter ${name} --parameter-value ${quote(value)}`;
+    value === null
+      ? `--delete-parameter ${quote(name)}`
+      : `--set-parameter ${quote(name)} --parameter-value ${quote(value)}`;
   return `crm_resource --resource ${quote(scope.id)} ${change}`;
 }

@@ -1,7 +1,7 @@
 /** The steps of a join that run on the new host, whichever tool adds it. */
 import { configVersionOf, model, parse } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
-import { quote } from '../../../../../agent/core/shell-word.ts';
+import { quote, quoteAll } from '../../../../../agent/core/shell-word.ts';
 import { LOCAL_CONF } from '../../../../../agent/core/inspect/observation/questions.ts';
 import { MEMBERSHIP_SHELL, PCS_SHELL } from '../../../node-scripts/scripts.ts';
 import { backupStep } from '../../adopted/membership/backup.ts';
@@ -47,7 +47,7 @@ export const stopStackStep = (host: TrialHost, id: string): HostAction =>
   });
 
 const setBootScript = (enabled: readonly string[]): string =>
-  `set_boot disable ${STACK_UNITS.filter((unit) => !enabled.includes(unit)).join(' ')} && set_boot enable ${enabled.join(' ')}`;
+  `set_boot disable ${STACK_UNITS.filter((unit) => !enabled.includes(unit)).join(' ')} && set_boot enable ${quoteAll(enabled)}`;
 
 /** `enabled`: the units that start at boot there now. */
 export function clearHostSteps(host: TrialHost, enabled: readonly string[]): HostStep[] {
@@ -80,7 +80,7 @@ export const copyPacemakerKeyStep = (member: TrialHost, host: TrialHost): HostSt
   id: `pacemaker-key-${host.name}`,
   title: `Copy ${PACEMAKER_KEY} to ${host.name}`,
   where: host.name,
-  command: `scp -p ${member.name}:${PACEMAKER_KEY} ${PACEMAKER_KEY}`,
+  command: `scp -p ${quote(member.name)}:${PACEMAKER_KEY} ${PACEMAKER_KEY}`,
   async run() {
     const key = await member.shell(`base64 ${PACEMAKER_KEY}`, STEP_MS);
     const script = `set -e

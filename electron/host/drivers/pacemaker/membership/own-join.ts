@@ -126,7 +126,7 @@ function copyFilesSteps(member: TrialHost, host: TrialHost, { quorum, totem }: C
     id: `copy-${host.name}`,
     title: `Copy corosync.conf, the key${quorum.device === null ? '' : ' and the QDevice certificates'} to ${host.name}`,
     where: host.name,
-    command: `ssh ${member.name} tar -C / -ch ${paths.map(quote).join(' ')} | tar -C / -xp`,
+    command: `ssh ${quote(member.name)} tar -C / -ch ${paths.map(quote).join(' ')} | tar -C / -xp`,
     async run() {
       const pack = `set --
 for path in ${paths.map(quote).join(' ')}; do [ ! -e "$path" ] || set -- "$@" "\${path#/}"; done

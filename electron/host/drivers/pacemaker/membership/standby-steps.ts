@@ -91,7 +91,7 @@ export function holdStep([member]: PacemakerMembers, { name, nodeId }: TrialHost
     undo: scriptStep(member, {
       id: `unhold-${name}`,
       title: `Remove ${name} and the constraint ringmaster-join-${name} from the CIB`,
-      command: `crm_node -R ${word} --force && cibadmin --delete --xml-text '<rsc_location id="ringmaster-join-${name}"/>'`,
+      command: `crm_node -R ${word} --force && cibadmin --delete --xml-text ${quote(`<rsc_location id="ringmaster-join-${name}"/>`)}`,
       script: `drop_held_node ${word}`,
     }),
   };

@@ -84,7 +84,7 @@ function editSteps(all: readonly NodeEdits[], stage: keyof NodeEdits['edits'], t
       id: `files-${stage}`,
       title,
       where: listed(found.map(({ node }) => node.name)),
-      command: `editor ${[...new Set(found.flatMap(({ edits }) => edits[stage].map(({ path }) => path)))].join(' ')}`,
+      command: `editor ${quoteAll([...new Set(found.flatMap(({ edits }) => edits[stage].map(({ path }) => path)))])}`,
       async run() {
         for (const { edits, node } of found)
           await connectTo(node.link).shell(`${EDIT_FILES_SHELL}apply_edits 2>&1`, PCS_MS, formatEdits(edits[stage]));
