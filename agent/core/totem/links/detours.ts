@@ -1,7 +1,7 @@
 /**
  * Finds a way to the nodes that this one cannot reach itself: through others that can. Each node tells its neighbours how far
  * it is to every node, and whose help that takes (a distance vector, as in RIP, RFC 2453). In a network that is whole,
- * the nodes tell this only while they start.
+ * the nodes tell this only while they start. Nothing is acknowledged, so a node that has heard of a detour asks until it has ended.
  */
 import { slowdownFor } from '../crowd.ts';
 import type { NodeId } from '../ids.ts';
@@ -70,6 +70,7 @@ export class Detours {
     const indirect = list.filter(({ through }) => through !== null);
     this.#told.set(sender, { payload, distances: new Map(list.map((one) => [one.node, one])), indirect });
     if (asks) this.correct(sender);
+    if (indirect.length > 0 && this.#askAt === Infinity) this.#askAt = now + this.#pause;
     this.#find(now);
   }
 
@@ -86,11 +87,13 @@ export class Detours {
   tell(payload: number, now: number): { readonly to: readonly NodeId[]; readonly distances: Distances } | null {
     const wanted = new Set(this.#askAt <= now ? [...this.#asking, ...this.#nextAsked()] : this.#asking);
     const to = [...this.#neighbours].filter((node) => this.#tellAt <= now || wanted.has(node));
-    const asks = this.#askAt <= now && this.#list.length < this.#peers.length;
+    // A neighbour tells only once that its detour has ended, and that packet may be lost or overtaken.
+    const hasHeardOfDetour = [...this.#told.values()].some(({ indirect }) => indirect.length > 0);
+    const asks = this.#askAt <= now && (this.#list.length < this.#peers.length || hasHeardOfDetour);
     this.#asking.clear();
     if (this.#tellAt <= now) this.#tellAt = Infinity;
     if (this.#askAt <= now) {
-      const isWhole = this.#neighbours.size === this.#peers.length;
+      const isWhole = this.#neighbours.size === this.#peers.length && !hasHeardOfDetour;
       this.#askAt = isWhole ? Infinity : now + this.#pause;
       this.#pause = Math.min(MAX_PAUSE, this.#pause * 2);
     }
