@@ -1,13 +1,14 @@
 /** Takes part in a network test with real sockets and clocks. */
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { getPriority, networkInterfaces, setPriority } from 'node:os';
+import { getPriority, networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { multicastGroup } from '../core/conf/index.ts';
 import type { LinkStatus } from '../core/engine/engine.ts';
 import { sockaddr } from '../engine/bundled/udp/socket-calls.ts';
 import { messageOf } from '../core/result.ts';
 import { localNetwork } from '../node/network.ts';
+import { trySetPriority } from '../os/priority.ts';
 import { Measurement, type MeasurementOptions, type ProbeTime, type Outgoing } from './measurement.ts';
 import { DOOR_PORT } from '../node/peers/join-calls.ts';
 import { pathsFrom, TEST_PORT, type ProbeAddress, type ProbeHost } from '../core/probe/plan.ts';
@@ -67,7 +68,7 @@ export async function takePart(request: TakingPart): Promise<readonly HostReport
       if (await sockets.watch(link, here.address, here.enginePort, { id: to.id, address: there.address }))
         measurement.watchesEnginePort(to.id, link);
     }
-    raisePriority(PRIORITY);
+    trySetPriority(PRIORITY);
     let toldAt = 0;
     for (;;) {
       const now = moment();
@@ -92,7 +93,7 @@ export async function takePart(request: TakingPart): Promise<readonly HostReport
     }
     return measurement.reports;
   } finally {
-    raisePriority(priority);
+    trySetPriority(priority);
     sockets.close();
   }
 }
@@ -111,15 +112,6 @@ const withNumbers = (hosts: readonly ProbeHost[]): Promise<ProbeHost[]> =>
       ),
     })),
   );
-
-/** Without root the priority stays as it is. */
-function raisePriority(priority: number): void {
-  try {
-    setPriority(priority);
-  } catch {
-    // EACCES: the result is then a little less exact on a busy host.
-  }
-}
 
 interface LinkSockets {
   readonly unicast: TestSocket;

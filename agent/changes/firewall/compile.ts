@@ -2,10 +2,10 @@
  * Turns the files of a node into rules, in a process of its own. Thousands of rules take a second, and the ring, which runs in
  * pmxcfs, must not stop for that time.
  */
-import { setPriority } from 'node:os';
 import { nftText } from '../../core/firewall/rules/nft-text.ts';
 import { newMeaningOf, planFirewall, type FirewallTexts, type Mistake } from '../../core/firewall/rules/plan.ts';
 import type { Surroundings } from '../../core/firewall/rules/surroundings.ts';
+import { trySetPriority } from '../../os/priority.ts';
 import { ownCommand } from '../../os/program.ts';
 import { outputOf, startProgram } from '../../os/run-program.ts';
 import { ok, type Result } from '../../core/result.ts';
@@ -62,7 +62,7 @@ async function ask<Answer>(request: string, failure: string): Promise<Answer> {
   const [program = '', ...args] = ownCommand(COMPILE_COMMAND);
   const started = startProgram(program, args, { input: request, timeoutMs: ANSWER_MS, inheritsEnv: true });
   // pmxcfs has a high priority, for the token of the ring.
-  if (started.child.pid !== undefined) setPriority(started.child.pid, 10);
+  if (started.child.pid !== undefined) trySetPriority(10, started.child.pid);
   const { bytes, code } = await outputOf(started);
   if (code === 0) return JSON.parse(bytes.toString('utf8')) as Answer;
   throw new Error(`${failure}: the process ended with code ${code ?? 'unknown'}`);

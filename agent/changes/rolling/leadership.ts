@@ -4,12 +4,13 @@
  */
 import type { EngineStatus } from '../../core/engine/engine.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
-import { readRun } from '../../node/rolling-run.ts';
+import { readRun, writeRun } from '../../node/rolling-run.ts';
 import { readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { startBound } from '../../os/bound-program.ts';
 import { ownCommand } from '../../os/program.ts';
 import type { regularly } from '../../os/regularly.ts';
 import { DISK_JOB_MS, failureOf, outputOf } from '../../os/run-program.ts';
+import { fullSentence } from '../../core/procedure.ts';
 import { messageOf } from '../../core/result.ts';
 import { RUN_FILE } from '../../core/rolling/run-task.ts';
 import { isUnderWay } from '../../core/rolling/run.ts';
@@ -21,6 +22,8 @@ export const RENEW_MS = 5_000;
 /** A leader whose node is in the ring has failed when its lease stays the same for this long, by the clock of the watching node. */
 const EXPIRES_MS = 30_000;
 const LOOK_MS = 2_000;
+/** After so many failures of the leading process in a row, the run says why it does not advance. */
+const MAX_FAILURES = 3;
 
 interface Lease {
   readonly text: string | null;
@@ -69,6 +72,7 @@ export function watchRun(ports: WatchPorts, lead = runLeader): { treeChanged(pat
   let mayBeUnderWay = true;
   let isBusy = false;
   let said = '';
+  let failures = 0;
   let seen = { text: null as string | null, sinceMs: monotonic() };
 
   async function look(): Promise<void> {
@@ -86,7 +90,21 @@ export function watchRun(ports: WatchPorts, lead = runLeader): { treeChanged(pat
       if (!(await writeLease(tree, lease, run.id, name, 'starts'))) return;
       log('info', `this node is coordinating the rolling ${run.kind}`);
     }
-    await lead(closed.signal);
+    try {
+      await lead(closed.signal);
+      failures = 0;
+    } catch (error) {
+      if (!closed.signal.aborted && ++failures >= MAX_FAILURES) await noteFailure(error);
+      throw error;
+    }
+  }
+
+  /** The run does not pause, so that another node can still take over. The next step of any leader replaces the sentence. */
+  async function noteFailure(error: unknown): Promise<void> {
+    const read = await readRun(tree);
+    const waitsFor = `The coordinator keeps failing on ${name}: ${fullSentence(error)} See "journalctl -b" there.`;
+    if (!isUnderWay(read.run) || read.run.waitsFor === waitsFor) return;
+    await writeRun(tree, read, { ...read.run, revision: read.run.revision + 1, waitsFor });
   }
 
   const end = ports.regularly(LOOK_MS, () => {

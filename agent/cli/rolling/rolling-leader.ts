@@ -1,10 +1,10 @@
 /** `ringmaster-agent rolling-leader`: leads the rolling update or reboot while this node has the lease. pmxcfs starts it. */
-import { setPriority } from 'node:os';
 import { ClusterPorts } from '../../changes/rolling/cluster-ports.ts';
 import { readLease, RENEW_MS, writeLease } from '../../changes/rolling/leadership.ts';
 import type { Node } from '../../node/node.ts';
 import { readRun } from '../../node/rolling-run.ts';
 import type { NodeLayout } from '../../os/layout.ts';
+import { trySetPriority } from '../../os/priority.ts';
 import { messageOf } from '../../core/result.ts';
 import { Leader } from '../../core/rolling/lead.ts';
 import { openContext } from '../pvecm-context.ts';
@@ -19,7 +19,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     return 2;
   }
   // It has inherited the priority of pmxcfs, which the ring needs for itself.
-  setPriority(0);
+  trySetPriority(0);
   const context = openContext(layout, new AbortController().signal);
   const ports = new ClusterPorts(context.node, { heedsLock: true });
   try {

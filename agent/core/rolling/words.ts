@@ -1,7 +1,7 @@
 /** The plan and the state of a run as text. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { quote } from '../shell-word.ts';
-import { ledgerOf } from './ledger.ts';
+import { ledgerOf, lostIn } from './ledger.ts';
 import type { Placement } from './placement.ts';
 import type { PlannedNode, RollingPlan } from './plan.ts';
 import { resultLines } from './result.ts';
@@ -66,8 +66,14 @@ const PHASES: Readonly<Record<Turn['phase'], string>> = {
   settle: 'is running its health check',
 };
 
+const lacksWorkloads = (run: Run): boolean =>
+  run.outcome !== null && lostIn(run).some(({ kind }) => kind === 'guest' || kind === 'resource');
+
 /** Says what the run does now, or how it has ended. */
-export function stateWords({ abort, doing, outcome, pause, turn, waitsFor }: Run): string {
+export function stateWords(run: Run): string {
+  const { abort, doing, outcome, pause, turn, waitsFor } = run;
+  if (outcome?.kind === 'done' && lacksWorkloads(run))
+    return 'Maintenance has ended, but is not complete: some workloads are not running. Fix the cause, and start them.';
   if (outcome !== null)
     return outcome.kind === 'done' ? 'Maintenance is done.' : `${abort?.by} has aborted the maintenance.`;
   if (pause !== null) return `Maintenance is paused. ${pause.reason}`;
@@ -80,8 +86,10 @@ export function stateWords({ abort, doing, outcome, pause, turn, waitsFor }: Run
 }
 
 /** The news that a run has paused or ended, for somebody who does not look at it. */
-export function restWords({ kind, notes, outcome, pause }: Run): string {
+export function restWords(run: Run): string {
+  const { kind, notes, outcome, pause } = run;
   if (outcome === null) return `The rolling ${kind} is paused. ${pause?.reason ?? ''}`;
+  if (outcome.kind === 'done' && lacksWorkloads(run)) return `The rolling ${kind} is not complete. ${notes.join(' ')}`;
   return `The rolling ${kind} ${outcome.kind === 'done' ? 'is done' : 'was aborted'}.${notes.length === 0 ? '' : ' Not everything was restored.'}`;
 }
 

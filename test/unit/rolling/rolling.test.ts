@@ -18,11 +18,12 @@ import { isRebootOrdered, orderReboot, whyNoReboot } from '../../../agent/os/reb
 import { runProgram } from '../../../agent/os/run-program.ts';
 import { UNWATCHED } from '../../../agent/core/procedure.ts';
 import { ok } from '../../../agent/core/result.ts';
+import { ledgerOf } from '../../../agent/core/rolling/ledger.ts';
 import { RUN_FILE, taskOfRun } from '../../../agent/core/rolling/run-task.ts';
 import type { Run } from '../../../agent/core/rolling/run.ts';
 import { actByShell, askByShell, type Shells } from '../../../agent/core/rolling/scripts.ts';
 import { readStoredRun, storedText } from '../../../agent/core/rolling/stored.ts';
-import { runText } from '../../../agent/core/rolling/words.ts';
+import { restWords, runText, stateWords } from '../../../agent/core/rolling/words.ts';
 import type { Rollout } from '../../../agent/core/rollout/record.ts';
 import { beginRollout, changeUnderWay } from '../../../agent/rollout/store.ts';
 import { withClusterLock } from '../../../agent/rollout/wait-turn.ts';
@@ -166,6 +167,31 @@ test('a node leads when the leader has left the ring or stopped renewing, and st
   assert.deepEqual(await leaderAfter(2_000), ['pve1', 3]);
 });
 
+test('a run says that its coordinator keeps failing', async () => {
+  const { tree } = nodeWith(UNDER_WAY).ports;
+  const world = { look: (): void => undefined };
+  const regularly = (_ms: number, look: () => void) => ((world.look = look), () => undefined);
+  const ports = { name: 'pve1', tree, log: () => undefined, monotonic: () => 0, regularly };
+  watchRun({ ...ports, status: () => ({ members: [] }) }, () => Promise.reject(new Error('it has crashed')));
+  const states: string[] = [];
+  for (let looks = 0; looks < 3; looks++) {
+    world.look();
+    await tick();
+    states.push(stateWords((await readRun(tree)).run ?? assert.fail()));
+  }
+  assert.doesNotMatch(states[1] ?? '', /coordinator/);
+  assert.match(states[2] ?? '', /^Waiting: The coordinator keeps failing on pve1: it has crashed\./);
+});
+
+test('a run that ends without a guest that ran before is not complete', () => {
+  const notes = ['VM 100 is not running on pve1.'];
+  const ended: Run = { ...UNDER_WAY, notes, outcome: { kind: 'done', atMs: 1 } };
+  const run = { ...ended, ledger: { ...ledgerOf(ended), lost: ['guest:100'] } };
+  assert.equal(stateWords(ended), 'Maintenance is done.');
+  assert.match(stateWords(run), /not complete.*start them/);
+  assert.match(restWords(run), /is not complete\. VM 100 is not running/);
+});
+
 describe('a node with a root of its own', () => {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-rolling-'));
   after(() => rmSync(root, { recursive: true, force: true }));
@@ -185,6 +211,18 @@ describe('a node with a root of its own', () => {
     await orderReboot(layout);
     await assert.rejects(orderReboot(layout));
     assert.deepEqual([isRebootOrdered(layout), readFileSync(join(root, 'orders'), 'utf8')], [true, 'ordered\n']);
+  });
+
+  test('starts its coordinator although that may not raise its priority', async () => {
+    const [leader, layouts] = ['cli/rolling/rolling-leader.ts', 'os/layout.ts'].map((path) =>
+      JSON.stringify(join(import.meta.dirname, '../../../agent', path)),
+    );
+    const code = `const { run } = await import(${leader}), { nodeLayout } = await import(${layouts});
+      console.log(await run([], nodeLayout(process.env)).catch((error) => error.message), os.getPriority())`;
+    const unprivileged = process.getuid?.() === 0 ? ['setpriv', '--bounding-set', '-sys_nice'] : [];
+    const args = ['-n', '5', ...unprivileged, process.execPath, '--input-type=module', '-e', code];
+    const stdout = await runProgram('nice', args, { env });
+    assert.match(stdout, /not in a cluster.* [1-9]\d*$/m, 'it gets as far as the cluster, which this node lacks');
   });
 
   const shells: Shells = {
