@@ -63,7 +63,8 @@ export function choosePrograms(release: Release, hasShortHaRounds = false): Prog
   };
   const readLines = (name: string): string[] => readFileSync(find(name), 'utf8').split('\n').filter(Boolean);
   const replaced = readLines('versions').map((line) => line.split(' ') as [string, string]);
-  const hasRealManager = existsSync(join(directory, 'manager'));
+  // The daemons of Proxmox VE 9 do not start with the HA modules of 8.
+  const hasRealManager = release === 9 && existsSync(join(directory, 'manager'));
   const guests = hasRealManager ? 'the daemons and QEMU' : 'stand-ins for the daemons and qm';
   return {
     isReal: true,
