@@ -77,8 +77,10 @@ const isRepairedFirst = computed(() => finding.impact === 'data' && needsRepair(
 const offers = computed((): Offer[] => {
   const action = finding.remedy?.action;
   return [
-    canFix(cluster, finding) ? offerRepair() : null,
-    finding.fix === 'diagnosis' ? offerRepair(isRepairedFirst.value ? 'Repair…' : 'Diagnose…') : null,
+    canFix(cluster, finding) || finding.isDeferred ? offerRepair() : null,
+    finding.fix === 'diagnosis' && !finding.isDeferred
+      ? offerRepair(isRepairedFirst.value ? 'Repair…' : 'Diagnose…')
+      : null,
     action === undefined ? null : offerFor(action),
     action?.kind === 'separate-node' && action.canRejoin ? offerRepair(`Add ${action.name} again…`) : null,
     isDismissible(finding) && cluster.capabilities.isLive ? { text: 'Dismiss', changes: false, run: dismiss } : null,
@@ -120,7 +122,12 @@ const mayChange = computed(
       {{ offer.text }}
     </Button>
   </div>
-  <details v-if="runsSteps" class="fold small-text" data-testid="fix-commands">
+  <details
+    v-if="runsSteps"
+    :open="finding.remedy?.averts !== undefined"
+    class="fold small-text"
+    data-testid="fix-commands"
+  >
     <summary>Commands</summary>
     <CommandBox v-if="command" :command="command" :label="label" />
     <FixCommands class="commands" :cluster-id="cluster.id" :finding="finding" />

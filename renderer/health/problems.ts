@@ -88,7 +88,7 @@ function joinAbsences(causes: readonly Finding[], cluster: ClusterView): Finding
   const ofCutOff = { text: 'Check the cables, switches and firewalls between the nodes.' };
   const joined: Finding = {
     ...(resets[0] ?? lost ?? first),
-    ...(isCutOff && resets.length === 0 && lost === undefined && { remedy: ofCutOff }),
+    ...(isCutOff && resets.length === 0 && lost === undefined && !first.isDeferred && { remedy: ofCutOff }),
     ...(isCutOff && lost === undefined && { fix: 'diagnosis' }),
     message: describeAbsence(members) || absences.map(({ message }) => message).join(' '),
     nodes,
@@ -175,10 +175,16 @@ function toProblem(finding: Finding, cluster: ClusterView, surroundings: Surroun
   };
 }
 
-/** The most harmful first. */
+/** A fix that runs against a clock comes first, and then the most harmful problem. */
 export function listProblems(cluster: ClusterView, surroundings: Surroundings): Problem[] {
   const placeOf = ({ checks: [check = 'quorum'] }: Problem): number => CHECK_IDS.indexOf(check);
+  const urgencyOf = ({ finding }: Problem): number => Number(finding.remedy?.averts !== undefined);
   return joinAbsences(listCauses(cluster, surroundings.hosts), cluster)
     .map((found) => toProblem(found, cluster, surroundings))
-    .sort((a, b) => byHarm(a.findings[0] ?? a.finding, b.findings[0] ?? b.finding) || placeOf(a) - placeOf(b));
+    .sort(
+      (a, b) =>
+        urgencyOf(b) - urgencyOf(a) ||
+        byHarm(a.findings[0] ?? a.finding, b.findings[0] ?? b.finding) ||
+        placeOf(a) - placeOf(b),
+    );
 }

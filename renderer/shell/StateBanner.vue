@@ -12,7 +12,7 @@ import { goTo, route } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useHealth } from '../health/store.ts';
-import { canRepair, needsRepair, openRepair } from '../stores/repair-offer.ts';
+import { canFix, canRepair, needsRepair, openRepair } from '../stores/repair-offer.ts';
 import { whatIf } from '../topology/what-if.ts';
 import Button from '../ui/Button.vue';
 import { rejectedConfWords, verdictTone } from '../words/health-words.ts';
@@ -119,6 +119,8 @@ function describeTrouble(cluster: ClusterView): Alarm | null {
 function chooseAction(cluster: ClusterView): Action {
   const { id: clusterId, members } = cluster;
   const [worst] = health.problems;
+  const repair = { text: 'Repair…', isPrimary: true, run: () => openRepair(clusterId) };
+  if (worst?.finding.remedy?.averts !== undefined && canFix(cluster, worst.finding)) return repair;
   const frozen = cluster.findings.find(({ remedy }) => remedy?.action?.kind === 'recover-guests');
   const action = frozen?.remedy?.action;
   const isDataAtRisk = worst?.findings[0]?.impact === 'data';
@@ -126,7 +128,7 @@ function chooseAction(cluster: ClusterView): Action {
     const ask = { ...action, kind: 'recover', alarm: frozen.message } as const;
     return { text: 'Recover guests…', isPrimary: true, run: () => dialogs.open({ kind: 'ha', clusterId, ask }) };
   }
-  if (needsRepair(cluster)) return { text: 'Repair…', isPrimary: true, run: () => openRepair(clusterId) };
+  if (needsRepair(cluster)) return repair;
   if (worst?.finding.fix === 'diagnosis' && canRepair(cluster))
     return { text: 'Diagnose…', isPrimary: true, run: () => openRepair(clusterId, worst.finding) };
   const showsCause = showsPanel.value && health.shownCheck === health.worst;

@@ -16,6 +16,7 @@ import { isMajority } from '../../core/quorum/majority.ts';
 import { WHO_WINS_LATER } from '../../core/quorum/tree-votes.ts';
 import { rejectedConf } from '../../rpc/report.ts';
 import { ownFacts, ownVerdict } from '../health/own-facts.ts';
+import { adviseOnReturn } from '../../core/health/faults/return-advice.ts';
 import { findingText } from '../../core/health/finding.ts';
 import { visibleLine } from '../../core/visible-text.ts';
 import { formatSetAside } from '../file-system/pvecm-set-aside.ts';
@@ -61,7 +62,9 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       const seen = await context.look();
       const { guestsWaiting, status, tree, trouble, unusedDatabase } = seen;
       const rejected = rejectedConf(node);
-      const findings = allFindings(ownFacts(node, seen));
+      const facts = ownFacts(node, seen);
+      const findings = allFindings(facts);
+      const { contest } = facts.cluster;
       const { checkup, refusing, verdict } = await ownVerdict(node, seen);
       const watchdog = status.quorum.totalVotes < status.quorum.quorum ? await armedWatchdog() : null;
       const { headline, level, survives } = verdict;
@@ -84,6 +87,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
         formatRejectedConf(rejected, node.hostname),
         formatWaysOut(seen.waysOut),
         formatVerdict(verdict, checkup, watchdog),
+        contest === undefined ? '' : `${visibleLine(adviseOnReturn(contest))}\n`,
         formatSetAside(seen.setAside ?? []),
         ...refusing.map((one) => `${visibleLine(findingText(one))}\n`),
       ];
@@ -118,9 +122,12 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       answer(options, { changed: changed && options.dryRun !== true, expectedVotes }, said);
       // Standard output stays empty, as with Proxmox VE.
       if (!isMajority(quorum.totalVotes, quorum.expectedVotes) && isMajority(quorum.totalVotes, expectedVotes))
-        complain(`${WHO_WINS_LATER}\n`);
+        complain(`${WHO_WINS_LATER} ${RETURN_ONE_BY_ONE}\n`);
     });
 }
+
+const RETURN_ONE_BY_ONE =
+  'Afterwards, start the missing nodes one at a time, and only with a working network to this node.';
 
 /** It comes last, because programs read the lines of corosync-quorumtool by their place. */
 function formatVerdict({ headline }: Verdict, checkup: LastCheckup | null, watchdog: ArmedWatchdog | null): string {

@@ -44,6 +44,10 @@ export interface Remedy {
   readonly isManual?: true;
   /** The fix does not last across a reboot. */
   readonly isTemporary?: true;
+  /** It asks for absent nodes to return, although its finding is neither about them nor about the quorum. */
+  readonly needsAbsentNodes?: true;
+  /** The steps prevent this if they run within about a minute. The alarm and Repair put them before everything else. */
+  readonly averts?: 'reset' | 'double-start';
 }
 
 /** The six checks that decide the status of a cluster, in the order in which they are shown. manual/health-check.md describes them. */
@@ -96,6 +100,8 @@ export interface Finding {
   readonly fix?: Fix;
   /** No change causes it on purpose, so it is an alarm at any time. */
   readonly isUrgent?: true;
+  /** Its usual fix is unsafe while quorum is forced or split, so the remedy says what to do first (checks/defer-advice.ts). */
+  readonly isDeferred?: true;
   /** The node has reported it about itself, so it is shown on that node. */
   readonly isFromNode?: true;
 }

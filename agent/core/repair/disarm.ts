@@ -2,14 +2,13 @@
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import { isWatchdogArmed, isQuorate } from './host.ts';
+import { bootOf, isActive, isWatchdogArmed, isQuorate } from './host.ts';
 import { nodeNames, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
-import type { Step } from './step.ts';
+import { stepOn, type Step } from './step.ts';
 
 export interface Disarming extends Findings {
-  /** Each has one step, or none. */
   readonly before: readonly Step[];
   readonly after: readonly Step[];
 }
@@ -26,16 +25,31 @@ const isArmed = ({ node }: Member): boolean => isWatchdogArmed(node);
 const describeResets = (names: readonly string[]): string =>
   `The HA watchdog is armed on ${listed(names)}, which ${isOrAre(names)} without quorum, so HA cannot be disarmed there. The watchdog resets a node about 60 s after it lost quorum, unless quorum returns first. A reset stops the guests on that node and interrupts the repair: regenerate the plan after the boot.`;
 
+/** The fix of pmxcfs-local-ha has stopped them. They start last, when every node is back in the cluster. */
+function listManagerStarts(members: readonly Member[]): Step[] {
+  if (!members.some(({ node }) => node.isLocalMode)) return [];
+  return members
+    .filter(({ node }) => isActive(node, 'ha-crm') === false && bootOf(node, 'ha-crm') === 'enabled')
+    .map((member) =>
+      stepOn(member, { kind: 'start', service: 'ha-crm' }, 'Start pve-ha-crm', 'systemctl start pve-ha-crm'),
+    );
+}
+
 export function planDisarming(
   members: readonly Member[],
   { starting }: Restarts,
   { disarming }: ClusterEvidence,
 ): Disarming {
-  const doomed = nodeNames(members.filter((member) => isArmed(member) && !isQuorate(member.node)));
+  // In local mode HA keeps the watchdog alive without quorum.
+  const doomed = nodeNames(
+    members.filter(({ node }) => isWatchdogArmed(node) && !isQuorate(node) && !node.isLocalMode),
+  );
   const warnings = doomed.length === 0 ? [] : [describeResets(doomed)];
   const held = starting.filter(({ node }) => isQuorate(node));
   const [first] = held;
-  if (disarming === null || first === undefined || !held.some(isArmed)) return { before: [], after: [], warnings };
+  const managers = listManagerStarts(members);
+  if (disarming === null || first === undefined || !held.some(isArmed))
+    return { before: [], after: managers, warnings };
   const runners = disarming.isPerNode ? held : [first];
   const on = (some: readonly Member[], command: string) =>
     some.map(({ name, node }) => ({ where: name, hostId: node.id, command }));
@@ -55,6 +69,7 @@ export function planDisarming(
       },
     ],
     after: [
+      ...managers,
       {
         ...step,
         title: 'Arm HA again',

@@ -5,6 +5,7 @@ import { fitVotes, model, parse, removeKey, setValue, withoutDevice } from '../c
 import { listed } from '../conf/named-node.ts';
 import { couldHaveQuorum, twoQuorumsOf } from '../conf/two-quorums.ts';
 import { counted, isOrAre } from '../counted.ts';
+import { describeSafeOrder } from '../health/faults/return-advice.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
 import { hostnameOf } from '../health/observation/observation.ts';
 import { isMajority } from '../quorum/majority.ts';
@@ -232,7 +233,11 @@ function describeMissing(
       ? `${listed(names)} may be powered off, or still running but disconnected from the network.`
       : `${listed(names)} ${isOrAre(names)} running (${sign}) but not in the cluster, and the app cannot log in there.`;
   });
-  const start = `Start ${listed(nodes)}, and make sure that the app can log in.`;
+  const { contest } = evidence.assessment.facts.cluster;
+  const start =
+    contest === undefined
+      ? `Start ${listed(nodes)}, and make sure that the app can log in.`
+      : `Leave ${listed(nodes)} off until you have chosen the side to keep. Then ${describeSafeOrder(contest)}.`;
   const votes = counted(
     missing.reduce((sum, { entry }) => sum + entry.votes, 0),
     'vote',

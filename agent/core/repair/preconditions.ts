@@ -12,7 +12,8 @@ import type { Findings, RepairCause } from './plan-types.ts';
 import type { Survey } from './survey.ts';
 
 /** A service that does not answer hides the facts that a plan needs. */
-export function findHungServices({ hosts }: ClusterEvidence): RepairCause[] {
+export function findHungServices({ assessment, hosts }: ClusterEvidence): RepairCause[] {
+  const outside = assessment.facts.cluster.contest?.others ?? [];
   return hosts.flatMap((host): RepairCause[] => {
     const { pausedUnits } = host;
     const where = nameOf(host);
@@ -21,8 +22,16 @@ export function findHungServices({ hosts }: ClusterEvidence): RepairCause[] {
       nodes: [where],
       title: `${unit} is suspended on ${where}`,
       details: ['"ps" shows its process in the state T, as after the signal STOP or in a debugger.'],
-      advice: 'Let it continue, and read the nodes again.',
-      commands: [{ where, command: `systemctl kill --signal=CONT ${quote(unit)}` }],
+      ...(unit === 'corosync' && outside.includes(where)
+        ? {
+            advice:
+              'End the process, and read the nodes again. If it continued, the node would return before the data is protected.',
+            commands: [{ where, command: 'systemctl kill --signal=KILL corosync' }],
+          }
+        : {
+            advice: 'Let it continue, and read the nodes again.',
+            commands: [{ where, command: `systemctl kill --signal=CONT ${quote(unit)}` }],
+          }),
     }));
     if (!isCorosyncSilent(host) || pausedUnits.includes('corosync')) return paused;
     const advice =

@@ -2,6 +2,7 @@
  * Plans a whole rolling update or reboot before anything moves. The guests of a node come home before the next node begins. So each
  * node finds the cluster as it is now, and its guests find the room at home that they have left. Pure.
  */
+import { adviseOnReturn } from '../health/faults/return-advice.ts';
 import { nodeNamed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
 import { guestName, nodeIn, sentence, type Inquiry, type SeenCluster } from './facts.ts';
@@ -81,7 +82,7 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
 const absenceRemedy = ({ cluster }: SeenCluster): string[] =>
   cluster.nodes.some(({ state }) => state === 'absent')
     ? [
-        'A rolling update or reboot takes a node down only while all others are online, including skipped ones. Start each offline node, or remove it from the cluster.',
+        `A rolling update or reboot takes a node down only while all others are online, including skipped ones. ${cluster.contest === undefined ? 'Start each offline node, or remove it from the cluster.' : adviseOnReturn(cluster.contest)}`,
       ]
     : [];
 

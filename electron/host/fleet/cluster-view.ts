@@ -1,5 +1,6 @@
 /** Turns the assessment of a cluster into the view that the page gets. Pure. */
 import { partWithout } from '../../../agent/core/health/cluster/node-loss.ts';
+import { deferAdvice } from '../../../agent/core/health/checks/defer-advice.ts';
 import { ownFindings } from '../../../agent/core/health/faults/reported-by-nodes.ts';
 import { clusterFencingOf } from '../../../agent/core/health/observation/fencing.ts';
 import { counted } from '../../../agent/core/counted.ts';
@@ -50,10 +51,15 @@ type Member = ReportedHost & Reporter;
 export function withCheckup<State extends ClusterState>(cluster: State, checkup: CheckupState): State {
   // The nodes or the QDevice may have changed since an old health check.
   const isOutdated = (found: Finding): boolean => checkup.isOld && isCausedBy(found, 'membership');
-  const news = (checkup.last?.news ?? []).filter((found) => !isOutdated(found));
+  const { contest } = cluster.facts;
+  // A forced quorum may have begun or ended since the health check.
+  const stored = (checkup.last?.news ?? []).flatMap((found) =>
+    found.isDeferred === true && contest === undefined ? [] : deferAdvice(found, contest),
+  );
+  const news = stored.filter((found) => !isOutdated(found));
   return {
     ...cluster,
-    checkup,
+    checkup: { ...checkup, last: checkup.last && { ...checkup.last, news: stored } },
     health: verdictOf(cluster.facts, cluster.health.checks, [...cluster.findings, ...news]),
   };
 }
@@ -212,14 +218,18 @@ function toHostEntry(
 function describeNode(
   node: AssessedNode<Member>,
   host: KnownHost | undefined,
-  { primary }: Assessment<Member>,
+  { facts, primary }: Assessment<Member>,
 ): Omit<ClusterMember, 'guests' | 'ifItFailed' | 'links' | 'maintenanceMs'> {
   const { faults, left, name, nodeId, role, standby, state, votes } = node;
   const own = node.host?.isLive === true ? node.host : null;
   // A node that is cut off takes the others for dead. The ring that is shown knows better.
   const isMistaken = state === 'absent' && faults.some(hearsNobody);
   const findings = isMistaken ? faults.filter((found) => !hearsNobody(found)) : faults;
-  const trouble = troubleOf(node, own);
+  const { contest } = facts.cluster;
+  // A node's own words end with its advice, such as to start its engine.
+  const cause = contest?.others.includes(name) === true ? faults[0]?.message : undefined;
+  const trouble = troubleOf(node, own, cause);
+  const problem = own === null || isMistaken ? null : foundHealthProblem(own);
   const down = (): NonNullable<ClusterMember['down']> =>
     whyDown({
       left: left === undefined ? null : byOwnClock(left, primary),
@@ -229,7 +239,7 @@ function describeNode(
       isAdopted: !hasAgent(primary.observation),
       isPartial: primary.observation.partial !== undefined,
       engine: own?.status ?? null,
-      trouble: own === null || isMistaken ? null : foundHealthProblem(own),
+      trouble: problem && { ...problem, reason: cause?.replace(/\.$/, '') ?? problem.reason },
     });
   return {
     nodeId,
@@ -246,7 +256,8 @@ function describeNode(
     diskVersion: own && diskVersionOf(own),
     trouble,
     ...(own?.report?.trouble?.part === 'machine' && { machineFault: own.report.trouble.reason }),
-    ...(findings.length > 0 && own !== null && { findings: ownFindings({ findings, name }) }),
+    ...(findings.length > 0 &&
+      own !== null && { findings: ownFindings({ findings, name }).map((found) => deferAdvice(found, contest)) }),
   };
 }
 
@@ -263,11 +274,11 @@ function newestRejected(seen: readonly Member[]): ClusterState['rejectedConf'] {
   return { ...newest, nodes: same.map(({ observation }) => hostnameOf(observation)).sort() };
 }
 
-/** The part that is down on a node. */
-function troubleOf({ faults: [first] }: AssessedNode, own: Member | null): ClusterMember['trouble'] {
+/** The part that is down on a node. `cause` replaces the node's own words. */
+function troubleOf({ faults: [first] }: AssessedNode, own: Member | null, cause?: string): ClusterMember['trouble'] {
   if (first?.part !== 'engine' && first?.part !== 'files') return null;
   const told = own && troubleOn(own);
-  return { part: first.part, reason: sentence(told?.part === first.part ? told.reason : first.summary) };
+  return { part: first.part, reason: cause ?? sentence(told?.part === first.part ? told.reason : first.summary) };
 }
 
 function withInterface(

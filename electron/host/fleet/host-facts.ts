@@ -5,6 +5,7 @@ import { watchdogOfSbd } from '../../../agent/core/conf/watchdogs/self-fencing.t
 import type { ArmedWatchdog } from '../../../agent/core/health/cluster/facts.ts';
 import { faultsOf } from '../../../agent/core/health/cluster/nodes.ts';
 import { healthProblemOf, type HealthProblem } from '../../../agent/core/health/node/reported.ts';
+import { hasLocalPmxcfs } from '../../../agent/core/health/observation/host-state.ts';
 import { statusOf, valueOf, type Observation } from '../../../agent/core/health/observation/observation.ts';
 import { isFinished, type TrialState } from '../../../agent/core/health/observation/trial-state.ts';
 import type { OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';
@@ -30,7 +31,8 @@ export function expiringWatchdogOf(host: Host): ArmedWatchdog | null {
   const { observation, report } = host;
   if (report !== null) return report.watchdog ?? null;
   const lacksQuorum = statusOf(observation)?.quorum.quorate === false && observation.engine.state !== 'unreadable';
-  return lacksQuorum ? armedWatchdogOf(host) : null;
+  // In local mode HA renews its lock without quorum, and so keeps the watchdog alive.
+  return lacksQuorum && !hasLocalPmxcfs(observation) ? armedWatchdogOf(host) : null;
 }
 
 /** A rollback timer counts the seconds since the boot. */

@@ -1,6 +1,6 @@
 /** The faults of our agent in which Corosync takes part. */
 import { deletedAgent, reinstalled } from './agent-members.ts';
-import { damagedDatabase, frozenPmxcfs, onThirdNode } from './agent-services.ts';
+import { damagedDatabase, forcedQuorum, frozenPmxcfs, localMode, onThirdNode } from './agent-services.ts';
 
 export const PROOFS = [
   onThirdNode(
@@ -15,6 +15,8 @@ pvecm conf apply --yes /root/next.conf && rm -r /var/log/cluster`,
     },
   ),
   frozenPmxcfs,
+  localMode,
+  forcedQuorum,
   damagedDatabase,
   deletedAgent('node-trouble'),
   reinstalled,

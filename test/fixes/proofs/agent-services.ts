@@ -1,10 +1,12 @@
 /** Faults of our agent's processes, database and disks. */
 import assert from 'node:assert/strict';
+import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import { PMXCFS, TREE } from '../../broken-states/agent/store-faults.ts';
 import { LINKS } from '../../broken-states/cluster.ts';
 import { cutOff, waitForMembers } from '../../broken-states/corosync-faults.ts';
 import { waitFor } from '../../broken-states/fault.ts';
 import { checkMember, clusterOf, TREE_MB, type AgentRig } from '../agent-rig.ts';
+import { assertProtectsFirst, expectAlarm } from '../forced-quorum.ts';
 import type { Proof } from '../proof.ts';
 
 type AgentProof = Proof<AgentRig>;
@@ -92,6 +94,37 @@ const writesOnBothSides: AgentProof = {
   verify: async ({ nodes }) => void (await nodes[1].runOnConsole('cat /etc/pve/forced /etc/pve/majority')),
 };
 
+/** The advice is followed with the agent's own command. */
+export const forcedQuorum: AgentProof = {
+  faults: ['forced-quorum'],
+  async provoke(rig) {
+    const [first, ...others] = rig.nodes;
+    for (const host of others) await host.runOnConsole(`${AGENT_PROGRAM} service stop engine`);
+    await first.runOnConsole(`${waitForMembers(1)}\npvecm expected 1`);
+    await expectAlarm(() => clusterOf(rig), 'forced-quorum');
+    assertProtectsFirst(clusterOf(rig));
+    assert.match(await first.runOnConsole('pvecm status'), /^Do not start or reconnect hp2 and hp3 yet\./m);
+    await first.runOnConsole(waitFor('echo forced > /etc/pve/forced-work', 30));
+  },
+  async byHand({ nodes: [first, ...others] }, { remedy }) {
+    await first.runOnConsole(/run "(pmxcfs prefer)" on hp1/.exec(remedy?.text ?? '')?.[1] ?? assert.fail(remedy?.text));
+    for (const [index, host] of others.entries())
+      await host.runOnConsole(`${AGENT_PROGRAM} service start engine\n${waitForMembers(index + 2)}`);
+  },
+  async verify(rig) {
+    await checkAll(rig);
+    await rig.nodes[2].runOnConsole('grep forced /etc/pve/forced-work');
+  },
+  restore: async ({ nodes }) => void (await nodes[0].attemptOnConsole('timeout 5 rm /etc/pve/forced-work')),
+};
+
+export const localMode = onThirdNode('node-local-mode', '', {
+  async provoke(rig) {
+    await rig.nodes[2].runOnConsole(`systemctl stop ${PMXCFS} && sleep 3 && pmxcfs -l <&- >/dev/null 2>&1`);
+    await expectAlarm(() => clusterOf(rig), 'node-local-mode');
+  },
+});
+
 export const frozenPmxcfs = onThirdNode('node-silent', `systemctl kill --signal=STOP ${PMXCFS}`, {
   restore: async ({ nodes }) => void (await nodes[2].attemptOnConsole(`systemctl kill --signal=CONT ${PMXCFS}`)),
 });
@@ -105,6 +138,8 @@ dd status=none if=/dev/urandom of=config.db bs=4096 count=2 conv=notrunc && syst
 export const PROOFS = [
   [backupFailed, broadcastAddress],
   frozenPmxcfs,
+  localMode,
+  forcedQuorum,
   onThirdNode('node-failed', `systemctl stop ${PMXCFS}`),
   damagedDatabase,
   onThirdNode(

@@ -1,7 +1,9 @@
 /** Proofs for nodes that are stopped, off, rebuilt or split off, and for the votes that are then missing. */
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { removeNode } from '../../../agent/core/conf/index.ts';
 import { waitFor, writeFile } from '../../broken-states/fault.ts';
+import { ALARM_MS, assertProtectsFirst, expectAlarm } from '../forced-quorum.ts';
 import type { Host } from '../../hosts/lab/host.ts';
 import {
   CONF,
@@ -39,9 +41,14 @@ export const FORCED_QUORUM: CorosyncProof = {
     await runOn(listOthers(rig), stopStack(rig));
     const advice = (await waitForFinding(rig, 'no-quorum')).remedy?.text ?? '';
     const command = /"([^"]*) VOTES"/.exec(advice)?.[1] ?? assert.fail(advice);
+    // The readings that follow a new membership must be over.
+    await sleep(ALARM_MS);
     await rig.first.runOnConsole(`${command} 1 && ${waitFor('corosync-quorumtool -s | grep "^Quorate: *Yes"', 10)}`);
+    await expectAlarm(() => viewOf(rig), 'forced-quorum');
+    assertProtectsFirst(viewOf(rig));
   },
-  byHand: async (rig) => void (await runOn(listOthers(rig), startStack(rig))),
+  // The app reaches the other nodes, so Repair keeps the data of the first one, and starts them one at a time.
+  request: {},
   async verify(rig) {
     await runOn(rig.nodes, `corosync-quorumtool -s | grep '^Expected votes: *${rig.nodes.length}$'`);
     await expectHealthy(rig);

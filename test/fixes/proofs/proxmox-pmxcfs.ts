@@ -104,9 +104,12 @@ export const STOPPED_WITH_GUEST: PveProof = {
 };
 
 export const LOCAL_MODE: PveProof = {
-  faults: ['pmxcfs-local'],
+  faults: ['pmxcfs-local-ha', 'pmxcfs-local'],
   provoke: async (rig) => void (await rig.run('hp3', 'systemctl stop pve-cluster && pmxcfs -l <&- >/dev/null 2>&1')),
-  verify: (rig) => rig.assertReplicates('hp3'),
+  async verify(rig) {
+    await rig.assertReplicates('hp3');
+    await rig.run('hp3', 'systemctl is-active pve-ha-crm');
+  },
 };
 
 export const LOST_QUORUM: PveProof = {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { test, type TestContext } from 'node:test';
-import { runsPacemaker, isQuorateHost } from '../../../agent/core/health/observation/host-state.ts';
+import { hasLocalPmxcfs, runsPacemaker, isQuorateHost } from '../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { NO_FILE } from '../../../agent/core/health/readers/sections.ts';
 import { until } from '../../../agent/os/wait.ts';
@@ -15,7 +15,7 @@ import { diskTextOf } from '../../../electron/host/inspect/host-reading.ts';
 import { HostWatcher } from '../../../electron/host/inspect/host-watcher.ts';
 import { ShellSession } from '../../../electron/host/inspect/shell-session.ts';
 import type { OpenedCommand } from '../../../electron/host/ssh/command.ts';
-import { conf, recorded } from './recorded-cluster.ts';
+import { conf, partition, recorded } from './recorded-cluster.ts';
 
 const TIMED_OUT = 124;
 
@@ -199,6 +199,33 @@ test('the votes are read again after a reload, which brings no new membership', 
     cmap: recorded('knet.cmap').replace(/(quorum_votes \(u32\) =) 1/, '$1 2'),
   });
   assert.equal(await countQuorumReadings(), 1);
+});
+
+test('a forced quorum, which Corosync does not announce, is seen within two contacts', async (t) => {
+  const votesOf = (expected: number): string => {
+    const answer = partition([1], expected);
+    return answer.kind === 'said' ? answer.text : assert.fail();
+  };
+  t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
+  const { host, watcher } = watchedHost({ ...member(), quorum: votesOf(3) });
+  t.after(() => watcher.close());
+  for (const _ of [1, 2, 3]) await watcher.poll();
+  host.answers['quorum'] = votesOf(1);
+  t.mock.timers.tick(6000);
+  assert.equal(isQuorateHost((await watcher.poll()).observation), true);
+});
+
+test('a pmxcfs that is started by hand in local mode is seen at the next contact', async (t) => {
+  t.mock.timers.enable({ apis: ['Date'], now: 1_000_000 });
+  for (const sign of [{ 'file-signs': '/run/pve-cluster.pid 7' }, { 'pmxcfs-signs': 'mounted' }]) {
+    const { host, watcher } = watchedHost({ ...member(), 'pve-version': 'pve-manager/9.0.3/abc' });
+    t.after(() => watcher.close());
+    for (const _ of [1, 2, 3]) await watcher.poll();
+    Object.assign(host.answers, sign, { running: 'corosync pmxcfs pmxcfs-local', 'tree-mount': '/dev/fuse' });
+    t.mock.timers.tick(3000);
+    const { observation } = await watcher.poll();
+    assert.deepEqual([hasLocalPmxcfs(observation), valueOf(observation.processes)], [true, ['corosync', 'pmxcfs']]);
+  }
 });
 
 test('a notification of Corosync reads the membership without a poll', async (t) => {

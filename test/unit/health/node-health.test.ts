@@ -72,6 +72,18 @@ describe('the health of a node', () => {
     const whyNotStart = () => Promise.resolve(fault('ring', 'port-taken', 'the program nc has UDP port 5405'));
     assert.equal(await said({ bundledEngine }, { whyNotStart }), 'engine: the program nc has UDP port 5405');
   });
+  test('is the local mode of a pmxcfs that was started by hand, and not that of the service', async () => {
+    const fileSystem = {
+      mode: 'local',
+      pid: 81,
+      mount: { kind: 'mounted' },
+      synced: true,
+      writability: { kind: 'writable' },
+    } as const;
+    const byHand = { service: service('pmxcfs', 'stopped'), ...works };
+    assert.match((await said({ fileSystem, pmxcfs: byHand })) ?? '', /running in local mode, .*: end process 81/);
+    assert.doesNotMatch((await said({ fileSystem })) ?? '', /local mode/);
+  });
   test('is no stopped service while systemd is still starting it', async () => {
     const starting = toServiceState('pmxcfs', 'ringmaster-pmxcfs.service', new Map([['ActiveState', 'activating']]));
     assert.equal(await said({ pmxcfs: { service: starting, ...works } }), 'engine: the program pmxcfs is starting');

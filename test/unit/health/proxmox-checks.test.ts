@@ -108,6 +108,7 @@ describe('the shared configuration', () => {
       /No node can write/,
     );
     assert.deepEqual(faultsOf(see(on('db3', { 'tree-members': '{"nodename": "db3", "version": 0}' }))), [
+      'pmxcfs-local-ha',
       'pmxcfs-local',
     ]);
   });
@@ -145,10 +146,10 @@ describe('the shared configuration', () => {
 
   test('counts down when pmxcfs keeps hanging, or the LRM of a node with guests does', () => {
     const hung = on('db2', { 'tree-hangs': 'yes', 'tree-conf': { kind: 'late' } });
-    assert.equal(see(hung).health.reset, null);
-    assert.deepEqual(faultsOf(assess(read(hung, read(hung), 12_000))).slice(0, 1), [
-      'pmxcfs-hangs(watchdog-stalled tree-hangs)',
-    ]);
+    assert.deepEqual(faultsOf(see(hung)).slice(0, 1), ['pmxcfs-hangs(watchdog-stalled tree-hangs)']);
+    const waiting = on('db2', { 'tree-hangs': 'yes' });
+    assert.equal(see(waiting).health.reset, null, 'a write also waits while a membership forms');
+    assert.match(assess(read(waiting, read(waiting), 12_000)).health.reset ?? '', /^db2 cannot use/);
     const silent: Scene = () => ({ 'ha-files': haFiles({ db1: 40 }) });
     assert.deepEqual(faultsOf(see(silent)), [], 'the node may just have regained quorum');
     const view = keepSeeing(silent);

@@ -39,7 +39,7 @@ const withoutDb1 =
   });
 
 describe('a restart of pve-cluster', () => {
-  const hung = { 'tree-hangs': 'yes', 'tree-conf': { kind: 'late' } } as const;
+  const hung = { 'tree-hangs': 'yes', 'tree-conf': { kind: 'late' }, 'ha-node': 'watchdog closed' } as const;
 
   test('comes after everything that would keep it from starting', () => {
     const broken = { ...hung, 'host-names': '/etc/hostname db2\ndb2', units: unit('pve-cluster', 'active', 'masked') };

@@ -7,7 +7,7 @@ import { CHANGE_ADDRESS_ON_PROXMOX, USE_REPAIR } from '../repair-advice.ts';
 import type { Proposal, RefusalRule } from './refusal.ts';
 
 export const couldNotReturn = (names: string, count: number): string =>
-  `${names} ${count === 1 ? 'is' : 'are'} offline and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's. If a node is powered off, start it or remove it from the cluster. If a node is running but cannot join, choose "Repair…" in the app.`;
+  `${names} ${count === 1 ? 'is' : 'are'} offline and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's. If a node is powered off, follow its finding under Health, or remove it from the cluster. If a node is running but cannot join, choose "Repair…" in the app.`;
 
 /** Corosync exits on a node whose file is older than that of the others (seen with 3.1.7). */
 export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmox, ring } }) => {

@@ -3,6 +3,7 @@ import type { Fault } from '../faults/fault.ts';
 
 export const RUNNING_TWICE: Fault = {
   id: 'running-twice',
+  isSafeInContest: true,
   check: 'workloads',
   needs: [],
   severity: 'error',

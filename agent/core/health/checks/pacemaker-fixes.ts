@@ -228,7 +228,10 @@ export function removeObstacles(cluster: PacemakerCluster, obstacles: readonly O
     ?.flat();
   const unlisted = selectNodes(obstacles, ({ detail }) => detail === OPT_IN).flat();
   if (chosen === undefined && unlisted.length > 0) return optIn(cluster, unlisted);
-  if (chosen === undefined) return { text: adviseOn(cluster, obstacles), command: SHOW_STATUS };
+  if (chosen === undefined) {
+    const needsNode = obstacles.some(({ kind }) => kind === 'unavailable');
+    return { text: adviseOn(cluster, obstacles), command: SHOW_STATUS, ...(needsNode && { needsAbsentNodes: true }) };
+  }
 
   const pick = (wanted: Obstacle['kind'], field: 'detail' | 'node' | 'resource'): string[] =>
     distinct(chosen.flatMap((obstacle) => (obstacle.kind === wanted ? obstacle[field] : [])));

@@ -37,6 +37,7 @@ export function findLimitingSetting(
       cause: `shutdown-lock reserves ${id} for ${lockedTo}, which has shut down`,
       remedy: {
         text: `Start the cluster on ${lockedTo}, or release the lock.`,
+        needsAbsentNodes: true,
         steps: [clusterStep(cluster, `Release the lock of ${id}`, plain, plain)],
         confirmation: `${id} may start on another node than ${lockedTo}.`,
       },

@@ -29,7 +29,9 @@ type Outcome =
 const START_MS = 300_000;
 const MOVING = ['migrate', 'relocate', 'request_start_balance'];
 
-const down = (reason: string, remedy: string, ...nodes: string[]): Outcome => ({
+const bringBack = (text: string): Remedy => ({ text, needsAbsentNodes: true });
+
+const down = (reason: string, remedy: Remedy | string, ...nodes: string[]): Outcome => ({
   fault: GUEST_DOWN,
   reason,
   remedy,
@@ -41,15 +43,15 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
   if (!ha.hasManager && !ha.isTakingOver)
     return down(
       `Its node ${node} is offline, and no HA manager is active.`,
-      `Start ${node}, or pve-ha-crm on an online node.`,
+      bringBack(`Start ${node}, or pve-ha-crm on an online node.`),
     );
   if (service.state === 'recovery' && mayChoose(ha, service).length === 0)
     return down(
       `${node} is fenced, and the HA rules allow none of the online nodes.`,
-      `Start ${node}, or change the HA rule or group so that it allows an online node.`,
+      bringBack(`Start ${node}, or change the HA rule or group so that it allows an online node.`),
     );
   const { reason = '', fate, to } = predictService(ha, service, [node]);
-  if (fate === 'stops') return down(`Its node ${node} is offline. ${reason}`, `Start ${node}.`);
+  if (fate === 'stops') return down(`Its node ${node} is offline. ${reason}`, bringBack(`Start ${node}.`));
   const target = fate === 'moves' ? ` on ${to.join(' or ')}` : '';
   // The guests of several failed nodes share one finding, so that the headline names them all.
   const isOnlyFailure = ha.nodes.every(({ name, state }) => name === node || state !== 'offline');
@@ -133,7 +135,7 @@ function explainRecovery(facts: Facts, ha: HaScene, service: PlacedService): Out
     const remedy =
       quorate && maintained !== undefined
         ? `End the maintenance mode of another node: "ha-manager crm-command node-maintenance disable ${maintained.name}".`
-        : 'Bring the other nodes online, or add a node or a QDevice.';
+        : bringBack('Bring the other nodes online, or add a node or a QDevice.');
     return { fault: NO_NODE_LEFT, reason, remedy };
   }
   const {

@@ -1,5 +1,6 @@
 /** Runs the six checks, and lets the catalogue explain those that fail. Pure. */
 import type { Facts, ChangeEffect } from '../cluster/facts.ts';
+import { markAverting } from '../faults/avert-reset.ts';
 import { CHANGING } from '../faults/changes.ts';
 import { reportFault } from '../faults/fault.ts';
 import { excuseOffNodes } from '../cluster/off-nodes.ts';
@@ -15,6 +16,7 @@ import { probePacemakerBoot } from './pacemaker-boot.ts';
 import { probePcsd } from './pcsd.ts';
 import { probeDoubleStarts } from './double-starts.ts';
 import { probeConfiguration } from './configuration.ts';
+import { deferAdvice } from './defer-advice.ts';
 import { probeQuorum } from './quorum.ts';
 import { answerFor, buildChecks, type Probe, type Check, type CheckResult } from './check.ts';
 
@@ -46,7 +48,9 @@ export function runChecks(facts: Facts): CheckedCluster {
   const found = withoutExpected(excuseOffNodes([...symptoms, ...findFaults(facts)], facts), facts).sort(
     (a, b) => CATALOGUE.indexOf(entryOf(a)) - CATALOGUE.indexOf(entryOf(b)),
   );
-  const explained = nestEffects([...found, ...ofNodes]);
+  const explained = nestEffects([...found, ...ofNodes]).map((cause) =>
+    deferAdvice(markAverting(cause, facts), facts.cluster.contest),
+  );
   const isListed = (candidate: Finding): boolean =>
     !candidate.isFromNode && (!isInHeadline(candidate) || candidate.effects !== undefined);
   return {
@@ -88,6 +92,7 @@ function canExplain(cause: Finding, effect: Finding): boolean {
   if (cause.isFromNode) return cause.check === 'quorum' && entryOf(effect).id === 'node-absent';
   // A node sees from inside what the rule of the same entry sees from outside.
   if (effect.isFromNode && effect.fault === id) return !isInHeadline(cause);
+  if (cause.remedy?.averts === 'reset' && effect.fault === 'reset-coming') return true;
   return explains.includes(entryOf(effect).id);
 }
 
@@ -116,4 +121,7 @@ function nestEffects(findings: readonly Finding[]): Finding[] {
 
 /** The findings of the nodes and of the cluster, the worst first. */
 export const allFindings = (facts: Facts): Finding[] =>
-  worstFirst([...facts.hosts.flatMap(ownFindings), ...runChecks(facts).findings]);
+  worstFirst([
+    ...facts.hosts.flatMap(ownFindings).map((found) => deferAdvice(found, facts.cluster.contest)),
+    ...runChecks(facts).findings,
+  ]);

@@ -12,6 +12,7 @@ import { hostnameOf, valueOf, type Observation } from '../observation/observatio
 import { hasStoppedTimer, TIMER_STOPPED } from '../observation/stopped-timer.ts';
 import { isFinished } from '../observation/trial-state.ts';
 import { verdictOf, type Verdict } from '../verdict.ts';
+import { findContest } from './contest.ts';
 import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
 import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
 import { agentOf, assessNodes, faultsOf, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
@@ -75,8 +76,9 @@ export function assessCluster<Host extends ObservedHost>(
   const nodes = withOffMarks(unmarked, scene, observed.offMarks ?? []);
   // A node that was removed, and is off, says what it said last.
   const listed = nodes.flatMap(({ host, nodeId }) => (host === undefined ? [] : hostFacts(host, nodeId)));
+  const contest = findContest(partitions, nodes);
   const facts: Facts = {
-    cluster: clusterFacts(primary, reporters, nodes),
+    cluster: { ...clusterFacts(primary, reporters, nodes), ...(contest !== null && { contest }) },
     hosts: listed.length > 0 ? listed : reporters.map((host) => hostFacts(host, null)),
     nodes,
     partitions,

@@ -5,6 +5,7 @@ import type { NodeFinding } from '../node/fault.ts';
 import type { StoreFault } from '../node/store-fault.ts';
 import type { EngineState, MemberStatus } from '../observation/engine-status.ts';
 import type { Observation } from '../observation/observation.ts';
+import type { Contest } from './contest.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
 
@@ -61,6 +62,8 @@ export interface ClusterFacts {
   readonly isPartial?: true;
   /** The expected votes that belong to no listed node. Only a partial capture without corosync.conf lacks nodes. */
   readonly unnamedVotes?: number;
+  /** Quorum is forced or split, so the other nodes must not simply return. */
+  readonly contest?: Contest;
   /** The QDevice of the cluster does not vote. */
   readonly witnessAway: boolean;
   /** A sentence for each change of the cluster that is under way. */

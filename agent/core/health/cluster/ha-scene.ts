@@ -5,7 +5,7 @@ import { valueOf, type Observation } from '../observation/observation.ts';
 import { hasSettled } from '../observation/settled.ts';
 import type { HaManager } from '../readers/proxmox-ha.ts';
 import type { HaPlacement } from './ha-placement.ts';
-import { findLrmReports, haOf, isHaDisarmed, quorateOf } from './proxmox-ha.ts';
+import { findLrmReports, haOf, isCrmStopped, isHaDisarmed, quorateOf } from './proxmox-ha.ts';
 import {
   ageOf,
   hasSilentLrm,
@@ -58,9 +58,6 @@ function listUnconfigured({ guestOwners, haRules }: Observation, sids: readonly 
   if (guestOwners?.state !== 'known' || haRules?.state !== 'known' || guestOwners.atMs < haRules.sinceMs) return [];
   return sids.filter((sid) => guestOwners.value[sid] === undefined);
 }
-
-const isCrmStopped = (host: Observation | null): boolean =>
-  host !== null && /^(inactive|failed)$/.test(valueOf(host.units)?.['pve-ha-crm']?.state ?? '');
 
 function rateLrm({ name, observation: own }: SceneNode, source: Observation, reportS: number | undefined) {
   if (own !== null && isBooting(own)) return null;

@@ -1,5 +1,5 @@
 /** The state of Proxmox VE HA, from the facts of each node. Pure. */
-import { isQuorateHost, listMemberIds } from '../observation/host-state.ts';
+import { hasLocalPmxcfs, isQuorateHost, listMemberIds } from '../observation/host-state.ts';
 import { valueOf, statusOf, type Observation } from '../observation/observation.ts';
 import type { HaManager, ProxmoxHa } from '../readers/proxmox-ha.ts';
 
@@ -12,10 +12,14 @@ export interface HaNodeFacts {
 export const quorateOf = <Node extends HaNodeFacts>(nodes: readonly Node[]): Node[] =>
   nodes.filter(
     ({ observation }) =>
-      isQuorateHost(observation) || (statusOf(observation) === null && observation.pmxcfs.state === 'known'),
+      (isQuorateHost(observation) && !hasLocalPmxcfs(observation)) ||
+      (statusOf(observation) === null && observation.pmxcfs.state === 'known'),
   );
 
 export const haOf = ({ observation }: HaNodeFacts): ProxmoxHa | null => valueOf(observation.proxmoxHa);
+
+export const isCrmStopped = (host: Observation | null): boolean =>
+  host !== null && /^(inactive|failed)$/.test(valueOf(host.units)?.['pve-ha-crm']?.state ?? '');
 
 /** The manager's status as a quorate node has it. */
 export const findManager = (nodes: readonly HaNodeFacts[]): HaManager | null =>

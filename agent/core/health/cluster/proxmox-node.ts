@@ -69,7 +69,7 @@ const HANG_MS = 10_000;
 
 /** HA updates the watchdog only after it has renewed its lock in /etc/pve (get_protected_ha_agent_lock in src/PVE/HA/LRM.pm). */
 export function findWatchdogStall(host: Observation): Stall | null {
-  const { atMs, engine, givenUp, pmxcfs, processes, proxmoxHa, units } = host;
+  const { atMs, engine, givenUp, pmxcfs, processes, proxmoxHa, sharedConf, units } = host;
   const ha = valueOf(proxmoxHa);
   if (ha?.isWatchdogArmed !== true) return null;
   if (pmxcfs.state === 'absent') {
@@ -78,7 +78,9 @@ export function findWatchdogStall(host: Observation): Stall | null {
       ? null
       : { reason: 'has no /etc/pve', sinceMs: processes.sinceMs };
   }
-  if (pmxcfs.state === 'known' && pmxcfs.value.hangs && atMs - pmxcfs.sinceMs >= HANG_MS)
+  // No read waits for a membership, so one that has timed out leaves no doubt.
+  const hasFailedRead = sharedConf.state === 'unreadable';
+  if (pmxcfs.state === 'known' && pmxcfs.value.hangs && (hasFailedRead || atMs - pmxcfs.sinceMs >= HANG_MS))
     return { reason: 'cannot use /etc/pve', sinceMs: pmxcfs.sinceMs - HANG_MS };
   if (givenUp?.state === 'known' && listGivenUp(host).includes(valueOf(engine)?.localNode ?? 0))
     return { reason: 'cannot write to /etc/pve', sinceMs: givenUp.sinceMs - HANG_MS };

@@ -49,8 +49,10 @@ const findOverdueNodes = (hosts: readonly ChangingHost[]): Occurrence[] =>
     message: `An address change has not ended on ${names} for over five minutes.`,
     summary: SUMMARY,
     subjects: ['overdue'],
-    remedy:
-      'Restore quorum and bring all nodes online. The nodes then end the change by themselves. "journalctl -u ringmaster-trial" shows the errors of the rollback timer.',
+    remedy: {
+      text: 'Restore quorum and bring all nodes online. The nodes then end the change by themselves. "journalctl -u ringmaster-trial" shows the errors of the rollback timer.',
+      needsAbsentNodes: true,
+    },
   }));
 
 /** A rollback must not contradict a node that keeps the change, so the app has to know every node that runs. */

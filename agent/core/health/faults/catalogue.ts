@@ -25,6 +25,7 @@ import { SERVICE_FAULTS } from './services.ts';
 import { TREE_EMPTIED } from './emptied-tree.ts';
 import { PARTITION_FAULTS } from './partitions.ts';
 import { NAME_FAULTS } from './names.ts';
+import { LOCAL_MODE_FAULTS } from './local-mode.ts';
 import { PMXCFS_FAULTS } from './pmxcfs.ts';
 import { PROXMOX_HA_FAULTS } from './proxmox-ha.ts';
 import { PROXMOX_NODE_FAULTS } from './proxmox-node.ts';
@@ -47,6 +48,7 @@ export const CATALOGUE: readonly Fault[] = [
   NODE_DELETED,
   TREE_EMPTIED,
   ...NAME_FAULTS,
+  ...LOCAL_MODE_FAULTS,
   ...PMXCFS_FAULTS,
   ...PROXMOX_NODE_FAULTS,
   ...HA_FAULTS,

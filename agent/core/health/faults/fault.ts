@@ -36,6 +36,8 @@ export interface Fault {
    * itself, that affects only the mount or the guests, or that blocks changes with a message of its own.
    */
   readonly allowsChanges?: true;
+  /** Its advice brings no node back, or allows for a forced quorum and a split brain. checks/defer-advice.ts then leaves it alone. */
+  readonly isSafeInContest?: true;
   /** It stays when its node returns, so it counts also while that node is offline. */
   readonly isLasting?: true;
   /** The state of the nodes and their votes already says this. It is listed only with its effects. `unless-on-nodes`: only when it is about the whole cluster. */

@@ -30,6 +30,7 @@ const OFF = { ...NO_RECOVERY, releasedId: 'ha-paused', severity: 'info', impact:
 const ENTRIES = {
   'fencing-failed': {
     ...FAILED,
+    isSafeInContest: true,
     releasedId: 'no-fencing',
     isLasting: true,
     explains: ['dependency-down', 'node-unfenceable', 'remote-node-lost'],
@@ -38,6 +39,7 @@ const ENTRIES = {
   },
   'awaiting-fencing': {
     ...DOWN,
+    isSafeInContest: true,
     explains: ['dependency-down', 'node-unfenceable', 'remote-node-lost'],
     explanation: 'A node has failed, and Pacemaker recovers its resources only after it has been fenced.',
   },

@@ -1,5 +1,6 @@
 /** Faults of partitions and votes, and listed nodes that are no longer members. */
 import { listed } from '../../conf/named-node.ts';
+import { lowersVotesItself } from '../cluster/contest.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { describeStray } from '../cluster/identify.ts';
 import { loweredVotes } from '../../quorum/absent-votes.ts';
@@ -8,6 +9,7 @@ import { isProxmoxCluster, namesOf } from '../cluster/hosts.ts';
 import type { Partition } from '../cluster/partitions.ts';
 import { corosyncMajorOf, managerOfHost, hasAgent } from '../observation/host-state.ts';
 import type { Fault } from './fault.ts';
+import { adviseOnReturn } from './return-advice.ts';
 import { hostnameOf, valueOf, statusOf } from '../observation/observation.ts';
 
 /** Each partition knows the names of its own members. */
@@ -35,6 +37,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
   {
     ...VOTES,
     id: 'split-brain',
+    isSafeInContest: true,
     impact: 'data',
     during: 'never',
     explains: ['node-absent'],
@@ -58,6 +61,7 @@ export const PARTITION_FAULTS: readonly Fault[] = [
   {
     ...VOTES,
     id: 'forked-nodelist',
+    isSafeInContest: true,
     impact: 'redundancy',
     during: ['files'],
     explanation: 'Some nodes have quorum with a nodelist that lacks the others.',
@@ -106,25 +110,26 @@ export const PARTITION_FAULTS: readonly Fault[] = [
   {
     ...VOTES,
     id: 'forced-quorum',
+    isSafeInContest: true,
     severity: 'warning',
     impact: 'redundancy',
     during: ['membership'],
     explanation: 'An administrator has lowered the expected votes, so a minority of the nodes has quorum.',
-    fix: 'remedy',
-    find: (_hosts, { partitions }) =>
+    find: (_hosts, { cluster: { contest }, partitions }) =>
       partitions.flatMap((partition) => {
         const status = partition.reporters[0]?.status;
         if (status === undefined || !partition.quorate || status.quorum.quorum === 0) return [];
         const expected = loweredVotes(status);
-        // With these options Corosync lowers the votes by itself.
-        const isAutomatic = status.quorum.flags.some((flag) => flag === 'LastManStanding' || flag === 'AllowDownscale');
-        if (expected === null || isAutomatic) return [];
+        if (expected === null || lowersVotesItself(status)) return [];
         const all = status.members.reduce((sum, { votes }) => sum + votes, 0);
         return {
           message: `Quorum is forced on ${listed(namesIn(partition))}: the expected votes were lowered from ${all} to ${expected}.`,
           summary: 'Forced quorum',
+          fix: contest === undefined || contest.manager === 'plain' ? 'remedy' : 'repair',
           remedy:
-            'Make sure that the other nodes stay off until they can reach this partition. The expected votes rise again when they join.',
+            contest === undefined
+              ? 'These nodes are a majority, so the others can return at any time. The expected votes then rise again.'
+              : adviseOnReturn(contest),
         };
       }),
   },

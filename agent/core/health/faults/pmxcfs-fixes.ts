@@ -8,7 +8,7 @@ import type { Facts } from '../cluster/facts.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import { shortName } from '../observation/configured-cluster.ts';
-import { addressesOf, runsDaemon } from '../observation/host-state.ts';
+import { addressesOf, hasHungMount, runsDaemon } from '../observation/host-state.ts';
 import { hostnameOf, valueOf } from '../observation/observation.ts';
 import { findOwnAddress, listHostsSteps, setHostNameStep } from './name-fixes.ts';
 
@@ -52,9 +52,13 @@ export function listRestartSteps(facts: Nodes, name: string): FixStep[] | null {
   if (node === undefined) return [restart];
   const names = listNameSteps(facts, node);
   // The unit wants Corosync, which must not start with a corosync.conf that may be outdated.
-  const alone = { ...restart, command: 'systemctl restart --job-mode=ignore-requirements pve-cluster' };
-  const last = runsDaemon(node.observation, 'corosync') === false ? alone : restart;
-  return names && [...names, ...listUnmaskSteps(node, ['pve-cluster']), last];
+  const unit = `${runsDaemon(node.observation, 'corosync') === false ? '--job-mode=ignore-requirements ' : ''}pve-cluster`;
+  // systemd gives a hung process ten seconds to stop, which a watchdog that is running out does not leave.
+  const isUrgent = hasHungMount(node.observation) && valueOf(node.observation.proxmoxHa)?.isWatchdogArmed === true;
+  const command = isUrgent
+    ? `timeout 2 systemctl stop pve-cluster || systemctl kill --signal=KILL pve-cluster; systemctl start ${unit}`
+    : `systemctl restart ${unit}`;
+  return names && [...names, ...listUnmaskSteps(node, ['pve-cluster']), { ...restart, command }];
 }
 
 export const MAP_NAME_FIRST = "First map the node's name to its network address in /etc/hosts there.";
@@ -86,7 +90,7 @@ export function startPveCluster(facts: Nodes, node: Pick<LiveNode, 'name' | 'obs
     return restartPveCluster(
       facts,
       [name],
-      `Start pve-cluster on ${name} now. The reset comes a minute after it has stopped.`,
+      `Start pve-cluster on ${name}. The reset comes a minute after it has stopped.`,
     );
   return {
     text: `${USE_REPAIR} By hand: check "journalctl -b -u pve-cluster" on ${name}, and then run "systemctl start pve-cluster".`,

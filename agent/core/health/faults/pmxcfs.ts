@@ -1,12 +1,9 @@
 /** The faults by which the shared configuration does not work on a node that is online. checks/configuration.ts reports those without a `find`. */
-import { listed } from '../../conf/named-node.ts';
-import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { listProxmoxNodes } from '../cluster/live-nodes.ts';
 import { listGivenUp } from '../cluster/proxmox-node.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { hasHungMount } from '../observation/host-state.ts';
-import { settledValueOf } from '../observation/settled.ts';
 import { onNodes, type Fault } from './fault.ts';
 import { restartPveCluster, checkSpaceStep } from './pmxcfs-fixes.ts';
 
@@ -33,9 +30,6 @@ const OUTAGE = {
   impact: 'redundancy',
   during: ['restart'],
 } as const;
-
-/** pmxcfs has no nodelist until it has reached Corosync, which it tries every six seconds. */
-const CONNECT_S = 15;
 
 export const TREE_STALE: Fault = {
   ...OUTAGE,
@@ -118,27 +112,6 @@ export const PMXCFS_FAULTS: readonly Fault[] = [
           ...quoteLog(node, 'pve-cluster'),
         ]),
         remedy: restartPveCluster(facts, namesOf(hung), GUESTS_KEEP_RUNNING),
-      }));
-    },
-  },
-  {
-    ...OUTAGE,
-    id: 'pmxcfs-local',
-    explains: [...PMXCFS_EFFECTS, 'tree-stale'],
-    explanation:
-      'pmxcfs runs in local mode on a member. Its changes are not replicated, and its HA can start guests a second time.',
-    fix: 'repair',
-    find(_hosts, facts) {
-      const local = listProxmoxNodes(facts).filter(
-        ({ observation: host, state }) =>
-          state === 'member' &&
-          host.sharedConf.state === 'known' &&
-          settledValueOf(host.pmxcfsView, CONNECT_S)?.cluster === null,
-      );
-      return onNodes(local, (names) => ({
-        message: `pmxcfs is running in local mode on ${names}, so /etc/pve is separate from that of the cluster.`,
-        evidence: local.map(({ name }) => ({ node: name, text: '/etc/pve/.members lists no cluster.' })),
-        remedy: `HA there can start the cluster's guests a second time. When the copies meet, the one with more writes wins, so do not restart pmxcfs by hand on ${listed(local.map(({ name }) => name))}. ${USE_REPAIR}`,
       }));
     },
   },

@@ -11,6 +11,7 @@ import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { haOf } from '../cluster/proxmox-ha.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import { valueOf } from '../observation/observation.ts';
+import { listLocalNodes } from './local-mode.ts';
 import { listUnmaskSteps } from './pmxcfs-fixes.ts';
 
 const HA_UNITS = ['pve-ha-crm', 'pve-ha-lrm'];
@@ -38,7 +39,16 @@ const listStartSteps = (node: LiveNode): FixStep[] => [
 const confirmEnd = (names: readonly string[]): string =>
   `No maintenance is in progress on ${listed(names)}. Once HA is running, the watchdog resets a node that loses quorum.`;
 
+/** Null unless a manager would fence a node in local mode, whose watchdog does not reset it. */
+function waitForLocalNodes(facts: Facts): Remedy | null {
+  const names = listLocalNodes(facts).map(({ name }) => name);
+  const text = `Do not start the HA services while pmxcfs is running in local mode on ${listed(names)}. Repair starts the HA manager when it ends the local mode.`;
+  return names.length === 0 ? null : { text };
+}
+
 export function startHaServices(facts: Facts, names: readonly string[], text: string): Remedy {
+  const waiting = waitForLocalNodes(facts);
+  if (waiting !== null) return waiting;
   const nodes = listWorking(facts).filter(({ name }) => names.includes(name));
   if (nodes.length === 0) return { text };
   return { text, steps: nodes.flatMap(listStartSteps), confirmation: confirmEnd(nodes.map(({ name }) => name)) };
@@ -62,9 +72,12 @@ const restartCrm = (node: string): Remedy => ({
     { node, title: 'Resume pve-ha-crm if it is suspended', command: 'systemctl kill --signal=CONT pve-ha-crm' },
     { node, title: 'Restart pve-ha-crm', command: 'systemctl restart pve-ha-crm' },
   ],
+  averts: 'reset',
 });
 
 export function startManager(facts: Facts, { crms, isTakingOver, manager: { master = '' } }: HaScene): Remedy {
+  const waiting = waitForLocalNodes(facts);
+  if (waiting !== null) return waiting;
   if (isTakingOver)
     return {
       text: `The manager was on ${master}. Another node takes over when its lock expires, two minutes after the failure. No action is needed.`,
@@ -94,6 +107,7 @@ export function armHa(facts: Facts, ha: HaScene): Remedy {
   if (exposed.some(({ isOn, state }) => isOn === true || state !== 'absent'))
     return {
       text: `Before you arm HA, bring ${listed(names)} back into the cluster or switch off the power there. Otherwise HA starts the guests a second time.`,
+      needsAbsentNodes: true,
     };
   const working = listWorking(facts);
   const stopped = working.filter(
@@ -161,7 +175,8 @@ export function retryGuests(facts: Facts, ha: HaScene, services: readonly Placed
   const away = services.flatMap(({ node }) =>
     node === null || facts.nodes.some(({ name, state }) => name === node && state === 'member') ? [] : node,
   );
-  if (away.length > 0) return { text: `${text} First bring ${listed([...new Set(away)])} back into the cluster.` };
+  if (away.length > 0)
+    return { text: `${text} First bring ${listed([...new Set(away)])} back into the cluster.`, needsAbsentNodes: true };
   if (ha.isDisarmed || !ha.hasManager)
     return { text: `${text} HA must be armed and have a manager to clear the error.` };
   return {

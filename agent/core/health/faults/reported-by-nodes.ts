@@ -55,6 +55,9 @@ export const NODE_FAULTS: readonly Fault[] = [
     allowsChanges: true,
     precedesRepair: true,
   }),
+  entry('local-mode', 'configuration', 'The pmxcfs of the Ringmaster agent was started by hand with the option -l.', {
+    precedesRepair: true,
+  }),
   entry('backup-failed', 'configuration', 'The database of /etc/pve cannot be backed up.'),
   entry('address-broadcast', 'reboot', 'The address of the node is the broadcast address of its network.'),
   entry('folder-missing', 'reboot', 'A folder that corosync.conf names does not exist.', { precedesRepair: true }),

@@ -6,6 +6,7 @@ import { listStoreFaults } from '../cluster/store-faults.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { strandedOf } from '../cluster/stranded.ts';
 import { lacksAgent } from './agent.ts';
+import { startCorosyncInTime } from './avert-reset.ts';
 import { listProxmoxNodes } from '../cluster/live-nodes.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { listOmittedNodes } from './partitions.ts';
@@ -117,7 +118,11 @@ export const SERVICE_FAULTS: readonly Fault[] = [
       );
       // A stranded node needs more than a start, so it is kept apart from the others.
       const stranded = stopped.length === 0 ? [] : strandedOf(hosts).map(({ node }) => node);
-      const groups = Map.groupBy(stopped, (host) => (stranded.includes(host) ? null : describeStart(facts, host)));
+      const urgent = stopped.length === 0 ? null : startCorosyncInTime(facts);
+      const groups = Map.groupBy(stopped, (host) => {
+        if (urgent?.names.includes(host.name) === true) return urgent.remedy;
+        return stranded.includes(host) ? null : describeStart(facts, host);
+      });
       return [...groups].flatMap(([remedy, some]) =>
         onNodes(some, (names) => ({
           message: `Corosync is not running on ${names}.`,

@@ -1,8 +1,6 @@
 /** Gives the finding of a broken link or a node that is cut off the cause and the commands that Repair shows, once a health check has read the networks. Pure. */
-import { USE_DIAGNOSIS } from '../../conf/repair-advice.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listAnswering } from '../cluster/hosts.ts';
-import { rankPartitions } from '../cluster/partitions.ts';
 import type { Evidence, Remedy } from '../finding.ts';
 import { addressesOf, clusterConfOf, runningKeysOf } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -39,20 +37,9 @@ function listCauses(facts: Facts, nodeIds: readonly number[], isWanted: (cause: 
   return found.find(({ length }) => length > 0) ?? [];
 }
 
-/** When such partitions meet, the wrong data may win, or a second quorum may form. Only Repair reads enough to prevent that. */
-const isContested = ({ partitions }: Facts): boolean =>
-  partitions.length > 1 &&
-  rankPartitions(partitions.flatMap(({ reporters }) => reporters)).some(
-    ({ hasMajority, quorate }, index) => quorate && (index > 0 || !hasMajority),
-  );
-
-function explain(facts: Facts, causes: readonly LinkCause[]): Explanation | null {
+function explain(causes: readonly LinkCause[]): Explanation | null {
   if (causes.length === 0) return null;
   const evidence = causes.flatMap((cause) => cause.evidence);
-  if (isContested(facts)) {
-    const warning = `Do not fix the network yet: quorum is forced, or two partitions have it, so some nodes may have to stop first. ${USE_DIAGNOSIS} It lists all commands in a safe order.`;
-    return { evidence, remedy: { text: [...causes.map(({ title }) => `${title}.`), warning].join(' ') } };
-  }
   const steps = causes.flatMap(({ commands, link }) =>
     commands.map(({ command, where }) => ({ node: where, title: `Restore link ${link}`, command })),
   );
@@ -63,15 +50,12 @@ function explain(facts: Facts, causes: readonly LinkCause[]): Explanation | null
 /** Null without a known cause. */
 export function explainLink(facts: Facts, link: number): Explanation | null {
   const members = facts.nodes.flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : []));
-  return explain(
-    facts,
-    listCauses(facts, members, (cause) => cause.link === link),
-  );
+  return explain(listCauses(facts, members, (cause) => cause.link === link));
 }
 
 /** For nodes that run in another partition than the main one. Null without a known cause. */
 export function explainSplit(facts: Facts, names: readonly string[]): Explanation | null {
   const running = facts.partitions.flatMap(({ nodeIds }) => nodeIds);
   const isOwn = ({ pairs }: LinkCause): boolean => pairs.flat().some((name) => names.includes(name));
-  return explain(facts, listCauses(facts, running, isOwn));
+  return explain(listCauses(facts, running, isOwn));
 }

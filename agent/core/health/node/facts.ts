@@ -23,6 +23,8 @@ export interface ProcessFacts {
 }
 
 interface FileSystemFacts {
+  readonly mode?: 'cluster' | 'local';
+  readonly pid?: number;
   readonly mount: { readonly kind: 'mounted' } | { readonly kind: 'none'; readonly reason: string };
   readonly synced: boolean;
   readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };

@@ -21,6 +21,8 @@ const PMXCFS = 'the program pmxcfs';
 export async function outageOf(facts: ProgramFacts, questions: Questions): Promise<NodeFinding | null> {
   const { status, pmxcfs, corosync, fileSystem } = facts;
   const part = corosync === null ? 'engine' : 'files';
+  const local = localMode(part, facts);
+  if (local !== null) return local;
   const isMissing = corosync === null ? status.state.kind === 'down' : fileSystem === null;
   const damage = isMissing && fileSystem === null ? damagedDatabase(part, facts, questions) : null;
   // A repair sees that Corosync is stopped, but only this finding tells it of the database.
@@ -36,6 +38,25 @@ export async function outageOf(facts: ProgramFacts, questions: Questions): Promi
     return pmxcfsDown(part, pmxcfs.service, facts, questions);
   if (status.state.kind === 'down') return bundledEngineDown(facts, questions);
   return (status.quorum.quorate ? null : await questions.whyAlone()) ?? whyNoFiles(facts, questions);
+}
+
+/** The service also runs in local mode for a moment, until a cluster is created or joined. */
+function localMode(part: Part, { command, fileSystem, pmxcfs }: ProgramFacts): NodeFinding | null {
+  const { mode, pid } = fileSystem ?? {};
+  if (mode !== 'local' || pid === undefined || pmxcfs.service?.state === 'running') return null;
+  const stop = `start-stop-daemon --stop --retry 30 --pid ${pid}`;
+  const start = command('start', 'pmxcfs');
+  const cause = `${PMXCFS} is running in local mode, so /etc/pve is separate from that of the cluster`;
+  return fault(part, 'local-mode', cause, `end process ${pid}, then run "${start}"`, {
+    localFix: {
+      text: 'End the local mode when your work there is done. If the cluster has changed files meanwhile, its copy wins, and the local changes are set aside.',
+      steps: [
+        { title: 'Stop pmxcfs in local mode', command: stop },
+        { title: 'Start pmxcfs', command: start },
+      ],
+      confirmation: 'The work in local mode is done, and the node may return to the cluster.',
+    },
+  });
 }
 
 /** Why /etc/pve is not served although the engine works. Null when it is served. */

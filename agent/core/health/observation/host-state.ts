@@ -58,6 +58,9 @@ export const addressesOf = ({ addresses }: Observation): readonly InterfaceAddre
 /** Requests to /etc/pve time out. */
 export const hasHungMount = ({ pmxcfs }: Observation): boolean => valueOf(pmxcfs)?.hangs === true;
 
+/** Its /etc/pve is writable whatever Corosync says, and is not the cluster's. */
+export const hasLocalPmxcfs = ({ pmxcfs }: Observation): boolean => valueOf(pmxcfs)?.isLocal === true;
+
 /** The software that manages the cluster. Proxmox VE is known by its programs, or by an /etc/pve that is not our agent's. */
 export function managerOfHost(host: Observation): AdoptedManager {
   const isInstalled =

@@ -238,8 +238,15 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   /** The faults of the redundant rings of Corosync 1 and 2. */
   readonly ringFaults: Fact<readonly { readonly link: number; readonly fault: string }[]>;
 
-  /** Absent while /etc/pve is not mounted. `offline`: the ids of the nodes whose pmxcfs it does not see; null when unknown. */
-  readonly pmxcfs: Fact<{ readonly hangs: boolean; readonly offline: readonly number[] | null }>;
+  /**
+   * Absent while /etc/pve is not mounted. `offline`: the ids of the nodes whose pmxcfs it does not see; null when unknown.
+   * `isLocal`: the pmxcfs of Proxmox VE was started with -l.
+   */
+  readonly pmxcfs: Fact<{
+    readonly hangs: boolean;
+    readonly offline: readonly number[] | null;
+    readonly isLocal?: true;
+  }>;
   readonly proxmoxHa: Fact<ProxmoxHa>;
   /** The guests of Proxmox VE that have a process on this host: `vm:100`. `leaving`: those that it is migrating away. */
   readonly guests: Fact<{ readonly running: readonly string[]; readonly leaving: readonly string[] }>;

@@ -41,10 +41,14 @@ export const UNITS =
   );
 export const DAEMONS = 'corosync-qdevice corosync-qnetd pacemakerd sbd dlm_controld pmxcfs watchdog-mux';
 
+/** The answer about the processes has this word too, if pmxcfs was started with -l. */
+export const LOCAL_PMXCFS = 'pmxcfs-local';
+
 /** A plan may be running `corosync -t` at the same moment. One pidof finds all daemons, because each call reads all of /proc. */
 const PROCESSES = `for pid in $(pidof corosync ${DAEMONS}); do
   read -r name 2>/dev/null < "/proc/$pid/comm" || continue
   [ "$name" != corosync ] || tr '\\0' ' ' 2>/dev/null < "/proc/$pid/cmdline" | grep -qv 'corosync -t' || continue
+  [ "$name" != pmxcfs ] || ! grep -qszxE -e '-[df]*l[df]*|--local' "/proc/$pid/cmdline" || echo ${LOCAL_PMXCFS}
   # The kernel keeps 15 characters of a name.
   case $name in corosync-qdevic) echo corosync-qdevice ;; *) echo "$name" ;; esac
 done
@@ -114,7 +118,7 @@ const software = (name: string, command: string, seconds = 15): ObservationQuest
 
 /** The membership comes first, because it is the most urgent. /etc/pve comes last, because it may hang. */
 export const QUESTIONS: readonly ObservationQuestion[] = [
-  { name: 'running', command: PROCESSES, after: ['services', 'ring'] },
+  { name: 'running', command: PROCESSES, after: ['services', 'ring', 'pmxcfs'] },
   { name: 'quorum', command: 'corosync-quorumtool -s', after: ['ring'], everyS: 60, needs: 'corosync' },
   { name: 'cmap', command: 'corosync-cmapctl', after: ['ring', 'files'], needs: 'corosync' },
   // Our agent reports the latency and the retransmits by itself.
@@ -176,7 +180,7 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   {
     name: 'ha-files',
     command: HA_FILES_SHELL,
-    after: ['pmxcfs', 'services'],
+    after: ['pmxcfs', 'ring', 'services'],
     everyS: haFilesInterval,
     needs: 'pmxcfs',
   },

@@ -37,6 +37,7 @@ import { messageOf } from '../../result.ts';
 import { readInstallation, adaptToAgent } from './installation.ts';
 import { findLinksInUse } from './link-traffic.ts';
 import { readOutcomes } from './outcomes.ts';
+import { LOCAL_PMXCFS } from './questions.ts';
 import { findLocalNode, readEngine } from './read-engine.ts';
 import { readCfgTool, readQuorumTool } from './read-tools.ts';
 import { readHostSettings, readSbdDetails } from './settings.ts';
@@ -173,7 +174,9 @@ function readHost(read: Reader, previous: Observation | null): Host {
   const counters = readLoadCounters(read.text('load') ?? '');
   const former = previous === null ? null : valueOf(previous.clock)?.counters;
   const [hostname = '', systemd] = words(read.text('system'));
-  const processes = read.fact('running', (text) => [...new Set(words(text))].sort());
+  const processes = read.fact('running', (text) =>
+    [...new Set(words(text))].filter((name) => name !== LOCAL_PMXCFS).sort(),
+  );
   // The mount of a pmxcfs that has died stays, and has no files. pidof does not find the pmxcfs of our agent.
   const isDead =
     valueOf(processes)?.includes('pmxcfs') === false &&
@@ -183,7 +186,11 @@ function readHost(read: Reader, previous: Observation | null): Host {
   const members = [...(read.text('tree-members') ?? '').matchAll(/"id": *(\d+), *"online": *(\d)/g)];
   const offline = members.flatMap(([, id, online]) => (online === '0' ? Number(id) : []));
   const serviceIps = valueOf(readCibSummary(read))?.serviceAddresses ?? [];
-  const pmxcfs = { hangs: read.text('tree-hangs')?.trim() === 'yes', offline: members.length > 0 ? offline : null };
+  const pmxcfs = {
+    hangs: read.text('tree-hangs')?.trim() === 'yes',
+    offline: members.length > 0 ? offline : null,
+    ...(words(read.text('running')).includes(LOCAL_PMXCFS) && { isLocal: true as const }),
+  };
   return {
     system:
       hostname === ''

@@ -58,6 +58,8 @@ const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
     '/run/systemd/system',
     '/etc/rc2.d',
     '/run/corosync.pid',
+    // A pmxcfs that is started by hand has no unit.
+    '/run/pve-cluster.pid',
   ],
   ring: ['/var/log/corosync/corosync.log', '/var/log/cluster/corosync.log', '/run/corosync.pid'],
   pacemaker: [PACEMAKER_LOG],
@@ -119,6 +121,8 @@ const SIGNS_EVERY_S = 6;
 const SINGLE_LINK_SIGNS_EVERY_S = 12;
 /** The HA manager works in rounds of ten seconds. */
 const PMXCFS_SIGNS_EVERY_S = 9;
+/** "corosync-quorumtool -m" waits for a new membership, so it does not report that somebody has forced quorum. */
+const INQUORATE_EVERY_S = 4;
 const DEFAULT_EVERY_S = 600;
 /** Contacts come at uneven intervals. */
 const EARLY_MS = 500;
@@ -145,12 +149,15 @@ export function listSignQuestions(contact: Contact, isThorough: boolean): Questi
   const hasHung = last.sharedConf.state === 'unreadable' || (runsCorosync(last) && last.engine.state === 'unreadable');
   if (contact.isReported === true && !isThorough && !hasHung) return [...CLOCK_QUESTIONS, FILE_SIGNS];
   const checksRing = isDue(RING_SIGNS, hasOneLink(last) ? SINGLE_LINK_SIGNS_EVERY_S : SIGNS_EVERY_S);
+  // A pmxcfs that starts in the foreground writes no pid file.
+  const checksPmxcfs =
+    isDue(PMXCFS_SIGNS.name, PMXCFS_SIGNS_EVERY_S) || (isProxmox(last) && last.pmxcfs.state === 'absent');
   const pmxcfs = contact.answers.get(PMXCFS_SIGNS.name)?.kind === 'late' ? SIGNS_OF_HUNG_PMXCFS : PMXCFS_SIGNS;
   return [
     ...CLOCK_QUESTIONS,
     FILE_SIGNS,
     ...(runsCorosync(last) && checksRing ? [ringSigns(last)] : []),
-    ...(hasPmxcfs(last) && isDue(PMXCFS_SIGNS.name, PMXCFS_SIGNS_EVERY_S) ? [pmxcfs] : []),
+    ...(hasPmxcfs(last) && checksPmxcfs ? [pmxcfs] : []),
   ];
 }
 
@@ -218,7 +225,7 @@ function isUseless({ name, needs }: ObservationQuestion, last: Observation, chan
   return needs !== undefined && !(name.startsWith('tree-') ? hasPmxcfs(last) : isProxmox(last));
 }
 
-/** True if a question must be repeated because its answer can change unnoticed: after a reload, a QDevice vote or `systemctl reset-failed`. */
+/** True if a question must be repeated because its answer can change unnoticed: after a reload, a QDevice vote, a forced quorum or `systemctl reset-failed`. */
 function isAwaited({ name }: Question, contact: Contact, last: Observation, isThorough: boolean): boolean {
   const { diskConf, engine, guests, runningConf, standby, units } = last;
   const hasFailedUnit = Object.values(valueOf(units) ?? {}).some(({ state }) => state === 'failed');
@@ -240,7 +247,8 @@ function isAwaited({ name }: Question, contact: Contact, last: Observation, isTh
   if (name !== 'quorum' || contact.isReported === true) return false;
   // Reloading corosync.conf can change the votes while the members stay the same, so the votes must be read again.
   if (runningConf.state === 'known' && runningConf.sinceMs > (contact.answers.get(name)?.atMs ?? 0)) return true;
-  const device = valueOf(engine)?.quorum.witness;
+  const { quorate, witness: device } = valueOf(engine)?.quorum ?? {};
+  if (quorate === false && isOlder(contact, name, INQUORATE_EVERY_S)) return true;
   return device !== undefined && isOlder(contact, name, device.members.every(({ votes }) => votes) ? 15 : 3);
 }
 

@@ -237,8 +237,16 @@ const isEngineChanging = (report: NodeReport | null): boolean =>
   report?.engine?.state.kind === 'down' &&
   report.services.some(({ name, state }) => name === 'engine' && state === 'running');
 
-/** Assesses the fresh observations. No operation excuses a fault here, and a host that has not answered counts as unreachable. */
-function assessOrNull(fleet: Fleet, clusterId: string, fresh: readonly ObservedHost[]): Assessment | null {
+/**
+ * Assesses the fresh observations. No operation excuses a fault here, and a host that has not answered counts as unreachable.
+ * `hasCountdowns`: the view has the same observations, so its countdowns to a reset apply.
+ */
+function assessOrNull(
+  fleet: Fleet,
+  clusterId: string,
+  fresh: readonly ObservedHost[],
+  hasCountdowns = false,
+): Assessment | null {
   const { members } = fleet.cluster(clusterId);
   const views = fleet.hosts();
   const all = fleet.observations().map(({ hostId: id, observation }) => ({
@@ -251,9 +259,10 @@ function assessOrNull(fleet: Fleet, clusterId: string, fresh: readonly ObservedH
     hosts: all.filter(isOwn),
     others: all.filter((host) => !isOwn(host)),
     // The view has found the entry of each node by its address.
-    entries: members.flatMap(({ hostId: id, name: address }) =>
-      id === null ? [] : { id, address, contact: fresh.some((host) => host.id === id) ? 'connected' : 'unreachable' },
-    ),
+    entries: members.flatMap(({ hostId: id, name: address, resetsAtMs }) => {
+      const contact = fresh.some((host) => host.id === id) ? 'connected' : 'unreachable';
+      return id === null ? [] : { id, address, contact, ...(hasCountdowns && { resetsAtMs }) };
+    }),
     lastNodes: members,
   });
 }
@@ -326,6 +335,34 @@ export function listLogins(fleet: Fleet, clusterId: string, { qnetd }: ClusterEv
 function describeDisarming(hosts: readonly RemoteHost[]): ClusterEvidence['disarming'] {
   const by = disarmMethodOf(hosts.flatMap(({ adopted }) => (adopted === null ? [] : adopted)));
   return { ...DISARM_COMMANDS[by], isPerNode: by === 'proxmox-services', warning: WHILE_DISARMED };
+}
+
+/** The evidence that the watchers already have, without a question to any host. Null unless the view has a fix that cannot wait. */
+export function recallEvidence(fleet: Fleet, clusterId: string): ClusterEvidence | null {
+  const view = fleet.cluster(clusterId);
+  if (view.adopted === null || view.findings.every(({ remedy }) => remedy?.averts === undefined)) return null;
+  const hosts = findHosts(fleet, view).flatMap((host): RepairHost | [] => {
+    const { adoptedLive, observation, ssh } = host;
+    if (!adoptedLive || observation === null || ssh === null) return [];
+    const facts = readRepairFacts({ answers: new Map(), asked: [], observation, report: null });
+    return { ...describeHost(host, observation), ...facts };
+  });
+  const [first] = hosts;
+  const assessment = assessOrNull(fleet, clusterId, hosts, true);
+  if (first === undefined || assessment === null) return null;
+  return {
+    assessment,
+    hosts,
+    kind: view.adopted.manager,
+    dialect: dialectOf(corosyncMajorOf(first.observation)),
+    name: view.name,
+    agentProgram: AGENT_PROGRAM,
+    respondingNodes: [],
+    qnetd: null,
+    disarming: null,
+    // A trial must not keep a node from being saved, and no urgent fix changes corosync.conf.
+    hasOpenTrial: false,
+  };
 }
 
 /** `draft`: the administrator's edit, whose host names are resolved too. */

@@ -26,7 +26,6 @@ if [ -n "$state" ] && [ "$state" != T ]; then
   { timeout -s KILL 10 ls -R /etc/pve; : > listed; } </dev/null >/dev/null 2>&1 &
   for _ in $(seq 30); do [ -e listed ] || sleep 0.1; done
   [ -e listed ] || state=T
-  ! pgrep -f '^[^ ]*pmxcfs .*(-[a-z]*l|--local)' >/dev/null || echo local-mode
 fi
 if [ -n "$state" ] && [ "$state" != T ] && [ -e /etc/pve/.members ]; then
   [ -e /etc/pve/corosync.conf ] || grep -q '"cluster"' /etc/pve/.members || echo local-mode

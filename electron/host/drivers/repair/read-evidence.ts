@@ -1,4 +1,5 @@
 /** Reads the facts that only a repair collects. An answer that did not come is a gap, never a "no". Pure. */
+import { hasLocalPmxcfs } from '../../../../agent/core/health/observation/host-state.ts';
 import { hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
 import { withAgentFacts } from '../../../../agent/core/health/observation/from-agent.ts';
 import { runsPacemaker, usesPacemaker } from '../../../../agent/core/health/observation/host-state.ts';
@@ -128,7 +129,7 @@ export function readRepairFacts({ answers, asked, observation, report }: HostAns
     ),
     hostsFile: textOf(answers, 'hosts') ?? '',
     key: readKey(answers),
-    isLocalMode: pve?.isLocalMode === true,
+    isLocalMode: hasLocalPmxcfs(observation) || pve?.isLocalMode === true,
     mountPointFiles: linesOf(textOf(answers, 'mount-point') ?? '').map(visibleText),
     pausedUnits: Object.values(UNITS).filter((unit) =>
       linesOf(outputOf(answers, 'paused')).includes(`${unit}.service`),

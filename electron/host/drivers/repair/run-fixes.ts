@@ -62,7 +62,8 @@ export function listFixSteps(context: Pick<DriverContext, 'checkups' | 'fleet'>,
   /** An earlier step may have ended the fault, and a node that was confirmed as off may have come back. */
   async function listDueSteps(found: Finding, steps: readonly RepairStep[]): Promise<readonly RepairStep[]> {
     const needsRecheck = found.remedy?.confirmation !== undefined || (isLive(found) && steps[0] !== plan.steps[0]);
-    if (!needsRecheck) return steps;
+    // A fix that runs against a clock has no time for another reading.
+    if (!needsRecheck || found.remedy?.averts !== undefined) return steps;
     // One reading may miss a fault, because a node answers too late or the cluster is reacting to an earlier step.
     // To confirm the fencing of a running node is dangerous, so the first doubt cancels that.
     for (let left = confirmsFencing(found) ? 1 : READINGS; ; left -= 1) {

@@ -9,6 +9,7 @@ import { findRemainingFaults } from '../../../../agent/core/repair/outcome.ts';
 import { planRepair } from '../../../../agent/core/repair/plan.ts';
 import type { ClusterEvidence } from '../../../../agent/core/repair/evidence.ts';
 import { COMMAND_PREAMBLE } from '../../../../agent/core/repair/script.ts';
+import { planUrgentFixes } from '../../../../agent/core/repair/urgent-plan.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { RepairApproval, RepairRequest, RepairStep, ReviewedRepair } from '../../api.ts';
 import { author } from '../../author.ts';
@@ -20,7 +21,7 @@ import { HaHold } from '../proxmox/disarm.ts';
 import { until } from '../adopted/wait.ts';
 import type { DriverContext } from '../driver.ts';
 import { digestCommands, findApproved } from './approved-plan.ts';
-import { collectEvidence, assessAgain, listLogins } from './collect-evidence.ts';
+import { collectEvidence, assessAgain, listLogins, recallEvidence } from './collect-evidence.ts';
 import { isLiveFinding, listFixSteps, listSelected } from './run-fixes.ts';
 
 /** The commands limit their own waits. Pacemaker's unit allows 30 minutes for a stop, and SBD_DELAY_START delays its start. */
@@ -45,13 +46,23 @@ async function review({ checkups, fleet }: DriverContext, clusterId: string, req
   return { evidence, planWith, findings: [...allFindings, ...sources.news] };
 }
 
+/** The fixes that run against a clock, without reading the cluster. Null when there are none. */
+function reviewUrgent({ fleet }: DriverContext, clusterId: string, request: RepairRequest, stamp: string) {
+  const evidence = recallEvidence(fleet, clusterId);
+  if (evidence === null) return null;
+  const logins = listLogins(fleet, clusterId, evidence);
+  const plan = planUrgentFixes(evidence, logins, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
+  return plan && { evidence, plan: { ...plan, id: `${stamp}-${digestCommands(plan)}` } };
+}
+
 export async function reviewRepair(
   context: DriverContext,
   clusterId: string,
   request: RepairRequest,
 ): Promise<ReviewedRepair> {
   const stamp = new Date().toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, STAMP_LENGTH);
-  return (await review(context, clusterId, request, stamp)).planWith(request);
+  const urgent = reviewUrgent(context, clusterId, request, stamp);
+  return urgent?.plan ?? (await review(context, clusterId, request, stamp)).planWith(request);
 }
 
 const VERIFY = { id: 'verify', title: 'Check that the cluster has not changed since the plan', command: null };
@@ -61,7 +72,8 @@ async function verifyPlan(context: DriverContext, clusterId: string, request: Re
     const { evidence, findings, planWith } = await review(context, clusterId, request, planId.slice(0, STAMP_LENGTH));
     return { evidence, plan: findApproved(planId, request, findings, planWith) };
   };
-  let { evidence, plan } = await planAgain();
+  const urgent = reviewUrgent(context, clusterId, request, planId.slice(0, STAMP_LENGTH));
+  let { evidence, plan } = urgent?.plan.id === planId ? urgent : await planAgain();
   // A finding of the last health check may be minutes old.
   if (!listSelected(plan).every((found) => isLiveFinding(found, evidence))) {
     await context.checkups.run(clusterId, true);

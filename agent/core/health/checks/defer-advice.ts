@@ -1,0 +1,45 @@
+/**
+ * Each rule advises as if its fault were the only one. While quorum is forced or split, the usual fix of an absent node or a broken link
+ * loses data. So every finding passes this file, which replaces all advice that could bring a node back. Pure.
+ */
+import type { Contest } from '../cluster/contest.ts';
+import { entryOf } from '../faults/catalogue.ts';
+import { adviseOnReturn } from '../faults/return-advice.ts';
+import type { Finding } from '../finding.ts';
+
+/** A fault of the other nodes counts unless its entry says otherwise, so that a new entry is safe by default. */
+function mayBringNodesBack(found: Finding, { others }: Contest): boolean {
+  const { check, fix, impact, nodes, remedy } = found;
+  if (entryOf(found).isSafeInContest === true || (remedy === null && fix !== 'repair')) return false;
+  if (remedy?.needsAbsentNodes === true || remedy?.steps?.some(({ node }) => others.includes(node)) === true)
+    return true;
+  if (impact === 'advice') return false;
+  return check === 'quorum' || fix === 'repair' || fix === 'diagnosis' || nodes.some((name) => others.includes(name));
+}
+
+function defer(found: Finding, contest: Contest): Finding {
+  const { fix, isFromNode, message, remedy } = found;
+  const text = adviseOnReturn(contest);
+  // The summary of a node's own finding ends with its advice.
+  const deferred = { ...found, ...(isFromNode && { summary: message.replace(/\.$/, '') }), isDeferred: true } as const;
+  // Repair cannot read such a node before these steps have run, so they remain as commands.
+  if (remedy?.steps !== undefined && entryOf(found).precedesRepair === true)
+    return {
+      ...deferred,
+      fix: 'commands',
+      remedy: { text: `${text} Run these commands only after that.`, steps: remedy.steps, isManual: true },
+    };
+  return {
+    ...deferred,
+    ...((fix === 'steps' || fix === 'commands') && { fix: 'remedy' }),
+    remedy: { text, ...(remedy?.action && { action: remedy.action }) },
+  };
+}
+
+/** Also changes the effects of the finding. `contest` is missing while nodes can return safely. */
+export function deferAdvice(found: Finding, contest: Contest | undefined): Finding {
+  if (contest === undefined) return found;
+  const effects = found.effects?.map((effect) => deferAdvice(effect, contest));
+  const own = found.isDeferred === true || !mayBringNodesBack(found, contest) ? found : defer(found, contest);
+  return effects === undefined ? own : { ...own, effects };
+}

@@ -1,0 +1,83 @@
+/**
+ * The fixes that avert the reset by a watchdog of Proxmox VE. None of them touches the watchdog. They only let HA renew its lock again,
+ * which fails without quorum and once the cluster has begun to fence the node. Such a node is still reset. Pure.
+ */
+import { deviceOf } from '../../conf/index.ts';
+import { listed } from '../../conf/named-node.ts';
+import { hasInvalidCopy } from '../cluster/conf-faults.ts';
+import type { Facts } from '../cluster/facts.ts';
+import { namesOf } from '../cluster/hosts.ts';
+import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
+import { haOf } from '../cluster/proxmox-ha.ts';
+import { withEffects, type Finding, type Remedy } from '../finding.ts';
+import { hasLocalPmxcfs, runsDaemon } from '../observation/host-state.ts';
+import { valueOf } from '../observation/observation.ts';
+import { WATCHDOG_STALLED } from './pmxcfs.ts';
+
+const describeUrgency = (names: readonly string[]): string => `Act now to avert the reset of ${listed(names)}.`;
+
+/** Marks the fix of a fault that keeps a quorate node from renewing its HA lock. */
+export function markAverting(found: Finding, { cluster, nodes }: Facts): Finding {
+  const { remedy } = found;
+  if (remedy?.steps === undefined || !cluster.quorum.quorate) return found;
+  const stalled = withEffects(found).flatMap((effect) => (effect.fault === WATCHDOG_STALLED.id ? effect.nodes : []));
+  const names = namesOf(nodes.filter(({ name, state }) => stalled.includes(name) && state === 'member'));
+  if (names.length === 0) return found;
+  return { ...found, remedy: { ...remedy, text: `${describeUrgency(names)} ${remedy.text}`, averts: 'reset' } };
+}
+
+/** An LRM reports every few seconds while it has quorum. So a node whose last report the others lack has had a quorum of its own. */
+function sharesHistory(node: LiveNode, peer: LiveNode): boolean {
+  const [own, known] = [node, peer].map((reader) => haOf(reader)?.lrms[node.name]?.timestamp);
+  return own !== undefined && known !== undefined && own <= known;
+}
+
+/** Repair would have nothing to correct or to merge before it starts Corosync there. */
+function needsOnlyStart(node: LiveNode, peers: readonly LiveNode[]): boolean {
+  const { diskConf, keyDigest, pmxcfs, sharedConf, trial, units } = node.observation;
+  const conf = valueOf(diskConf);
+  const agreesWith = (peer: LiveNode): boolean =>
+    valueOf(peer.observation.diskConf) === conf &&
+    valueOf(peer.observation.keyDigest) === valueOf(keyDigest) &&
+    sharesHistory(node, peer);
+  return (
+    conf !== null &&
+    conf === valueOf(sharedConf) &&
+    !hasInvalidCopy(node.observation) &&
+    keyDigest.state === 'known' &&
+    trial.state === 'absent' &&
+    valueOf(units)?.['corosync']?.boot === 'enabled' &&
+    valueOf(pmxcfs)?.hangs === false &&
+    !hasLocalPmxcfs(node.observation) &&
+    peers.length > 0 &&
+    peers.every(agreesWith)
+  );
+}
+
+/**
+ * Starts Corosync where its stop has set off a watchdog, on that node or on those that have lost quorum with it. The boot after the reset
+ * would start it too. Null when no start is both urgent and safe.
+ */
+export function startCorosyncInTime(facts: Facts): { readonly names: string[]; readonly remedy: Remedy } | null {
+  const live = listProxmoxNodes(facts);
+  const expiring = live.filter(({ entry }) => entry?.resetsAtMs !== undefined);
+  if (expiring.length === 0) return null;
+  const hasQuorum = facts.cluster.quorum.quorate;
+  const stopped = live.filter(
+    (node) =>
+      runsDaemon(node.observation, 'corosync') === false &&
+      (expiring.includes(node) || !hasQuorum) &&
+      needsOnlyStart(
+        node,
+        live.filter((peer) => peer !== node),
+      ),
+  );
+  if (stopped.length === 0) return null;
+  const steps = stopped.map(({ name, observation }) => {
+    const qdevice = deviceOf(valueOf(observation.diskConf) ?? '') === null ? '' : ' corosync-qdevice';
+    return { node: name, title: 'Start Corosync', command: `systemctl start corosync${qdevice}` };
+  });
+  const saved = namesOf(expiring.filter((node) => stopped.includes(node) || !hasQuorum));
+  const text = `${describeUrgency(saved)} Start Corosync, and afterwards read "journalctl -b -u corosync" to see why it stopped.`;
+  return { names: namesOf(stopped), remedy: { text, steps, averts: 'reset' } };
+}
