@@ -1,18 +1,20 @@
 /** The name of this machine: read, and changed for the running system and its next start. */
-import { writeFileSync } from 'node:fs';
-import { hostname } from 'node:os';
+import { accessSync, constants, existsSync, writeFileSync } from 'node:fs';
+import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
+import { findRivalLines, renameAliases, type NodeNames } from '../core/changes/rename/host-name.ts';
+import { editHostsFile, hasName, HOSTS_FILE, withNames } from '../core/conf/hosts-file.ts';
 import { readFileOrNull, replaceFile } from './durable-file.ts';
 import type { NodeLayout } from './layout.ts';
 import { runProgramSync } from './run-program.ts';
 
-const HOSTS = '/etc/hosts';
+const HOSTNAME_FILE = '/etc/hostname';
 
 export interface HostName {
   /** The name that this process began with. */
   readonly known: string;
-  /** Why this machine's name cannot be changed, or null. */
-  whyFixed(): string | null;
+  /** Why this machine's name cannot be changed to this one, or null. */
+  whyFixed(from: string, to: string): string | null;
   /** Has an effect at once, for processes that start from now on. May be repeated. */
   change(from: string, to: string): void;
   /** Takes that back. May be repeated. */
@@ -28,50 +30,63 @@ function setRunningName(name: string): void {
   }
 }
 
+function isReadOnly(file: string): boolean {
+  try {
+    accessSync(file, constants.W_OK);
+    return false;
+  } catch {
+    return existsSync(file);
+  }
+}
+
+const namesOf = (from: string, to: string): NodeNames => ({
+  from,
+  to,
+  addresses: Object.values(networkInterfaces()).flatMap((found) => found?.map(({ address }) => address) ?? []),
+});
+
 export function hostNameOf({ home, hostname: known, root }: Pick<NodeLayout, 'home' | 'hostname' | 'root'>): HostName {
   const copy = join(home, 'hosts.before-rename');
   const read = (file: string): string | null => readFileOrNull(file)?.toString('utf8') ?? null;
   const beCalled = (name: string): void => {
-    replaceFile('/etc/hostname', `${name}\n`);
     if (hostname() !== name) setRunningName(name);
+    // A rollback must not fail at the same file as the change did.
+    if (read(HOSTNAME_FILE)?.trim() !== name) replaceFile(HOSTNAME_FILE, `${name}\n`);
   };
   return {
     known,
-    whyFixed: () =>
-      root === '' && process.env['RINGMASTER_HOSTNAME'] === undefined
+    whyFixed: (from, to) => {
+      if (root !== '' || process.env['RINGMASTER_HOSTNAME'] !== undefined)
+        return 'the host name is set by RINGMASTER_HOSTNAME, and must be changed there';
+      const fixed = ['/etc', HOSTNAME_FILE, HOSTS_FILE].find(isReadOnly);
+      if (fixed !== undefined) return `${fixed} is read-only or immutable: make it writable`;
+      const [rival] = findRivalLines(read(HOSTS_FILE)?.split('\n') ?? [], namesOf(from, to));
+      return rival === undefined
         ? null
-        : 'the host name is set by RINGMASTER_HOSTNAME, and must be changed there',
+        : `${HOSTS_FILE} maps ${rival.names.join(', ')} to ${rival.address}, which is not an address of this node: correct that line, or choose another name`;
+    },
     change: (from, to) => {
-      const hosts = read(HOSTS) ?? '';
-      const changed = withHostName(hosts, from, to);
+      const hosts = read(HOSTS_FILE) ?? '';
+      const changed = withHostName(hosts, namesOf(from, to));
       if (changed !== hosts) {
         replaceFile(copy, hosts);
-        replaceFile(HOSTS, changed);
+        replaceFile(HOSTS_FILE, changed);
       }
       beCalled(to);
     },
     changeBack: (from, to) => {
       const before = read(copy);
       // Somebody may have changed the file since: then the new name stays in it.
-      if (before !== null && read(HOSTS) === withHostName(before, from, to)) replaceFile(HOSTS, before);
+      if (before !== null && read(HOSTS_FILE) === withHostName(before, namesOf(from, to)))
+        replaceFile(HOSTS_FILE, before);
       beCalled(from);
     },
   };
 }
 
-/**
- * /etc/hosts with the new name before the old one on each line that has the old one, which goes on to work. Lines that have the new
- * name stay as they are. Pure.
- */
-export function withHostName(hosts: string, from: string, to: string): string {
-  const isOf = (name: string, host: string): boolean => name === host || name.startsWith(`${host}.`);
-  const lines = hosts.split('\n').map((line) => {
-    const [entry = ''] = line.split('#');
-    const [address, ...names] = entry.trim().split(/\s+/);
-    const own = names.filter((name) => isOf(name, from));
-    if (own.length === 0 || names.some((name) => isOf(name, to))) return line;
-    const next = [address, ...own.map((name) => to + name.slice(from.length)), ...names].join(' ');
-    return `${next}${entry.length === line.length ? '' : ` ${line.slice(entry.length)}`}`;
+/** /etc/hosts with the new names before the old ones, which go on to work, on each line of this node. Pure. */
+export const withHostName = (hosts: string, names: NodeNames): string =>
+  editHostsFile(hosts, (entry) => {
+    const added = renameAliases(entry, names).filter((name) => !hasName(entry, name));
+    return withNames(entry, [...added, ...entry.names]);
   });
-  return lines.join('\n');
-}

@@ -1,5 +1,6 @@
 /** A node's part in its new name: the host is called so, pmxcfs starts anew with it, and the node's files move in the tree. */
 import type { HostName } from '../../os/host-name.ts';
+import { messageOf } from '../../core/result.ts';
 import { renamePublished } from '../../guests/reports/published-guests.ts';
 import { unless } from '../../node/tree/tree-files.ts';
 import { NODE_LISTS, withRenamedNode } from './node-lists.ts';
@@ -31,18 +32,22 @@ export class Renaming {
   /** Why this host cannot take the name, or null. */
   whyNot({ rename }: ConfChange): string | null {
     const { host, self } = this.#ports;
-    return rename?.nodeId === self.nodeId ? host.whyFixed() : null;
+    return rename?.nodeId === self.nodeId ? host.whyFixed(rename.from, rename.to) : null;
   }
 
   /** Null until pmxcfs has started anew. */
-  carryOut({ rename }: ConfChange): Said | null {
+  carryOut({ rename }: Pick<ConfChange, 'rename'>): Said | null {
     const { host, log, self } = this.#ports;
     if (rename?.nodeId !== self.nodeId) return { state: 'done', detail: 'nothing to do here' };
     const { from, to } = rename;
     if (host.known === to) return { state: 'done', detail: `the host is now named ${to}` };
     if (this.#isEnding) return null;
+    try {
+      host.change(from, to);
+    } catch (error) {
+      return { state: 'failed', detail: `the host name cannot be changed: ${messageOf(error)}` };
+    }
     log('notice', `this host was renamed from ${from} to ${to}`);
-    host.change(from, to);
     this.#restart();
     return null;
   }

@@ -174,8 +174,10 @@ export async function followNames(self: Node, say: Say): Promise<void> {
   for (const { from, to } of renamings) await renameNode(seen.configuration, from, to);
   // Each controller remembers the name of a node until it ends, and "crm_node --remove" does not always reach it (seen with 2.1.5).
   const isStale = renamings.some(({ from }) => seen.nodes.some(({ name }) => name === from));
-  if (isStale) await onEach(self, names, 'stopPacemaker', say);
-  await onEach(self, isStale ? names : names.filter((name) => !runsOn(seen, name)), 'startPacemaker', say);
+  const start = (): Promise<void> =>
+    onEach(self, isStale ? names : names.filter((name) => !runsOn(seen, name)), 'startPacemaker', say);
+  // A node on which Pacemaker does not stop must not leave it stopped on the others.
+  await (isStale ? onEach(self, names, 'stopPacemaker', say).finally(start) : start());
   say(`Pacemaker is running on ${listed(names)}`);
 }
 
@@ -185,8 +187,13 @@ async function onEach(
   call: 'startPacemaker' | 'leavePacemaker' | 'stopPacemaker',
   say: Say,
 ): Promise<void> {
-  if (names.length > 0)
-    await withNodes(self, say, (reached) => Promise.all(names.map((name) => nodeIn(reached, name).part[call]())));
+  if (names.length === 0) return;
+  await withNodes(self, say, async (reached) => {
+    const calls = names.map(async (name) => nodeIn(reached, name).part[call]());
+    // A failure must not cut off the calls that still run on the other nodes.
+    await Promise.allSettled(calls);
+    await Promise.all(calls);
+  });
 }
 
 async function renameNode(configuration: Configuration, from: string, to: string): Promise<void> {

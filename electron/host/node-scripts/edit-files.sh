@@ -46,6 +46,11 @@ swap_file() {
   write_file "$1"
 }
 
+# set_host_name NAME: hostname(1) comes first, so that a name that it refuses does not reach the file.
+set_host_name() {
+  { [ "$(uname -n)" = "$1" ] || hostname "$1"; } && { grep -qsxF "$1" /etc/hostname || echo "$1" | write_file /etc/hostname; }
+}
+
 # replace_lines PATH EDITS
 replace_lines() (
   # In /etc/pve a file is missing for a moment while another program replaces it, as "pvecm updatecerts" does at boot.

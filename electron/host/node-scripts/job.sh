@@ -13,7 +13,8 @@ job_unit=ringmaster-job.service
 mark() {
   durable /var/lib/pve-cluster/config.db* /var/lib/pve-cluster /etc/corosync/* /etc/corosync /etc
   find "$dir" -exec sync {} + 2>/dev/null
-  : > "$dir/mark.$1"
+  # With ":" instead of "true", a full disk would end the shell in the middle of the job.
+  true > "$dir/mark.$1"
   durable "$dir/mark.$1" "$dir"
 }
 is_marked() { [ -e "$dir/mark.$1" ]; }

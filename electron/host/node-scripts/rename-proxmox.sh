@@ -1,6 +1,6 @@
 #!/bin/sh
-# The job that renames this Proxmox VE node while its guests run. It undoes its steps until corosync.conf has the new name, and
-# completes the rename from then on. Needs job.sh, standalone.sh, edit-files.sh, node-list.sh and rename-traces.sh.
+# The job that renames this Proxmox VE node while its guests run. If a step fails before the node runs under its new name, it
+# restores the old one. Needs job.sh, standalone.sh, edit-files.sh, node-list.sh and rename-traces.sh.
 #
 # Files in the job's directory:
 #   settings                 node_id, old, new, new_hostname; address: the node's own; hosts_line; conf_digest: of the planned corosync.conf
@@ -8,11 +8,13 @@
 #   resources                the node's HA resources
 #   state.RESOURCE           the state that was requested before the job set the resource to ignored
 #   shared-edits, own-edits  for apply_edits: in /etc/pve, and elsewhere on this node
+#   ran.UNIT                 the unit was running before the job reloaded it
 #   peers, peer-NAME.sh      the other nodes with their addresses, and the script for each
 # shellcheck disable=SC2154,SC2317 # The settings and job.sh set the variables. run and wait_until call the functions.
 begin_job
 . "$dir/settings"
 nodes=/etc/pve/nodes
+old_hostname=$old${new_hostname#"$new"}
 
 wait_for_quorum() {
   is_quorate || echo 'Waiting for quorum'
@@ -24,7 +26,8 @@ is_committed() { has_node /etc/pve/corosync.conf "nodeid=$node_id" "name=$new"; 
 
 # Another host may have joined under the old name while this node was off. The job would take its guests and delete its files.
 is_old_name_free() {
-  ! has_node /etc/pve/corosync.conf "name=$old" || { echo "Another node is named $old now. Migrate its guests away, and remove it."; return 1; }
+  ! has_node /etc/pve/corosync.conf "name=$old" || has_node /etc/pve/corosync.conf "nodeid=$node_id" "name=$old" ||
+    { echo "Another node is named $old now. Migrate its guests away, and remove it."; return 1; }
 }
 
 has_no_lock() {
@@ -94,14 +97,14 @@ prepare() {
 undo() {
   mark undoing
   printf '/etc/hosts\n%s\n\n' "$hosts_line" | run 'Restore /etc/hosts' apply_edits
-  run 'Return the resources to HA' resume_ha || finish stuck
+  retry 'Return the resources to HA' resume_ha || finish stuck
   finish undone
 }
 
-is_in_member_list() { grep -q "\"$new\": { \"id\"" /etc/pve/.members; }
+is_in_member_list() { grep -q "\"$1\": { \"id\"" /etc/pve/.members; }
 
-# Only the node that has written the file asks for the reload, and it may have lost its power before that.
-load_conf() { wait_until 15 is_in_member_list || { limited 20 corosync-cfgtool -R; wait_until 30 is_in_member_list; }; }
+# load_conf NAME: only the node that has written the file asks for the reload, and it may have lost its power before that.
+load_conf() { wait_until 15 is_in_member_list "$1" || { limited 20 corosync-cfgtool -R; wait_until 30 is_in_member_list "$1"; }; }
 
 # The firewall and the web interface need these files as soon as the node has its new name.
 copy_node_files() {
@@ -112,56 +115,120 @@ copy_node_files() {
   done && mark copied
 }
 
-set_host_name() { echo "$new_hostname" | write_file /etc/hostname && hostname "$new_hostname"; }
-
-# pmxcfs renames only empty directories, and refuses a copy of a guest.
+# move_guests FROM TO: pmxcfs renames only empty directories, and refuses a copy of a guest.
 move_guests() {
-  for file in "$nodes/$old"/*/[0-9]*.conf; do
-    [ ! -e "$file" ] || mv "$file" "$nodes/$new/${file#"$nodes/$old/"}" || return
+  for file in "$nodes/$1"/*/[0-9]*.conf; do
+    [ ! -e "$file" ] || mv "$file" "$nodes/$2/${file#"$nodes/$1/"}" || return
   done
 }
 
+is_running_as() { grep -qs "\"nodename\": \"$1\"" /etc/pve/.members; }
+
+# restart_pmxcfs NAME
 restart_pmxcfs() {
-  grep -q "\"nodename\": \"$new\"" /etc/pve/.members && return
+  is_running_as "$1" && return
   systemctl reset-failed pve-cluster
   limited 100 systemctl restart pve-cluster && wait_until 60 is_quorate
 }
 
+start_pmxcfs() { is_mounted || { systemctl reset-failed pve-cluster; limited 100 systemctl start pve-cluster && wait_until 60 is_mounted; }; }
+
 edit_shared_files() { apply_edits < "$dir/shared-edits"; }
 edit_own_files() { rename_traces "$old" "$new" < "$dir/own-edits"; }
 
-remove_old_directory() {
-  rmdir "/etc/pve/priv/lock/ha_agent_${old}_lock" 2>/dev/null
-  [ ! -e "$nodes/$old" ] || { move_guests && find "$nodes/$old" -depth ! -name '[0-9]*.conf' -delete; }
+# remove_directory UNUSED NAME
+remove_directory() {
+  rmdir "/etc/pve/priv/lock/ha_agent_${1}_lock" 2>/dev/null
+  [ ! -e "$nodes/$1" ] || { move_guests "$1" "$2" && find "$nodes/$1" -depth ! -name '[0-9]*.conf' -delete; }
 }
 
-# After a boot, a service that is still starting may have read the old name too.
+# After a boot, a service that is still starting may have read the old name too. One that an earlier attempt has stopped starts again.
 reload() {
   failed=''
   for unit; do
     case $(systemctl is-active "$unit") in
-      active | reloading) limited 100 systemctl reload-or-restart "$unit" || failed=yes ;;
-      activating) limited 100 systemctl restart "$unit" || failed=yes ;;
+      active | reloading) action=reload-or-restart ;;
+      activating) action=restart ;;
+      *) [ -e "$dir/ran.$unit" ] || continue; action=restart ;;
     esac
+    touch "$dir/ran.$unit"
+    limited 100 systemctl "$action" "$unit" || failed=yes
   done
   [ -z "$failed" ]
 }
 
+# Both firewalls read the host name once, and filter only the guests in the directory of that name.
+reload_firewall() { reload pve-firewall proxmox-firewall; }
+reload_services() { reload pvedaemon pveproxy pvestatd pvescheduler spiceproxy postfix; }
+
 # on_peer NAME ADDRESS: logs in as Proxmox VE does (PVE/SSHInfo.pm).
 on_peer() {
-  keys=$nodes/$1/ssh_known_hosts
-  [ -f "$keys" ] || keys=/etc/ssh/ssh_known_hosts
-  limited 120 ssh -o BatchMode=yes -o ConnectTimeout=20 -o "HostKeyAlias=$1" -o "UserKnownHostsFile=$keys" "root@$2" sh -s < "$dir/peer-$1.sh"
+  keys=$nodes/$1/ssh_known_hosts script=$dir/peer-$1.sh
+  set -- -o "HostKeyAlias=$1" "root@$2"
+  [ ! -f "$keys" ] || set -- -o "UserKnownHostsFile=$keys" -o GlobalKnownHostsFile=none "$@"
+  limited 120 ssh -o BatchMode=yes -o ConnectTimeout=20 "$@" sh -s < "$script"
 }
 
-# must TITLE COMMAND...: the node cannot do without this step. A loss of quorum only delays it.
-must() {
+# retry TITLE COMMAND...: a loss of quorum only delays a step.
+retry() {
   run "$@" && return
   ! is_mounted || wait_for_quorum
-  run "$@" || finish stuck
+  run "$@"
+}
+
+# The steps that switch the node to the name in corosync.conf.
+take_new_name() {
+  retry 'Wait until Corosync has loaded the new name' load_conf "$new" &&
+    retry "Copy the node's files to $nodes/$new" copy_node_files &&
+    retry 'Set the host name' set_host_name "$new_hostname" &&
+    retry "Move the guests to $nodes/$new" move_guests "$old" "$new" &&
+    retry 'Restart pve-cluster' restart_pmxcfs "$new" &&
+    retry 'Reload the firewall' reload_firewall &&
+    wait_for_quorum &&
+    retry 'Rename the node in storages, jobs and HA rules' edit_shared_files
+}
+
+# This edits the present file, which somebody may have changed while this node was off.
+restore_conf() {
+  is_committed || return 0
+  text=$(awk -v old="$old" -v new="$new" '
+    { setting = $0; gsub(/[ \t\r]/, "", setting) }
+    setting == "name:" new { sub(/:.*/, ": " old) }
+    setting ~ /^config_version:/ { sub(/:.*/, sprintf(": %.0f", substr(setting, 16) + 1)) }
+    { print }' /etc/pve/corosync.conf) && printf '%s\n' "$text" | write_file /etc/pve/corosync.conf
+}
+
+# Skips the edits that were not applied: their file may be the one that cannot be written.
+restore_shared_files() {
+  while IFS= read -r path && IFS= read -r line && IFS= read -r next; do
+    ! grep -qsxF -e "$next" "$path" || printf '%s\n' "$path" "$next" "$line"
+  done < "$dir/shared-edits" | apply_edits
+}
+
+# HA must not run on a node whose name differs from that in corosync.conf, so such a failure keeps the job open.
+restore_old_name() {
+  mark restoring
+  retry 'Restore the host name' set_host_name "$old_hostname"
+  retry 'Start pve-cluster' start_pmxcfs && [ "$(uname -n)" != "$new_hostname" ] || finish stuck
+  wait_for_quorum
+  retry "Check that no other node is named $old" is_old_name_free &&
+    retry 'Restore the old name in corosync.conf' with_lock /etc/pve/corosync.conf restore_conf &&
+    retry "Move the guests back to $nodes/$old" move_guests "$new" "$old" &&
+    retry "Restart pve-cluster as $old" restart_pmxcfs "$old" || finish stuck
+  retry 'Reload the firewall with the old name' reload_firewall
+  retry 'Restore the node in storages, jobs and HA rules' restore_shared_files
+  run 'Wait until Corosync has loaded the old name' load_conf "$old"
+  run 'Reload the services with the old name' reload_services
+  run "Remove $nodes/$new" remove_directory "$new" "$old"
+  undo
 }
 
 if ! is_marked begun; then active_ha_units > "$dir/ha-units"; mark begun; fi
+if ! is_marked undoing && ! is_marked renamed; then
+  ! is_marked restoring || restore_old_name
+  # After a boot, pve-cluster may have refused to start under the new name.
+  ! is_marked committed || is_mounted || run 'Start pve-cluster' start_pmxcfs || restore_old_name
+fi
 wait_for_quorum
 ! is_marked undoing || undo
 if ! is_committed; then
@@ -171,19 +238,13 @@ if ! is_committed; then
   is_committed || undo
 fi
 mark committed
-must "Check that no other node is named $old" is_old_name_free
-must 'Wait until Corosync has loaded the new name' load_conf
-must "Copy the node's files to $nodes/$new" copy_node_files
-must 'Set the host name' set_host_name
-must "Move the guests to $nodes/$new" move_guests
-must 'Restart pve-cluster' restart_pmxcfs
-run 'Reload the firewall' reload pve-firewall
-wait_for_quorum
-must 'Rename the node in storages, jobs and HA rules' edit_shared_files
+retry "Check that no other node is named $old" is_old_name_free || finish stuck
+is_marked renamed || take_new_name || restore_old_name
+mark renamed
 run "Renew the node's certificate and SSH host key entry" limited 100 pvecm updatecerts --force
 run 'Rename the node in its own files' edit_own_files
-run 'Reload the services that have read the host name' reload pvedaemon pveproxy pvestatd pvescheduler spiceproxy postfix
-run "Remove $nodes/$old" remove_old_directory
+run 'Reload the services that have read the host name' reload_services
+run "Remove $nodes/$old" remove_directory "$old" "$new"
 while read -r peer peer_address; do run "Rename the node in the files of $peer" on_peer "$peer" "$peer_address"; done < "$dir/peers"
-must 'Return the resources to HA' resume_ha
+retry 'Return the resources to HA' resume_ha || finish stuck
 finish 'done'

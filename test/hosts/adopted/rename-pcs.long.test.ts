@@ -31,6 +31,9 @@ pcs stonith update power pcmk_host_map=hp3:hp3
 pcs constraint location add home service hp3 100 --force
 crm_attribute --node hp3 --name rack --update 2`;
 
+/** Comes before the real one in the PATH. */
+const HOSTNAME_TOOL = '/usr/local/bin/hostname';
+
 describe('a rename with pcs', { skip }, () => {
   let cluster: PcsCluster;
   let ours: PcsApp;
@@ -83,6 +86,7 @@ describe('a rename with pcs', { skip }, () => {
     const [, rewrite = ''] = /could not be fenced\. Run this first: (.*)/.exec((await plan('web3')).failures) ?? [];
     assert.equal(rewrite, 'pcs stonith update power pcmk_host_list=hp1,hp2,hp3');
     await hp1.run(rewrite);
+    assert.match((await plan('web_3')).failures, /is not a valid host name/);
     const { failures, start } = await plan('web3');
     assert.equal(failures, '');
     await checkFootprint(cluster.nodes, 'Rename', async () => {
@@ -99,6 +103,23 @@ describe('a rename with pcs', { skip }, () => {
         '',
       );
     assert.deepEqual(cluster.power.fenced, []);
+  });
+
+  test('the resources run again when the host name cannot be set, and a new start completes the rename', async () => {
+    const { failures, start } = await plan('db3');
+    assert.equal(failures, '');
+    await hp3.run(`printf '#!/bin/sh\\n[ $# = 0 ] && exec uname -n\\n' > ${HOSTNAME_TOOL}`);
+    await pauseJobAt(hp3, 'Stop the cluster');
+    await start();
+    await until('the step', 300_000, () => isPaused(hp3));
+    await hp3.run(`chmod +x ${HOSTNAME_TOOL}`);
+    await resumeJob(hp3);
+    assert.match(await waitForJob(hp3), /^stuck\n[^]*Failed: Set the host name/);
+    await waitForOutput(hp1, 'crm_resource --resource app --locate', /on: db3\s/);
+    await hp3.run(`rm ${HOSTNAME_TOOL}; systemctl start ringmaster-job`);
+    assert.match(await waitForJob(hp3), /^done/);
+    name = 'db3';
+    await assertNamed();
   });
 
   for (const [index, interruption] of chooseCases(CASES).entries())

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { quote } from '../../../agent/core/shell-word.ts';
 import { NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 
 /** These programs would change this machine, so they only record their calls. */
@@ -19,6 +20,13 @@ case $2 in *"$path") rm /run/crash-after; kill -KILL 0 ;; esac`;
 
 export const formatConf = (...nodes: readonly (readonly [name: string, nodeId: number, host?: number])[]): string =>
   `nodelist {\n${nodes.map(([name, id, host = id]) => `  node {\n    name: ${name}\n    nodeid: ${id}\n    ring0_addr: 192.0.2.${host}\n  }\n`).join('')}}\n`;
+
+/** Makes the step with this title fail at each attempt, while the file /run/fault exists. */
+export const withFailingStep = (script: string, title: string): string =>
+  script.replace(
+    /^run\(\) \{$/m,
+    () => `run() {\n[ "$1" != ${quote(title)} ] || [ ! -e /run/fault ] || set -- "$1" false`,
+  );
 
 export class FakeNode {
   readonly #root = mkdtempSync(join(tmpdir(), 'fake-node-'));

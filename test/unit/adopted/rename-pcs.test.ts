@@ -10,9 +10,9 @@ import {
 import { readRenameStatus, renameHost, stageEdits } from '../../../electron/host/drivers/pacemaker/pcs/rename-rules.ts';
 import { whyPcsCannotRename, type PcsRenameFacts } from '../../../electron/host/drivers/pacemaker/pcs/rename-rules.ts';
 import { RENAME_PCS_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
-import { FakeNode, formatConf } from './fake-node.ts';
+import { FakeNode, formatConf, withFailingStep } from './fake-node.ts';
 
-const NAMES = { from: 'old', to: 'new' };
+const NAMES = { from: 'old', to: 'new', addresses: ['192.0.2.2'] };
 
 const formatDevice = (settings: Readonly<Record<string, string>>): string =>
   `<primitive id="power" class="stonith"><instance_attributes id="set">${Object.entries(settings)
@@ -128,7 +128,7 @@ function openNode(context: TestContext, failing = 'none', files: Record<string, 
   'cluster corosync peer') cat /run/peer.conf ;;
 esac`,
   );
-  node.fake('crm_mon', `printf '<node name="%s" online="true" pending="false"/>\\n' peer "$(cat /etc/hostname)"`);
+  node.fake('crm_mon', `sed -n 's/.*name: \\(.*\\)/<node name="\\1" online="true" pending="false"/p' ${CONF}`);
   return node;
 }
 
@@ -171,4 +171,82 @@ test('the job changes nothing if the other nodes have got another corosync.conf 
   assert.equal(node.runJob(RENAME_PCS_SHELL), 'stuck');
   assert.match(node.log, /peer has another corosync\.conf/);
   assert.deepEqual(node.takeCalls(CHANGES), []);
+});
+
+const BOTH_ACTIVE = { '/job/active': 'old\npeer\n', '/run/fault': '' };
+
+for (const [title, outcome, active] of [
+  ['Put all nodes in standby', 'undone', 'old peer'],
+  ['Stop the cluster', 'undone', 'old peer'],
+  ['Write the new name to corosync.conf', 'undone', 'old peer'],
+  ['Set the host name', 'stuck', 'new peer'],
+  ['Wait until all nodes are online', 'done', 'new peer'],
+  ['Rename the node in the CIB', 'stuck', 'peer'],
+  ['Remove the pcsd token for old', 'done', 'new peer'],
+  ['Remove old from the files of this node', 'done', 'new peer'],
+] as const)
+  test(`the cluster runs again when "${title}" fails`, (context) => {
+    const node = openNode(context, 'none', BOTH_ACTIVE);
+    const script = withFailingStep(RENAME_PCS_SHELL, title);
+    assert.equal(node.runJob(script), outcome, node.log);
+    assert.ok(node.log.includes(`Failed: ${title}`), node.log);
+    assert.deepEqual(node.takeCalls(/^pcs (cluster st|node \w*standby)/).slice(-2), [
+      'pcs cluster start --all',
+      `pcs node unstandby ${active}`,
+    ]);
+    if (outcome !== 'stuck') return;
+    node.remove('/run/fault');
+    assert.equal(node.runJob(script), 'done', node.log);
+    assert.equal(node.read('/etc/hostname'), 'new\n');
+    assert.deepEqual(
+      node.takeCalls(/cluster stop|unstandby/),
+      active === 'peer' ? ['pcs node unstandby new peer'] : [],
+    );
+  });
+
+test('a name that hostname(1) refuses does not reach /etc/hostname, and the old name still resolves', (context) => {
+  const node = openNode(context);
+  node.fake('hostname', 'exit 1');
+  assert.equal(node.runJob(RENAME_PCS_SHELL), 'stuck');
+  assert.equal(node.read('/etc/hostname'), 'old\n');
+  assert.match(node.read('/etc/hosts') ?? '', / old /);
+});
+
+test('a node that pcs does not know leaves only itself in standby', (context) => {
+  const node = openNode(context, "'node unstandby new'*", BOTH_ACTIVE);
+  assert.equal(node.runJob(RENAME_PCS_SHELL), 'stuck');
+  assert.ok(node.takeCalls(/unstandby/).includes('pcs node unstandby peer'));
+});
+
+test('the node takes the file of its peer when pcs has renamed it on only one of them', (context) => {
+  for (const [own, theirs, outcome] of [
+    [AFTER, BEFORE, 'undone'],
+    [BEFORE, AFTER, 'done'],
+  ] as const) {
+    const node = openNode(context, 'none', { '/job/mark.begun': '', [CONF]: own, '/run/peer.conf': theirs });
+    assert.equal(node.runJob(RENAME_PCS_SHELL), outcome, node.log);
+    assert.equal(node.read(CONF), theirs);
+    assert.deepEqual(node.takeCalls(/^pcs cluster st/), ['pcs cluster stop --force', 'pcs cluster start --all']);
+  }
+});
+
+test('the other nodes start without the one that has missed the new name', (context) => {
+  const node = openNode(context, 'none', { '/job/peers': 'peer\nlate\n', '/run/late.conf': BEFORE });
+  node.fake(
+    'pcs',
+    `case $* in 'cluster sync') exit 1 ;;
+  *rename-corosync*) cp /run/renamed.conf ${CONF}; cp ${CONF} /run/peer.conf; exit 1 ;;
+  'cluster corosync '*) cat "/run/$3.conf" ;;
+esac`,
+  );
+  assert.equal(node.runJob(RENAME_PCS_SHELL), 'stuck');
+  assert.deepEqual(node.takeCalls(/cluster start|unstandby/), ['pcs cluster start new peer', 'pcs node unstandby new']);
+  assert.match(node.log, /^late stayed stopped .* "pcs cluster sync"/m);
+});
+
+test('the job starts the cluster when no peer shows its file, and changes the CIB only if they come online', (context) => {
+  const node = openNode(context, "'cluster corosync'*", { '/job/mark.begun': '', [CONF]: AFTER });
+  node.fake('crm_mon', '');
+  assert.equal(node.runJob(RENAME_PCS_SHELL), 'stuck');
+  assert.deepEqual(node.takeCalls(CHANGES), ['pcs cluster start --all']);
 });

@@ -1,21 +1,44 @@
 /** Another name for a node: its line in /etc/hosts, and its files in the tree. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { Renaming } from '../../../agent/changes/addresses-and-names/renaming.ts';
+import type { TreeAccess } from '../../../agent/node/node.ts';
 import { withHostName } from '../../../agent/os/host-name.ts';
 import { newsFor } from '../../../agent/rollout/news/news.ts';
 import { newConf } from '../../../agent/core/conf/index.ts';
 
+const NAMES = { from: 'pve3', to: 'web3', addresses: ['10.0.0.3'] };
+
 describe('a new host name in /etc/hosts', () => {
   test('comes before the old one, which goes on to work, and keeps the domain and the comment', () => {
     assert.equal(
-      withHostName('127.0.0.1 localhost\n10.0.0.3  pve3.lan pve3 # rack 2\n10.0.0.33 pve33\n', 'pve3', 'web3'),
-      '127.0.0.1 localhost\n10.0.0.3 web3.lan web3 pve3.lan pve3 # rack 2\n10.0.0.33 pve33\n',
+      withHostName('127.0.0.1 localhost\n10.0.0.3  pve3.lan pve3 # rack 2\n10.0.0.33 pve33\n', NAMES),
+      '127.0.0.1 localhost\n10.0.0.3  web3.lan web3 pve3.lan pve3 # rack 2\n10.0.0.33 pve33\n',
     );
   });
 
+  test('is not given to another machine, such as the BMC', () => {
+    assert.equal(
+      withHostName('10.9.0.3 pve3.ipmi.lan\n127.0.1.1 pve3\n', NAMES),
+      '10.9.0.3 pve3.ipmi.lan\n127.0.1.1 web3 pve3\n',
+    );
+  });
+
+  test('that cannot be set fails the stage, so that the rename is rolled back', () => {
+    const change = (): never => {
+      throw new Error('EROFS');
+    };
+    const host = { known: 'pve3', whyFixed: () => null, change, changeBack: change, restartPmxcfs: change };
+    const renaming = new Renaming({ self: { nodeId: 3 }, tree: {} as TreeAccess, host, log: () => undefined });
+    assert.deepEqual(renaming.carryOut({ rename: { ...NAMES, nodeId: 3 } }), {
+      state: 'failed',
+      detail: 'the host name cannot be changed: EROFS',
+    });
+  });
+
   test('is not added twice', () => {
-    const once = withHostName('10.0.0.3 pve3\n', 'pve3', 'web3');
-    assert.equal(withHostName(once, 'pve3', 'web3'), once);
+    const once = withHostName('10.0.0.3 pve3\n', NAMES);
+    assert.equal(withHostName(once, NAMES), once);
   });
 });
 

@@ -2,6 +2,8 @@
  * Sorts the lines in which a node's name occurs into those that follow a rename, those that block it, and the rest. Each line is
  * judged by itself, so an edit still applies when somebody has changed other lines of its file. Pure.
  */
+import { parseHostsLine, withNames } from '../../conf/hosts-file.ts';
+import { renameAliases, type Names, type NodeNames } from './host-name.ts';
 
 export interface FoundLine {
   /** Absolute. */
@@ -22,12 +24,7 @@ export interface NameUses {
   readonly others: readonly string[];
 }
 
-interface Names {
-  readonly from: string;
-  readonly to: string;
-}
-
-type Replace = (line: string, names: Names) => string;
+type Replace = (line: string, names: NodeNames) => string;
 
 const escape = (name: string): string => name.replaceAll('.', String.raw`\.`);
 
@@ -44,6 +41,11 @@ const inProperty = between(String.raw`^[^#]*[\s,]node=`, String.raw`$|[\s,]`);
 const asHost = (before: string): Replace => between(before, String.raw`$|[\s,.]`, 'gi');
 const inKeyComment = between(String.raw`\sroot@`, String.raw`(?:\.\S+)?\s*$`);
 
+const inHostsFile: Replace = (line, names) => {
+  const entry = parseHostsLine(line);
+  return entry === null ? line : withNames(entry, renameAliases(entry, names));
+};
+
 const FOLLOWING: readonly (readonly [path: RegExp, replace: Replace])[] = [
   [/^\/etc\/pve\/(?:storage|ha\/groups|ha\/rules)\.cfg$/, inOption('nodes')],
   [/^\/etc\/pve\/jobs\.cfg$/, inOption('node')],
@@ -55,11 +57,15 @@ const FOLLOWING: readonly (readonly [path: RegExp, replace: Replace])[] = [
   [/^\/etc\/pve\/notifications\.cfg$/, between(String.raw`^\s+match-field\s+(?:exact:)?hostname=(?:.*,)?`, '$|,')],
   [
     /^\/etc\/pve\/priv\/known_hosts$/,
-    (line, { from, to }) =>
-      between(String.raw`^(?:\S+,)?`, '[ ,]')(line, { from: from.toLowerCase(), to: to.toLowerCase() }),
+    (line, names) =>
+      between(String.raw`^(?:\S+,)?`, '[ ,]')(line, {
+        ...names,
+        from: names.from.toLowerCase(),
+        to: names.to.toLowerCase(),
+      }),
   ],
   [/^(?:\/etc\/pve\/priv\/authorized_keys|\/root\/\.ssh\/id_rsa\.pub)$/, inKeyComment],
-  [/^\/etc\/hosts$/, asHost(String.raw`^[^#]*[^#\s]\s+`)],
+  [/^\/etc\/hosts$/, inHostsFile],
   [/^\/etc\/(?:mailname|hostname)$/, asHost('^')],
   [/^\/etc\/postfix\/main\.cf$/, asHost(String.raw`^(?:myhostname|mydestination)\s*=(?:.*[\s,])?`)],
 ];
@@ -71,7 +77,7 @@ function findBlocker({ line, path }: FoundLine, { from }: Names): string | null 
     return describeCeph(from);
   if (
     /^\/etc\/pve\/sdn\/(?:controllers|fabrics)\.cfg$/.test(path) &&
-    has(String.raw`^(?:\s+nodes?\s(?:.*,)?|\w+_node: \w+_)`)
+    has(String.raw`^(?:\s+nodes?\s(?:.*,)?|\w+_node:\s*[\w-]+_)`)
   )
     return `${path} has an SDN controller or fabric for ${from}, whose ID contains the node name. Remove it, and create it again after the rename.`;
   if (path === '/etc/pve/storage.cfg' && has(String.raw`^\s+(?:server|portal|monhost)\s(?:.*[\s,;])?`))
@@ -101,7 +107,7 @@ function describeMentions([path, found]: readonly [string, ReadonlySet<string>])
   return `${path} (${[...found].slice(0, MAX_EXCERPTS).join(', ')}${more})`;
 }
 
-export function sortUses(found: readonly FoundLine[], names: Names): NameUses {
+export function sortUses(found: readonly FoundLine[], names: NodeNames): NameUses {
   const edits: LineEdit[] = [];
   const blockers = new Set<string>();
   const others = new Map<string, Set<string>>();

@@ -1,10 +1,12 @@
 /** Plans the new name of a node, for our agent, Proxmox VE and Pacemaker. Each of them adds its own checks and steps. Pure. */
+import { isNameOf } from '../../conf/hosts-file.ts';
 import { model, parse, setNodeKey } from '../../conf/index.ts';
 import { nodeNamed } from '../../conf/named-node.ts';
 import { checkNodeName, checkPlainName } from '../../conf/valid-names.ts';
 import { counted } from '../../counted.ts';
 import type { MemberStatus } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
+import { renameHost, whyNotHostName, whyNotResolvable } from './host-name.ts';
 
 export interface RenameFacts {
   /** The cluster's corosync.conf. */
@@ -12,6 +14,8 @@ export interface RenameFacts {
   readonly members: readonly Pick<MemberStatus, 'nodeId' | 'state'>[];
   /** The files below /etc/pve/nodes/NAME. Null for a cluster without /etc/pve, which also allows more names. */
   readonly filesOf: ((node: string) => readonly string[]) | null;
+  /** The node's present host name, if it may have a domain or differ from the node name. */
+  readonly hostname?: string;
 }
 
 export interface Rename {
@@ -26,7 +30,7 @@ export interface Rename {
 
 /** Plans the rename of a node. `from` is its current name or its node ID. */
 export function planRename(
-  { filesOf, members, present }: RenameFacts,
+  { filesOf, hostname, members, present }: RenameFacts,
   from: string,
   to: string,
 ): Result<Rename, string> {
@@ -39,6 +43,9 @@ export function planRename(
   if (nodeId === null || name === null)
     return err(`${from} has no name or no nodeid in corosync.conf: add it there first`);
   if (name === to) return err(`the node is already named ${name}`);
+  const newHostname = hostname === undefined ? null : renameHost(hostname, { from: name, to });
+  const refusal = whyNotResolvable(to) ?? (newHostname === null ? null : whyNotHostName(newHostname));
+  if (refusal !== null) return err(refusal);
   if (nodelist.some((other) => other !== node.value && other.name?.toLowerCase() === to.toLowerCase()))
     return err(`a node named ${to} already exists`);
   if (members.find((member) => member.nodeId === nodeId)?.state !== 'member')
@@ -51,8 +58,6 @@ export function planRename(
   }
   const renamed = setNodeKey(present, nodeId, 'name', to);
   if (!renamed.ok) return renamed;
-  const addressKeys = addresses.flatMap(({ address, link }) =>
-    address === name || address.startsWith(`${name}.`) ? `ring${link}_addr` : [],
-  );
+  const addressKeys = addresses.flatMap(({ address, link }) => (isNameOf(address, name) ? `ring${link}_addr` : []));
   return ok({ nodeId, from: name, to, after: renamed.value, addressKeys });
 }

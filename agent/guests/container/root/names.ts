@@ -1,6 +1,7 @@
 /** Writes the name of a container and its name servers: /etc/hostname, hosts(5) and resolv.conf(5). */
 import { readFileOrNull } from '../../../os/durable-file.ts';
 import type { ContainerSettings } from '../../../core/guests/conf/container-settings.ts';
+import { hasName, parseHostsLine } from '../../../core/conf/hosts-file.ts';
 import { readCards, staticsOf } from './cards.ts';
 import { hasSection, linesOf, MARK, section, textOf, withoutSections } from './marks.ts';
 import { writeUnlessIgnored, type RootFiles } from './root-files.ts';
@@ -42,7 +43,7 @@ export function setUpName(files: RootFiles, settings: ContainerSettings, isNew: 
   // Proxmox VE too takes the address of the first card only.
   const address = readCards(networks.slice(0, 1)).cards.flatMap(staticsOf)[0]?.address ?? '127.0.1.1';
   const kept = withoutSections(withoutFormerName(linesOf(files.read('/etc/hosts')), short, isNew));
-  const missing = ['127.0.0.1', '::1'].filter((one) => !kept.some((line) => wordsOf(line)[0] === one));
+  const missing = ['127.0.0.1', '::1'].filter((one) => !kept.some((line) => parseHostsLine(line)?.address === one));
   const own = [...missing.map((one) => `${one} localhost`), `${address} ${names.join(' ')}`];
   return [
     ...writeUnlessIgnored(files, '/etc/hostname', `${short}\n`),
@@ -50,11 +51,13 @@ export function setUpName(files: RootFiles, settings: ContainerSettings, isNew: 
   ];
 }
 
-const wordsOf = (line: string): string[] => line.trim().split(/\s+/);
-
 /** A template gives 127.0.1.1 to its own name. Our former releases wrote that address into the last line, without a mark. */
 function withoutFormerName(lines: readonly string[], name: string, isNew: boolean): readonly string[] {
-  if (isNew) return lines.filter((line) => wordsOf(line)[0] !== '127.0.1.1' || wordsOf(line).includes(name));
+  const isOfTemplate = (line: string): boolean => {
+    const entry = parseHostsLine(line);
+    return entry?.address === '127.0.1.1' && !hasName(entry, name);
+  };
+  if (isNew) return lines.filter((line) => !isOfTemplate(line));
   return /^127\.0\.1\.1 \S+(?: \S+)?$/.test(lines.at(-1) ?? '') ? lines.slice(0, -1) : lines;
 }
 

@@ -1,8 +1,11 @@
 /** The parts of a rename that Proxmox VE and Pacemaker share. Their planners add the checks and steps of their own tools. */
+import { findRivalLines, type NodeNames } from '../../../../agent/core/changes/rename/host-name.ts';
 import { readFoundLines, type FoundLine } from '../../../../agent/core/changes/rename/name-uses.ts';
 import type { Rename } from '../../../../agent/core/changes/rename/plan-rename.ts';
+import { HOSTS_FILE } from '../../../../agent/core/conf/hosts-file.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { isOrAre } from '../../../../agent/core/counted.ts';
+import { addressesOf } from '../../../../agent/core/health/observation/host-state.ts';
 import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -18,7 +21,7 @@ const CONNECT_ADVICE = 'Under Hosts, check the connection or add the host.';
 /** Changes nothing, and reports obstacles as failed checks. */
 export type PlanRename = (survey: Survey, node: SurveyedNode, to: string) => Promise<PreparedProcedure>;
 
-export const HOST_NAME_FILES = ['/etc/hosts', '/etc/mailname', '/etc/postfix/main.cf'];
+export const HOST_NAME_FILES = [HOSTS_FILE, '/etc/mailname', '/etc/postfix/main.cf'];
 
 /** `listFiles`: a command that prints the paths to search. Only the lines with the name leave the host. */
 export async function findName(host: TrialHost, name: string, listFiles: string): Promise<FoundLine[]> {
@@ -28,6 +31,46 @@ echo "$files" | limited 60 xargs -d '\\n' sh -c 'grep -sHIiF -e "$0" -- "$@"; ex
 }
 
 export const listPaths = (paths: readonly string[]): string => `printf '%s\\n' ${paths.join(' ')}`;
+
+/** `other`: the node whose files are searched. */
+export const namesOn = (other: SurveyedNode, node: SurveyedNode, { from, to }: Rename): NodeNames => ({
+  from,
+  to,
+  addresses: addressesOf(node.observation).map(({ address }) => address),
+  isOnPeer: other !== node,
+});
+
+/** hostname(1) runs in a namespace of its own, so the host keeps its name. Prints a sentence for each obstacle. */
+export const formatHostNameTest = (hostname: string): string => `name=${quote(hostname)}
+if ! command -v hostname >/dev/null; then echo 'The program "hostname" is not installed. Install it.'
+elif unshare --uts true 2>/dev/null && ! said=$(unshare --uts hostname "$name" 2>&1); then echo "The host does not accept the name $name ($said). Choose another name."; fi
+for file in /etc /etc/hostname /etc/hosts; do
+  [ ! -e "$file" ] || [ -w "$file" ] || echo "$file is read-only or immutable. Make it writable."
+done`;
+
+/** Tests the new host name on the node, and against /etc/hosts on all nodes. */
+export async function checkHostName(
+  { nodes }: Survey,
+  node: SurveyedNode,
+  rename: Rename,
+  hostname: string,
+): Promise<Check[]> {
+  const findRivals = async (other: SurveyedNode): Promise<string[]> => {
+    const lines = (await other.host.shell(`[ ! -e ${HOSTS_FILE} ] || cat ${HOSTS_FILE}`, SEARCH_MS)).split('\n');
+    return findRivalLines(lines, namesOn(other, node, rename)).map(
+      ({ address, names }) =>
+        `${HOSTS_FILE} on ${other.name} maps ${listed(names)} to ${address}, which is not an address of ${rename.from}. Correct that line, or choose another name.`,
+    );
+  };
+  const [obstacles, ...rivals] = await Promise.all([
+    node.host.shell(formatHostNameTest(hostname), SEARCH_MS),
+    ...nodes.map(findRivals),
+  ]);
+  return failOn('new-host-name', `The host can be named ${hostname}`, [
+    obstacles !== '' && obstacles.replaceAll('\n', ' '),
+    ...rivals.flat(),
+  ]);
+}
 
 export function checkCluster(survey: Survey, { addressKeys, from }: Rename): Check[] {
   const offline = absentOf(survey).map(({ name }) => name);

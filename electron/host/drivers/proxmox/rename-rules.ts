@@ -1,10 +1,12 @@
 /** The checks before a Proxmox VE node is renamed, and the edits that its host needs. Pure. */
+import { whyNoCertificate } from '../../../../agent/core/changes/rename/host-name.ts';
 import { describeCeph, type LineEdit, type NameUses } from '../../../../agent/core/changes/rename/name-uses.ts';
 import type { Rename } from '../../../../agent/core/changes/rename/plan-rename.ts';
 import { hasAddress, hasName, HOSTS_FILE, parseHostsLine } from '../../../../agent/core/conf/hosts-file.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { counted } from '../../../../agent/core/counted.ts';
 import type { ProxmoxHa } from '../../../../agent/core/health/readers/proxmox-ha.ts';
+import { quote } from '../../../../agent/core/shell-word.ts';
 import type { Check } from '../../api.ts';
 import { failOn } from '../adopted/membership/procedure.ts';
 import { describeOtherUses } from '../adopted/rename.ts';
@@ -19,6 +21,8 @@ export interface ProxmoxRenameFacts {
   readonly address: string | null;
   /** The addresses to which the new name resolves on the node now. */
   readonly resolved: readonly string[];
+  /** The first one in /etc/resolv.conf. */
+  readonly searchDomain: string | null;
   readonly hasCephServices: boolean;
   /** The paths in /etc/pve. */
   readonly paths: readonly string[];
@@ -59,6 +63,7 @@ function listNameObstacles({
   hostname,
   rename: { from, to },
   resolved,
+  searchDomain,
 }: ProxmoxRenameFacts): (string | null)[] {
   const foreign = resolved.filter((found) => found !== address);
   return [
@@ -68,6 +73,7 @@ function listNameObstacles({
     from.toLowerCase() === to.toLowerCase()
       ? 'Host names ignore case, so choose a name that differs in more than that.'
       : null,
+    whyNoCertificate(to, searchDomain),
     address === null ? `${from} has not announced its address in /etc/pve/.members.` : null,
     address === null || foreign.length === 0
       ? null
@@ -141,3 +147,7 @@ export function planHostsLine(
   });
   return { line, edits: isRenamed ? [{ path: HOSTS_FILE, line, next: '' }] : [] };
 }
+
+/** As in PVE/SSHInfo.pm. Before Proxmox VE 8.2 a node has no file of its own, and SSH uses the cluster's known hosts. */
+export const formatSshOptions = (node: string, hasKeyFile: boolean): string =>
+  `-o BatchMode=yes -o HostKeyAlias=${quote(node)}${hasKeyFile ? ` -o UserKnownHostsFile=/etc/pve/nodes/${quote(node)}/ssh_known_hosts -o GlobalKnownHostsFile=none` : ''}`;

@@ -13,7 +13,8 @@ import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import { checkNoJob, connectTo, newScriptDirectory, runJob, uploadJob } from '../adopted/membership/node-job.ts';
 import { prepareProcedure, type HostStep } from '../adopted/membership/procedure.ts';
-import { checkCluster, findName, HOST_NAME_FILES, listPaths, type PlanRename } from '../adopted/rename.ts';
+import { checkCluster, checkHostName, findName, HOST_NAME_FILES, listPaths, namesOn } from '../adopted/rename.ts';
+import type { PlanRename } from '../adopted/rename.ts';
 import { digestOf, type Survey, type SurveyedNode } from '../adopted/survey.ts';
 import { firstMissing, until } from '../adopted/wait.ts';
 import { failIf, refuse } from './checks.ts';
@@ -21,7 +22,14 @@ import { waitUntilArmed } from './disarm.ts';
 import { formatFind } from './find-files.ts';
 import { listGuestPaths, readFiles, readHostState } from './pve-contents.ts';
 import { SETTLE_MS } from './pvecm-steps.ts';
-import { checkRename, listResources, planHostsLine, type ProxmoxRenameFacts } from './rename-rules.ts';
+import { findFilteredGuests, firewallStep } from './rename-firewall.ts';
+import {
+  checkRename,
+  formatSshOptions,
+  listResources,
+  planHostsLine,
+  type ProxmoxRenameFacts,
+} from './rename-rules.ts';
 
 const ASK_MS = 45_000;
 /** If the renamed node was the HA master and has lost its power, the next one waits 120 s for its lock. */
@@ -33,8 +41,11 @@ const LIST_FILES = `${listPaths([...OWN_FILES, '/etc/pve/priv/known_hosts', '/et
 ${formatFind(String.raw`/etc/pve \( -name priv -o -path '/etc/pve/.*' \) -prune -o -type f ! -name '*.key' ! -name '*.pem' ! -name '*.pub' \
   ! -name 'corosync.conf*' ! -name '*_status*' ! -name crm_commands ! -name ssh_known_hosts ! -name '*.tmp.*' -print`)}`;
 
-const findUses = async ({ link }: SurveyedNode, rename: Rename, isRenamed: boolean): Promise<NameUses> =>
-  sortUses(await findName(connectTo(link), rename.from, isRenamed ? LIST_FILES : listPaths(['/etc/hosts'])), rename);
+const findUses = async (other: SurveyedNode, node: SurveyedNode, rename: Rename): Promise<NameUses> =>
+  sortUses(
+    await findName(connectTo(other.link), rename.from, other === node ? LIST_FILES : listPaths(['/etc/hosts'])),
+    namesOn(other, node, rename),
+  );
 
 const addressOf = ({ observation }: SurveyedNode, nodeId: number): string | null =>
   valueOf(observation.pmxcfsView)?.nodes.find((node) => node.nodeId === nodeId)?.address ?? null;
@@ -94,7 +105,7 @@ function renameStep(survey: Survey, node: SurveyedNode, facts: ProxmoxRenameFact
       'systemctl restart pve-cluster',
       ...(uses.edits.length === 0 ? [] : [`editor ${quoteAll([...new Set(uses.edits.map(({ path }) => path))])}`]),
       'pvecm updatecerts --force',
-      'systemctl try-reload-or-restart pve-firewall pvedaemon pveproxy pvestatd pvescheduler spiceproxy postfix',
+      'systemctl try-reload-or-restart pve-firewall proxmox-firewall pvedaemon pveproxy pvestatd pvescheduler spiceproxy postfix',
       `rm -r /etc/pve/nodes/${quote(from)}`,
       ...resources.map(([id, state]) => `ha-manager set ${quote(id)} --state ${quote(state)}`),
       'systemctl start pve-ha-crm pve-ha-lrm',
@@ -107,9 +118,13 @@ function renameStep(survey: Survey, node: SurveyedNode, facts: ProxmoxRenameFact
   };
 }
 
-/** PVE/SSHInfo.pm. ssh_known_hosts has the name in its content too, and each migration fails while that is the old one. */
-function loginStep(node: SurveyedNode, peers: readonly Peer[], { to }: Rename): HostStep {
-  const options = `-o BatchMode=yes -o HostKeyAlias=${quote(to)} -o UserKnownHostsFile=/etc/pve/nodes/${quote(to)}/ssh_known_hosts -o GlobalKnownHostsFile=none`;
+/** ssh_known_hosts has the name in its content too, and each migration fails while that is the old one. */
+function loginStep(
+  node: SurveyedNode,
+  peers: readonly Peer[],
+  { paths, rename: { from, to } }: ProxmoxRenameFacts,
+): HostStep {
+  const options = formatSshOptions(to, paths.includes(`nodes/${from}/ssh_known_hosts`));
   const script = String.raw`address=$(sed -n 's/.*"'${quote(to)}'": .*"online": 1, "ip": "\([^"]*\)".*/\1/p' /etc/pve/.members)
 [ -n "$address" ] || { echo ${quote(`/etc/pve/.members has no address for ${to}`)}; exit 1; }
 limited 30 ssh -n ${options} "root@$address" true 2>&1`;
@@ -173,10 +188,10 @@ function searchStep(node: SurveyedNode, peers: readonly Peer[], rename: Rename):
     where: to,
     command: `grep -rwF ${quote(from)} /etc/pve /etc/hostname ${OWN_FILES.join(' ')}`,
     async run({ log }) {
-      const own = await findUses(node, rename, true);
+      const own = await findUses(node, node, rename);
       const onPeers = await Promise.all(
         peers.map(async (peer) =>
-          (await findUses(peer.node, rename, false)).edits.map(({ path }) => `${path} on ${peer.node.name}`),
+          (await findUses(peer.node, node, rename)).edits.map(({ path }) => `${path} on ${peer.node.name}`),
         ),
       );
       const script = `[ ! -e /etc/pve/nodes/${quote(from)} ] || echo /etc/pve/nodes/${quote(from)}
@@ -202,26 +217,34 @@ export const planProxmoxRename: PlanRename = async (survey, node, to) => {
     contents.paths.flatMap((path) =>
       path.startsWith(`nodes/${name}/`) && !path.endsWith('/') ? path.slice(`nodes/${name}/`.length) : [],
     );
-  const planned = planRename({ present: survey.present, members: survey.status.members, filesOf }, node.name, to);
+  const hostname = hostnameOf(observation);
+  const planned = planRename(
+    { present: survey.present, members: survey.status.members, filesOf, hostname },
+    node.name,
+    to,
+  );
   if (!planned.ok) return refuse(failIf('name', 'New name', fullSentence(planned.error)));
   const rename = planned.value;
   const obstacles = [...checkCluster(survey, rename), ...(await checkNoJob(host))];
   if (obstacles.length > 0) return refuse(obstacles);
 
   const question = `limited 20 getent ahosts ${quote(to)} | sed 's/ .*//; s/^/address /' | sort -u
+awk '/^(search|domain)[ \\t]/ { domain = $2 } END { print "search " domain }' /etc/resolv.conf 2>/dev/null
 for service in /var/lib/ceph/mon/* /var/lib/ceph/mgr/* /var/lib/ceph/mds/* /var/lib/ceph/osd/*; do [ ! -d "$service" ] || echo ceph; done`;
   const others = survey.nodes.filter((other) => other !== node);
-  const [answers, guests, uses, peers] = await Promise.all([
+  const [answers, filtered, guests, uses, peers] = await Promise.all([
     host.shell(question, ASK_MS),
+    findFilteredGuests(node),
     readFiles(host, listGuestPaths(contents)),
-    findUses(node, rename, true),
-    Promise.all(others.map(async (other) => ({ node: other, uses: await findUses(other, rename, false) }))),
+    findUses(node, node, rename),
+    Promise.all(others.map(async (other) => ({ node: other, uses: await findUses(other, node, rename) }))),
   ]);
   const facts: ProxmoxRenameFacts = {
     rename,
-    hostname: hostnameOf(observation),
+    hostname,
     address: addressOf(node, nodeId),
     resolved: answers.match(/(?<=^address ).*/gm) ?? [],
+    searchDomain: /^search (\S+)/m.exec(answers)?.[1] ?? null,
     hasCephServices: /^ceph$/m.test(answers),
     paths: contents.paths,
     guests,
@@ -230,6 +253,8 @@ for service in /var/lib/ceph/mon/* /var/lib/ceph/mgr/* /var/lib/ceph/mds/* /var/
   };
   const checks = checkRename(facts);
   if (checks.some(({ state }) => state === 'fail')) return refuse(checks);
+  const refusals = await checkHostName(survey, node, rename, to + hostname.slice(rename.from.length));
+  if (refusals.length > 0) return refuse(refusals);
   return prepareProcedure({
     tool: null,
     checks,
@@ -242,7 +267,8 @@ for service in /var/lib/ceph/mon/* /var/lib/ceph/mgr/* /var/lib/ceph/mds/* /var/
     steps: [
       backupStep(host, 'before-rename', ['/etc/pve', '/etc/hostname', ...HOST_NAME_FILES]),
       renameStep(survey, node, facts, peers),
-      ...(peers.length === 0 ? [] : [loginStep(node, peers, rename)]),
+      ...(filtered.length === 0 ? [] : [firewallStep(node, to, filtered)]),
+      ...(peers.length === 0 ? [] : [loginStep(node, peers, facts)]),
       ...(listResources(facts).length === 0 ? [] : [haStep(survey, facts)]),
       searchStep(node, peers, rename),
     ],

@@ -59,6 +59,11 @@ mkdir -p /var/lib/rrdcached/db/pve-node-9.0 /var/lib/pve-manager
 echo history > /var/lib/rrdcached/db/pve-node-9.0/hp3
 echo '{"100":{"local/hp3":{"last_node":"hp1"}}}' > /var/lib/pve-manager/pve-replication-state.json`;
 
+const BMC_LINE = '198.51.100.3 hp3.ipmi.example.com';
+const DROP_IN = '/etc/systemd/system/pve-cluster.service.d/name.conf';
+const REFUSE_OTHER_NAMES = String.raw`mkdir -p "$(dirname ${DROP_IN})"
+printf '[Service]\nExecStartPre=grep -qx hp3 /etc/hostname\n' > ${DROP_IN}`;
+
 /** Prints the files that have the name, in their path or their content. The manager forgets a node only after an hour. */
 const findName = (
   name: string,
@@ -86,10 +91,9 @@ export function testRename(getApp: () => ProceduresOnPve, assertJoined: (node: s
     return on.app.api.renameNode(on.cluster.id, on.nodeIdOf(nameAfter(renames)), nameAfter(renames + 1));
   }
 
-  async function assertRenamed(): Promise<void> {
+  async function waitUntilHaManages(name: string): Promise<void> {
     const on = getApp();
     const { cluster } = on.hosts;
-    const name = nameAfter(renames);
     await cluster.waitUntilWritable(cluster.lab.hosts);
     await until('HA', 300_000, async () => {
       const service = (await cluster.readManagerStatus(on.hosts.get('hp1'))).service_status?.['vm:300'];
@@ -98,6 +102,13 @@ export function testRename(getApp: () => ProceduresOnPve, assertJoined: (node: s
       return (await cluster.nodesRunning(300)).length > 0 && cluster.isWatchdogActive(on.hosts.get('hp3'));
     });
     assert.equal(await run('hp3', 'uname -n; cat /etc/hostname; qm status 300'), `${name}\n${name}\nstatus: running`);
+  }
+
+  async function assertRenamed(): Promise<void> {
+    const on = getApp();
+    const { cluster } = on.hosts;
+    const name = nameAfter(renames);
+    await waitUntilHaManages(name);
     for (const node of ['hp1', 'hp2', 'hp3']) {
       assert.equal(await run(node, findName(nameAfter(renames - 1))), '', node);
       assert.match(await run(node, 'pvecm nodes'), new RegExp(` ${name}\\b`));
@@ -141,15 +152,35 @@ export function testRename(getApp: () => ProceduresOnPve, assertJoined: (node: s
     assert.match(failures, /hp3 runs Ceph services.*Guest 302 is locked \(backup\)/);
   });
 
+  test('restores the old name, with HA, when pve-cluster does not start under the new one', async () => {
+    const on = getApp();
+    const { cluster } = on.hosts;
+    const runs = await cluster.lab.readRuns();
+    await run('hp3', `${REFUSE_OTHER_NAMES}\nsystemctl daemon-reload`);
+    const { error } = await on.finish(start(), 'failed');
+    await run('hp3', `rm ${DROP_IN}; systemctl daemon-reload`);
+    assert.match(error ?? '', /^"Restart pve-cluster" failed.* hp3 keeps its name\./);
+    await on.assertCluster(['hp1', 'hp2', 'hp3']);
+    await waitUntilHaManages('hp3');
+    assert.equal(await run('hp3', findName(nameAfter(1))), '');
+    assert.deepEqual([await cluster.lab.readRuns(), cluster.resets], [runs, []]);
+  });
+
   test('renames a node while its guests run', async () => {
     const on = getApp();
     const { lab } = on.hosts.cluster;
     const runs = await lab.readRuns();
+    for (const node of ['hp1', 'hp3']) await run(node, `echo '${BMC_LINE}' >> /etc/hosts`);
     await checkFootprint(lab.hosts, 'Rename', async () => {
       const finished = on.finish(start(), 'done');
       await finished.finally(() => (renames += 1));
-      assert.equal((await finished).result, 'The node hp3 is now called hp3-r1.');
+      assert.equal(
+        (await finished).result,
+        `The node hp3 is now called hp3-r1. The word hp3 still occurs in /etc/hosts ("${BMC_LINE}").`,
+      );
     });
+    for (const node of ['hp1', 'hp3'])
+      await run(node, `grep -x '${BMC_LINE}' /etc/hosts && sed -i '/ipmi/d' /etc/hosts`);
     await assertRenamed();
     assert.deepEqual(await lab.readRuns(), runs);
   });

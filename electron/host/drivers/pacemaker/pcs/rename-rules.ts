@@ -1,7 +1,7 @@
 /** The checks before pcs renames a node, and the edits that pcs leaves to the administrator. Pure. */
 import type { Element } from '@xmldom/xmldom';
+import type { Names } from '../../../../../agent/core/changes/rename/host-name.ts';
 import type { FoundLine, LineEdit } from '../../../../../agent/core/changes/rename/name-uses.ts';
-import type { Rename } from '../../../../../agent/core/changes/rename/plan-rename.ts';
 import { hasName, HOSTS_FILE, parseHostsLine, withNames } from '../../../../../agent/core/conf/hosts-file.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { PCS_WITH_RENAME } from '../../../../../agent/core/conf/refusals/adopted.ts';
@@ -10,7 +10,7 @@ import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 import { failOn } from '../../adopted/membership/procedure.ts';
 
-type Names = Pick<Rename, 'from' | 'to'>;
+export { renameHost } from '../../../../../agent/core/changes/rename/host-name.ts';
 
 const isSameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
 
@@ -123,12 +123,6 @@ export function readRenameStatus(status: string) {
       has('resource', 'managed', 'false')
     ),
   };
-}
-
-/** Returns the new host name. The host keeps its name (null) if that is not the node's name, or if only the new name has a domain. */
-export function renameHost(hostname: string, { from, to }: Names): string | null {
-  const isNodeName = hostname === from || hostname.startsWith(`${from}.`);
-  return isNodeName && (from.includes('.') || !to.includes('.')) ? to + hostname.slice(from.length) : null;
 }
 
 /** pcs may reach the host by its old name, so /etc/hosts has both names until the end. The old one stays the canonical name. */

@@ -11,8 +11,8 @@ import { backupStep } from '../../adopted/membership/backup.ts';
 import { guardHealth } from '../../adopted/membership/health-guard.ts';
 import { checkNoJob, connectTo, newScriptDirectory, runJob, uploadJob } from '../../adopted/membership/node-job.ts';
 import { prepareProcedure, failOn, type HostAction, type HostStep } from '../../adopted/membership/procedure.ts';
-import { checkCluster, describeOtherUses, findName, HOST_NAME_FILES, listPaths } from '../../adopted/rename.ts';
-import type { PlanRename } from '../../adopted/rename.ts';
+import { checkCluster, checkHostName, describeOtherUses, findName, HOST_NAME_FILES } from '../../adopted/rename.ts';
+import { listPaths, namesOn, type PlanRename } from '../../adopted/rename.ts';
 import type { SurveyedNode } from '../../adopted/survey.ts';
 import { checkConf, describeRewrite } from './checks.ts';
 import { collectNodes } from './collect.ts';
@@ -32,6 +32,8 @@ const refuse = (checks: readonly Check[]) => prepareProcedure({ tool: 'pcs', che
 interface NodeEdits {
   readonly node: SurveyedNode;
   readonly edits: ReturnType<typeof stageEdits>;
+  /** The places that have the name and keep it, such as the line of a BMC. */
+  readonly others: readonly string[];
 }
 
 interface JobFacts {
@@ -136,23 +138,30 @@ function verifyStep({ link }: SurveyedNode, { from, to }: Rename): HostStep {
 export const planPcsRename: PlanRename = async (survey, node, to) => {
   const { host, name, observation } = node;
   const version = await host.shell('limited 60 pcs --version --full 2>&1; exit 0', PCS_MS);
-  const planned = planRename({ present: survey.present, members: survey.status.members, filesOf: null }, name, to);
+  const oldHostname = hostnameOf(observation);
+  const planned = planRename(
+    { present: survey.present, members: survey.status.members, filesOf: null, hostname: oldHostname },
+    name,
+    to,
+  );
   const tooOld = failOn('pcs', 'pcs can rename a node', [whyPcsCannotRename(name, version)]);
   if (tooOld.length > 0) return refuse(tooOld);
   if (!planned.ok) return refuse(failOn('name', 'New name', [fullSentence(planned.error)]));
   const rename = planned.value;
+  const hostname = renameHost(oldHostname, rename);
   const obstacles = [
     ...checkCluster(survey, rename),
     ...checkConf(survey, { changesVotes: false }),
     ...(await checkNoJob(host)),
+    ...(hostname === null ? [] : await checkHostName(survey, node, rename, hostname)),
   ];
   if (obstacles.some(({ state }) => state === 'fail')) return refuse(obstacles);
 
-  const hostname = renameHost(hostnameOf(observation), rename);
   const findEdits = async (other: SurveyedNode): Promise<NodeEdits> => {
     const paths = listPaths(other === node ? HOST_NAME_FILES : ['/etc/hosts']);
     const found = hostname === null ? [] : await findName(other.host, name, paths);
-    return { node: other, edits: stageEdits(sortUses(found, rename).edits) };
+    const { edits, others } = sortUses(found, namesOn(other, node, rename));
+    return { node: other, edits: stageEdits(edits), others };
   };
   const peers = survey.nodes.filter((other) => other !== node);
   const [members, cib, monitor, resolved, dependents, ownEdits, peerEdits] = await Promise.all([
@@ -202,7 +211,7 @@ export const planPcsRename: PlanRename = async (survey, node, to) => {
         state: 'warn',
         detail: `If ${name} fails during the rename, they stay stopped until it has booted again.`,
       },
-      describeOtherUses(rename, describeElements(uses.others)),
+      describeOtherUses(rename, [...describeElements(uses.others), ...ownEdits.others]),
     ],
     confirmations: listConfirmations(rename, uses),
     passwords: trust.passwords,
