@@ -7,6 +7,9 @@ import { guestOfPath, nextNumber, type GuestNumbers } from '../../core/conf/gues
 import { guestFile, guestOfFile } from '../../core/firewall/conf/paths.ts';
 import { noteOfNumber, recordOfNumber } from '../../guests/backup/whose-backup.ts';
 import { readGuest } from '../../core/guests/conf/guest-conf.ts';
+import { readJobs } from '../../core/guests/conf/backup-jobs.ts';
+import { readRetention } from '../../core/guests/conf/retention.ts';
+import { messageOf } from '../../core/result.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { numbersOfVolumes, takenNumbers } from '../../guests/create/taken-numbers.ts';
@@ -131,7 +134,11 @@ export interface NewcomerGuests {
 }
 
 /** The preview and the join both decide here. */
-async function arrivalIn(self: Node, paths: readonly string[], guests: NewcomerGuests): Promise<ArrivalPlan> {
+async function arrivalIn(
+  self: Node,
+  paths: readonly string[],
+  guests: NewcomerGuests,
+): Promise<ArrivalPlan & { readonly keepsBackups: boolean }> {
   const { tree } = self;
   const staying = new Map<string, string>();
   for (const file of guests.files) {
@@ -154,7 +161,29 @@ async function arrivalIn(self: Node, paths: readonly string[], guests: NewcomerG
   ];
   const numbers = { range, taken: [...taken, ...own] };
   const { moves, sentences } = planArrival(coming, { vmids, numbers, has: (path) => all.has(path) });
-  return { moves, sentences: [...staying.values(), ...sentences] };
+  const hasGuests = moves.some(({ to }) => guestOfPath(to) !== null);
+  const keepsBackups = hasGuests && (await hasRetention(tree));
+  return {
+    moves,
+    keepsBackups,
+    sentences: [...staying.values(), ...sentences, ...(keepsBackups ? [BACKUPS_STAY] : [])],
+  };
+}
+
+const BACKUPS_STAY =
+  "the cluster's retention settings do not prune the existing backups of these guests. Delete them when you no longer need them";
+
+/** The node may have kept more backups than one of the cluster's storages or jobs does. */
+async function hasRetention(tree: TreeAccess): Promise<boolean> {
+  const jobs = readJobs((await readOrNull(tree, 'jobs.cfg')) ?? '');
+  const rules = [
+    ...(await storagesOf(tree)).flatMap(({ pruneBackups }) => pruneBackups ?? []),
+    ...jobs.flatMap(
+      ({ options }) =>
+        options.get('prune-backups') ?? (options.has('maxfiles') ? `keep-last=${options.get('maxfiles')}` : []),
+    ),
+  ];
+  return rules.map(readRetention).some((rule) => rule.ok && rule.value !== null);
 }
 
 export const previewArrival = async (
@@ -170,7 +199,7 @@ export const previewArrival = async (
 export async function bringBelongings(self: Node, files: readonly OwnFile[]): Promise<string[]> {
   const paths = files.map(({ path }) => path);
   const guests = { files: files.filter(({ path }) => guestOfPath(path) !== null), numbers: [] };
-  const { moves, sentences } = await arrivalIn(self, paths, guests);
+  const { keepsBackups, moves, sentences } = await arrivalIn(self, paths, guests);
   let said = [...sentences];
   for (const { from, to } of moves) {
     const former = guestOfPath(from);
@@ -187,6 +216,10 @@ export async function bringBelongings(self: Node, files: readonly OwnFile[]): Pr
     if (vmid === null) continue;
     // Without the record, the guest's file in each archive still tells the backups apart.
     await noteArrival(self, files, vmid, former === vmid).catch(() => undefined);
+    if (keepsBackups)
+      await noteOfNumber(self, vmid, { kind: 'imported' }).catch((error: unknown) => {
+        said.push(`the cluster may still prune the backups of guest ${vmid}, so protect them: ${messageOf(error)}`);
+      });
   }
   return said;
 }

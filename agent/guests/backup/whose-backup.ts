@@ -26,6 +26,8 @@ const period = z.object({
   sinceMs: z.number(),
   /** Counts the guests that have had the number. */
   guest: z.number(),
+  /** The guest came with a joining node at this time. */
+  isImport: z.optional(z.boolean()),
 });
 const record = z.object({ format: z.literal(FORMAT), periods: z.array(period) });
 export type Period = z.infer<typeof period>;
@@ -41,7 +43,7 @@ const NUMBERS = `${FOLDER}/numbers`;
 export const recordOfNumber = (vmid: number): string => `${NUMBERS}/${vmid}.json`;
 
 export type NumberEvent =
-  | { readonly kind: 'made' | 'destroyed' | 'backed-up' }
+  | { readonly kind: 'made' | 'destroyed' | 'backed-up' | 'imported' }
   /** From a backup with this number and time. */
   | { readonly kind: 'restored'; readonly backupMs: number };
 
@@ -56,9 +58,10 @@ export function withEvent(periods: readonly Period[], event: NumberEvent, nowMs:
   if (event.kind === 'backed-up') return periods.length > 0 ? periods : [{ sinceMs, guest: FIRST_GUEST }];
   const former = event.kind === 'restored' ? guestAt(periods, event.backupMs) : FORGOTTEN;
   const guest = former === FORGOTTEN ? Math.max(FIRST_GUEST, ...periods.map((one) => one.guest)) + 1 : former;
+  const next = event.kind === 'imported' ? { guest: guestAt(periods, Infinity), isImport: true } : { guest };
   // A clock that is far behind must not give the new guest the time of the earlier ones.
   const earliest = (periods.at(-1)?.sinceMs ?? 0) - 1000;
-  const all = [...periods, { sinceMs: Math.max(sinceMs, earliest), guest }];
+  const all = [...periods, { sinceMs: Math.max(sinceMs, earliest), ...next }];
   return all.length > MAX_PERIODS ? [{ sinceMs: 0, guest: FORGOTTEN }, ...all.slice(1 - MAX_PERIODS)] : all;
 }
 
@@ -130,6 +133,8 @@ export function whyNotOwn(
   const times = marks?.by === 'id' && marks.isSame ? [backup.atMs, backup.writtenMs] : [backup.atMs];
   if (isTimed && !times.some((atMs) => guestAt(periods, atMs) === guest))
     return 'the backup belongs to an earlier guest that had the same VMID';
+  if (periods.some((one) => one.isImport === true && backup.atMs < one.sinceMs))
+    return 'the backup was made before the guest joined this cluster, whose retention settings do not apply to it';
   if (marks === null)
     return isRecorded ? null : 'the archive cannot be read, so the guest that it belongs to is unknown';
   // People rename their guests.

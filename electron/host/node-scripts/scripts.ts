@@ -38,6 +38,7 @@ export const EDIT_FILES_SHELL = readScript('edit-files.sh');
 export const JOB_UNIT = readScript('ringmaster-job.service');
 export const RESERVE_GUESTS_SHELL = `${EDIT_FILES_SHELL}${NODE_LIST_SHELL}${readScript('reserve-guests.sh')}`;
 export const JOIN_GUESTS_SHELL = `${STANDALONE_SHELL}${PROXMOX_DATABASE_SHELL}${EDIT_FILES_SHELL}${JOB_SHELL}${readScript('join-guests.sh')}`;
+export const STORAGE_CONTENTS_SHELL = readScript('storage-contents.sh');
 export const RENAME_TRACES_SHELL = `${EDIT_FILES_SHELL}${readScript('rename-traces.sh')}`;
 export const RENAME_PROXMOX_SHELL = `${STANDALONE_SHELL}${RENAME_TRACES_SHELL}${NODE_LIST_SHELL}${JOB_SHELL}${readScript('rename-proxmox.sh')}`;
 export const RENAME_PCS_SHELL = `${EDIT_FILES_SHELL}${NODE_LIST_SHELL}${JOB_SHELL}${readScript('rename-pcs.sh')}`;

@@ -72,7 +72,7 @@ test('one ID with two meanings, and two IDs with one meaning, are refused', () =
   assert.match(plan({}, otherGroup).refusal, /local-lvm means .*vgname pve.* but .*vgname ssd.* change its ID/);
   assert.match(plan({ [OWN]: '' }, otherGroup).refusal, /pvesm remove local-lvm$/);
   const renamed = { 'storage.cfg': DEFAULTS + NAS.replace('nas', 'filer') };
-  assert.match(plan(renamed, { 'storage.cfg': DEFAULTS + NAS }).refusal, /filer .* is the cluster's storage nas/);
+  assert.match(plan(renamed, { 'storage.cfg': DEFAULTS + NAS }).refusal, /filer .* is the cluster's storage nas /);
   const sameMount = { 'storage.cfg': `${DEFAULTS}\nnfs: old\n\tpath /mnt/pve/nas\n\tserver 192.0.2.9\n\texport /a\n` };
   assert.match(plan(sameMount, { 'storage.cfg': DEFAULTS + NAS }).refusal, /both use \/mnt\/pve\/nas/);
 });

@@ -50,6 +50,12 @@ describe('whose a backup is', () => {
   const id = (digit: number): string => `smbios1: uuid=${digit}dddb0cc-0393-4269-a504-1eb46604cb8a\n`;
   const card = (digit: number): string => `net0: name=eth0,hwaddr=BC:24:11:00:00:0${digit}\n`;
 
+  test('one from before the guest joined the cluster is not pruned, also after a restore', () => {
+    const periods = record([10, { kind: 'imported' }], [20, restored(5)]);
+    assert.match(why(periods, 5, id(1)) ?? '', /before the guest joined this cluster/);
+    assert.equal(why(periods, 15, id(1)), null);
+  });
+
   test('one from before the guest was made is not its own, also when both files are the same', () => {
     const periods = record([10, MADE], [20, DESTROYED], [30, MADE]);
     for (const text of ['', id(1), card(1)])

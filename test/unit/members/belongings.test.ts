@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { bringBelongings, planArrival, previewArrival } from '../../../agent/changes/join/belongings.ts';
+import { recordOfNumber } from '../../../agent/guests/backup/whose-backup.ts';
 import { memoryNode } from './memory-node.ts';
 
 const taken = (vmids: readonly number[], paths: readonly string[] = []) => ({
@@ -70,6 +71,20 @@ describe('a new node brings its guests and files along', () => {
     assert.match(await preview(), /^guest 101 is imported as 203,/);
     node.tree.set('datacenter.cfg', 'next-id: lowr=200\n');
     assert.match(await preview(), /^guest 101 is imported as 100,/);
+  });
+
+  test("the cluster's retention settings do not apply to the backups that a guest has already", async () => {
+    for (const [path, text, isKept] of [
+      ['storage.cfg', 'dir: local\n\tpath /var/lib/vz\n\tprune-backups keep-last=1\n', true],
+      ['jobs.cfg', 'vzdump: all\n\tschedule 02:00\n\tall 1\n\tmaxfiles 2\n', true],
+      ['storage.cfg', 'dir: local\n\tpath /var/lib/vz\n\tprune-backups keep-all=1\n', false],
+    ] as const) {
+      const node = memoryNode('hp4');
+      node.tree = new Map([[path, text]]);
+      const said = await bringBelongings(node.ports, [{ path: first, contents: '' }]);
+      const isRecorded = node.tree.get(recordOfNumber(101))?.includes('"isImport":true') === true;
+      assert.deepEqual([said.join().includes('do not prune the existing backups'), isRecorded], [isKept, isKept], text);
+    }
   });
 
   test('a guest whose file cannot be written is not said to come along', async () => {

@@ -10,6 +10,7 @@ import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts
 import type { Check, Confirmation } from '../../api.ts';
 import { failIf, passOrFail } from './checks.ts';
 import { checkGuestFirewalls, mergeDefinitions, type Sides } from './join-definitions.ts';
+import { NOTHING_READ, type StorageFacts } from './join-storage/contents.ts';
 import { listSecrets, mergeStorages } from './join-storages.ts';
 import { findOwner, isListed, isSameVolume, listVolumes, type GuestVolume, type VolumeList } from './join-volumes.ts';
 import type { GuestFile } from './pve-contents.ts';
@@ -23,6 +24,8 @@ export interface ImportFacts extends Sides {
   readonly running: readonly number[];
   /** Of the storages that the guests use. */
   readonly found: VolumeList;
+  /** Without it, the contents of all storages are unknown. */
+  readonly storageFacts?: StorageFacts;
 }
 
 export interface ImportPlan {
@@ -133,6 +136,7 @@ export function planImport(facts: ImportFacts): ImportPlan {
     { host: host.get(STORAGES) ?? '', cluster: before },
     volumes,
     otherGuests.flatMap(listVolumes),
+    { host, cluster, vmids: guests.map(({ vmid }) => vmid), facts: facts.storageFacts ?? NOTHING_READ },
   );
   const definitions = mergeDefinitions(
     facts,

@@ -14,6 +14,7 @@ import { until } from '../adopted/wait.ts';
 import { COMPARED_FILES, MERGED_FILES } from './join-definitions.ts';
 import { planImport, type ImportPlan } from './join-import-plan.ts';
 import { formatMemberScripts, formatPlaceholder, type NodeEntry } from './join-reservation.ts';
+import type { StorageFacts } from './join-storage/contents.ts';
 import { formatVolumeQuestions, isListed, listVolumes, readVolumeList, type GuestVolume } from './join-volumes.ts';
 import { hasFolder, listGuestPaths, readFiles, type GuestFile, type HostState } from './pve-contents.ts';
 import { SETTLE_MS, type Member } from './pvecm-steps.ts';
@@ -41,6 +42,7 @@ interface Request {
   readonly otherGuests: readonly GuestFile[];
   readonly member: Member;
   readonly cluster: HostState;
+  readonly storageFacts: StorageFacts;
 }
 
 interface ImportSteps {
@@ -95,7 +97,7 @@ function verifyStep({ guests, link, member, name }: Request, { volumes }: Import
 }
 
 export async function planGuestImport(request: Request): Promise<GuestImport> {
-  const { cluster, guests, host, link, member, name, otherGuests, state } = request;
+  const { cluster, guests, host, link, member, name, otherGuests, state, storageFacts } = request;
   const wanted = ['storage.cfg', ...MERGED_FILES, ...COMPARED_FILES, ...guests.map(({ vmid }) => guestFile(vmid))];
   const keyFile = `nodes/${name}/ssh_known_hosts`;
   const [onHost, inCluster, clusterGuests, found, jobChecks] = await Promise.all([
@@ -118,6 +120,7 @@ export async function planGuestImport(request: Request): Promise<GuestImport> {
     otherGuests,
     running: state.runningGuests,
     found,
+    storageFacts,
   });
   const toLines = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
   const compared = [

@@ -1,8 +1,11 @@
 /** Describes the settings that a host loses when the cluster's /etc/pve replaces its own. Pure. */
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { readSections, type Section } from '../../../../agent/core/guests/conf/sections.ts';
+import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
 import { BACKUP_DIRECTORY } from '../adopted/membership/backup.ts';
 import { keysIn } from './former-nodes.ts';
+import { NOTHING_READ, type StorageFacts } from './join-storage/contents.ts';
+import { whyNotAddedAgain } from './join-storage/ids.ts';
 import { hasFolder, listGuestPaths, type HostState, type PveContents } from './pve-contents.ts';
 import { KEYS } from './leftovers.ts';
 
@@ -30,15 +33,24 @@ const listAccounts = (lines: readonly string[], kind: string): string[] =>
 
 const ACCOUNT_KINDS = { user: 'users', token: 'API tokens', group: 'groups', role: 'roles', pool: 'pools' };
 
-function describeStorages(name: string, host: PveContents, cluster: PveContents): string[] {
+function describeStorages(name: string, host: PveContents, cluster: PveContents, facts: StorageFacts): string[] {
   const shared = listStorages(cluster);
   const lost = listStorages(host).filter((storage) => !shared.map(formatStorage).includes(formatStorage(storage)));
   if (lost.length === 0) return [];
   const names = lost.map(({ id }) =>
     shared.some((other) => other.id === id) ? `${id} (the cluster defines it differently)` : id,
   );
+  const [own = [], others = []] = [host, cluster].map(({ texts }) => readStorages(texts.get('storage.cfg') ?? ''));
+  const warnings = own.flatMap((storage) =>
+    lost.some(({ id }) => id === storage.id) ? (whyNotAddedAgain(storage, others, facts) ?? []) : [],
+  );
+  const advice = `Add ${warnings.length === 0 ? 'these' : 'the other'} storages to the cluster afterwards, restricted to this node.`;
   return [
-    `${name} loses its storage definitions: ${formatList(names)}. The data stays on the disks. Add these storages to the cluster afterwards, restricted to this node.`,
+    [
+      `${name} loses its storage definitions: ${formatList(names)}. The data stays on the disks.`,
+      ...warnings,
+      ...(warnings.length < lost.length ? [advice] : []),
+    ].join(' '),
   ];
 }
 
@@ -69,6 +81,7 @@ export function describeHostLosses(
   host: HostState,
   cluster: PveContents,
   handled: readonly string[] = [],
+  storageFacts = NOTHING_READ,
 ): string[] {
   // A former member has copies of the other nodes' directories. The plan names its stale guest files separately.
   const guests = new Set(listGuestPaths(host).map(({ path }) => path));
@@ -85,7 +98,7 @@ export function describeHostLosses(
   const keys = findLostKeys(host, cluster);
   return [
     `The cluster's /etc/pve replaces the one on ${name}, including the host's ${keepsStorages ? '' : 'storages, '}users and TLS certificate. The host's /etc/pve and its database are first backed up to ${BACKUP_DIRECTORY} on ${name}.`,
-    ...(keepsStorages ? [] : describeStorages(name, host, cluster)),
+    ...(keepsStorages ? [] : describeStorages(name, host, cluster, storageFacts)),
     ...describeAccounts(name, host, cluster),
     ...(named.length === 0 ? [] : [`${name} loses these files in /etc/pve: ${formatList(named)}.`]),
     ...(keys.length === 0 ? [] : [`These SSH keys can no longer log in as root on ${name}: ${formatList(keys)}.`]),

@@ -2,6 +2,7 @@
 import { model, parse } from '../../../../agent/core/conf/index.ts';
 import { listed, proxmoxName } from '../../../../agent/core/conf/named-node.ts';
 import { couldNotReturn } from '../../../../agent/core/conf/refusals/adopted.ts';
+import { readStorages } from '../../../../agent/core/guests/conf/storage-conf.ts';
 import { runsCorosync } from '../../../../agent/core/health/observation/host-state.ts';
 import { valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import type { Check } from '../../api.ts';
@@ -9,7 +10,7 @@ import { TREE_CONF } from '../../../../agent/core/inspect/observation/questions.
 import { backupStep } from '../adopted/membership/backup.ts';
 import { guardHealth } from '../adopted/membership/health-guard.ts';
 import type { PlanJoin } from '../adopted/membership/operations.ts';
-import { prepareProcedure } from '../adopted/membership/procedure.ts';
+import { failOn, prepareProcedure } from '../adopted/membership/procedure.ts';
 import { findSshAddress, planHostKeyRenewal, planSshTrust } from '../adopted/membership/ssh-trust.ts';
 import { compareTolerance } from '../adopted/membership/tolerance.ts';
 import { describeNewNodes, labelChecks, type NewNode } from '../adopted/new-node.ts';
@@ -28,12 +29,15 @@ import { checkJoiningHost, checkVotes, whyLinksRefused } from './join-rules.ts';
 import { checkStaleHa, planStaleFiles } from './join-stale-files.ts';
 import { classifyGuests, type HostGuests } from './join-stale-guests.ts';
 import { planHostJoin } from './join-steps.ts';
+import { readStorageFacts, type StorageFacts } from './join-storage/contents.ts';
+import { whyHostDrops } from './join-storage/settings.ts';
 import { KEYS, KNOWN_HOSTS } from './leftovers.ts';
 import { planQDeviceRenewal } from './qdevice-renewal.ts';
 
 interface JoiningNode extends NewNode {
   readonly state: HostState;
   readonly guests: HostGuests;
+  readonly storageFacts: StorageFacts;
   /** Null for a host without guests of its own. */
   readonly imported: GuestImport | null;
 }
@@ -67,6 +71,8 @@ async function checkSelfFencing(survey: Survey, nodes: readonly NewNode[]): Prom
   return last === undefined ? [] : checkWatchdogs({ ...survey, status: last.status }, last.step);
 }
 
+const storageConfOf = ({ texts }: HostState): string => texts.get('storage.cfg') ?? '';
+
 async function readJoiningNode(
   node: NewNode,
   { contents, member, survey }: Omit<Cluster, 'keys'>,
@@ -74,7 +80,11 @@ async function readJoiningNode(
   const state = await readHostState(node.host);
   const paths = listGuestPaths(state);
   const originals = listGuestPaths(contents).filter(({ vmid }) => paths.some((guest) => guest.vmid === vmid));
-  const [onHost, inCluster] = await Promise.all([readFiles(node.host, paths), readFiles(member.host, originals)]);
+  const [onHost, inCluster, storageFacts] = await Promise.all([
+    readFiles(node.host, paths),
+    readFiles(member.host, originals),
+    readStorageFacts(node, survey.nodes, { host: storageConfOf(state), cluster: storageConfOf(contents) }),
+  ]);
   const members = model(parse(survey.present)).nodelist.flatMap((entry) => proxmoxName(entry) ?? []);
   const guests = classifyGuests(
     { ...state, name: node.name, guests: onHost },
@@ -85,8 +95,8 @@ async function readJoiningNode(
   const imported =
     own.length === 0
       ? null
-      : await planGuestImport({ ...node, state, guests: own, otherGuests, member, cluster: contents });
-  return { ...node, state, guests, imported };
+      : await planGuestImport({ ...node, state, guests: own, otherGuests, member, cluster: contents, storageFacts });
+  return { ...node, state, guests, imported, storageFacts };
 }
 
 async function readKeysInUse({ nodes, status }: Survey, joining: readonly JoiningNode[]): Promise<KeysInUse> {
@@ -137,7 +147,7 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
     checks: [login, ...trust.checks, ...checkAccess(node, cluster), ...rejoin.checks],
     confirmations: [...staleFiles.confirmations, ...(imported?.confirmations ?? [])],
     losses: [
-      ...describeHostLosses(name, state, contents, imported?.handled),
+      ...describeHostLosses(name, state, contents, imported?.handled, node.storageFacts),
       ...(imported?.losses ?? []),
       ...staleFiles.losses,
       ...rejoin.losses,
@@ -172,7 +182,8 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
   const nodes = await Promise.all(described.nodes.map((node) => readJoiningNode(node, { survey, member, contents })));
   const checks = [
     ...described.checks,
-    ...nodes.flatMap(({ facts, guests, imported, name, state }) => {
+    ...nodes.flatMap(({ facts, guests, imported, name, state, storageFacts }) => {
+      const plugins = whyHostDrops(name, readStorages(storageConfOf(contents)), storageFacts);
       const host = {
         ...state,
         guests,
@@ -181,7 +192,12 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
         runsCorosync: facts !== null && runsCorosync(facts.observation),
       };
       return labelChecks(
-        [...checkJoiningHost(present, host), ...(imported?.checks ?? []), ...checkStaleHa(name, state, contents)],
+        [
+          ...checkJoiningHost(present, host),
+          ...(imported?.checks ?? []),
+          ...checkStaleHa(name, state, contents),
+          ...failOn('plugins', "It has the cluster's storage plugins", plugins),
+        ],
         name,
         nodes.length,
       );

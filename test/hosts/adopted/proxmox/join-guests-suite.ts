@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../node/lab-nodes.ts';
 import { isPaused, pauseJobAt, resumeJob } from '../../job-pauses.ts';
+import { SHARED_DIRECTORY } from '../../lab/rack.ts';
 import { checkFootprint } from '../../security/footprint.ts';
 import { chooseCases, interrupt, nameOf, type Interruption } from './interruptions.ts';
 import { agreeTo, listFailures, WAIT_MS, type ProceduresOnPve } from './procedures-on-pve.ts';
@@ -34,6 +35,13 @@ printf '#caf\303\251\nname: web\nonboot: 1\nscsi0: tank:201/vm-201-disk-0.raw\nu
 printf 'rootfs: tank:202/vm-202-disk-0.raw\nmp0: /srv/share,mp=/share\n' > lxc/202.conf
 printf '[RULES]\nIN ACCEPT -source 192.0.2.0/24\n' > firewall/201.fw
 cd / && qm start 201`;
+
+/** All hosts have this directory, as they would have an export of a NAS. */
+const NAS = `${SHARED_DIRECTORY.onHosts}/nas`;
+const mountNas = (path: string): string => `mkdir -p ${NAS} ${path} && mount --bind ${NAS} ${path}`;
+const formatNas = (id: string, path: string): string =>
+  String.raw`\ndir: ${id}\n\tpath ${path}\n\tcontent images,backup\n`;
+const FILL_NAS = `cd ${NAS} && mkdir -p images/201 dump && echo > images/201/vm-201-disk-9.raw && echo > dump/vzdump-qemu-201-2026_01_01-02_00_00.vma`;
 
 /** A script that prints checksums of the guests' files. Its output does not depend on the node's name, so it also serves after a rename. */
 const listGuestFiles = (node: string): string => `set -e
@@ -113,6 +121,40 @@ tar -xzf "$(ls /var/lib/ringmaster-backups/*/database.tar.gz | tail -n 1)" -C / 
     assert.match(failures, /hp3 has guest 202, and the cluster uses the same VMID\. .*: 202 as 203\./);
     assert.doesNotMatch(JSON.stringify(plan), /No guest on hp3 uses/);
     assert.match(failures, /storage ID tank means \(dir, path \/srv\/tank\) on hp3, but \(zfspool, pool tank\)/);
+  });
+
+  test('finds the storage that the cluster has under another ID and path, and protects its backups', async () => {
+    const plan = async (): Promise<string> => listFailures(await getApp().planJoin(['hp3']));
+    for (const node of ['hp1', 'hp2']) await run(node, mountNas('/mnt/nas'));
+    await run(
+      'hp1',
+      `printf '${formatNas('nas', '/mnt/nas')}\\tshared 1\\n\\tprune-backups keep-last=1\\n' >> /etc/pve/storage.cfg`,
+    );
+    await run('hp3', `${mountNas('/mnt/filer')}\n${FILL_NAS}\ncat /etc/pve/storage.cfg > /root/storage.cfg`);
+    const define = (id: string, path: string) =>
+      run('hp3', `{ cat /root/storage.cfg; printf '${formatNas(id, path)}'; } > /etc/pve/storage.cfg`);
+    try {
+      await define('filer', '/mnt/filer');
+      assert.match(await plan(), /^The storage filer on hp3 .* is the cluster's storage nas .* change its ID to nas /);
+      await define('nas', '/mnt/filer');
+      assert.match(await plan(), /Both hold the same data, so keep the ID\./);
+      await run('hp3', mountNas('/mnt/nas'));
+      await define('nas', '/mnt/nas');
+      assert.match(
+        await plan(),
+        /^The storage nas has the retention keep-all=1 on hp3, but keep-last=1 .* guest 201\./,
+      );
+      await run('hp1', "sed -i '/keep-last=1/d' /etc/pve/storage.cfg");
+      assert.equal(await plan(), '');
+      await run(
+        'hp3',
+        'mkdir -p /mnt/other/images/201 /mnt/other/dump && echo > /mnt/other/images/201/vm-201-disk-8.raw',
+      );
+      await define('other', '/mnt/other');
+      assert.equal(await plan(), '');
+    } finally {
+      for (const node of ['hp1', 'hp3']) await run(node, 'cat /root/storage.cfg > /etc/pve/storage.cfg');
+    }
   });
 
   test('stays standalone when somebody takes a VMID after the check', async () => {
