@@ -209,12 +209,13 @@ restore_shared_files() {
 restore_old_name() {
   mark restoring
   retry 'Restore the host name' set_host_name "$old_hostname"
-  retry 'Start pve-cluster' start_pmxcfs && [ "$(uname -n)" != "$new_hostname" ] || finish stuck
+  retry 'Start pve-cluster' start_pmxcfs || finish stuck
+  [ "$(uname -n)" != "$new_hostname" ] || finish stuck
   wait_for_quorum
-  retry "Check that no other node is named $old" is_old_name_free &&
-    retry 'Restore the old name in corosync.conf' with_lock /etc/pve/corosync.conf restore_conf &&
-    retry "Move the guests back to $nodes/$old" move_guests "$new" "$old" &&
-    retry "Restart pve-cluster as $old" restart_pmxcfs "$old" || finish stuck
+  retry "Check that no other node is named $old" is_old_name_free || finish stuck
+  retry 'Restore the old name in corosync.conf' with_lock /etc/pve/corosync.conf restore_conf || finish stuck
+  retry "Move the guests back to $nodes/$old" move_guests "$new" "$old" || finish stuck
+  retry "Restart pve-cluster as $old" restart_pmxcfs "$old" || finish stuck
   retry 'Reload the firewall with the old name' reload_firewall
   retry 'Restore the node in storages, jobs and HA rules' restore_shared_files
   run 'Wait until Corosync has loaded the old name' load_conf "$old"
