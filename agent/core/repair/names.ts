@@ -95,7 +95,7 @@ cd ${quote(backupDirectory)} && { [ -e hosts ] || cp /etc/hosts hosts; } || exit
 awk -v name="$name" -v address="$address" '{
   found = 0; names = ""; full = ""
   for (i = 2; i <= NF && $1 !~ /^#/ && $i !~ /^#/; i++)
-    if ($i == name) found = 1; else if (index($i, name ".") == 1) full = full " " $i; else names = names " " $i
+    if (tolower($i) == tolower(name)) found = 1; else if (index(tolower($i), tolower(name) ".") == 1) full = full " " $i; else names = names " " $i
   if (!found) { print; next }
   moved = moved full
   if (names == "") next
