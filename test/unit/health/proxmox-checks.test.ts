@@ -251,6 +251,13 @@ describe('an HA guest', () => {
     }
   });
 
+  test('names a command that Proxmox VE 8 has when a group keeps a guest on its node', () => {
+    const adviceFor = (rules: string): string =>
+      see(() => ({ 'ha-rules': rules })).findings.find(({ fault }) => fault === 'no-recovery')?.remedy?.text ?? '';
+    assert.match(adviceFor(GROUP.replace(',db3:1', '')), /^Add .* "ha-manager groupconfig" lists the groups\.$/);
+    assert.match(adviceFor(PINNED), /"ha-manager rules config"/);
+  });
+
   test('needs the HA services, which are enabled and not only started', () => {
     const view = see(
       on('db3', {

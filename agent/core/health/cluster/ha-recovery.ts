@@ -6,7 +6,7 @@ import type { HaScene } from './ha-scene.ts';
 
 type Scene = Omit<HaScene, 'isTakingOver' | 'manager' | 'source'>;
 
-export type Obstacle = 'configuration' | 'crm' | 'directory' | 'lrm' | 'replica' | 'rule' | 'storage';
+export type Obstacle = 'configuration' | 'crm' | 'directory' | 'group' | 'lrm' | 'replica' | 'rule' | 'storage';
 
 interface Recovery extends Omit<Effect, 'name'> {
   /** HA may make a choice that leaves the guest down. */
@@ -67,11 +67,13 @@ export function predictService(scene: Scene, service: PlacedService, lost: reado
   if (unread !== undefined) return unknown(`The app does not know the type of the HA rule "${unread.id}".`);
   const to = mayChoose(ha, service);
   if (to.length === 0 && rules.length === 0) return stops('No other node is available to HA.');
-  if (to.length === 0)
+  if (to.length === 0) {
+    const kind = rules.every(({ isGroup }) => isGroup) ? 'group' : 'rule';
     return stops(
-      `The HA ${rules.every(({ isGroup }) => isGroup) ? 'group' : 'rule'} ${listed(rules.map(({ id }) => `"${id}"`))} allows none of the remaining nodes.`,
-      'rule',
+      `The HA ${kind} ${listed(rules.map(({ id }) => `"${id}"`))} allows none of the remaining nodes.`,
+      kind,
     );
+  }
   const partners = withPartners(ha, service.sid);
   const rivals = listDisplaced(ha, lost).filter(
     ({ sid }) => !partners.has(sid) && rules.some(({ kind, sids }) => kind === 'apart' && sids.includes(sid)),

@@ -140,10 +140,13 @@ export const restoreConfiguration = (sid: string): string =>
 
 const OBSTACLES = {
   directory: 'Run "pvecm updatecerts" on that node.',
+  // Proxmox VE 8 has only groups, and no "ha-manager rules". Proxmox VE 9 refuses "groupconfig" once it has converted them.
+  group:
+    'Add another online node to the group, or turn off its option "restricted". "ha-manager groupconfig" lists the groups.',
   lrm: 'Start or restart pve-ha-lrm on that node.',
   replica:
     'Replicate its disks to all nodes that HA may choose, or restrict it to those with a replica by a strict HA rule.',
-  rule: 'Change the rule or group so that it allows another online node, or remove it. "ha-manager rules config" lists the rules.',
+  rule: 'Change the rule so that it allows another online node, or remove it. "ha-manager rules config" lists the rules.',
   storage: 'Move its disks to shared storage, or replicate them.',
 };
 
