@@ -42,7 +42,7 @@ import ApplyFirewall from './ApplyFirewall.vue';
 import AskLine from './AskLine.vue';
 import { firstFile } from './edit-text.ts';
 import FirewallWarnings from './FirewallWarnings.vue';
-import { givenRules, givenWarnings, tellingNode } from './given-rules.ts';
+import { givenRules, givenWarnings, tellingNode, transitionWarnings } from './given-rules.ts';
 import NodeStates from './NodeStates.vue';
 import { useFirewallFiles } from './open-files.ts';
 import { useOwnApply } from './own-apply.ts';
@@ -242,14 +242,21 @@ const given = computed(() => {
   const shown = { cluster: clusterText.value, host: node.value === null ? '' : text.value };
   return givenRules(shown, cluster, tellingNode(state.value?.nodes ?? [], node.value));
 });
+function presentText(of: string): string {
+  const contents = files.open(of).present.value?.contents;
+  return contents?.kind === 'text' ? contents.text : '';
+}
 /** cluster.fw is in force also when only the file of a node changes. */
-const warnings = computed(() =>
-  [...new Set([CLUSTER_FILE, ...files.edits.value.map((edit) => edit.path)])].flatMap((of) =>
+const warnings = computed(() => [
+  ...transitionWarnings({ before: presentText, after: (of) => files.open(of).text.value }, cluster, network.value).map(
+    (problem) => ({ path: CLUSTER_FILE, problem }),
+  ),
+  ...[...new Set([CLUSTER_FILE, ...files.edits.value.map((edit) => edit.path)])].flatMap((of) =>
     problemsOf(of, files.open(of).text.value)
       .filter(({ severity }) => severity === 'warning')
       .map((problem) => ({ path: of, problem })),
   ),
-);
+]);
 
 function fix(of: string, problem: Diagnostic): void {
   if (problem.fix === null) return;
@@ -289,12 +296,7 @@ const whyNotApply = computed(() => {
   if (files.overtaken.value !== null) return changedByOthers(files.overtaken.value);
   return faulty.value === null ? null : `Fix the errors in ${faulty.value} first`;
 });
-const edits = computed(() =>
-  toApply.value.map((edit) => {
-    const contents = files.open(edit.path).present.value?.contents;
-    return { ...edit, before: contents?.kind === 'text' ? contents.text : '' };
-  }),
-);
+const edits = computed(() => toApply.value.map((edit) => ({ ...edit, before: presentText(edit.path) })));
 
 function started(operation: string): void {
   begin(operation);

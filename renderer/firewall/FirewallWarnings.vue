@@ -11,7 +11,8 @@ const emit = defineEmits<{ fix: [path: string, problem: Diagnostic] }>();
 
 /** More would push the difference out of the dialog. */
 const MAX_SHOWN = 3;
-const rankOf = ({ rule }: Diagnostic): number => ['shadows-given', 'ssh-open', 'cuts-nodes'].indexOf(rule);
+const rankOf = ({ rule }: Diagnostic): number =>
+  ['shadows-given', 'ssh-open', 'interrupts-link', 'cuts-nodes'].indexOf(rule);
 const shown = computed(() => warnings.toSorted((a, b) => rankOf(b.problem) - rankOf(a.problem)).slice(0, MAX_SHOWN));
 </script>
 

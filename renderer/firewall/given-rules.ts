@@ -1,9 +1,17 @@
 /** The rules that a node gets although no file has them, for the texts that the page shows. Pure. */
 import type { Diagnostic } from '../../agent/core/conf/index.ts';
+import { CLUSTER_FILE, hostFile } from '../../agent/core/firewall/conf/index.ts';
 import { rulesInForce, type RuleInForce } from '../../agent/core/firewall/rules/in-force.ts';
+import { findInterruptedLinks, warnOfInterruption } from '../../agent/core/firewall/rules/interrupted-links.ts';
 import { draftPlan, type FirewallTexts } from '../../agent/core/firewall/rules/plan.ts';
 import { asOnProxmox } from '../../agent/core/firewall/rules/proxmox-given.ts';
-import { blockedByFiles, shadowedGiven } from '../../agent/core/firewall/rules/shadowed-given.ts';
+import {
+  blockedByFiles,
+  plansOf,
+  shadowedGiven,
+  type FilesOf,
+  type PlanOf,
+} from '../../agent/core/firewall/rules/shadowed-given.ts';
 import { usualSurroundings, type Surroundings } from '../../agent/core/firewall/rules/surroundings.ts';
 import type { ClusterView, FirewallState, NodeFirewall } from '../../electron/host/api.ts';
 
@@ -30,6 +38,26 @@ export function givenRules(texts: FirewallTexts, cluster: ClusterView, telling: 
   return { node: telling?.node ?? null, first: of('first'), last: of('last') };
 }
 
+const filesOf =
+  (textsOf: (node: string) => FirewallTexts, cluster: ClusterView, nodes: FirewallState['nodes']): FilesOf =>
+  (name) => {
+    const around = (tellingNode(nodes, name) ?? tellingNode(nodes, null))?.surroundings;
+    const isOurs = cluster.capabilities.firewall !== 'pve-firewall';
+    return around === undefined ? null : { texts: textsOf(name), around, isOurs };
+  };
+
+/** The warnings for cluster.fw about the moment of the change. `textOf` gives a file by its path. */
+export function transitionWarnings(
+  textOf: Record<'before' | 'after', (path: string) => string>,
+  cluster: ClusterView,
+  { flows = [], nodes }: Pick<FirewallState, 'flows' | 'nodes'>,
+): Diagnostic[] {
+  const plansBy = (read: (path: string) => string): PlanOf =>
+    plansOf(filesOf((name) => ({ cluster: read(CLUSTER_FILE), host: read(hostFile(name)) }), cluster, nodes));
+  const interrupted = findInterruptedLinks(flows, plansBy(textOf.before), plansBy(textOf.after));
+  return warnOfInterruption(interrupted, textOf.after(CLUSTER_FILE));
+}
+
 /** The warnings about given rules for the file of one node, or with null for cluster.fw. `textsOf` gives the files of a node. */
 export function givenWarnings(
   node: string | null,
@@ -38,10 +66,7 @@ export function givenWarnings(
   { flows = [], nodes }: Pick<FirewallState, 'flows' | 'nodes'>,
 ): Diagnostic[] {
   const isOurs = cluster.capabilities.firewall !== 'pve-firewall';
-  const blocked = blockedByFiles(flows, (name) => {
-    const around = (tellingNode(nodes, name) ?? tellingNode(nodes, null))?.surroundings;
-    return around === undefined ? null : { texts: textsOf(name), around, isOurs };
-  });
+  const blocked = blockedByFiles(flows, filesOf(textsOf, cluster, nodes));
   return shadowedGiven({
     texts: textsOf(node),
     file: node === null ? 'cluster.fw' : 'host.fw',

@@ -4,7 +4,9 @@ import { describe, test } from 'node:test';
 import { applyEdits, newConf, setValue, withDevice } from '../../../agent/core/conf/index.ts';
 import { diagnoseFirewall } from '../../../agent/core/firewall/conf/index.ts';
 import { flowWords, lostNames, proxmoxFlows } from '../../../agent/core/firewall/rules/flows.ts';
-import { blockedByFiles, shadowedGiven } from '../../../agent/core/firewall/rules/shadowed-given.ts';
+import { findInterruptedLinks, warnOfInterruption } from '../../../agent/core/firewall/rules/interrupted-links.ts';
+import { judgeFiles } from '../../../agent/core/firewall/rules/judge-files.ts';
+import { blockedByFiles, plansOf, shadowedGiven } from '../../../agent/core/firewall/rules/shadowed-given.ts';
 import { usualSurroundings } from '../../../agent/core/firewall/rules/surroundings.ts';
 
 const IDS = [1, 2, 3];
@@ -115,6 +117,42 @@ describe('the flows between nodes of Proxmox VE', () => {
   test('do not count as blocked where the files do not tell', () => {
     assert.deepEqual(purposes(rules('IN ACCEPT -i vmbr0', 'IN DROP')), []);
     assert.deepEqual(purposes(rules('IN ACCEPT -source +sdn/inner-all', 'IN DROP')), []);
+  });
+});
+
+describe('enabling the firewall of Proxmox VE', () => {
+  const flows = proxmoxFlows({ conf: CONF, datacenter: '', resolved: [], addresses: new Map() }, []);
+  const filesWith = (cluster: string, host: string) => () => ({ texts: { cluster, host }, around });
+  const warningsOf = (before: string, after: string, host = '') =>
+    warnOfInterruption(
+      findInterruptedLinks(flows, plansOf(filesWith(before, host)), plansOf(filesWith(after, host))),
+      after,
+    );
+
+  test('is announced as an interruption of link 1, and the fix avoids it', () => {
+    const [found, ...more] = warningsOf('', rules());
+    assert.deepEqual([found?.line, more], [2, []]);
+    assert.match(found?.why ?? '', /take cluster link 1 \(udp port 5406\) between pve1, pve2 and pve3 down for a few/);
+    const fixed = applyEdits(rules(), found?.fix?.edits ?? []);
+    assert.match(fixed, /^IN ACCEPT -source 10\.0\.1\.1,10\.0\.1\.2,10\.0\.1\.3 -p udp -dport 5406 /m);
+    assert.deepEqual(warningsOf('', fixed), []);
+  });
+
+  test('says so in the trial too', () => {
+    const files = { before: filesWith('', ''), after: filesWith(rules(), '') };
+    assert.match(judgeFiles({ needed: flows, open: [], silent: [] }, [], files).warnings.join(), /cluster link 1/);
+  });
+
+  test('has no fix in cluster.fw against a rule of a node', () => {
+    const [found] = warningsOf('', rules(), '[RULES]\nIN DROP -p udp\n');
+    assert.match(found?.why ?? '', /cluster link 0 .* and cluster link 1 .* at the top of host\.fw/);
+    assert.equal(found?.fix, null);
+  });
+
+  test('is not announced for a firewall that is on, for nftables, or for a link that stays down', () => {
+    assert.deepEqual(warningsOf(rules(), rules('IN SSH(ACCEPT)')), []);
+    assert.deepEqual(warningsOf('', rules(), '[OPTIONS]\nnftables: 1\n'), []);
+    assert.deepEqual(warningsOf('', NO_WAY_OUT), []);
   });
 });
 

@@ -2,6 +2,7 @@
 import { plainAddress } from '../../conf/address.ts';
 import { listed } from '../../conf/named-node.ts';
 import { flowWords, keyOf, type Flow } from './flows.ts';
+import { describeInterruption, findInterruptedLinks } from './interrupted-links.ts';
 import { OF_KERNEL, type SeenFlows } from './open-connections.ts';
 import { blockedByPlans, blockersOf, plansOf, type BlockedFlow, type FilesOf, type PlanOf } from './shadowed-given.ts';
 
@@ -109,12 +110,14 @@ export function judgeFiles(
   // knet opens its links from both ends, so one closed direction says nothing.
   const mutual = new Set(seen.needed.flatMap((flow) => (flow.isMutual === true ? `${wayOf(flow)} ${flow.port}` : [])));
   const open = seen.open.filter((flow) => !mutual.has(`${wayOf(flow)} ${flow.port}`));
+  const interrupted = findInterruptedLinks(sure, before, after);
   const unjudged = nodes.filter((node) => after(node) === null);
   return {
     added: [...added, ...parts.filter(isInUse)],
     old,
     warnings: [
       ...(old.length === 0 ? [] : [`Both the old and the new rules block ${blockedWords(old)}.`]),
+      ...(interrupted.length === 0 ? [] : [describeInterruption(interrupted)]),
       ...connectionWords(blockedByPlans(open, after)),
       ...(later.length === 0 ? [] : [`The new rules close ports that may be needed later: ${blockedWords(later)}.`]),
       ...(seen.silent.length === 0

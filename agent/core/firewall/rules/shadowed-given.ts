@@ -67,26 +67,29 @@ export function plansOf(filesOf: FilesOf): PlanOf {
 export const blockedByFiles = (flows: readonly Flow[], filesOf: FilesOf): BlockedFlow[] =>
   blockedByPlans(flows, plansOf(filesOf));
 
+/** What the node at one end of a flow does with its first packet. */
+export function askPlan(plans: PlanOf, flow: Flow, direction: 'in' | 'out'): Refusal | 'passes' | 'unknown' {
+  const { iface, node } = direction === 'in' ? flow.to : flow.from;
+  const plan = node === null ? 'off' : plans(node);
+  if (node === null || plan === 'off') return 'passes';
+  if (plan === null) return 'unknown';
+  const { action, by, unless } = wouldPass(plan.matches, plan.policy[direction], {
+    direction,
+    source: flow.from.address,
+    target: flow.to.address,
+    protocol: readProtocol(flow.protocol) ?? 0,
+    port: flow.port,
+    icmpType: null,
+    iface,
+    ...(flow.fromPort !== undefined && { fromPort: flow.fromPort }),
+    ...(flow.isMutual === true && { fromPort: flow.port }),
+  });
+  if (unless !== null) return 'unknown';
+  return action === 'ACCEPT' ? 'passes' : { node, direction, by };
+}
+
 export function blockedByPlans(flows: readonly Flow[], plans: PlanOf): BlockedFlow[] {
-  const ask = (flow: Flow, direction: 'in' | 'out'): Refusal | 'passes' | 'unknown' => {
-    const { iface, node } = direction === 'in' ? flow.to : flow.from;
-    const plan = node === null ? 'off' : plans(node);
-    if (node === null || plan === 'off') return 'passes';
-    if (plan === null) return 'unknown';
-    const { action, by, unless } = wouldPass(plan.matches, plan.policy[direction], {
-      direction,
-      source: flow.from.address,
-      target: flow.to.address,
-      protocol: readProtocol(flow.protocol) ?? 0,
-      port: flow.port,
-      icmpType: null,
-      iface,
-      ...(flow.fromPort !== undefined && { fromPort: flow.fromPort }),
-      ...(flow.isMutual === true && { fromPort: flow.port }),
-    });
-    if (unless !== null) return 'unknown';
-    return action === 'ACCEPT' ? 'passes' : { node, direction, by };
-  };
+  const ask = (flow: Flow, direction: 'in' | 'out') => askPlan(plans, flow, direction);
   const passes = (answer: ReturnType<typeof ask>): boolean | null =>
     answer === 'unknown' ? null : answer === 'passes';
   return blockedFlows(flows, (flow) => ({ leaves: passes(ask(flow, 'out')), arrives: passes(ask(flow, 'in')) })).map(
@@ -238,7 +241,11 @@ export function allowing(blocked: readonly { readonly flow: Flow; readonly direc
 }
 
 /** Puts the lines before the line `before`, or else at the head of the rules. */
-function inserting({ rules, sections }: FirewallFile, before: number | null, lines: readonly string[]): TextEdit {
+export function inserting(
+  { rules, sections }: FirewallFile,
+  before: number | null,
+  lines: readonly string[],
+): TextEdit {
   const known = before ?? rules[0]?.line;
   const line = known ?? sections[0]?.header.line ?? 1;
   const text = [...(known === undefined ? ['[RULES]', ...lines, ''] : lines), ''].join('\n');
