@@ -16,6 +16,8 @@ export interface Effect {
   readonly to: readonly string[];
   /** A sentence. */
   readonly reason?: string;
+  /** Only for a shutdown: Pacemaker does not stop it first. `killed`: nothing else stops it in order either. */
+  readonly unmanaged?: 'stopped' | 'killed';
 }
 
 export interface FailureForecast {

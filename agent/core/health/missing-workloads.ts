@@ -54,6 +54,10 @@ const WATCH_HEALTH = 'Watch the check "Workloads" in the Health panel.';
 const resultsOf = ({ verdict }: Assessment): readonly CheckResult[] =>
   verdict.checks.find(({ id }) => id === 'workloads')?.results ?? [];
 
+/** An administrator has disarmed HA, or put the whole cluster into maintenance mode. */
+const isHaOff = ({ allFindings }: Assessment): boolean =>
+  allFindings.some(({ fault, subjects }) => fault === 'ha-disarmed' || (fault === 'ha-paused' && !subjects));
+
 const listLive = ({ nodes }: Assessment) =>
   nodes.flatMap(({ host, name, nodeId }) => (host?.isLive === true ? { ...host, name, nodeId } : []));
 
@@ -113,7 +117,7 @@ function findReported({ now }: WorkloadScene): MissingWorkloads[] {
     ...[...Map.groupBy(outages, ({ root }) => root)].map(([root, same]) => ({
       ids: [...new Set(same.flatMap(({ ids }) => ids))],
       ...describeFinding(root),
-      isPending: withEffects(root).some(({ fault = '' }) => PASSING.includes(fault)),
+      isPending: !isHaOff(now) && withEffects(root).some(({ fault = '' }) => PASSING.includes(fault)),
     })),
     ...results.flatMap(({ answer, finding, message = '', subjects }) =>
       answer === 'unknown' && finding === undefined
@@ -135,9 +139,8 @@ function findUnattended({ before, now }: WorkloadScene, named: readonly string[]
   const isQuorate = now.partitions[0]?.quorate === true;
   const guests = listRequested(now).filter((id) => !running.includes(id) && !named.includes(id));
   if (guests.length > 0) {
-    const isDisarmed = now.allFindings.some(({ fault }) => fault === 'ha-disarmed');
     const isSeen = now.nodes.every(({ host }) => host?.isLive === true && host.observation.guests.state === 'known');
-    const isPending = isQuorate && !isDisarmed;
+    const isPending = isQuorate && !isHaOff(now);
     return [{ ids: guests, ...(!isSeen && { isUnknown: true }), ...describeStandstill(now), isPending }];
   }
   const answering = findPacemaker(now.facts)?.status;

@@ -38,6 +38,7 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind): StopFac
     isUnreachable: verdict?.level === 'unreachable',
     faults: [...risks, ...haGaps.filter(({ severity }) => severity !== 'error')],
     ...withHaGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }),
+    killed: kind === 'off' ? self?.killedAtStop : undefined,
     work: workOf(known, self),
     rooms: nodes
       .filter((one) => one !== self && one.state === 'member' && one.inStandby !== true)

@@ -1,5 +1,6 @@
 /** The facts from which "may this node stop now?" is answered: those of the cluster, and those of the node's guests and services. */
 import type { ClusterFacts } from '../health/cluster/facts.ts';
+import type { KilledGuests } from '../health/cluster/killed-guests.ts';
 import type { Effect } from '../health/failure-forecast.ts';
 import type { Finding } from '../health/finding.ts';
 import type { NodeWork } from './gates/list.ts';
@@ -74,6 +75,8 @@ export interface StopFacts extends ClusterFacts {
   readonly faults?: readonly Finding[];
   /** The guests of the node; null when they are unknown. */
   readonly guests: readonly StopGuest[] | null;
+  /** The guests that would get no shutdown. A rolling run leaves this out, because it reboots only an empty node. */
+  readonly killed?: KilledGuests | undefined;
   /** The other nodes that can take guests. */
   readonly rooms: readonly NodeRoom[];
   readonly work?: NodeWork;

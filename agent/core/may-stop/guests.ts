@@ -3,15 +3,18 @@ import { listed } from '../conf/named-node.ts';
 import type { Effect } from '../health/failure-forecast.ts';
 import type { Finding } from '../health/finding.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
+import { reportKilledGuests, reportKilledResources } from './killed.ts';
 import { costs, fact } from './reasons.ts';
 import { spread } from './spread.ts';
 
 const MAX_NAMES = 5;
 
-const nameOf = ({ name, vmid }: StopGuest): string => (name === null ? `${vmid}` : `${name} (${vmid})`);
+type NamedGuest = Pick<StopGuest, 'name' | 'vmid'>;
+
+const nameOf = ({ name, vmid }: NamedGuest): string => (name === null ? `${vmid}` : `${name} (${vmid})`);
 
 /** "web (101), db (102) and 3 more" */
-function formatGuests(guests: readonly StopGuest[]): string {
+function formatGuests(guests: readonly NamedGuest[]): string {
   const names = guests.map(nameOf);
   if (names.length <= MAX_NAMES + 1) return listed(names);
   return `${names.slice(0, MAX_NAMES).join(', ')} and ${names.length - MAX_NAMES} more`;
@@ -25,9 +28,30 @@ export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean
   const { guests, kind, pacemaker, rooms } = facts;
   const services = pacemaker === null || !hasQuorum ? [] : serviceFindings(pacemaker);
   if (kind === 'pause') return services;
-  if (guests === null) return [...services, fact('unknown', `The guests on ${name} could not be listed.`)];
+  const killed = [...killedGuests(facts, name), ...(kind === 'off' ? killedResources(pacemaker, name) : [])];
+  if (guests === null) return [...killed, ...services, fact('unknown', `The guests on ${name} could not be listed.`)];
   if (kind === 'leave') return [...leavingGuests(guests, name, rooms), ...services];
-  return [...stoppingGuests(facts, guests, name, hasQuorum), ...services];
+  const spared = guests.filter(({ vmid }) => !listKilledIds(facts).includes(vmid));
+  return [...killed, ...stoppingGuests(facts, spared, name, hasQuorum), ...services];
+}
+
+const listKilledIds = ({ killed }: StopFacts): number[] => (killed?.sids ?? []).map((sid) => Number(sid.split(':')[1]));
+
+/** A node that is cut off from the cluster may still run guests. */
+export function killedGuests(facts: StopFacts, node: string): Finding[] {
+  const { guests, killed, nodeId, nodes, quorum } = facts;
+  if (killed === undefined) return [];
+  const named = listKilledIds(facts).map(
+    (vmid) => guests?.find((guest) => guest.vmid === vmid) ?? { vmid, name: null },
+  );
+  const isWritable = quorum.quorate && nodes.some((own) => own.nodeId === nodeId && own.state === 'member');
+  return [reportKilledGuests(killed, node, formatGuests(named), isWritable)];
+}
+
+function killedResources(pacemaker: StopFacts['pacemaker'], node: string): Finding[] {
+  const effects = typeof pacemaker === 'string' ? [] : (pacemaker ?? []);
+  const ids = effects.flatMap(({ name, unmanaged }) => (unmanaged === 'killed' ? name : []));
+  return ids.length === 0 ? [] : [reportKilledResources(ids, node)];
 }
 
 /** Names a guest by its number where it is not in the list. */
@@ -120,26 +144,30 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
   return isKnown ? [fact('room', `The other nodes have enough memory for ${which}: migrate ${them} first.`)] : [];
 }
 
+function stoppingServices(ids: readonly string[], reason: string): Finding[] {
+  if (ids.length === 0) return [];
+  const [summary, stop] =
+    ids.length === 1 ? [`${listed(ids)} stops`, 'stops'] : [`${ids.length} services stop`, 'stop'];
+  return [costs('services', summary, `${listed(ids)} ${stop}, because ${reason}.`)];
+}
+
 function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Finding[] {
   if (typeof pacemaker === 'string') return [fact('unknown', pacemaker)];
+  const managed = pacemaker.filter(
+    ({ to, unmanaged }) => unmanaged === undefined || (unmanaged === 'stopped' && to.length > 0),
+  );
   const named = (wanted: Effect['fate']): string[] =>
-    pacemaker.flatMap(({ fate, name }) => (fate === wanted ? name : []));
-  const stops = named('stops');
+    managed.flatMap(({ fate, name }) => (fate === wanted ? name : []));
+  const unmanaged = pacemaker.flatMap((effect) =>
+    effect.unmanaged === 'stopped' && effect.to.length === 0 ? effect.name : [],
+  );
   const targets = Map.groupBy(
-    pacemaker.filter(({ to }) => to.length > 0),
+    managed.filter(({ to }) => to.length > 0),
     ({ fate, to }) => `${fate} ${to.join()}`,
   );
-  const stop = stops.length === 1 ? 'stops' : 'stop';
   return [
-    ...(stops.length === 0
-      ? []
-      : [
-          costs(
-            'services',
-            stops.length === 1 ? `${listed(stops)} stops` : `${stops.length} services stop`,
-            `${listed(stops)} ${stop}, because Pacemaker cannot find another suitable node.`,
-          ),
-        ]),
+    ...stoppingServices(named('stops'), 'Pacemaker cannot find another suitable node'),
+    ...stoppingServices(unmanaged, 'Pacemaker does not move or restart unmanaged resources'),
     ...named('demoted').map((id) =>
       costs('services', `${id} has no promoted instance`, `Pacemaker will not promote another instance of ${id}.`),
     ),

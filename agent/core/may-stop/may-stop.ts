@@ -3,7 +3,7 @@ import { listed } from '../conf/named-node.ts';
 import { findingText, worstFirst, type Finding } from '../health/finding.ts';
 import type { StopFacts } from './facts.ts';
 import { gateFindings } from './gates/list.ts';
-import { guestFindings, guestIn } from './guests.ts';
+import { guestFindings, guestIn, killedGuests } from './guests.ts';
 import { costs, fact, prevents } from './reasons.ts';
 import { leavingVotes, stateOfOthers, stoppingVotes } from './votes.ts';
 
@@ -42,7 +42,7 @@ function findings(facts: StopFacts): readonly Finding[] {
   if (self === undefined || self.state === 'absent') {
     const name = self?.name ?? `node ${nodeId}`;
     const away = fact('away', `${name} is offline: the other nodes are already running without it.`);
-    return [away, ...workFindings(facts, name)];
+    return [...killedGuests(facts, name), away, ...workFindings(facts, name)];
   }
   const votes = kind === 'leave' ? leavingVotes(facts, self) : stoppingVotes(facts, self);
   const hasQuorum = !votes.some(({ severity }) => severity === 'error');

@@ -23,7 +23,7 @@ export interface Configuration {
   readonly rules: readonly HaRule[];
 }
 
-const GUEST_AGENT = 'ocf:ringmaster:guest';
+export const GUEST_AGENT = 'ocf:ringmaster:guest';
 
 /** `text`: what `cibadmin --query` prints, or the file cib.xml. */
 export const readConfiguration = (text: string): Configuration =>

@@ -4,6 +4,7 @@ import { describeObstacles } from '../health/checks/pacemaker-words.ts';
 import type { Effect, FailureForecast, NodeLoss } from '../health/failure-forecast.ts';
 import type { PacemakerStatus } from '../health/observation/observation.ts';
 import type { Transition } from '../health/observation/pacemaker-facts.ts';
+import { GUEST_AGENT } from './configuration.ts';
 import { readSimulation, simulationScript } from './simulation.ts';
 import { diagnose, type Scene } from '../health/pacemaker/why-stopped.ts';
 import {
@@ -48,6 +49,18 @@ function explainStop(scene: Scene, workload: Workload): Pick<Effect, 'reason'> {
   return clause === '' ? {} : { reason: `No other node takes it: ${clause}.` };
 }
 
+/** systemd stops its own services at a shutdown, our agent stops its guests, and an address has nothing to lose. */
+const endsInOrder = ({ agent = '' }: Workload): boolean =>
+  agent === GUEST_AGENT || /^(systemd|service|lsb):|:IPaddr2?$/.test(agent);
+
+/** Pacemaker leaves an unmanaged resource running when it exits. One that is blocked has a failure instead. */
+function markUnmanaged(workload: Workload, effects: readonly Effect[], lost: readonly string[]): readonly Effect[] {
+  const { id: name, state, unmanagedOn = [] } = workload;
+  if (!isService(workload) || state === 'blocked' || !unmanagedOn.some((node) => lost.includes(node))) return effects;
+  if (endsInOrder(workload)) return effects.map((effect) => ({ ...effect, unmanaged: 'stopped' }));
+  return [{ ...(effects[0] ?? { name, fate: 'unknown', to: [] }), unmanaged: 'killed' }];
+}
+
 /** Null where no Pacemaker runs. Throws when crm_simulate has given no result. */
 export function readFailureForecast(
   printed: string,
@@ -90,15 +103,15 @@ export function describeTransition(
     ...workload,
     nodes: [...workload.nodes, ...(workload.failedOn ?? []).filter((node) => lost.includes(node))],
   });
-  const effects = (loss.isShutdown ? workloads.map(withFailed) : workloads)
-    .filter((workload) => matters(workload) && workload.nodes.length > 0)
-    .flatMap((workload) =>
-      compare(workload, placeOf(workload)).map((effect): Effect => {
-        if (effect.to.length > 0 || !loss.isQuorate) return effect;
-        const reason = `Pacemaker cannot fence ${listed(stuck)}, so it does not recover the resource.`;
-        return { ...effect, ...(isStuck(workload) ? { reason } : explainStop(scene, workload)) };
-      }),
-    );
+  const predict = (workload: Workload): Effect[] =>
+    (matters(workload) && workload.nodes.length > 0 ? compare(workload, placeOf(workload)) : []).map((effect) => {
+      if (effect.to.length > 0 || !loss.isQuorate) return effect;
+      const reason = `Pacemaker cannot fence ${listed(stuck)}, so it does not recover the resource.`;
+      return { ...effect, ...(isStuck(workload) ? { reason } : explainStop(scene, workload)) };
+    });
+  const effects = loss.isShutdown
+    ? workloads.map(withFailed).flatMap((workload) => markUnmanaged(workload, predict(workload), lost))
+    : workloads.flatMap(predict);
   const assumed = transition.fenced.filter((node) => !stuck.includes(node));
   const assumption = assumed.length === 0 ? '' : ` It assumes that the fencing of ${assumed.join(', ')} succeeds.`;
   return { effects, basis: `Predicted by crm_simulate.${assumption}` };

@@ -58,10 +58,13 @@ export function whyAbsent(seen: SeenCluster, name: string): string | null {
 export function clusterObstacles(seen: SeenCluster): string[] {
   const { cluster, ha } = seen;
   const isPaused = ha?.ok === true && ha.value.isPaused;
+  const pause = cluster.hasMaintenanceMode
+    ? 'HA is disarmed, so it would neither migrate nor shut down its guests. Arm HA first.'
+    : 'HA is in maintenance mode, so it would not move any resources.';
   return [
     ...cluster.underWay,
     ...new Set(cluster.nodes.flatMap(({ name }) => whyAbsent(seen, name) ?? [])),
-    ...(isPaused ? ['HA is in maintenance mode, so it would not move any resources.'] : []),
+    ...(isPaused ? [pause] : []),
   ];
 }
 

@@ -1,7 +1,8 @@
 /** The third and fourth checks on Pacemaker: its resources run, and would recover. This file has the faults of Pacemaker as a whole. */
 import { listed } from '../../conf/named-node.ts';
 import { isOrAre } from '../../counted.ts';
-import { isService } from '../pacemaker/workloads.ts';
+import { diagnose, isSwitchedOff } from '../pacemaker/why-stopped.ts';
+import { isService, type Workload } from '../pacemaker/workloads.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { isAgentCluster } from '../cluster/hosts.ts';
 import { findPacemaker, type PacemakerCluster } from '../cluster/pacemaker.ts';
@@ -9,13 +10,13 @@ import { onNodes, reportFault } from '../faults/fault.ts';
 import { pacemakerFault } from '../faults/pacemaker.ts';
 import type { Finding, FixStep, Remedy } from '../finding.ts';
 import type { Probe } from './check.ts';
-import { HA_PAUSED, HA_STOPPED, NO_DC } from './ha-faults.ts';
+import { HA_NOT_RUNNING, HA_PAUSED, HA_STOPPED, NO_DC } from './ha-faults.ts';
 import { findExcludedNodes, findFailedUnmanaged, findRecoveredFailures } from './pacemaker-failures.ts';
 import { findOrderLoops } from './pacemaker-limits.ts';
 import { checkFencing } from './pacemaker-fencing.ts';
 import { mayActOn, setProperty, resumeNode, manageResources } from './pacemaker-fixes.ts';
 import { checkRecovery } from './pacemaker-recovery.ts';
-import { checkRunning } from './pacemaker-running.ts';
+import { checkRunning, describeScene, isServing } from './pacemaker-running.ts';
 import { idsOf, listSome, SHOW_STATUS } from './pacemaker-words.ts';
 
 function findStoppedNodes({ status }: PacemakerCluster, facts: Facts): Finding[] {
@@ -125,6 +126,25 @@ function findSwitchedOff(cluster: PacemakerCluster, facts: Facts): Finding[] {
   return found;
 }
 
+/** Maintenance mode makes every resource unmanaged, so one that a reboot has stopped would count as off on purpose. */
+function findLeftStopped(cluster: PacemakerCluster, { changes }: Facts): Finding[] {
+  // A change that restarts Pacemaker lists all resources as stopped until their probes have run.
+  if (!cluster.status.isPaused || changes.some(({ effects }) => effects.includes('ha'))) return [];
+  const workloads = cluster.workloads.map((workload) => ({ ...workload, isManaged: true }));
+  const scene = { ...describeScene(cluster), workloads };
+  const isLeft = (workload: Workload): boolean =>
+    isService(workload) &&
+    workload.state !== 'blocked' &&
+    !isServing(workload, workload) &&
+    !isSwitchedOff(diagnose(scene, workload).reason);
+  const subjects = cluster.status.stopsAll === true ? [] : idsOf(workloads.filter(isLeft));
+  if (subjects.length === 0) return [];
+  const summary = `${listSome(subjects)} ${isOrAre(subjects)} not running`;
+  const message = `${summary}. Pacemaker does not start or promote resources in maintenance mode.`;
+  const remedy = { text: 'Turn off maintenance mode.', command: SHOW_STATUS };
+  return [reportFault(HA_NOT_RUNNING, { message, summary, subjects, remedy })];
+}
+
 export const probePacemaker: Probe = (facts) => {
   const cluster = findPacemaker(facts);
   if (cluster === null) return [];
@@ -141,6 +161,7 @@ export const probePacemaker: Probe = (facts) => {
     ...findRenamedNodes(cluster),
     ...findSwitchedOff(cluster, facts),
     ...checkRunning(cluster),
+    ...findLeftStopped(cluster, facts),
     ...checkFencing(cluster),
     ...findExcludedNodes(cluster),
     ...findOrderLoops(cluster),

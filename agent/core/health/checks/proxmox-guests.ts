@@ -61,6 +61,18 @@ function explainOfflineNode(ha: HaScene, service: PlacedService, node: string): 
   );
 }
 
+/** After "disarm-ha ignore", the guest may have been migrated by hand to a node that has not reported. */
+function explainWhileDisarmed({ changes, nodes }: Facts, { manager }: HaScene, isSeen: boolean): Outcome {
+  const reason = 'HA is disarmed, so it does not start the guest.';
+  const hasSilentMember = nodes.some(({ host, state }) => state === 'member' && host?.isLive !== true);
+  if (!isSeen || (manager.isIgnoring === true && hasSilentMember)) return { answer: 'unknown', reason };
+  const isForChange = changes.some(({ effects }) => effects.includes('ha'));
+  return down(
+    reason,
+    isForChange ? 'HA starts it when the running change has ended.' : 'Arm HA, which then starts it.',
+  );
+}
+
 /** Null for a guest that the finding about frozen guests names. */
 function explainState(facts: Facts, ha: HaScene, service: PlacedService): Outcome | null {
   const { sid, state, wanted } = service;
@@ -77,8 +89,7 @@ function explainState(facts: Facts, ha: HaScene, service: PlacedService): Outcom
   const node = facts.nodes.find(({ name }) => name === service.node);
   if (node !== undefined && node.state !== 'member' && state === 'freeze') return null;
   const isSeen = live.some(({ name, observation }) => name === node?.name && observation.guests.state === 'known');
-  if (ha.isDisarmed)
-    return { answer: isSeen ? 'off' : 'unknown', reason: 'HA is disarmed, so it does not start the guest.' };
+  if (ha.isDisarmed) return explainWhileDisarmed(facts, ha, isSeen);
   if (service.node === null)
     return ha.hasManager
       ? { answer: 'unknown', reason: 'HA has yet to take up the request.' }

@@ -15,6 +15,8 @@ import { verdictOf, type Verdict } from '../verdict.ts';
 import { findContest } from './contest.ts';
 import type { BrokenLink, ChangeEffect, ClusterFacts, Facts, HostFacts, NodeFacts, ReportedFacts } from './facts.ts';
 import { listOmitted, listReporters, withoutFormerNodes, type ObservedHost, type Reporter } from './identify.ts';
+import { findKilledGuests, type KilledGuests } from './killed-guests.ts';
+import { listProxmoxNodes } from './live-nodes.ts';
 import { agentOf, assessNodes, faultsOf, type AssessedNode, type HostEntry, type ListedMember } from './nodes.ts';
 import { withOffMarks, type MarkedNode } from './off-nodes.ts';
 import { findPartitions, type Partition } from './partitions.ts';
@@ -117,7 +119,8 @@ function clusterFacts(
   const { engine, quorum, state } = primary.status;
   const agent = valueOf(primary.observation.agent);
   const live = members.flatMap(({ host, nodeId }) => (host?.isLive === true ? { nodeId, status: host.status } : []));
-  const nodes = members.map((member) => nodeFacts(member, primary));
+  const proxmox = listProxmoxNodes({ nodes: members });
+  const nodes = members.map((member) => nodeFacts(member, primary, findKilledGuests(member.name, proxmox)));
   // The others have yet to notice that these are gone: their votes still count.
   const leaving = nodes.filter((node, index) => node.state === 'absent' && members[index]?.state === 'member');
   const linksDown = brokenLinks(live, nodes);
@@ -171,7 +174,7 @@ function detoursIn(live: readonly LiveNode[], nodes: readonly NodeFacts[]): Repo
 const isQDeviceAway = ({ witness }: Votes): boolean =>
   witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
 
-function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {
+function nodeFacts(member: AssessedNode, primary: Reporter, killedAtStop: KilledGuests | null): NodeFacts {
   const { entry, faults, host, inStandby, name, nodeId, storeFault, votes } = member;
   const part = faults.find(({ id }) => id !== TIMER_STOPPED)?.part;
   const state = stateOf(member, primary);
@@ -192,6 +195,7 @@ function nodeFacts(member: AssessedNode, primary: Reporter): NodeFacts {
     ...((part === 'files' || part === 'machine') && { fault: part }),
     ...(storeFault !== undefined && { storeFault }),
     ...(entry?.resetsAtMs !== undefined && { resetsAtMs: entry.resetsAtMs }),
+    ...(killedAtStop !== null && { killedAtStop }),
     freeMemory: load === null ? null : load.memoryTotal - load.memoryUsed,
     guests: guests === null ? null : (guests.find(({ node }) => node === name)?.guests ?? 0),
   };

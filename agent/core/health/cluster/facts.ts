@@ -6,6 +6,7 @@ import type { StoreFault } from '../node/store-fault.ts';
 import type { EngineState, MemberStatus } from '../observation/engine-status.ts';
 import type { Observation } from '../observation/observation.ts';
 import type { Contest } from './contest.ts';
+import type { KilledGuests } from './killed-guests.ts';
 import type { AssessedNode } from './nodes.ts';
 import type { Partition } from './partitions.ts';
 
@@ -34,6 +35,8 @@ export interface NodeFacts {
   readonly freeMemory?: number | null;
   /** The number of its guests; null when unknown. */
   readonly guests?: number | null;
+  /** On Proxmox VE: the guests that its shutdown would kill now. */
+  readonly killedAtStop?: KilledGuests;
 }
 
 export interface BrokenLink {

@@ -20,10 +20,10 @@ export const haNodeShell = (trialDirectory: string): string => `${WATCHDOG_SHELL
 [ ! -e ${trialDirectory}/disarmed ] || echo 'timer pending'`;
 
 /**
- * Prints the queued HA commands, each resource with its requested state, the time and mode of each LRM, and the directories
- * for VMs. A file is missing for an instant while pmxcfs replaces it, so those that change every round are read twice.
+ * Prints the queued HA commands, each resource with its requested state, the time, mode and missing lock of each LRM, and the
+ * directories for VMs. A file is missing for an instant while pmxcfs replaces it, so those that change every round are read twice.
  */
-export const HA_FILES_SHELL = `cd /etc/pve && grep -sHoE '^(dis)?arm-ha|^(vm|ct):[[:space:]]*[0-9]+|^[[:space:]]+state[[:space:]]+[a-z]+|"(timestamp|mode)": ?"?[a-z0-9]+' nodes/*/lrm_status ha/crm_commands ha/resources.cfg nodes/*/lrm_status
+export const HA_FILES_SHELL = `cd /etc/pve && grep -sHoE '^(dis)?arm-ha|^(vm|ct):[[:space:]]*[0-9]+|^[[:space:]]+state[[:space:]]+[a-z]+|"(timestamp|mode)": ?"?[a-z0-9]+|"state": ?"[a-z_]+_agent_lock' nodes/*/lrm_status ha/crm_commands ha/resources.cfg nodes/*/lrm_status
 printf '%s\\n' nodes/*/qemu-server`;
 
 /** One read: the manager replaces the file every round, and a second read could return the tail of the new one. */
@@ -42,6 +42,8 @@ interface HaService {
 export interface HaManager {
   /** Null unless "ha-manager crm-command disarm-ha" is in effect. */
   readonly disarm: 'disarming' | 'disarmed' | null;
+  /** It is disarmed in the mode "ignore", in which Proxmox VE treats the guests as if they had no HA. */
+  readonly isIgnoring?: true;
   readonly services: readonly HaService[];
   /** The node whose CRM has written this status. */
   readonly master?: string;
@@ -49,6 +51,13 @@ export interface HaManager {
   readonly maintained?: readonly string[];
   /** The time of its last round, in seconds since 1970. */
   readonly timestamp?: number;
+}
+
+interface LrmReport {
+  readonly mode: string;
+  readonly timestamp: number;
+  /** It waits for its lock, or has lost it, and so acts on no guest. */
+  readonly lacksLock?: true;
 }
 
 export interface ProxmoxHa {
@@ -63,7 +72,7 @@ export interface ProxmoxHa {
   /** The resources of resources.cfg, with their requested states. Null when the file cannot be read. */
   readonly requested: Readonly<Record<string, string>> | null;
   /** The last report of each LRM, by the name of its node. */
-  readonly lrms: Readonly<Record<string, { readonly mode: string; readonly timestamp: number }>>;
+  readonly lrms: Readonly<Record<string, LrmReport>>;
   /** The nodes that have a directory for VMs in /etc/pve. Missing if that is unknown. */
   readonly vmDirectories?: readonly string[];
 }
@@ -72,7 +81,7 @@ export interface ProxmoxHa {
 const managerStatus = z.looseObject({
   timestamp: z.coerce.number().optional(),
   master_node: z.string().nullish(),
-  disarm: z.looseObject({ state: z.string() }).nullish(),
+  disarm: z.looseObject({ state: z.string(), mode: z.string().nullish() }).nullish(),
   node_request: z.record(z.string(), z.looseObject({ maintenance: z.unknown().optional() })).nullish(),
   service_status: z
     .record(
@@ -94,6 +103,7 @@ export function readManager(text: string): HaManager | null {
       ...(timestamp !== undefined && { timestamp }),
       ...(status.master_node && { master: status.master_node }),
       disarm: disarm ? (disarm.state === 'disarmed' ? 'disarmed' : 'disarming') : null,
+      ...(disarm?.mode === 'ignore' && { isIgnoring: true }),
       services: Object.entries(services ?? {})
         .map(([sid, { node, running, state }]) => ({
           sid,
@@ -121,7 +131,8 @@ function readLrms(files: string): ProxmoxHa['lrms'] {
   return Object.fromEntries(
     [...found].map(([node, pairs]) => {
       const valueOf = (name: string): string => pairs.find(([, , key]) => key === name)?.[3] ?? '';
-      return [node, { mode: valueOf('mode'), timestamp: Number(valueOf('timestamp')) || 0 }];
+      const report = { mode: valueOf('mode'), timestamp: Number(valueOf('timestamp')) || 0 };
+      return [node, valueOf('state') === '' ? report : { ...report, lacksLock: true }];
     }),
   );
 }

@@ -57,6 +57,8 @@ const WATCHED: Readonly<Partial<Record<Change, readonly string[]>>> = {
     '/etc/systemd/system/multi-user.target.wants',
     '/run/systemd/system',
     '/etc/rc2.d',
+    // It appears and disappears when Proxmox VE HA takes up or drops its guests on this node.
+    '/run/watchdog-mux.active',
     '/run/corosync.pid',
     // A pmxcfs that is started by hand has no unit.
     '/run/pve-cluster.pid',

@@ -45,7 +45,7 @@ export const disarmMethodOf = (nodes: readonly Pick<HaNodeFacts, 'observation'>[
     : 'proxmox-services';
 
 export const WHILE_DISARMED =
-  'If a node fails while HA is disarmed, its guests stay frozen: HA cannot tell whether they still run. An alarm then offers to recover them after you confirm that the node is off.';
+  'If a node fails while HA is disarmed, its guests stay frozen: HA cannot tell whether they still run. An alarm then offers to recover them after you confirm that the node is off. Do not reboot a node meanwhile, because that kills its HA guests.';
 
 /** Null where no watchdog is armed. */
 export function fencingOfProxmox(nodes: readonly HaNodeFacts[], hasUnconnected: boolean): Fencing | null {
