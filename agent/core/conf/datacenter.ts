@@ -29,6 +29,24 @@ export const readMigration = (text: string): Result<MigrationSetting, string> =>
 export const readReplication = (text: string): Result<MigrationSetting, string> =>
   readTransfer(text, 'replication', false);
 
+/** The settings for the transfer of guest data between the nodes. */
+export type Transfers = Readonly<Record<'migration' | 'replication', Result<MigrationSetting, string>>>;
+
+export const readTransfers = (text: string): Transfers => ({
+  migration: readMigration(text),
+  replication: readReplication(text),
+});
+
+/** The networks in which every node needs an address. Only Proxmox VE replicates. */
+export const listNetworks = (
+  transfers: Partial<Transfers>,
+  isProxmox: boolean,
+): { key: keyof Transfers; cidr: string }[] =>
+  (isProxmox ? (['migration', 'replication'] as const) : (['migration'] as const)).flatMap((key) => {
+    const setting = transfers[key];
+    return setting?.ok === true && setting.value.network !== null ? { key, cidr: setting.value.network } : [];
+  });
+
 /** Reads `NAME: [type=]secure|insecure[,network=CIDR]`. */
 function readTransfer(text: string, name: string, isInsecure: boolean): Result<MigrationSetting, string> {
   const value = datacenterValue(text, name) ?? '';

@@ -345,3 +345,15 @@ describe('names and SSH', () => {
     );
   });
 });
+
+test('a migration or replication network that the nodes have left is not healthy', () => {
+  const listMessages = ({ findings }: ReturnType<typeof see>): string =>
+    findings.flatMap(({ id, message }) => (id === 'migration-setting' ? message : [])).join();
+  const withSetting = (setting: string) => see(() => ({ 'tree-transfers': setting }));
+  const stale = withSetting('migration: secure,network=10.0.0.0/24');
+  assert.match(listMessages(stale), /migrated to db1, db2 and db3: no address in the migration network 10.0.0.0\/24/);
+  assert.match(listMessages(withSetting('replication: network=10.0.0.0/24')), /replicated to db1, db2 and db3/);
+  assert.equal(listMessages(withSetting('migration: network=10.243.114.0/24')), '');
+  assert.equal(withSetting('migration: secure').health.label, 'Healthy');
+  assert.notEqual(stale.health.label, 'Healthy');
+});

@@ -1,6 +1,6 @@
 /** Faults of the networks under the links: their number, their MTU, and what else uses their NICs. */
 import { familyOf, networkOf, plainAddress } from '../../conf/address.ts';
-import { isInNetwork } from '../../conf/datacenter.ts';
+import { isInNetwork, listNetworks, type Transfers } from '../../conf/datacenter.ts';
 import { bundledLinks, cmapOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { quote } from '../../shell-word.ts';
@@ -180,8 +180,14 @@ function storageUses(host: HostFacts): Use[] {
   ];
 }
 
-function migrationNetwork({ observation }: HostFacts): string | null {
-  const migration = valueOf(observation.treeSettings)?.migration;
+/** The app observes them all the time. A command has only the migration setting, from its health check. */
+function transfersOf({ observation }: HostFacts): Partial<Transfers> {
+  const checked = valueOf(observation.treeSettings);
+  return { ...valueOf(observation.transfers), ...(checked && { migration: checked.migration }) };
+}
+
+function migrationNetwork(host: HostFacts): string | null {
+  const { migration } = transfersOf(host);
   return migration?.ok === true ? migration.value.network : null;
 }
 
@@ -196,26 +202,35 @@ function migrationUses(facts: Facts, host: HostFacts): Use[] {
   return [{ through, what: 'guest migration' }];
 }
 
+/** Each node reads the setting at its own time, so a network counts only on the nodes that have seen it. */
+function findMissingNetworks(hosts: Hosts): Occurrence[] {
+  const missing = hosts.flatMap((host) => {
+    const own = addressesOf(host.observation);
+    return listNetworks(transfersOf(host), isProxmox(host.observation))
+      .filter(({ cidr }) => own.length > 0 && !own.some(({ address }) => isInNetwork(address, cidr)))
+      .map((network) => ({ ...network, name: host.name }));
+  });
+  return [...Map.groupBy(missing, ({ cidr, key }) => `${key} ${cidr}`).values()].flatMap((same) => {
+    const { cidr, key } = same[0] ?? {};
+    return onNodes(same, (names) => ({
+      message: `Guest data cannot be ${key === 'migration' ? 'migrated' : 'replicated'} to ${names}: no address in the ${key} network ${cidr} is configured there.`,
+      remedy: `Assign every node an address in that network, or change "${key}:" in /etc/pve/datacenter.cfg.`,
+    }));
+  });
+}
+
 /** Finds before the next migration, which HA may begin at night, what would refuse it. */
-function findMigrationSetting(all: Hosts): Occurrence | Occurrence[] {
-  const hosts = all.filter(({ observation }) => hasAgent(observation));
-  const settings = hosts.flatMap(({ observation }) => valueOf(observation.treeSettings)?.migration ?? []);
+function findMigrationSetting(hosts: Hosts): Occurrence | Occurrence[] {
+  const settings = hosts.flatMap((host) => (hasAgent(host.observation) ? (transfersOf(host).migration ?? []) : []));
   const remedy =
     'In /etc/pve/datacenter.cfg, write "migration: secure", followed by ",network=" and a network if it has its own.';
   const wrong = settings.find((setting) => !setting.ok);
   if (wrong !== undefined) return { message: `Guest data cannot be migrated: ${wrong.error}.`, remedy };
-  const network = hosts.map(migrationNetwork).find((own) => own !== null);
-  const outside = hosts.filter(({ observation }) => {
-    const own = addressesOf(observation);
-    return network !== undefined && own.length > 0 && !own.some(({ address }) => isInNetwork(address, network));
-  });
+  const missing = findMissingNetworks(hosts);
   const message = 'The insecure migration setting in datacenter.cfg has no effect: the data is sent over SSH.';
-  if (outside.length === 0 && settings.some((setting) => setting.ok && setting.value.isInsecure))
+  if (missing.length === 0 && settings.some((setting) => setting.ok && setting.value.isInsecure))
     return { message, severity: 'info', remedy };
-  return onNodes(outside, (names) => ({
-    message: `Guest data cannot be migrated to ${names}: no address in the migration network ${network} is configured there.`,
-    remedy: 'Assign every node an address in that network, or change "migration:" in /etc/pve/datacenter.cfg.',
-  }));
+  return missing;
 }
 
 function findSingleLink(hosts: Hosts, facts: Facts): Occurrence | Occurrence[] {
@@ -265,9 +280,12 @@ export const NETWORK_FAULTS = onDemand(NETWORK, {
   },
   'migration-setting': {
     check: 'management',
-    needs: ['treeSettings'],
+    needs: [],
+    healthCheck: 'too',
+    during: ['files'],
     impact: 'redundancy',
-    explanation: 'The migration setting in datacenter.cfg is invalid, or a node has no address in its network.',
+    explanation:
+      'The migration setting in datacenter.cfg is invalid, or a node has no address in the migration or replication network.',
     find: findMigrationSetting,
   },
   'one-link': {

@@ -1,4 +1,5 @@
 /** The facts by which the checks measure outcomes directly. They are missing in older captures and recordings. */
+import type { Transfers } from '../../conf/datacenter.ts';
 import type { HostNames } from '../readers/host-names.ts';
 import type { PeerLogin } from '../readers/peer-logins.ts';
 import type { PmxcfsView } from '../readers/proxmox-members.ts';
@@ -18,6 +19,7 @@ export interface OutcomeValues {
   readonly haStarts: readonly string[];
   /** The node that has the configuration of each guest. */
   readonly guestOwners: Readonly<Record<string, string>>;
+  readonly transfers: Transfers;
   readonly peerLogins: readonly PeerLogin[];
   readonly sshServer: SshServer;
   readonly hostNames: HostNames;

@@ -1,4 +1,5 @@
 /** The questions by which the checks measure outcomes directly, and the facts that they yield. They change nothing. Pure. */
+import { readTransfers } from '../../conf/datacenter.ts';
 import { GIVEN_UP_S, measureSilence, SILENT_S } from '../../health/cluster/proxmox-node.ts';
 import {
   valueOf,
@@ -62,6 +63,10 @@ function logInterval(last: Observation): number {
   return hasGivenUp || status?.quorum.quorate === false || valueOf(pmxcfs)?.hangs === true ? 30 : 600;
 }
 
+/** The other lines may have the password of a proxy. */
+const TRANSFERS_SHELL = `[ -e /etc/pve/datacenter.cfg ] || exit 0
+sed -nE '/^[[:space:]]*(migration|replication)/p' /etc/pve/datacenter.cfg`;
+
 const COSTLY = { isExpensive: true, seconds: 12 } as const;
 
 export const OUTCOME_QUESTIONS = [
@@ -81,6 +86,7 @@ export const OUTCOME_QUESTIONS = [
     everyS: SLOW_S,
     needs: 'pmxcfs',
   },
+  { name: 'tree-transfers', command: TRANSFERS_SHELL, after: ['pmxcfs', 'services'], everyS: 60, needs: 'pmxcfs' },
   { name: 'ha-rules', command: HA_RULES_SHELL, after: ['pmxcfs', 'services'], everyS: 120, needs: 'pmxcfs' },
   {
     ...COSTLY,
@@ -127,6 +133,7 @@ export function readOutcomes(answers: FactReader, isFirstReading: boolean): Requ
     haTies: read('ha-ties', readHaTies),
     haStarts: read('ha-manager', listStarts),
     guestOwners: read('guest-owners', readGuestOwners),
+    transfers: read('tree-transfers', readTransfers),
     peerLogins: read('peer-logins', readPeerLogins),
     sshServer: read('ssh-server', readSshServer),
     hostNames: read('host-names', readHostNames),
