@@ -80,6 +80,8 @@ onMounted(read);
 
 const planned = shallowRef<{ readonly request: AddressChangeRequest; readonly plan: AddressProcedure } | null>(null);
 const isRefused = computed(() => planned.value?.plan.checks.some(({ state }) => state === 'fail') === true);
+/** The description promises that workloads keep running, which then depends on what the administrator confirms. */
+const hasConditions = computed(() => (planned.value?.plan.confirmations.length ?? 0) > 0);
 const { answers, form, isComplete } = usePlanAnswers(() => planned.value?.plan);
 const working = useCall();
 const review = (wanted: AddressChangeRequest): Promise<boolean> =>
@@ -116,7 +118,7 @@ const { action, description, title } = {
 <template>
   <Dialog
     :title="title"
-    :description="description"
+    :description="isRefused || hasConditions ? '' : description"
     :width="640"
     data-testid="change-address-dialog"
     @close="emit('close')"

@@ -18,7 +18,9 @@ enable_promotion() {
 
 remove_address() {
   [ -n "$1" ] && has_address "$1" || return 0
-  enable_promotion && ip address delete "$1" dev "$device"
+  enable_promotion && ip address delete "$1" dev "$device" || return 1
+  # An SMB, NFS, iSCSI or NVMe/TCP client would wait for minutes before it connects again from the remaining address.
+  ss -K -t "src ${1%/*} and ( dport = :445 or dport = :2049 or dport = :3260 or dport = :4420 )" >/dev/null 2>&1 || :
 }
 
 # Prints the interface's addresses in the subnet of this one, in the kernel's order, as arguments for "ip address add".
@@ -79,13 +81,15 @@ query_new_interfaces() {
     { echo "ifquery does not find ${new%/*} in the new $interfaces"; return 1; }
 }
 
-# pmxcfs resolves the node's name only when it starts, and pve-firewall derives its local network from that name.
+# pmxcfs resolves the node's name only when it starts, and pve-firewall derives its local network from that name. If the name also
+# has an IPv6 address, pmxcfs may take that one (lookup_node_ip in pmxcfs.c).
 restart_pmxcfs() {
   systemctl reset-failed pve-cluster 2>/dev/null
   limited 40 systemctl restart pve-cluster || return 1
   systemctl --no-block try-reload-or-restart pve-firewall 2>/dev/null
   for _ in $(seq 60); do
-    limited 5 cat /etc/pve/.members 2>/dev/null | tr -d '\n' | grep -q "\"quorate\": 1.*\"online\": 1, \"ip\": \"${1%/*}\"" && return
+    limited 5 cat /etc/pve/.members 2>/dev/null | tr -d '\n' |
+      grep -qE "\"quorate\": 1.*\"id\": $node_id, \"online\": 1, \"ip\": \"(${1%/*}|[0-9a-f]*:[0-9a-f:]*)\"" && return
     sleep 0.5
   done
   return 1
@@ -102,8 +106,8 @@ switch_files() {
 }
 
 switch_pmxcfs() {
-  resolved=$(print_resolved "$(uname -n)")
-  [ "${resolved##* }" = "${new%/*}" ] || { echo "its name resolves to ${resolved##* }, although /etc/hosts has ${new%/*}"; return 1; }
+  resolved=$(print_resolved "$(uname -n)" | awk '{ for (at = 3; at <= NF; at++) if ($at !~ /:|^127\./) { print $at; exit } }')
+  [ "$resolved" = "${new%/*}" ] || { echo "its name resolves to ${resolved:-no IPv4 address}, although /etc/hosts has ${new%/*}"; return 1; }
   touch "$dir/pmxcfs-switched"
   restart_pmxcfs "$new" && return
   # HA resets a node that stays without /etc/pve, so this node does not wait for the app.

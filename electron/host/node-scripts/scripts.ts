@@ -59,6 +59,7 @@ export const TIMER_FILES: Readonly<Record<string, string>> = {
 };
 
 export const ADDRESS_FACTS_SHELL = readScript('address-facts.sh');
+export const ADDRESS_PROBES_SHELL = `${PROBE_TCP_SHELL}${readScript('address-probes.sh')}`;
 
 /**
  * The additional files that the rollback timer needs for an address change. It has its own systemd unit, which waits for the

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Finding } from '../../../agent/core/health/finding.ts';
 import { readFileOrNull } from '../../../agent/os/durable-file.ts';
 import { until } from '../../../agent/os/wait.ts';
-import type { AddressChangeRequest, OperationView } from '../../../electron/host/api.ts';
+import type { AddressChangeRequest, AddressProcedure, OperationView } from '../../../electron/host/api.ts';
 import { freeSubnet } from '../../../electron/lab/namespace/network.ts';
 import { must } from '../../../electron/lab/run.ts';
 import { waitFor } from '../../broken-states/fault.ts';
@@ -38,6 +38,15 @@ function replaceAddresses(facts: Facts, replacements: ReadonlyMap<string, string
   const replace = (value: string): string =>
     value.replaceAll(/\d+(\.\d+){3}/g, (address) => replacements.get(address) ?? address);
   return Object.fromEntries(Object.entries(facts).map(([name, value]) => [name, replace(value)]));
+}
+
+/** What a story adds to a case. */
+interface Variation {
+  readonly request?: AddressChangeRequest;
+  /** The ids of the confirmations to give. A plain cluster asks for none. */
+  readonly confirmed?: readonly string[];
+  /** The trial must roll back by itself. */
+  readonly losesOutcome?: boolean;
 }
 
 export class AddressMatrix {
@@ -122,7 +131,10 @@ export class AddressMatrix {
   }
 
   /** Each change goes back and forth, so the cases need no reset between them. */
-  async #makeRequest({ change }: AddressCase, before: readonly NodeState[]): Promise<AddressChangeRequest> {
+  async #makeRequest(
+    { change }: Pick<AddressCase, 'change'>,
+    before: readonly NodeState[],
+  ): Promise<AddressChangeRequest> {
     const { device, hosts } = this.#target;
     if (change === 'add-link')
       return {
@@ -181,16 +193,53 @@ export class AddressMatrix {
     return this.#target.hosts.find((host) => host.name === name) ?? assert.fail(`there is no host ${name}`);
   }
 
-  async #runWithFault({ fault, step, victim }: AddressCase, request: AddressChangeRequest): Promise<OperationView> {
-    const target = this.#target;
+  async makeSubnetRequest(): Promise<AddressChangeRequest> {
+    return this.#makeRequest({ change: 'subnet' }, await this.#read());
+  }
+
+  async plan(request: AddressChangeRequest): Promise<AddressProcedure> {
+    await this.#waitForApp();
     const plan = await this.#app.call('planAddressChange', this.#clusterId, request);
     this.#log(`planned: ${[...plan.uses, ...plan.checks].map(({ detail }) => detail).join(' | ')}`);
+    return plan;
+  }
+
+  /** Runs a change without the checks of a case. `whenArmed` runs as soon as the rollback timers do. */
+  async change(
+    request: AddressChangeRequest,
+    confirmed: readonly string[],
+    whenArmed?: () => Promise<unknown>,
+  ): Promise<OperationView> {
+    const { operation } = await this.#app.call('changeAddresses', this.#clusterId, request, {
+      confirmed,
+      passwords: {},
+    });
+    const seen = new Set<string>();
+    await this.#follow(operation, 'arm', seen);
+    await whenArmed?.();
+    const view = await this.#follow(operation, null, seen);
+    this.#log(`the operation is ${view.state}: ${JSON.stringify(view.error ?? view.result)}`);
+    await this.#waitForTimers();
+    return view;
+  }
+
+  async readCluster() {
+    return (await this.#app.call('snapshot')).clusters[0] ?? assert.fail('the app shows no cluster');
+  }
+
+  async #runWithFault(
+    { fault, step, victim }: AddressCase,
+    request: AddressChangeRequest,
+    confirmed: readonly string[],
+  ): Promise<OperationView> {
+    const target = this.#target;
+    const plan = await this.plan(request);
     assert.ok(
       step === '' || step === 'vote' || plan.steps.some(({ id }) => id === step),
       `the plan has no step ${step}`,
     );
     const { operation } = await this.#app.call('changeAddresses', this.#clusterId, request, {
-      confirmed: [],
+      confirmed,
       passwords: {},
     });
     const seen = new Set<string>();
@@ -336,24 +385,29 @@ export class AddressMatrix {
   }
 
   /** Resolves to the outcome, and to the seconds from the plan to the end of the operation. */
-  async run(testCase: AddressCase): Promise<{ isKept: boolean; seconds: number }> {
+  async run(
+    testCase: AddressCase,
+    variation: Variation = {},
+  ): Promise<{ isKept: boolean; seconds: number; view: OperationView }> {
+    const { confirmed = [], losesOutcome = false } = variation;
     const { fault, step, victim } = testCase;
     const target = this.#target;
     await this.#waitForApp();
     const before = await this.#read();
-    const request = await this.#makeRequest(testCase, before);
+    const request = variation.request ?? (await this.#makeRequest(testCase, before));
     const earlierResets = target.listResets().length;
     const startedMs = Date.now();
     this.#printed = [];
-    const view = await this.#runBlocked(testCase, request, () => this.#runWithFault(testCase, request));
+    const view = await this.#runBlocked(testCase, request, () => this.#runWithFault(testCase, request, confirmed));
     const seconds = (Date.now() - startedMs) / 1000;
     this.#log(`the operation is ${view.state}: ${JSON.stringify(view.error ?? view.result)}`);
 
     if (fault === 'node-removed') {
       await this.#removeLostNode(victim, before);
-      return { isKept: false, seconds };
+      return { isKept: false, seconds, view };
     }
-    const isUndisturbed = fault === 'none' || fault === 'all-rebooted' || (fault === 'link-down' && step === '');
+    const isUndisturbed =
+      (fault === 'none' && !losesOutcome) || fault === 'all-rebooted' || (fault === 'link-down' && step === '');
     if (isUndisturbed) assert.equal(view.state, 'done');
     // The nodes must decide without an app.
     const wasKept = await waitForDecision(this.#host('hp1'), SETTLE_MS / 1000);
@@ -393,7 +447,7 @@ export class AddressMatrix {
     await this.#waitForApp();
     const hasForgotten = (): boolean => !readFileOrNull(join(this.#settings, 'moving-hosts.json'))?.includes('address');
     assert.ok(await until(hasForgotten, 60_000, 500), 'the app still tries both addresses of a host');
-    return { isKept, seconds };
+    return { isKept, seconds, view };
   }
 
   /** Follows the advice of the finding. The other nodes then return to their old addresses. */

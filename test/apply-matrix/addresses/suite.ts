@@ -7,11 +7,14 @@ import { checkFootprint } from '../../hosts/security/footprint.ts';
 import type { AddressTarget } from './address-target.ts';
 import { listFaultCases, parseCase } from './cases.ts';
 import { AddressMatrix } from './run-case.ts';
+import { STORIES } from './stories.ts';
 
 function selectCases(name: string): string[] {
   const only = process.env['ADDRESS_MATRIX_ONLY'] ?? '';
   const faults = listFaultCases(name === 'agent');
   const last = name === 'agent' ? ['subnet/node-removed/switch/hp3'] : [];
+  // The story of the NAS ends with a kept change of the subnet.
+  const subnet = name === 'pcs' ? ['subnet', 'floating-address'] : ['nas'];
   if (only === 'all')
     return [
       ...faults,
@@ -21,12 +24,13 @@ function selectCases(name: string): string[] {
       'subnet/all-rebooted',
       'add-link',
       'node',
+      ...subnet,
       ...last,
     ];
   if (only !== '') return only.split(',');
   // A power cut takes minutes, until HA has recovered the guests. The cases after add-link have two links.
   const quick = faults.filter((text) => text.includes('app-killed'));
-  return [quick[lotOf(process.env[COMMIT] ?? '', name) % quick.length] ?? '', 'node', 'add-link', 'subnet', ...last];
+  return [quick[lotOf(process.env[COMMIT] ?? '', name) % quick.length] ?? '', 'node', 'add-link', ...subnet, ...last];
 }
 
 export function describeAddressMatrix(name: 'agent' | 'pcs' | 'proxmox', open: () => Promise<AddressTarget>): void {
@@ -47,11 +51,13 @@ export function describeAddressMatrix(name: 'agent' | 'pcs' | 'proxmox', open: (
       await target?.close();
     });
     for (const text of selectCases(name)) {
-      const testCase = parseCase(text);
+      const story = STORIES[text];
+      const testCase = parseCase(story === undefined ? text : 'subnet');
       test(text, async () => {
         steps = [];
         try {
           const run = async (): Promise<void> => {
+            if (story !== undefined) return story(matrix, target);
             const { isKept, seconds } = await matrix.run(testCase);
             console.log(`ok ${text}: ${isKept ? 'kept' : 'rolled back'}, the operation ran ${seconds.toFixed(0)} s`);
           };

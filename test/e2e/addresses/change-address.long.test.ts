@@ -3,12 +3,16 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { contains } from '../../../agent/core/changes/addresses/cidr.ts';
 import type { AddressChangeRequest, BackendApi } from '../../../electron/host/api.ts';
-import { inventCluster, mustPlan } from '../../unit/addresses/invented-nodes.ts';
+import { cibLine, inventCluster, mustPlan, primitive, textLine } from '../../unit/addresses/invented-nodes.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { snapshotOfType } from '../invented-types.ts';
 import { serveInvented } from '../serve-invented.ts';
 
-const cluster = inventCluster(['file 10.0.0.2 /etc/pve/firewall/cluster.fw']);
+const FACTS = [
+  'file 10.0.0.2 /etc/pve/firewall/cluster.fw',
+  textLine('storage.cfg', 'nfs: nas\n\tserver 10.0.0.20\n\texport /guests\n'),
+];
+let cluster = inventCluster(FACTS);
 let snapshot = snapshotOfType('proxmox');
 const started: AddressChangeRequest[] = [];
 
@@ -33,8 +37,9 @@ const calls: Partial<BackendApi> = {
     })),
   async planAddressChange(_, request) {
     const steps = [{ id: 'add-address', title: 'Add the new address', where: 'pve2', command: null }];
-    const { uses } = mustPlan(cluster, request);
-    return { tool: null, checks: [], steps, losses: [], tolerance: null, confirmations: [], passwords: [], uses };
+    const { confirmations, uses } = mustPlan(cluster, request);
+    const checks = uses.flatMap((use) => (use.verdict === 'refuses' ? { ...use, state: 'fail' as const } : []));
+    return { tool: null, checks, steps, losses: [], tolerance: null, confirmations, passwords: [], uses };
   },
   async changeAddresses(_, request) {
     started.push(request);
@@ -55,12 +60,20 @@ after(async () => {
   await served?.close();
 });
 
-async function reviewAndStart(picture: string): Promise<AddressChangeRequest | undefined> {
+/** `named`: what the confirmations must name. */
+async function reviewAndStart(
+  picture: string,
+  named: readonly string[] = [],
+): Promise<AddressChangeRequest | undefined> {
   const { page } = view;
   await view.screenshot(`${picture}-form`);
   await page.getByTestId('review-address-change').click();
   await page.getByTestId('dependent-answers').waitFor();
   await view.screenshot(`${picture}-plan`);
+  for (const subject of named) {
+    assert.ok(await page.getByTestId('start-address-change').isDisabled());
+    await page.getByRole('checkbox', { name: subject }).check();
+  }
   await page.getByTestId('start-address-change').click();
   await page.getByTestId('change-address-dialog').waitFor({ state: 'detached' });
   return started.at(-1);
@@ -74,17 +87,30 @@ test('the menu of a node changes its address, and a refusal keeps the form', asy
   await page.getByTestId('review-address-change').click();
   assert.match((await page.getByTestId('address-refused').textContent()) ?? '', /pve3 already has 10.0.0.3/);
   await page.getByLabel('New address of pve2').fill('10.0.0.102');
-  assert.deepEqual((await reviewAndStart('address'))?.nodes, [{ nodeId: 2, from: '10.0.0.2', to: '10.0.0.102' }]);
+  assert.deepEqual((await reviewAndStart('address', ['the storage nas', 'cluster.fw']))?.nodes, [
+    { nodeId: 2, from: '10.0.0.2', to: '10.0.0.102' },
+  ]);
 });
 
-test('a new subnet fills in all addresses and the gateway', async () => {
+test('a new subnet fills in all addresses and the gateway, and a floating address blocks it', async () => {
   const { page } = view;
   await page.getByTestId('open-palette').click();
   await page.getByRole('combobox', { name: 'Search or run a command' }).fill('Change subnet of link 0');
   await page.getByRole('option').filter({ hasText: 'Change subnet of link 0' }).first().click();
   await page.getByTestId('new-subnet').fill('10.9.0.0/24');
+  cluster = inventCluster([...FACTS, cibLine(primitive('vip', 'ocf:IPaddr2', { ip: '10.0.0.50' }))]);
+  await page.getByTestId('review-address-change').click();
+  await page.getByText('could no longer start 10.0.0.50').waitFor();
+  await view.screenshot('subnet-refused');
+  assert.ok(await page.getByTestId('start-address-change').isDisabled());
+  await page.getByRole('button', { name: 'Back' }).click();
+  cluster = inventCluster(FACTS);
   const nodes = [1, 2, 3].map((nodeId) => ({ nodeId, from: `10.0.0.${nodeId}`, to: `10.9.0.${nodeId}/24` }));
-  assert.deepEqual(await reviewAndStart('subnet'), { kind: 'change', nodes, gateway: '10.9.0.254' });
+  assert.deepEqual(await reviewAndStart('subnet', ['the storage nas', 'cluster.fw']), {
+    kind: 'change',
+    nodes,
+    gateway: '10.9.0.254',
+  });
 });
 
 test('Add link gives free interfaces their addresses', async () => {

@@ -20,6 +20,25 @@ totem {
 
 export const fileLine = (keyword: string, path: string, text: string): string => `${keyword} ${btoa(text)} ${path}`;
 
+export const textLine = (keyword: string, text: string): string => `${keyword} ${btoa(text)}`;
+
+/** `agent`: its class and type, such as `ocf:IPaddr2`. */
+export function primitive(
+  id: string,
+  agent: string,
+  parameters: Readonly<Record<string, string>>,
+  role?: string,
+): string {
+  const [kind, type] = agent.split(':');
+  const pairs = Object.entries(parameters).map(([name, value]) => `<nvpair name="${name}" value="${value}"/>`);
+  const meta =
+    role === undefined ? '' : `<meta_attributes><nvpair name="target-role" value="${role}"/></meta_attributes>`;
+  return `<primitive id="${id}" class="${kind}" type="${type}"><instance_attributes>${pairs.join('')}</instance_attributes>${meta}</primitive>`;
+}
+
+export const cibLine = (...resources: string[]): string =>
+  textLine('cib', `<resources>${resources.join('')}</resources>`);
+
 const interfacesOf = (id: number): string =>
   `iface eno1 inet manual\n\niface eno3 inet manual\n\nauto eno2\niface eno2 inet static\n\taddress 10.0.1.${id}/24\n\nauto vmbr0\niface vmbr0 inet static\n\taddress 10.0.0.${id}/24\n\tgateway 10.0.0.254\n\tbridge-ports eno1\n`;
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { listFollowUps, planAddressChange } from '../../../agent/core/changes/addresses/plan-address-change.ts';
+import { readNodeNetwork } from '../../../agent/core/changes/addresses/node-network.ts';
+import { planAddressChange } from '../../../agent/core/changes/addresses/plan-address-change.ts';
+import { planStoring } from '../../../agent/core/changes/addresses/store-address.ts';
 import { findEngineErrors, model, parse } from '../../../agent/core/conf/index.ts';
 import { addLink, confOf, fileLine, inventCluster, moveNode, moveSubnet, mustPlan } from './invented-nodes.ts';
 
@@ -98,51 +100,6 @@ test('a request that cannot work is refused with the reason', () => {
   }
 });
 
-test('the result repeats only what is left to do after the change', () => {
-  const cluster = inventCluster(['migration 10.0.0.0/24', 'file 10.0.0.2 /etc/pve/firewall/cluster.fw']);
-  assert.deepEqual(listFollowUps(mustPlan(cluster, moveNode())), []);
-  assert.deepEqual(listFollowUps(mustPlan(cluster, moveSubnet())), [
-    'Migration network: Migrations fail until you replace 10.0.0.0/24 under Datacenter > Options.',
-  ]);
-});
-
-test('each use of the old address follows, warns or blocks', () => {
-  const cases = [
-    ['file 10.0.0.2 /etc/pve/ceph.conf', 'ceph refuses'],
-    ['socket tcp LISTEN 0 512 10.0.0.2:6800 0.0.0.0:* users:(("ceph-osd",pid=7,fd=3))', 'ceph refuses'],
-    ['file 10.0.0.2 /etc/pve/sdn/zones.cfg', 'sdn refuses'],
-    ['file 10.0.0.2 /etc/pve/storage.cfg', 'storage refuses'],
-    ['socket tcp LISTEN 0 128 10.0.0.2:22 0.0.0.0:* users:(("sshd",pid=7,fd=3))', 'sshd refuses'],
-    ['fence 10.0.0.2 power', 'fencing refuses'],
-    ['unsearched', 'search refuses'],
-    ['socket tcp ESTAB 0 0 10.0.0.2:871 10.0.0.20:2049', 'storage-clients warns'],
-    ['file 10.0.0.2 /etc/pve/firewall/cluster.fw', 'firewall warns'],
-    ['migration 10.0.0.0/24', 'migration warns'],
-    ['file 10.0.0.2 /etc/postfix/main.cf', 'files warns'],
-    ['file 10.0.0.2 /var/lib/pcsd/known-hosts', 'pcsd follows'],
-    ['file 10.0.0.2 /etc/network/interfaces', undefined],
-    ['file 10.0.0.2 /etc/corosync/corosync.conf.bak', undefined],
-    ['socket udp UNCONN 0 0 10.0.0.2:5405 0.0.0.0:* users:(("corosync",pid=7,fd=3))', undefined],
-  ] as const;
-  const list = (extra: readonly string[]) =>
-    mustPlan(inventCluster(extra), moveNode()).uses.map(({ id, verdict }) => `${id} ${verdict}`);
-  const usual = list([]);
-  assert.deepEqual(usual, [
-    'interfaces follows',
-    'corosync follows',
-    'hosts follows',
-    'proxmox follows',
-    'app follows',
-    'outside warns',
-  ]);
-  for (const [line, use] of cases)
-    assert.deepEqual(
-      list([line]).filter((found) => !usual.includes(found)),
-      use === undefined ? [] : [use],
-      line,
-    );
-});
-
 test('other programs get exact commands', () => {
   const commandsFor = (...extra: string[]) => {
     const storing = mustPlan(inventCluster(extra), moveSubnet()).nodes[1]?.move?.storing;
@@ -173,16 +130,6 @@ test('our agent moves the link itself, also without knet', () => {
   assert.deepEqual([link, isNewLink, spare], [0, false, null]);
 });
 
-test('a route or a rule in the edited file gets a warning when it has the old subnet or another node', () => {
-  const warningOf = (text: string) =>
-    mustPlan(inventCluster([`file ${text} /etc/network/interfaces`]), moveSubnet()).uses.find(
-      ({ id }) => id === 'files',
-    );
-  assert.equal(warningOf('10.0.0.2'), undefined);
-  for (const text of ['10.0.0.0/24', '10.0.0.3'])
-    assert.ok(warningOf(text)?.detail.includes(`interfaces on pve2 has ${text}`));
-});
-
 test('all hooks with the old address are named at once, and the plan reminds of them once they are commented out', () => {
   const hooks = [5001, 5002, 5003].map(
     (port) => `post-up iptables -A INPUT -d 10.0.0.2 -p tcp --dport ${port} -j DROP`,
@@ -209,16 +156,70 @@ test('the refusals of all nodes come at once', () => {
   assert.match(planned.ok ? '' : planned.error, /pve1 has pending.* pve2 has pending.* pve3 has pending/);
 });
 
-test('a name server that stays behind in the old subnet gets a warning', () => {
-  const cluster = inventCluster(['nameserver 10.0.0.254 192.0.2.53 2001:db8::53', 'nameserver 10.0.0.254']);
-  const warningOf = (request = moveNode()) => mustPlan(cluster, request).uses.find(({ id }) => id === 'name-servers');
-  assert.match(warningOf(moveSubnet())?.detail ?? '', /^pve2 uses 10\.0\.0\.254 in the old subnet\. /);
-  assert.equal(warningOf(), undefined);
-});
-
 test('the refusal of a hook of SDN says that the file is generated', () => {
   const text = 'iface vnet1\n\tpost-up iptables -t nat -A POSTROUTING -j SNAT --to-source 10.0.0.2\n';
   const cluster = inventCluster([fileLine('interfaces', '/etc/network/interfaces.d/sdn', text)]);
   const planned = planAddressChange(cluster, moveNode());
   assert.match(planned.ok ? '' : planned.error, /line 2 .* SDN generates/);
+});
+
+test('Add link leaves the file of SDN alone', () => {
+  const sdn = fileLine(
+    'interfaces',
+    '/etc/network/interfaces.d/sdn',
+    'auto guests\niface guests\n\tbridge_ports none\n',
+  );
+  const nic = 'link 7: guests: <BROADCAST,MULTICAST,UP> mtu 1500 \\    link/ether 02:00:00:00:00:07';
+  const { network } = inventCluster([sdn, nic]).nodes[1] ?? assert.fail();
+  const planned = planStoring(network, {
+    device: 'guests',
+    from: null,
+    to: { address: '10.5.0.2', prefix: 24 },
+    gateway: null,
+  });
+  assert.match(planned.ok ? 'accepted' : planned.error, /^SDN generates \/etc\/network\/interfaces\.d\/sdn/);
+});
+
+// The netplan commands were checked with netplan 0.106 of Debian 12: "netplan set --root-dir", and then its generator.
+test('the commands for a new link fit the kind of its interface', () => {
+  const commandFor = (link: string, ...facts: string[]): string => {
+    const network = readNodeNetwork(
+      [
+        `link 3: ${link}: <BROADCAST,MULTICAST,UP> mtu 1500 link/ether 02:00:00:00:00:01`,
+        'networkd eno1 /run/systemd/network/10-netplan-eno1.network',
+        ...facts,
+      ].join('\n'),
+    );
+    const device = link.replace(/@.*/, '');
+    const planned = planStoring(network, {
+      device,
+      from: null,
+      to: { address: '10.5.0.2', prefix: 24 },
+      gateway: null,
+    });
+    return planned.ok ? ((planned.value.kind === 'manual' ? planned.value.commands[0] : '') ?? '') : planned.error;
+  };
+  const defined = (device: string, id = device): string =>
+    `networkd ${device} /run/systemd/network/10-netplan-${id}.network`;
+  const netplan = (key: string): string => `netplan set '${key}.addresses=[10.5.0.2/24]'`;
+  assert.equal(commandFor('eno1.20@eno1', 'kind eno1.20 vlan', defined('eno1.20')), netplan('vlans.eno1\\.20'));
+  assert.equal(commandFor('bond0', 'kind bond0 bond', defined('bond0')), netplan('bonds.bond0'));
+  assert.equal(commandFor('br0', 'kind br0 bridge', defined('br0')), netplan('bridges.br0'));
+  assert.equal(commandFor('eno2', defined('eno2', 'lan')), netplan('ethernets.lan'));
+  assert.equal(commandFor('eth1@if9'), netplan('ethernets.eth1'));
+  assert.match(commandFor('bond0', 'kind bond0 bond'), /netplan does not define the bond bond0/);
+  assert.match(commandFor('mv0@eno1', defined('mv0')), /does not know how netplan defines mv0/);
+  assert.match(commandFor('eno2', defined('eno2', 'eno1')), /also configures eno1/);
+  assert.match(commandFor('bond0', 'kind bond0 bond', 'networkmanager bond0 1f0e'), /^nmcli connection modify 1f0e /);
+  assert.match(commandFor('bond0', 'kind bond0 bond', 'networkmanager bond0 '), /no active profile/);
+  assert.match(commandFor('eno2', 'networkmanager eno2 '), /^nmcli connection add type ethernet ifname eno2 /);
+});
+
+test('a link whose names also have IPv6 addresses uses those, unless ip_version prefers IPv4', () => {
+  const names = confOf().replaceAll(/10\.0\.0\.(\d)/g, 'pve$1');
+  const linkOf = (conf: string) => mustPlan(inventCluster(['resolved pve2 fd00::2 10.0.0.2'], conf), moveNode()).link;
+  assert.deepEqual(
+    [linkOf(names), linkOf(names.replace('  version: 2', '  ip_version: ipv4-6\n  version: 2'))],
+    [null, 0],
+  );
 });

@@ -1,211 +1,126 @@
-/** Lists every use of the old addresses: what follows the change, what the administrator must change, and what blocks it. Pure. */
-import { deviceOf } from '../../conf/index.ts';
+/**
+ * Lists every use of the old addresses. Each one follows the change, blocks it, or needs a confirmation that names it. What no rule
+ * knows, or what could not be read, never follows. Pure.
+ */
+import { hasAddress, parseHostsFile } from '../../conf/hosts-file.ts';
 import { listed } from '../../conf/named-node.ts';
-import type { DependentAnswer, DependentVerdict } from '../dependents/change.ts';
-import { contains, formatCidr, readHostCidr, subnetOf, type Cidr } from './cidr.ts';
-import type { Socket } from './node-network.ts';
-import type { KnownNode, Move } from './plan-moves.ts';
+import type { DependentAnswer } from '../dependents/change.ts';
+import { resolveIpv4 } from './node-network.ts';
+import type { LinkPlan } from './plan-links.ts';
+import type { KnownNode } from './plan-moves.ts';
+import type { MovingCluster } from './reach.ts';
+import { listServers, resolveServer } from './servers.ts';
+import {
+  listFloatingUses,
+  listLinkUses,
+  listNameServerUses,
+  listServerUses,
+  listTransferUses,
+} from './uses/configured.ts';
+import { listConnectionUses } from './uses/connections.ts';
+import { listFileUses } from './uses/files.ts';
+import { SEARCH, UNKNOWN, type Use } from './uses/rules.ts';
 
-interface Rule {
-  readonly id: string;
-  readonly title: string;
-  readonly verdict: DependentVerdict;
-  readonly advice: string;
+export interface ForeignUses {
+  readonly uses: readonly DependentAnswer[];
+  /** An id changes with what it confirms, so a use that appears after the review stops the change. */
+  readonly confirmations: readonly { readonly id: string; readonly text: string }[];
+  /** Sentences on what is left to do after the change. */
+  readonly followUps: readonly string[];
 }
 
-const rule = (id: string, title: string, verdict: DependentVerdict, advice: string): Rule => ({
-  id,
-  title,
-  verdict,
-  advice,
-});
+const distinct = (texts: readonly string[]): string[] => [...new Set(texts)];
 
-const CEPH = rule(
-  'ceph',
-  'Ceph',
-  'refuses',
-  'Ceph keeps addresses in its monitor map. Move Ceph to another network first.',
-);
-const SDN = rule(
-  'sdn',
-  'SDN',
-  'refuses',
-  'The peers would lose each other. Remove the address from the SDN configuration first.',
-);
-const SSH = rule(
-  'sshd',
-  'SSH server',
-  'refuses',
-  'SSH would not accept logins at the new address. Let it listen on all addresses first.',
-);
-const STORAGE = rule(
-  'storage',
-  'Storage',
-  'refuses',
-  'Disks and mounts would hang when the address goes. Move them to another address first.',
-);
-const OTHER = rule('files', 'Other files', 'warns', 'The app does not edit these. Update them after the change.');
-
-/** The first rule that matches a path applies. Null is for a file that has no effect. */
-const FILE_RULES: readonly (readonly [RegExp, Rule | null])[] = [
-  [/(\.(bak|old|orig|save|dpkg-\w+|rpm\w+|ringmaster)|~|-)$|known_hosts|authorized_keys|^\/etc\/issue$/, null],
-  [/^\/etc\/(corosync|pve)\/corosync\.conf|^\/etc\/pve\/ringmaster|^\/etc\/hosts$|^\/var\/lib\/pcsd\//, null],
-  [/^\/etc\/(pve\/ceph\.conf|ceph\/|pve\/priv\/ceph\/)/, CEPH],
-  [/^\/etc\/(pve\/sdn\/|network\/interfaces\.d\/sdn$|frr\/)/, SDN],
-  [/^\/etc\/(pve\/storage\.cfg$|fstab$|drbd)/, STORAGE],
-  [
-    /^\/etc\/default\/pveproxy$/,
-    rule(
-      'pveproxy',
-      'Web interface',
-      'warns',
-      'Update LISTEN_IP and ALLOW_FROM after the change, and restart pveproxy.',
+/** The old addresses and their host names, to search for on the nodes. */
+export function listOldTexts(oldAddresses: readonly string[], nodes: readonly KnownNode[]): string[] {
+  const names = nodes.flatMap(({ network }) => [
+    ...(oldAddresses.includes(resolveIpv4(network, network.hostname) ?? '') ? [network.hostname] : []),
+    ...parseHostsFile(network.hosts?.text ?? '').flatMap((entry) =>
+      oldAddresses.some((address) => hasAddress(entry, address)) ? entry.names : [],
     ),
-  ],
-  [
-    /\.fw$|^\/etc\/(nftables|iptables|firewalld|ufw|hosts\.(allow|deny))/,
-    rule(
-      'firewall',
-      'Firewall rules',
-      'warns',
-      'Add the new addresses there first. If a rule blocks the cluster or this app, the change is rolled back.',
-    ),
-  ],
-  [/^\/etc\/exports/, rule('exports', 'NFS exports', 'warns', 'Add the new addresses there first.')],
-  [/^\/etc\/pve\/datacenter\.cfg$/, null],
-];
+  ]);
+  return distinct([...oldAddresses, ...names.filter((name) => /^\w[\w.-]*$/.test(name))]);
+}
 
-const RESOURCE = rule('resources', 'Pacemaker resources', 'refuses', 'Change the resource first.');
-const FENCE = rule(
-  'fencing',
-  'Fence devices',
-  'refuses',
-  'Fencing would fail when the address goes. Give the device another address first.',
-);
-const LISTENER = rule('listeners', 'Services', 'warns', 'Restart or reconfigure these after the change.');
-const CLIENT = rule(
-  'storage-clients',
-  'Storage connections',
-  'warns',
-  'These connections break and are opened again from the new address. Allow that address on the server first, or disk I/O will hang.',
-);
-const FLOATING = rule(
-  'floating',
-  'Other addresses',
-  'warns',
-  'These do not change. A floating address may fail to start once its subnet is gone.',
-);
-const NAME_SERVER = rule(
-  'name-servers',
-  'Name servers',
-  'warns',
-  'The app does not change these. If they are not reachable from the new subnet, replace them after the change.',
-);
-const MIGRATION = rule('migration', 'Migration network', 'warns', '');
-const MIGRATION_SUBNET = rule('migration-subnet', 'Migration network', 'warns', '');
-const QDEVICE = rule('qdevice', 'QDevice', 'refuses', 'Remove the QDevice first, and add it again afterwards.');
-
-const STORAGE_PORTS: Readonly<Record<number, string>> = { 445: 'SMB', 2049: 'NFS', 3260: 'iSCSI', 4420: 'NVMe/TCP' };
-const CEPH_PORTS = [3300, 6789];
-/** The cluster's own programs follow corosync.conf. The time servers follow the interfaces. */
-const FOLLOWS = /^(corosync|ringmaster|pmxcfs|ntpd|chronyd)/;
-
-type Use = readonly [Rule, string];
-
-function listSocketUses({ isListening, local, peer, program }: Socket, name: string): Use[] {
-  if (program.startsWith('ceph-') || CEPH_PORTS.includes(peer.port))
-    return [[CEPH, `${program || 'a Ceph client'} on ${name} uses ${local.address}`]];
-  if (!isListening) {
-    const protocol = STORAGE_PORTS[peer.port];
-    return protocol === undefined ? [] : [[CLIENT, `${name} uses ${protocol} on ${peer.address}`]];
-  }
-  if (FOLLOWS.test(program) || (local.port >= 5404 && local.port <= 5420)) return [];
+function listUnknowns({ name: node, network }: KnownNode, losesAddresses: boolean): Use[] {
+  const describe = (what: string) => (nodes: string) => `${what} could not be read on ${nodes}`;
+  const isDamaged = losesAddresses && network.storages.some(({ unread }) => unread !== null);
+  const unknown = [...network.unreadablePaths, ...(isDamaged ? ['some lines of /etc/pve/storage.cfg'] : [])];
   return [
-    [
-      program === 'sshd' ? SSH : LISTENER,
-      `${program || 'the kernel'} on ${name} listens on ${local.address}:${local.port}`,
-    ],
+    ...network.unsearched.map((subject) => ({ rule: SEARCH, subject, node, describe: describe(subject) })),
+    ...unknown.map((subject) => ({ rule: UNKNOWN, subject, node, describe: describe(subject) })),
   ];
 }
 
-function listMigrationUses({ node: { network }, to }: Move, from: Cidr): Use[] {
-  const [address = '', prefix = '32'] = network.migrationNetwork?.split('/') ?? [];
-  const subnet = { address, prefix: Number(prefix) };
-  if (!contains(subnet, from.address)) return [];
-  const cidr = formatCidr(subnet);
-  return contains(subnet, to.address)
-    ? [[MIGRATION, `Migrations fail while a node has two addresses in ${cidr}: start none during the change`]]
-    : [[MIGRATION_SUBNET, `Migrations fail until you replace ${cidr} under Datacenter > Options`]];
-}
-
-function listOwnUses(move: Move, conf: string): Use[] {
-  const { device, from, node, to } = move;
-  if (from === null) return [];
-  const { name, network } = node;
-  const qnetd = deviceOf(conf)?.host ?? '';
-  const staying = network.addresses.filter(
-    (own) =>
-      own.device === device &&
-      own.address !== from.address &&
-      contains(from, own.address) &&
-      !contains(to, own.address),
-  );
-  return [
-    ...network.sockets.flatMap((socket) => (socket.local.address === from.address ? listSocketUses(socket, name) : [])),
-    ...staying.map(({ address }): Use => [FLOATING, `${name} also has ${address} in the old subnet`]),
-    ...network.nameServers
-      .filter((server) => server !== from.address && contains(from, server) && !contains(to, server))
-      .map((server): Use => [NAME_SERVER, `${name} uses ${server} in the old subnet`]),
-    ...listMigrationUses(move, from),
-    ...((network.resolved.get(qnetd) ?? qnetd) === from.address
-      ? [[QDEVICE, `The QDevice runs at ${from.address}`] as const]
-      : []),
-  ];
-}
-
-/** The edit of a file changes only the node's own address, and not a subnet or another node's address in a route or a rule. */
-function listMentions({ name: node, network }: KnownNode, edited: readonly string[]): Use[] {
-  return network.mentions.flatMap(({ kind, name, text }): Use[] => {
-    if (kind !== 'file') return [[kind === 'fence' ? FENCE : RESOURCE, `${name} uses ${text}`]];
-    const [, found = OTHER] = FILE_RULES.find(([pattern]) => pattern.test(name)) ?? [];
-    if (found === null || (edited.includes(name) && network.addresses.some(({ address }) => address === text)))
-      return [];
-    return [[found, `${name}${name.startsWith('/etc/pve/') ? '' : ` on ${node}`} has ${text}`]];
+function listUses(cluster: MovingCluster & LinkPlan, editedOn: (node: KnownNode) => readonly string[]): Use[] {
+  const losesAddresses = cluster.moves.some(({ from }) => from !== null);
+  const nodes = cluster.nodes.map((node) => {
+    const servers = listServers(cluster, node);
+    const named = servers.flatMap((server) =>
+      server.kind === 'resource' ? [] : resolveServer(node.network, server).map((address) => ({ ...server, address })),
+    );
+    return { node, servers, named };
   });
+  // Every node finds the shared storage.cfg, also one that does not use the storage.
+  const namedAnywhere = nodes.flatMap(({ named }) => named.map(({ address }) => address));
+  return nodes.flatMap(({ named, node, servers }) => [
+    ...listUnknowns(node, losesAddresses),
+    ...listServerUses(cluster, node, servers),
+    ...listFloatingUses(cluster, node),
+    ...listTransferUses(cluster, node),
+    ...listLinkUses(cluster, node),
+    ...listConnectionUses(
+      cluster,
+      node,
+      named.flatMap(({ address, isDisabled }) => (isDisabled ? [] : address)),
+    ),
+    ...listNameServerUses(cluster, node),
+    ...listFileUses(cluster, node, editedOn(node), namedAnywhere),
+  ]);
 }
 
-/** The addresses and subnets to search for on the nodes. */
-export const listOldTexts = (moves: readonly { readonly from: Cidr | null; readonly to: string }[]): string[] => [
-  ...new Set(
-    moves.flatMap(({ from, to }) => {
-      if (from === null) return [];
-      const next = readHostCidr(to, from.prefix);
-      return next.ok && subnetOf(next.value) !== subnetOf(from) ? [from.address, subnetOf(from)] : from.address;
-    }),
-  ),
-];
+/** The confirmation names all of them. */
+const DESCRIBED_USES = 8;
 
-const NAMED_USES = 8;
+function describeUses(uses: readonly Use[]): string {
+  const all = [...Map.groupBy(uses, ({ describe }) => describe('')).values()].flatMap(
+    (same) => same[0]?.describe(listed(distinct(same.map(({ node }) => node)))) ?? [],
+  );
+  const clauses =
+    all.length > DESCRIBED_USES ? [...all.slice(0, DESCRIBED_USES), `${all.length - DESCRIBED_USES} more`] : all;
+  // The names of nodes and programs keep their case.
+  return clauses
+    .join('; ')
+    .replace(/^(the|its|some|guest|version) /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+}
+
+/** FNV-1a */
+const hashOf = (text: string): string =>
+  new TextEncoder()
+    .encode(text)
+    .reduce((hash, byte) => Math.imul(hash ^ byte, 0x01_00_01_93) >>> 0, 0x81_1c_9d_c5)
+    .toString(16);
 
 /** `editedOn`: the files of a node's network configuration that the change takes care of. */
 export function listForeignUses(
-  conf: string,
-  moves: readonly Move[],
-  nodes: readonly KnownNode[],
+  cluster: MovingCluster & LinkPlan,
   editedOn: (node: KnownNode) => readonly string[],
-): DependentAnswer[] {
-  const uses = [
-    ...moves.flatMap((move) => listOwnUses(move, conf)),
-    ...nodes.flatMap((node) => listMentions(node, editedOn(node))),
-  ];
-  const answers = [...new Set(uses.map(([found]) => found))].map((found): DependentAnswer => {
-    const all = [...new Set(uses.flatMap(([own, clause]) => (own === found ? clause : [])))];
-    const clauses = all.length > NAMED_USES ? [...all.slice(0, NAMED_USES), `${all.length - NAMED_USES} more`] : all;
-    const { advice, ...answer } = found;
-    return { ...answer, detail: `${clauses.join('; ')}. ${advice}`.trim() };
-  });
-  const unsearched = nodes.flatMap(({ name, network }) => (network.isSearchIncomplete ? name : []));
-  if (unsearched.length === 0) return answers;
-  const detail = `The search for the old addresses timed out on ${listed(unsearched)}. Try again.`;
-  return [{ id: 'search', title: 'Search', verdict: 'refuses', detail }, ...answers];
+): ForeignUses {
+  const groups = [...Map.groupBy(listUses(cluster, editedOn), ({ rule }) => rule)];
+  const confirmed = groups.flatMap(([rule, uses]) =>
+    rule.verdict === 'warns' ? { ...rule, subjects: listed(distinct(uses.map(({ subject }) => subject)).sort()) } : [],
+  );
+  return {
+    uses: groups.map(([{ advice, id, title, verdict }, uses]) => ({
+      id,
+      title,
+      verdict,
+      detail: `${describeUses(uses)}. ${advice}`,
+    })),
+    confirmations: confirmed.map(({ confirmation, id, subjects }) => ({
+      id: `${id}:${hashOf(subjects)}`,
+      text: `${confirmation}: ${subjects}`,
+    })),
+    followUps: confirmed.flatMap(({ followUp, subjects }) => (followUp === null ? [] : `${followUp}: ${subjects}.`)),
+  };
 }

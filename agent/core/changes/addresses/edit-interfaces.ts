@@ -7,7 +7,7 @@ import { listed } from '../../conf/named-node.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { formatCidr, mentions, netmaskOf, type Cidr } from './cidr.ts';
 import { isOf, parseInterfaces, STANZA, STARTS, type Line } from './interfaces-syntax.ts';
-import { whyUntouchable, type NetworkFile } from './network-file.ts';
+import { SDN_FILE, whyUntouchable, type NetworkFile } from './network-file.ts';
 
 export interface InterfacesEdit {
   readonly before: NetworkFile;
@@ -112,8 +112,6 @@ function listPlaces(lines: readonly { readonly file: NetworkFile; readonly numbe
   );
   return places.join(', and ');
 }
-
-const SDN_FILE = '/etc/network/interfaces.d/sdn';
 
 /** Names all lines at once, because a host with port forwarding has dozens. */
 function describeUsers(users: readonly PlacedLine[], move: AddressMove): string {

@@ -1,6 +1,8 @@
 /** The network of one node, as electron/host/node-scripts/address-facts.sh prints it. Pure. */
-import type { Cidr } from './cidr.ts';
+import { readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
+import { isPlainIpv4, type Cidr } from './cidr.ts';
 import type { NetworkFile } from './network-file.ts';
+import { readResources, type Resource } from './resources.ts';
 
 export interface NodeAddress extends Cidr {
   readonly device: string;
@@ -13,6 +15,8 @@ interface Nic {
   readonly isUp: boolean;
   /** It has no IPv4 address, belongs to no bridge or bond, and is no port of a guest. */
   readonly isFree: boolean;
+  /** `ethernet`, the kernel's DEVTYPE such as `vlan`, `bond` or `bridge`, or `virtual` for other interfaces on top of another. */
+  readonly kind: string;
 }
 
 export interface Route {
@@ -32,6 +36,25 @@ export interface Socket {
   readonly program: string;
 }
 
+export interface Mention {
+  /** An address or a host name. */
+  readonly text: string;
+  /** The prefix length that follows the address. */
+  readonly prefix: number | null;
+  readonly path: string;
+}
+
+/** A file system whose source is a server. */
+interface Mount {
+  /** False for an entry of /etc/fstab. */
+  readonly isMounted: boolean;
+  readonly type: string;
+  readonly source: string;
+  readonly target: string;
+  /** The kernel keeps the address that the server's name had when it was mounted. */
+  readonly address: string | null;
+}
+
 export interface NodeNetwork {
   readonly nics: readonly Nic[];
   readonly addresses: readonly NodeAddress[];
@@ -48,19 +71,30 @@ export interface NodeNetwork {
   readonly hostname: string;
   /** The node's own address in the SSH connection of the app. */
   readonly loginAddress: string | null;
+  /** The address from which the app connects, and the port of the SSH server. */
+  readonly loginClient: { readonly address: string; readonly port: number } | null;
   /** `TYPE KEY`, as in known_hosts. */
   readonly hostKeys: readonly string[];
   readonly missingTools: readonly string[];
   readonly hasOpenTrial: boolean;
-  readonly resolved: ReadonlyMap<string, string>;
-  /** The files, Pacemaker resources and fence devices that name an address or a subnet. */
-  readonly mentions: readonly { readonly kind: string; readonly text: string; readonly name: string }[];
-  /** A search has timed out. */
-  readonly isSearchIncomplete: boolean;
+  /** All addresses of each name that was looked up. Empty for a name that does not resolve. */
+  readonly lookups: ReadonlyMap<string, readonly string[]>;
+  readonly mentions: readonly Mention[];
+  /** What could not be read at all, such as `the CIB`. */
+  readonly unsearched: readonly string[];
+  /** The files that the search could not open. */
+  readonly unreadablePaths: readonly string[];
+  readonly storages: readonly Storage[];
+  readonly mounts: readonly Mount[];
+  readonly resources: readonly Resource[];
+  /** The text of datacenter.cfg. */
+  readonly datacenter: string;
+  readonly runsDlm: boolean;
+  /** The version of corosync-qdevice: null unless it runs, and empty if no package has it. */
+  readonly qdeviceVersion: string | null;
   readonly sockets: readonly Socket[];
   readonly nameServers: readonly string[];
   readonly hasFirewall: boolean;
-  readonly migrationNetwork: string | null;
   /** Another host responds at the address that this node is to get. */
   readonly isAddressTaken: boolean;
 }
@@ -74,10 +108,31 @@ const wordAfter = (words: readonly string[], key: string): string | null =>
 /** Guests, containers and their firewalls make these. */
 const GUEST_PORT = /^(lo$|tap|veth|fw(br|ln|pr)|vnet|docker|virbr|ovs-system|bonding_masters)/;
 
+/** The local address of a socket that listens on all addresses. */
+export const ANY_ADDRESS = '0.0.0.0';
+
 function readEndpoint(text = ''): Socket['local'] {
-  const [, address = '', port = ''] = /^(?:\[::ffff:)?([\d.]+)\]?(?:%\S+)?:(\d+)$/.exec(text) ?? [];
-  return { address, port: Number(port) };
+  const [, address = '', port = ''] = /^(?:\[::ffff:)?([\d.]+|\*|\[::)\]?(?:%\S+)?:(\d+)$/.exec(text) ?? [];
+  return { address: /^[*[]/.test(address) ? ANY_ADDRESS : address, port: Number(port) };
 }
+
+function readMention([word = '', ...path]: readonly string[]): Mention {
+  const [text = '', length] = word.split('/');
+  return { text, prefix: Number(length) <= 32 ? Number(length) : null, path: path.join(' ') };
+}
+
+const readMount = ([table, type = '', source = '', target = '', option]: readonly string[]): Mount => ({
+  isMounted: table !== 'fstab',
+  type,
+  source,
+  // getmntent(3) writes a space as \040.
+  target: target.replaceAll(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8))),
+  address: option?.replace(/.*=/, '') ?? null,
+});
+
+/** The first IPv4 address of a name that other hosts can reach. An address stands for itself. */
+export const resolveIpv4 = ({ lookups }: NodeNetwork, host: string): string | null =>
+  (lookups.get(host) ?? [host]).find((address) => isPlainIpv4(address) && !address.startsWith('127.')) ?? null;
 
 export function readNodeNetwork(output: string): NodeNetwork {
   const lines = output.split('\n').map((line) => line.trimEnd().split(' '));
@@ -93,11 +148,18 @@ export function readNodeNetwork(output: string): NodeNetwork {
     const [address = '', prefix = '32'] = wordAfter(words, 'inet')?.split('/') ?? [];
     return [{ address, prefix: Number(prefix), device: words[1] ?? '', isDynamic: words.includes('dynamic') }];
   });
+  const textOf = (keyword: string): string => decode(all(keyword).at(-1)?.[0] ?? '');
+  const resources = has('cib') ? readResources(textOf('cib')) : [];
+  const [client, , server, sshPort] = all('login')[0]?.map((word) => word.replace(/^::ffff:/, '')) ?? [];
+  const kinds = pairs('kind');
   const nics = all('link').map((words): Nic => {
     const name = words[1]?.replace(/[@:].*/, '') ?? '';
     const isUsed = words.includes('master') || addresses.some(({ device }) => device === name);
     const isFree = !isUsed && words.includes('link/ether') && !GUEST_PORT.test(name);
-    return { name, isUp: /[<,]UP[,>]/.test(words[2] ?? ''), isFree };
+    // A container's interface has the index of its peer after the "@".
+    const isVirtual = /@(?!if\d+:)/.test(words[1] ?? '') || /[<,]MASTER[,>]/.test(words[2] ?? '');
+    const kind = kinds.get(name) ?? (isVirtual ? 'virtual' : 'ethernet');
+    return { name, isUp: /[<,]UP[,>]/.test(words[2] ?? ''), isFree, kind };
   });
   return {
     nics,
@@ -115,17 +177,26 @@ export function readNodeNetwork(output: string): NodeNetwork {
     hasStagedChanges: has('staged'),
     hosts: files('hosts')[0] ?? null,
     hostname: all('hostname')[0]?.[0] ?? '',
-    loginAddress: all('login')[0]?.[2]?.replace(/^::ffff:/, '') ?? null,
+    loginAddress: server ?? null,
+    loginClient: client === undefined ? null : { address: client, port: Number(sshPort) },
     hostKeys: all('hostkey').flatMap(([type = '', key = '']) =>
       /^[\w@.-]+ [\w+/=]+$/.test(`${type} ${key}`) ? `${type} ${key}` : [],
     ),
     missingTools: all('missing').flat(),
     hasOpenTrial: has('trial'),
-    resolved: pairs('resolved'),
-    mentions: ['file', 'resource', 'fence'].flatMap((kind) =>
-      all(kind).map(([text = '', ...name]) => ({ kind, text, name: name.join(' ') })),
-    ),
-    isSearchIncomplete: has('unsearched'),
+    lookups: new Map(all('resolved').map(([name = '', ...found]) => [name, found])),
+    mentions: all('file').map(readMention),
+    unsearched: [
+      ...all('unsearched').map((words) => words.join(' ') || '/etc'),
+      ...(resources === null ? ['the CIB'] : []),
+    ],
+    unreadablePaths: all('unreadable').map((words) => words.join(' ')),
+    storages: readStorages(textOf('storage.cfg')),
+    mounts: all('mount').map(readMount),
+    resources: resources ?? [],
+    datacenter: textOf('datacenter.cfg'),
+    runsDlm: has('dlm'),
+    qdeviceVersion: has('qdevice-client') ? (all('qdevice-client')[0]?.[0] ?? '') : null,
     sockets: all('socket').map(([, state, , , local, peer, users = '']) => ({
       isListening: state === 'LISTEN' || state === 'UNCONN',
       local: readEndpoint(local),
@@ -134,7 +205,6 @@ export function readNodeNetwork(output: string): NodeNetwork {
     })),
     nameServers: all('nameserver').flat(),
     hasFirewall: has('firewall'),
-    migrationNetwork: all('migration')[0]?.[0] ?? null,
     isAddressTaken: has('taken'),
   };
 }

@@ -3,9 +3,11 @@ import { editHostsFile, hasAddress, withAddress } from '../../conf/hosts-file.ts
 import { listed } from '../../conf/named-node.ts';
 import { err, ok, type Result } from '../../result.ts';
 import type { DependentAnswer } from '../dependents/change.ts';
-import { listForeignUses } from './address-uses.ts';
+import { listForeignUses, type ForeignUses } from './address-uses.ts';
 import { formatCidr } from './cidr.ts';
 import { findDisabledLines } from './edit-interfaces.ts';
+import { resolveIpv4 } from './node-network.ts';
+import { describeOutcomes } from './outcomes.ts';
 import { planLinks, type LinkPlan } from './plan-links.ts';
 import { planMoves, type AddressChangeRequest, type KnownCluster, type KnownNode, type Move } from './plan-moves.ts';
 import { planStoring, type Storing } from './store-address.ts';
@@ -20,10 +22,9 @@ export interface NodePlan {
   readonly changesNodeAddress: boolean;
 }
 
-export interface AddressChangePlan extends LinkPlan {
+export interface AddressChangePlan extends LinkPlan, ForeignUses {
   readonly moves: readonly Move[];
   readonly nodes: readonly NodePlan[];
-  readonly uses: readonly DependentAnswer[];
 }
 
 /** Updates the text of /etc/hosts. Names, comments and spacing stay as they are. */
@@ -54,8 +55,7 @@ function planNode(node: KnownNode, moves: readonly Move[], { manager }: KnownClu
     );
   const storing = planStoring(network, move);
   if (!storing.ok) return err(`The network configuration of ${name} cannot be changed safely: ${storing.error}.`);
-  const changesNodeAddress =
-    manager === 'proxmox' && network.resolved.get(network.hostname) === move.from?.address && move.from !== null;
+  const changesNodeAddress = manager === 'proxmox' && resolveIpv4(network, network.hostname) === move.from?.address;
   if (changesNodeAddress && hosts === null)
     return err(
       `${name} resolves its own name through DNS. Proxmox VE expects the name in /etc/hosts: add it there first.`,
@@ -87,6 +87,7 @@ function listOwnAnswers(
     return names.length === 0 ? [] : [make(listed(names))];
   };
   const corosync = `Link ${link} ${isNewLink ? 'is added' : 'moves to the new addresses over a temporary link'}.`;
+  const oldAddresses = nodes.flatMap(({ move }) => move?.from?.address ?? []);
   const losesAddress = ({ move }: NodePlan): boolean => move !== null && move.from !== null;
   return [
     ...on(
@@ -109,7 +110,10 @@ function listOwnAnswers(
         ),
     ),
     ...on(
-      ({ node }) => node.network.mentions.some(({ name }) => name.startsWith('/var/lib/pcsd/')),
+      ({ node }) =>
+        node.network.mentions.some(
+          ({ path, text }) => path.startsWith('/var/lib/pcsd/') && oldAddresses.includes(text),
+        ),
       (names) => answer('pcsd', 'pcsd', 'follows', `Its known hosts are updated on ${names}.`),
     ),
     ...on(
@@ -173,19 +177,12 @@ function remindOfDisabledLines(moves: readonly Move[]): DependentAnswer[] {
   return places.length === 0 ? [] : [{ id: 'disabled-lines', title: 'Disabled lines', verdict: 'warns', detail }];
 }
 
-const FOLLOW_UPS = [
-  'migration-subnet',
-  'disabled-lines',
-  'pveproxy',
-  'files',
-  'listeners',
-  'name-servers',
-  'cloud-init',
-];
+/** The ids of the plan's own warnings that leave work for the administrator. */
+const FOLLOW_UPS = ['disabled-lines', 'cloud-init', 'outside'];
 
-/** Repeats the warnings that leave work for the administrator, because the plan is no longer on the screen after the change. */
-export const listFollowUps = ({ uses }: Pick<AddressChangePlan, 'uses'>): string[] =>
-  uses.flatMap(({ detail, id, title }) => (FOLLOW_UPS.includes(id) ? `${title}: ${detail}` : []));
+/** Repeats what is left to do, because the plan is no longer on the screen after the change. */
+export const listFollowUps = ({ followUps }: Pick<AddressChangePlan, 'followUps'>): string[] =>
+  followUps.length === 0 ? [] : ['Some work is left.', ...followUps];
 
 /** The error is a sentence. A use of an old address that blocks the change is no error: the plan lists it. */
 export function planAddressChange(
@@ -204,10 +201,17 @@ export function planAddressChange(
     const storing = nodes.find((plan) => plan.node === node)?.move?.storing;
     return storing?.kind === 'edit' ? [storing.before.path] : (storing?.oldPaths ?? []);
   };
-  const uses = [
-    ...listOwnAnswers(nodes, links.value, cluster),
-    ...remindOfDisabledLines(moves.value),
-    ...listForeignUses(cluster.conf, moves.value, cluster.nodes, editedOn),
-  ];
-  return ok({ ...links.value, moves: moves.value, nodes, uses });
+  const own = [...listOwnAnswers(nodes, links.value, cluster), ...remindOfDisabledLines(moves.value)];
+  const foreign = listForeignUses({ ...cluster, ...links.value, moves: moves.value }, editedOn);
+  // The general warnings come after those that name something.
+  const { follows = [], warns: warnings = [] } = Object.groupBy(own, ({ verdict }) => verdict);
+  const reminders = warnings.flatMap(({ detail, id, title }) => (FOLLOW_UPS.includes(id) ? `${title}: ${detail}` : []));
+  return ok({
+    ...links.value,
+    moves: moves.value,
+    nodes,
+    uses: [...follows, ...foreign.uses, ...warnings, ...describeOutcomes({ ...cluster, moves: moves.value })],
+    confirmations: foreign.confirmations,
+    followUps: [...foreign.followUps, ...reminders],
+  });
 }

@@ -1,7 +1,10 @@
 /** Plans the files of corosync.conf on the way to new addresses. electron/host/node-scripts/address-links.sh walks along them. Pure. */
+import { isIpv6, specialOf } from '../../conf/address.ts';
 import { changeLink, model, parse, removeLink, setConfigVersion } from '../../conf/index.ts';
 import { bundledTransportOf, spareLink, withLink } from '../../conf/link-edits.ts';
+import { ipVersionOf } from '../../engine/settings.ts';
 import { err, ok, type Result } from '../../result.ts';
+import { resolveIpv4 } from './node-network.ts';
 import type { KnownCluster, KnownNode, Move } from './plan-moves.ts';
 import { withSpare } from './spare-link.ts';
 
@@ -26,11 +29,14 @@ const NO_SPARE = 'All links are in use, and this change needs a free one. Remove
 
 /** The addresses of a link by node id, with names resolved as that node does. */
 function resolveLink(conf: string, link: number, nodes: readonly KnownNode[]): Map<number, string> {
-  const { nodelist } = model(parse(conf));
+  const { nodelist, totem } = model(parse(conf));
+  const prefersIpv6 = ipVersionOf(totem).startsWith('ipv6');
   return new Map(
     nodes.map(({ network, nodeId }) => {
       const written = nodelist.find((node) => node.nodeId === nodeId)?.addresses.find((entry) => entry.link === link);
-      return [nodeId, network.resolved.get(written?.address ?? '') ?? written?.address ?? ''];
+      const host = written?.address ?? '';
+      const ipv6 = network.lookups.get(host)?.find((address) => isIpv6(address) && specialOf(address) === null);
+      return [nodeId, (prefersIpv6 ? ipv6 : null) ?? resolveIpv4(network, host) ?? host];
     }),
   );
 }

@@ -100,6 +100,9 @@ function findConflict(
 ): string | null {
   if (moves.some((other) => other.node !== node && other.to.address === to.address))
     return `Several nodes would get ${to.address}.`;
+  const floating = node.network.resources.find((resource) => resource.floating?.addresses.includes(to.address));
+  if (floating !== undefined)
+    return `${to.address} belongs to the resource ${floating.id}, also while that is stopped. Enter an address that is not in use.`;
   if (isPresent) return null;
   const owner = nodes.find(({ network }) => network.addresses.some(({ address }) => address === to.address));
   if (owner !== undefined) return `${owner.name} already has ${to.address}. Enter an address that is not in use.`;

@@ -81,20 +81,52 @@ function listMoveCommands(
   return ok(isScripts ? [edit] : [edit, program === 'netplan' ? 'netplan apply' : 'networkctl reload']);
 }
 
-function listAddCommands(program: Program, network: NodeNetwork, { device, to }: Target): Result<string[], string> {
-  const cidr = formatCidr(to);
-  const name = quote(device);
-  if (program === 'NetworkManager') {
-    const profile = `ifname ${name} con-name ${quote(`cluster-${device}`)} connection.autoconnect-priority 10`;
+function listNmcliCommands(network: NodeNetwork, { device, to }: Target, kind: string): Result<string[], string> {
+  const addressing = `ipv4.method manual ipv4.addresses ${formatCidr(to)}`;
+  if (kind === 'ethernet') {
+    const name = quote(`cluster-${device}`);
     return ok([
-      `nmcli connection add type ethernet ${profile} ipv4.method manual ipv4.addresses ${cidr}`,
-      `nmcli connection up ${quote(`cluster-${device}`)}`,
+      `nmcli connection add type ethernet ifname ${quote(device)} con-name ${name} connection.autoconnect-priority 10 ${addressing}`,
+      `nmcli connection up ${name}`,
     ]);
   }
-  if (program === 'netplan')
-    return ok([`netplan set ${quote(`ethernets.${device}.addresses=[${cidr}]`)}`, 'netplan apply']);
+  // The profile of a VLAN, bond or bridge also creates it, so a second one cannot take its place.
+  const profile = network.managedProfiles.get(device) ?? '';
+  return profile === ''
+    ? err(`NetworkManager has no active profile for ${device}`)
+    : ok([`nmcli connection modify ${quote(profile)} ${addressing}`, `nmcli device reapply ${quote(device)}`]);
+}
+
+const NETPLAN_SECTIONS: Readonly<Record<string, string>> = {
+  ethernet: 'ethernets',
+  vlan: 'vlans',
+  bond: 'bonds',
+  bridge: 'bridges',
+};
+
+/** netplan names its file for systemd-networkd after the ID of the definition, which need not be the interface's name. */
+function listNetplanCommands(network: NodeNetwork, { device, to }: Target, kind: string): Result<string[], string> {
+  const section = NETPLAN_SECTIONS[kind];
+  const defined = /\/10-netplan-(.+)\.network$/.exec(network.networkdFiles.get(device) ?? '')?.[1];
+  const id = defined ?? device;
+  if (section === undefined || !/^[\w.-]+$/.test(id)) return err(`the app does not know how netplan defines ${device}`);
+  if (defined === undefined && kind !== 'ethernet') return err(`netplan does not define the ${kind} ${device}`);
+  // A dot separates the keys (netplan-set(8)).
+  const setting = `${section}.${id.replaceAll('.', '\\.')}.addresses=[${formatCidr(to)}]`;
+  return ok([`netplan set ${quote(setting)}`, 'netplan apply']);
+}
+
+function listAddCommands(program: Program, network: NodeNetwork, target: Target): Result<string[], string> {
+  const { device, to } = target;
+  const cidr = formatCidr(to);
+  const kind = network.nics.find(({ name }) => name === device)?.kind ?? 'ethernet';
+  if (program === 'NetworkManager') return listNmcliCommands(network, target, kind);
+  const own = network.networkdFiles.get(device);
+  const [twin] = [...network.networkdFiles].flatMap(([name, file]) => (name !== device && file === own ? name : []));
+  if (twin !== undefined) return err(`${own} also configures ${twin}, which would get the same address`);
+  if (program === 'netplan') return listNetplanCommands(network, target, kind);
   if (program === 'the network scripts') return err(`no supported program configures ${device}`);
-  const existing = network.networkdFiles.get(device)?.replace(/.*\//, '');
+  const existing = own?.replace(/.*\//, '');
   const folder = `/etc/systemd/network${existing === undefined ? '' : `/${existing}.d`}`;
   const text = `${existing === undefined ? `[Match]\\nName=${device}\\n\\n` : ''}[Network]\\nAddress=${cidr}\\n`;
   const path = `${folder}/${existing === undefined ? `50-${device}.network` : 'cluster-address.conf'}`;
@@ -113,9 +145,8 @@ export function planStoring(network: NodeNetwork, target: Target): Result<Storin
     return edit.ok ? ok({ kind: 'edit', ...edit.value }) : edit;
   }
   const { files, paths } = PROGRAMS[program];
-  const oldPaths = network.mentions.flatMap(({ kind, name, text }) =>
-    kind === 'file' && text === from?.address && files.test(name) ? name : [],
-  );
+  const found = network.mentions.filter(({ path, text }) => text === from?.address && files.test(path));
+  const oldPaths = [...new Set(found.map(({ path }) => path))];
   if (from !== null && oldPaths.length === 0) return err(`no file of ${program} has ${from.address}`);
   const generated = oldPaths.find((path) => path.includes('cloud-init'));
   if (generated !== undefined) return err(`cloud-init writes ${generated} and would overwrite any changes`);

@@ -11,6 +11,7 @@ import { quote } from '../../../../agent/core/shell-word.ts';
 import type { HostStep, StepContext } from '../adopted/membership/procedure.ts';
 import { LEASE_S } from '../adopted/trial/lease.ts';
 import type { AddressCluster, CompareHealth } from './address-cluster.ts';
+import { recordOutcomes, type TestOutcomes } from './address-outcomes.ts';
 import type { AddressTrial, TrialNode } from './address-trial.ts';
 
 /** Corosync needs up to 5 s until a new link is up. pve-firewall and a switch port that has just come up need longer. */
@@ -144,6 +145,7 @@ export function listAddressSteps(
   const edited = moving.filter(({ move }) => move?.storing.kind === 'edit');
   const running = plan.files[3];
   let compare: CompareHealth = () => Promise.reject(new Error('The health was not recorded.'));
+  let testOutcomes: TestOutcomes = () => Promise.reject(new Error('The outcomes were not recorded.'));
   let notes: string[] = [];
   const onNodes = (
     id: string,
@@ -172,17 +174,18 @@ export function listAddressSteps(
     onNodes('remove-address', 'Remove the old address', leaving, 'drop_old_address', ({ device, from }) => [
       `ip address delete ${quote(from === null ? '' : formatCidr(from))} dev ${quote(device)}`,
     ]),
-    check('prove', 'Log in again, and compare the cluster health without the old address', async ({ log }) => {
+    check('prove', 'Test the login, storage, networks and cluster health without the old address', async ({ log }) => {
       await trial.logIn(trial.nodes, log);
+      await testOutcomes(trial.reach());
       await compare(trial.reach(), running);
     }),
   ];
   return [
-    check(
-      'baseline',
-      'Record the cluster health',
-      async () => void (compare = await cluster.recordHealth(trial.reach())),
-    ),
+    check('baseline', 'Record the cluster health', async ({ log }) => {
+      const nodes = plan.nodes.map(({ node }) => node);
+      testOutcomes = await recordOutcomes({ ...cluster, nodes, moves: plan.moves }, trial.reach(), log);
+      compare = await cluster.recordHealth(trial.reach());
+    }),
     {
       ...check('arm', 'Start the rollback timer on every node', async ({ log }) => {
         await trial.arm();
@@ -200,7 +203,11 @@ export function listAddressSteps(
     },
     ...listLinkSteps(trial, cluster, plan),
     ...(leaving.length > 0 ? [switchStep(trial)] : []),
-    check('health', 'Compare the cluster health before and after the change', () => compare(trial.reach(), running)),
+    check('health', 'Compare the cluster health before and after the change', async () => {
+      // A new subnet can take over the route to a server.
+      if (leaving.length === 0) await testOutcomes(trial.reach());
+      await compare(trial.reach(), running);
+    }),
     ...(leaving.length > 0 ? removal : []),
     { ...check('keep', 'Keep the change on all nodes', () => trial.keep()), commits: true },
     {

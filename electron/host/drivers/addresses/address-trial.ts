@@ -34,6 +34,8 @@ export class AddressTrial {
   readonly nodes: readonly TrialNode[];
   /** Every node has reported the end of its rollback. */
   isRolledBack = false;
+  /** Every node has agreed to the change. */
+  isKept = false;
   readonly #id = randomUUID();
   readonly #fleet: Fleet;
   readonly #movingHosts: MovingHosts;
@@ -126,6 +128,7 @@ export class AddressTrial {
     await this.run('prepare_vote');
     for (const moved of this.#moved.values()) moved.useAddress('new');
     await this.run('vote', this.#cluster.manager === 'agent' ? this.nodes.slice(0, 1) : this.nodes);
+    this.isKept = true;
     await Promise.allSettled(this.nodes.map(async (node) => this.#host(node).confirm(this.#id)));
   }
 
@@ -185,6 +188,7 @@ export class AddressTrial {
     for (const { node, report } of states) if (report !== '') log(`${node.name}: ${report}`);
     if (states.some(({ isKept, state }) => isKept || state === 'confirmed' || state === 'settled')) {
       for (const moved of this.#moved.values()) moved.useAddress('new');
+      this.isKept = true;
       throw new Error('All nodes had already agreed to keep the new addresses, so the change is in effect.');
     }
     const describe = ({ node: { move, name }, state }: (typeof states)[number]): string[] => {

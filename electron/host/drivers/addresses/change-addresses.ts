@@ -1,6 +1,7 @@
 /** The feature of a driver that changes the addresses of the nodes' interfaces, or gives free interfaces theirs for a new link. */
 import { mentions } from '../../../../agent/core/changes/addresses/cidr.ts';
 import {
+  listFollowUps,
   planAddressChange,
   type AddressChangePlan,
 } from '../../../../agent/core/changes/addresses/plan-address-change.ts';
@@ -35,11 +36,6 @@ function checkHosts(fleet: Fleet, { members }: AddressCluster, { moves }: Addres
     : [{ id: 'hosts', title: 'Hosts in this app', state: 'fail', detail: faults.join(' ') }];
 }
 
-const STORAGE_CONFIRMATION = {
-  id: 'storage-clients',
-  text: 'The storage servers accept connections from the new addresses',
-};
-
 async function prepare(
   open: OpenAddressCluster,
   context: DriverContext,
@@ -59,7 +55,7 @@ async function prepare(
   const procedure = prepareProcedure({
     tool: null,
     checks: [...blocking, ...checkHosts(fleet, cluster, plan), ...(await cluster.check(plan))],
-    confirmations: plan.uses.some(({ id }) => id === STORAGE_CONFIRMATION.id) ? [STORAGE_CONFIRMATION] : [],
+    confirmations: plan.confirmations,
     steps: listAddressSteps(trial, cluster, plan, () => signal),
   });
   return {
@@ -67,9 +63,12 @@ async function prepare(
     run(watch, answers) {
       ({ signal } = watch);
       return procedure.run(watch, answers).catch((error: unknown) => {
-        throw trial.isRolledBack
-          ? new Error(`${messageOf(error)} The change was rolled back on all nodes.`, { cause: error })
-          : error;
+        const rest = trial.isRolledBack
+          ? ['The change was rolled back on all nodes.']
+          : trial.isKept
+            ? listFollowUps(plan)
+            : [];
+        throw new Error([messageOf(error), ...rest].join(' '), { cause: error });
       });
     },
   };

@@ -4,7 +4,8 @@ import { contains, isPlainIpv4 } from '../../../../agent/core/changes/addresses/
 import { readNodeNetwork } from '../../../../agent/core/changes/addresses/node-network.ts';
 import { findLinks } from '../../../../agent/core/changes/addresses/plan-links.ts';
 import type { AddressChangeRequest, KnownNode } from '../../../../agent/core/changes/addresses/plan-moves.ts';
-import { deviceOf, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
+import { listServers } from '../../../../agent/core/changes/addresses/servers.ts';
+import { namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
 import { quote, quoteAll } from '../../../../agent/core/shell-word.ts';
 import type { NodeInterfaces } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -21,10 +22,10 @@ async function ask(fleet: Fleet, { hostId, name, nodeId }: AddressMember, calls:
   return new TrialHost(name, nodeId, ssh).shell(`${ADDRESS_FACTS_SHELL}\n${calls}\nexit 0`, ASK_MS);
 }
 
-function askBasics(fleet: Fleet, { conf, members }: AddressCluster): Promise<string[]> {
-  const names = [...namesToResolve(parse(conf)), ...[deviceOf(conf)?.host ?? []].flat()];
+function askBasics(fleet: Fleet, { conf, members }: AddressCluster, ...more: string[]): Promise<string[]> {
+  const names = namesToResolve(parse(conf));
   const calls = `print_network\nprint_setup\nprint_resolved "$(uname -n)" ${quoteAll(names)}`;
-  return Promise.all(members.map((member) => ask(fleet, member, calls)));
+  return Promise.all(members.map((member) => ask(fleet, member, [calls, ...more].join('\n'))));
 }
 
 const toKnownNodes = (members: readonly AddressMember[], outputs: readonly string[]): KnownNode[] =>
@@ -48,20 +49,26 @@ export async function listInterfaces(fleet: Fleet, cluster: AddressCluster): Pro
   });
 }
 
-/** Also searches every node for the old addresses, and asks whether a host has the new ones. */
+/** Also searches every node for the old addresses, resolves the names of its servers, and asks whether a host has the new ones. */
 export async function readNetworks(
   fleet: Fleet,
   cluster: AddressCluster,
   request: AddressChangeRequest,
 ): Promise<KnownNode[]> {
   const { members } = cluster;
-  const basics = await askBasics(fleet, cluster);
+  const basics = await askBasics(fleet, cluster, 'print_services');
   const nodes = toKnownNodes(members, basics);
   const wanted = request.nodes.map((entry) => {
     const { addresses = [] } = nodes.find(({ nodeId }) => nodeId === entry.nodeId)?.network ?? {};
     const from = addresses.find(({ address }) => 'from' in entry && address === entry.from) ?? null;
     return { nodeId: entry.nodeId, to: entry.to, from, device: 'device' in entry ? entry.device : from?.device };
   });
+  const texts = listOldTexts(
+    wanted.flatMap(({ from }) => from?.address ?? []),
+    nodes,
+  );
+  const hosts = nodes.flatMap((node) => listServers({ conf: cluster.conf, nodes }, node).map(({ host }) => host));
+  const names = [...new Set(hosts.filter((host) => !isPlainIpv4(host)))];
   const uses = await Promise.all(
     members.map((member) => {
       const { device, to = '' } = wanted.find(({ nodeId }) => nodeId === member.nodeId) ?? {};
@@ -70,7 +77,7 @@ export async function readNetworks(
         device !== undefined && isPlainIpv4(address)
           ? `! is_taken ${quote(device)} ${quote(address)} || echo taken`
           : '';
-      return ask(fleet, member, `print_uses ${quoteAll(listOldTexts(wanted))}\n${probe}`);
+      return ask(fleet, member, `print_resolved ${quoteAll(names)}\nprint_uses ${quoteAll(texts)}\n${probe}`);
     }),
   );
   return toKnownNodes(
