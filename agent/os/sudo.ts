@@ -60,6 +60,7 @@ function inWords(script: string): string {
 }
 
 /** The command line, for any login shell, that runs a POSIX script. */
+// shellcheck allow unquoted inWords: It quotes for every login shell.
 export const forAnyShell = (script: string): string =>
   `exec sh -c 'exec sh -c "$(printf %b "$@")"' sh ${inWords(script)}`;
 
@@ -75,6 +76,7 @@ const BECOME_ROOT = [
 ].join('; ');
 
 /** The command line, for any login shell, that runs a script as root. Pass its streams to `becomeRoot` first. */
+// shellcheck allow unquoted inWords: It quotes for every login shell.
 const asRoot = (script: string): string =>
   `exec sh -c 'set -- "$(printf %b "$@")"; ${BECOME_ROOT}' sh ${inWords(`${MARK_ERRORS}${script}`)}`;
 

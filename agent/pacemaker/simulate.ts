@@ -23,7 +23,6 @@ export type Places = ReadonlyMap<string, readonly string[]>;
 export const presentCib = (): Promise<string> => runToolWell('cibadmin', ['--query']);
 
 /** crm_simulate of Pacemaker 2.0 cannot print XML, so crm_mon reads the CIB that the simulation leaves. */
-// shellcheck allow SC2154 CIB_file: withPipedCib sets it.
 const SIMULATE =
   withPipedCib(`crm_simulate --xml-file "$CIB_file" --simulate --save-output "$CIB_file.next" >/dev/null || exit
 mv "$CIB_file.next" "$CIB_file" && ${CRM_MON}`);

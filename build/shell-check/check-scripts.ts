@@ -1,15 +1,14 @@
-/** Runs ShellCheck on the scripts of a project, and tells each finding at its place in the source. */
-import { execFile } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { availableParallelism, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { z } from 'zod';
-import type { Need } from '../fresh-machine.ts';
-import { allows, exceptionsIn, EXCLUDED, type Exception } from './exceptions.ts';
-import { scriptsIn, scriptsOfFile, type ScriptLocation, type Script } from './find-scripts.ts';
-import { parseSources } from './sources.ts';
-
-export const SHELLCHECK: Need = { command: 'shellcheck', debianPackage: 'shellcheck' };
+/** Runs all checks on the scripts of a project, and applies the exceptions to their findings. */
+import ts from 'typescript';
+import { Composition } from './composition.ts';
+import { allows, exceptionsIn, isSkipped, type Exception, type Finding } from './exceptions.ts';
+import { findScripts, type Found } from './find-scripts.ts';
+import { References } from './references.ts';
+import { runShellCheck } from './run-shellcheck.ts';
+import { formatPlace, placeOfNode, scriptsOfFile, type Script } from './script.ts';
+import { parseSources, type Sources } from './sources.ts';
+import { UndefinedNames } from './undefined-names.ts';
+import { UnquotedValues } from './unquoted-values.ts';
 
 export interface Checked {
   readonly scripts: readonly Script[];
@@ -17,92 +16,91 @@ export interface Checked {
   readonly findings: readonly string[];
 }
 
-const report = z.object({
-  comments: z.array(
-    z.object({
-      file: z.string(),
-      line: z.number(),
-      column: z.number(),
-      level: z.string(),
-      code: z.number(),
-      message: z.string(),
-    }),
-  ),
-});
-
-type Comment = z.infer<typeof report>['comments'][number];
-
-const at = ({ file, line }: Pick<ScriptLocation, 'file' | 'line'>): string => `${file}:${line}`;
-
-/** A node runs a script without a first line of its own with `sh`. */
-const headOf = ({ text }: Script): string => (/^#!|\n# shellcheck shell=/.test(text) ? '' : '#!/bin/sh\n');
-
 /** `files`: texts by their paths from the top of the project. */
 export async function checkScripts(files: ReadonlyMap<string, string>): Promise<Checked> {
   const sources = parseSources(new Map([...files].filter(([path]) => path.endsWith('.ts'))));
   const others = [...files].flatMap(([path, text]) => (sources.has(path) ? [] : scriptsOfFile(path, text)));
-  const scripts = [...scriptsIn(sources), ...others];
+  const found = findScripts(sources, files);
+  const scripts = [...found.scripts, ...others];
   const exceptions = exceptionsIn(sources);
+  const running = runShellCheck(scripts);
+  const own = checkNamesAndValues({ sources, files, found, others, exceptions });
+
   const used = new Set<Exception>();
   // Scripts share their parts, so the same finding comes many times.
   const findings = new Map<string, string>();
-  for (const { code: number, column, file, level, line, message } of await runShellCheck(scripts)) {
-    const script = scripts[Number(file)];
-    if (script === undefined) throw new Error(`ShellCheck names the unknown file ${file}.`);
-    const head = headOf(script);
-    const lines = `${head}${script.text}`.split('\n');
-    const offset = lines.slice(0, line - 1).reduce((sum, one) => sum + one.length + 1, column - 1 - head.length);
-    const place = script.placeOf(Math.max(0, offset));
-    // The stand-in is not what a node gets, and a quoted script is checked by itself. An error of the parser hides all else, so it counts.
-    const stopsParser = level === 'error' && number < 2000;
-    if ((place.kind === 'stand-in' || place.kind === 'quoted') && !stopsParser) continue;
-    const code = `SC${number}`;
+  for (const { built, code, line, message, names, place } of [...(await running), ...own]) {
+    if (place.node !== null && isSkipped(place.node)) continue;
     const allowing = exceptions.filter((exception) =>
-      [place.node, script.built.node].some((node) => node !== null && allows(exception, node, code, message)),
+      [place.node, built.node].some((node) => node !== null && allows(exception, node, code, names)),
     );
     for (const exception of allowing) used.add(exception);
     if (allowing.length > 0) continue;
-    const finding = `${at(place)}: ${code}: ${message}`;
-    const within = place.file === script.built.file ? '' : `\n    in the script of ${at(script.built)}`;
-    findings.set(finding, `${finding}\n    ${lines[line - 1]?.trim().slice(0, 200) ?? ''}${within}`);
+    const finding = `${formatPlace(place)}: ${code}: ${message}`;
+    const within = place.file === built.file ? '' : `\n    in the script of ${formatPlace(built)}`;
+    findings.set(finding, `${finding}\n    ${line.trim().slice(0, 200)}${within}`);
   }
-  const wrong = exceptions.flatMap((one) => {
-    if (one.code === null) return `${at(one)}: Write "shellcheck allow SC0000: reason" or "shellcheck skip: reason".`;
-    return used.has(one) ? [] : `${at(one)}: ShellCheck finds no ${one.code} here. Remove the exception.`;
+  const wrong = exceptions.flatMap((exception) => {
+    const at = formatPlace(exception);
+    if (exception.code === null)
+      return `${at}: Write "shellcheck allow CODE NAMES: reason" or "shellcheck skip: reason".`;
+    return used.has(exception) ? [] : `${at}: The check finds no ${exception.code} here. Remove the exception.`;
   });
-  const unexplained = scripts.flatMap((script) =>
-    [...script.text.matchAll(/# *shellcheck disable=\S+$/gm)].map(
-      ({ index }) => `${at(script.placeOf(index))}: Add the reason to this line, after a second #.`,
-    ),
-  );
-  return { scripts, findings: [...new Set([...findings.values(), ...wrong, ...unexplained])].sort() };
+  return {
+    scripts,
+    findings: [...new Set([...findings.values(), ...wrong, ...scripts.flatMap(checkDirectives)])].sort(),
+  };
 }
 
-/** The `file` of a comment is the index of its script. */
-async function runShellCheck(scripts: readonly Script[]): Promise<Comment[]> {
-  const folder = await mkdtemp(join(tmpdir(), 'ringmaster-shellcheck-'));
-  try {
-    await Promise.all(scripts.map((one, index) => writeFile(join(folder, `${index}`), `${headOf(one)}${one.text}`)));
-    const count = Math.min(availableParallelism(), scripts.length);
-    const shares = Array.from({ length: count }, (_, share) =>
-      scripts.flatMap((_one, index) => (index % count === share ? `${index}` : [])),
-    );
-    return (await Promise.all(shares.map((names) => commentsOn(folder, names)))).flat();
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+const QUOTING = /\b(?:SC20(?:46|68|86)|all)\b/;
+
+function checkDirectives(script: Script): string[] {
+  return [...script.text.matchAll(/# *shellcheck disable=(\S+)(.*)\n?(.*)/g)].flatMap((match) => {
+    const [, codes = '', reason, next = ''] = match;
+    const at = formatPlace(script.placeOf(match.index));
+    const isForFile = /^(?:#.*\n|\n)*$/.test(script.text.slice(0, match.index));
+    if (reason === '') return `${at}: Add the reason to this line, after a second #.`;
+    if (codes.includes('SC2154'))
+      return `${at}: Remove SC2154. The check knows the variables of settings and libraries.`;
+    const isWide = isForFile || /^\w+\(\) [{(]$/.test(next);
+    return QUOTING.test(codes) && isWide ? `${at}: Move this line to the one command that needs it.` : [];
+  });
 }
 
-async function commentsOn(folder: string, names: readonly string[]): Promise<Comment[]> {
-  const args = ['--norc', '--format=json1', `--exclude=${Object.keys(EXCLUDED).join(',')}`, ...names];
-  const env = { ...process.env, SHELLCHECK_OPTS: '', LC_ALL: 'C.UTF-8' };
-  const printed = await new Promise<string>((resolve, reject) =>
-    // It exits with 1 when it has findings.
-    execFile('shellcheck', args, { cwd: folder, env, maxBuffer: 2 ** 26 }, (error, stdout, stderr) =>
-      error === null || error.code === 1
-        ? resolve(stdout)
-        : reject(new Error(`ShellCheck failed: ${stderr.trim() || error.code}`)),
-    ),
-  );
-  return report.parse(JSON.parse(printed)).comments;
+interface Project {
+  readonly sources: Sources;
+  readonly files: ReadonlyMap<string, string>;
+  readonly found: Found;
+  readonly others: readonly Script[];
+  readonly exceptions: readonly Exception[];
+}
+
+const namesIn = (value: ts.Node): string[] => value.getText().match(/\w+/g) ?? [];
+
+function checkNamesAndValues({ exceptions, files, found, others, sources }: Project): Finding[] {
+  const references = new References(sources);
+  const isAllowed = (value: ts.Node): boolean =>
+    isSkipped(value) || exceptions.some((exception) => allows(exception, value, 'unquoted', namesIn(value)));
+  // RegExp has a method exec too.
+  const isOurs = ({ parent }: ts.Node): boolean =>
+    ts.isCallExpression(parent) &&
+    (!parent.expression.getText().endsWith('.exec') ||
+      references.declarationsOf(parent.expression).some((declared) => sources.has(declared.getSourceFile().fileName)));
+  const sent = found.sent.filter(isOurs);
+  const values = new UnquotedValues(references, isAllowed);
+  for (const script of [...found.builders, ...sent]) values.check(script);
+
+  const composition = new Composition(references, files, values.parameters);
+  const names = new UndefinedNames((path, reader) => composition.read(path, reader));
+  composition.forEachWhole({ ...found, sent }, others, (script, prelude) => names.check(script, prelude));
+  for (const writer of composition.writers) values.check(writer);
+
+  const unquoted = [...values.found].map(([value, origin]): Finding => {
+    const place = placeOfNode(value);
+    const text = value.getText().replace(/\s+/g, ' ').slice(0, 60);
+    const message = `${text} needs quote() or quoteAll(). It may be any text: see ${formatPlace(placeOfNode(origin))}.`;
+    const line = value.getSourceFile().text.split('\n')[place.line - 1] ?? '';
+    return { place, built: place, code: 'unquoted', names: namesIn(value), message, line };
+  });
+  return [...names.findings, ...unquoted];
 }

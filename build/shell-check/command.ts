@@ -1,8 +1,9 @@
-/** `npm run check:shell`: every script of the product passes ShellCheck. `--print FILE` shows the scripts that a file builds. */
+/** `npm run check:shell`: every script of the product passes ShellCheck and our own checks. `--print FILE` shows the scripts that a file builds. */
 import { parseArgs } from 'node:util';
 import { counted } from '../../agent/core/counted.ts';
 import { ensurePackages } from '../fresh-machine.ts';
-import { checkScripts, SHELLCHECK } from './check-scripts.ts';
+import { checkScripts } from './check-scripts.ts';
+import { SHELLCHECK } from './run-shellcheck.ts';
 import { productFiles } from './sources.ts';
 
 const { values } = parseArgs({ options: { print: { type: 'string' } } });
@@ -19,5 +20,5 @@ for (const { built, text } of scripts.filter((one) => one.built.file === values.
   console.log(`# ${built.file}:${built.line}\n${text}\n`);
 for (const finding of findings) console.log(finding);
 const lines = scripts.reduce((sum, { text }) => sum + text.split('\n').length, 0);
-console.log(`ShellCheck: ${counted(findings.length, 'finding')} in ${scripts.length} scripts of ${lines} lines.`);
+console.log(`Shell scripts: ${counted(findings.length, 'finding')} in ${scripts.length} scripts of ${lines} lines.`);
 process.exitCode = findings.length === 0 ? 0 : 1;

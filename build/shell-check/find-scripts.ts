@@ -4,23 +4,11 @@
  */
 import ts from 'typescript';
 import { isSkipped } from './exceptions.ts';
-import { isFollowed, renderings, STAND_IN, textOf, type Piece } from './render.ts';
-import { declarationOf, lineOf, type Sources } from './sources.ts';
-
-export interface ScriptLocation {
-  readonly file: string;
-  readonly line: number;
-  /** Null in a file that is not TypeScript. */
-  readonly node: ts.Node | null;
-}
-
-export interface Script {
-  readonly text: string;
-  /** The expression that builds it. */
-  readonly built: ScriptLocation;
-  /** The place in the source of the character at this offset, and how the text there was made. */
-  placeOf(offset: number): ScriptLocation & Pick<Piece, 'kind'>;
-}
+import { PROGRAMS } from './node-programs.ts';
+import { isRegularExpression } from './references.ts';
+import { isFollowed, renderings, STAND_IN, type Piece } from './render.ts';
+import { LEFT_OUT, scriptOf, withNewParts, type Part, type Script } from './script.ts';
+import { declarationOf, type Sources } from './sources.ts';
 
 const anyOf = (...patterns: RegExp[]): RegExp => new RegExp(patterns.map(({ source }) => source).join('|'));
 
@@ -34,13 +22,17 @@ const SYNTAX = anyOf(
 /** A single command. Messages quote such commands, so a text that includes one is not shell for that reason. */
 const COMMAND = anyOf(
   /^(?!for |with |as )(?:[A-Z_]+=\S* )*[a-z][\w.-]* (?:--?[a-zA-Z]|\/[a-z])/,
+  /^\/[\w./-]+ --?[a-zA-Z]/,
   /^(?:echo|printf|exec|cd) /,
 );
 /** SQL, the rules of the firewall and the templates of Prometheus begin as a sentence does. */
-const SENTENCE = anyOf(/^(?:[A-Z][A-Za-z]*[,:]?|the) |\{\{ /, new RegExp(`^${STAND_IN}(?::| is| has) `));
+export const SENTENCE = anyOf(
+  /^(?:(?:\. )?[A-Z][A-Za-z]*[,:]?|the|its) |\{\{ /,
+  new RegExp(`^${STAND_IN}(?::| is| has) `),
+);
 
 /** The names of constants, functions and fields that hold shell, and of the functions that send it. */
-const HOLDS_SHELL = /^(?:script|shell|command)$|[a-z](?:Script|Shell)$|(?:^|_)(?:SCRIPT|SHELL)$/;
+export const HOLDS_SHELL = /^(?:script|shell|command)$|[a-z](?:Script|Shell)$|(?:^|_)(?:SCRIPT|SHELL)$/;
 const SENDS_SHELL = /^#?(?:exec|sh|shell|asRoot)$/;
 
 type Literal = ts.StringLiteralLike | ts.TemplateExpression;
@@ -52,9 +44,14 @@ const wordsOf = (literal: Literal): string =>
     ? [literal.head.text, ...literal.templateSpans.map((span) => span.literal.text)].join('…')
     : literal.text;
 
-function literalOf(part: ts.Node): ts.Node {
-  if (ts.isTemplateHead(part)) return part.parent;
-  return ts.isTemplateMiddleOrTemplateTail(part) ? part.parent.parent : part;
+/** A message may begin with a program too, or cite a command. */
+const MESSAGE = /"|[.:,](?: |$)|\s(?:is|are|was|has|had|does|did|cannot|could|failed|the|its|of|for|on|and|with)\s/;
+
+/** It begins with a program, or has quote(). */
+function isCommandWithValues(node: ts.Node): boolean {
+  if (!ts.isTemplateExpression(node) || MESSAGE.test(wordsOf(node))) return false;
+  const hasQuote = node.templateSpans.some(({ expression }) => /^quote(?:All)?\(/.test(expression.getText()));
+  return hasQuote || PROGRAMS.has(node.head.text.split(' ', 1)[0] ?? '');
 }
 
 /** String.replace() has $1 too. */
@@ -63,6 +60,15 @@ const isReplacement = ({ parent }: ts.Node): boolean =>
   ts.isPropertyAccessExpression(parent.expression) &&
   /^replace(?:All)?$/.test(parent.expression.name.text);
 
+const readsScriptFile = ({ arguments: [name], expression }: ts.CallExpression): boolean =>
+  ts.isIdentifier(expression) && expression.text === 'readScript' && /\.sh'$/.test(name?.getText() ?? '');
+
+function sendsShell({ expression: callee }: ts.CallExpression): boolean {
+  if (!ts.isPropertyAccessExpression(callee)) return SENDS_SHELL.test(callee.getText());
+  if (/shell\.stdin\.write$/.test(callee.getText())) return true;
+  return SENDS_SHELL.test(callee.name.text) && !isRegularExpression(callee.expression);
+}
+
 function standsAsShell(node: ts.Node): boolean {
   const { parent } = node;
   if (ts.isArrayLiteralExpression(parent)) {
@@ -70,8 +76,8 @@ function standsAsShell(node: ts.Node): boolean {
     return before?.getText() === "'-c'" && /'(?:\/bin\/)?(?:ba)?sh'/.test(parent.parent.getText());
   }
   if (ts.isCallExpression(parent)) {
-    const called = ts.isPropertyAccessExpression(parent.expression) ? parent.expression.name : parent.expression;
-    return SENDS_SHELL.test(called.getText());
+    // The third argument is the standard input.
+    return sendsShell(parent) && parent.arguments.slice(0, 2).some((argument) => argument === node);
   }
   if (ts.isReturnStatement(parent)) {
     const owner = ts.findAncestor(parent, ts.isFunctionLike);
@@ -87,6 +93,9 @@ function standsAsShell(node: ts.Node): boolean {
   ];
   return passesOn.some((is) => is(parent)) && standsAsShell(parent);
 }
+
+const isJoined = (node: ts.Node): boolean =>
+  ts.isBinaryExpression(node) || (ts.isCallExpression(node) && node.expression.getText().endsWith('.join'));
 
 function buildsText(node: ts.Node): node is ts.Expression {
   if (isLiteral(node)) return !ts.isTaggedTemplateExpression(node.parent);
@@ -113,17 +122,49 @@ function reaching(sources: Sources, literals: ReadonlySet<ts.Node>): (node: ts.N
   return reaches;
 }
 
-export function scriptsIn(sources: Sources): Script[] {
+/** A script may embed a program of another language, but one that begins with it is in that language. */
+const beginsSkipped = ({ parts: [first] }: Script): boolean => typeof first === 'object' && isSkipped(first);
+
+/** ShellCheck reads each file once, by itself: in every script that includes it, that would take minutes. */
+const withoutFiles = (builder: ts.Node, pieces: readonly Piece[]): Script =>
+  scriptOf(
+    builder,
+    pieces.map((piece) => (piece.file === undefined ? piece : { text: LEFT_OUT, node: piece.node, kind: 'stand-in' })),
+  );
+
+export interface Found {
+  /** For ShellCheck. Each literal is in at least one of them. */
+  readonly scripts: readonly Script[];
+  /** All expressions that build a script or a part of one. */
+  readonly builders: readonly ts.Expression[];
+  /** The literals that only look like a command, and may be a part of one or a message. */
+  readonly guessed: ReadonlySet<Part>;
+  /** The arguments of the calls that send a script. */
+  readonly sent: readonly ts.Expression[];
+}
+
+export function findScripts(sources: Sources, files: ReadonlyMap<string, string>): Found {
   const shell = new Set<ts.Node>();
   const commands = new Set<ts.Node>();
+  const quoting = new Set<ts.Node>();
   const builders: ts.Expression[] = [];
+  const sent: ts.Expression[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isTypeNode(node) || ts.isImportDeclaration(node)) return;
     const words = isLiteral(node) && !isReplacement(node) ? wordsOf(node) : '';
     if (/\s/.test(words) && !SENTENCE.test(words)) {
-      if (SYNTAX.test(words) || standsAsShell(node)) shell.add(node);
-      else if (COMMAND.test(words)) commands.add(node);
+      const kind =
+        SYNTAX.test(words) || standsAsShell(node)
+          ? shell
+          : COMMAND.test(words)
+            ? commands
+            : isCommandWithValues(node)
+              ? quoting
+              : null;
+      if (kind !== null && !isSkipped(node)) kind.add(node);
     }
+    if (ts.isCallExpression(node) && readsScriptFile(node)) shell.add(node);
+    if (ts.isCallExpression(node) && sendsShell(node)) sent.push(...node.arguments.slice(0, 1));
     if (buildsText(node)) builders.push(node);
     ts.forEachChild(node, visit);
   };
@@ -133,62 +174,36 @@ export function scriptsIn(sources: Sources): Script[] {
   const candidates = builders
     .filter((builder) => commands.has(builder) || reachesShell(builder))
     .flatMap((builder) =>
-      renderings(sources, builder).flatMap((pieces) => {
-        const literals = [...new Set(pieces.flatMap(({ kind, node }) => (kind === 'written' ? literalOf(node) : [])))];
-        const text = textOf(pieces);
+      renderings(sources, builder, { files, usesFor: () => [] }).flatMap((pieces) => {
+        const script = scriptOf(builder, pieces);
         const isShell =
           shell.has(builder) ||
           commands.has(builder) ||
-          (literals.some((one) => shell.has(one)) && !SENTENCE.test(text));
-        return isShell && !literals.some(isSkipped) ? [{ builder, literals, pieces, text }] : [];
+          (script.parts.some((part) => typeof part === 'string' || shell.has(part)) && !SENTENCE.test(script.text));
+        return isShell && !isSkipped(builder) && !beginsSkipped(script)
+          ? [{ builder, script: withoutFiles(builder, pieces) }]
+          : [];
       }),
     );
-  const checked = new Set<ts.Node>();
-  return candidates
-    .sort((a, b) => b.text.length - a.text.length)
-    .flatMap(({ builder, literals, pieces, text }): Script[] => {
-      if (literals.every((one) => checked.has(one))) return [];
-      for (const one of literals) checked.add(one);
-      return [{ text, built: placeOfNode(builder), placeOf: (offset) => placeIn(pieces, offset, builder) }];
-    });
-}
-
-const placeOfNode = (node: ts.Node): ScriptLocation => ({
-  file: node.getSourceFile().fileName,
-  line: lineOf(node),
-  node,
-});
-
-function placeIn(pieces: readonly Piece[], offset: number, builder: ts.Node): ReturnType<Script['placeOf']> {
-  let start = 0;
-  for (const { kind, node, text } of pieces) {
-    if (offset >= start + text.length) {
-      start += text.length;
-      continue;
-    }
-    const place = { ...placeOfNode(node), kind };
-    if (kind !== 'written') return place;
-    // A line of the script ends with a line of the source, or with the escape \n.
-    const isRaw = ts.isTaggedTemplateExpression(literalOf(node).parent);
-    const ends = node.getText().match(isRaw ? /\n/g : /\n|\\[\\n]/g) ?? [];
-    const passed = ends.filter((end) => end !== '\\\\').slice(0, text.slice(0, offset - start).split('\n').length - 1);
-    return { ...place, line: place.line + passed.filter((end) => end === '\n').length };
-  }
-  return { ...placeOfNode(builder), kind: 'written' };
-}
-
-/** A file of shell is one script. A unit of systemd has one in each line that calls `sh -c`. */
-export function scriptsOfFile(file: string, whole: string): Script[] {
-  const scriptAt = (start: number, text: string): Script => {
-    const at = (offset: number): ScriptLocation => ({
-      file,
-      line: whole.slice(0, start + offset).split('\n').length,
-      node: null,
-    });
-    return { text, built: at(0), placeOf: (offset) => ({ ...at(offset), kind: 'written' }) };
-  };
-  const inUnits = [...whole.matchAll(/^Exec\w+=\S*sh -c '(.*)'$/gm)].map(({ 1: text = '', index }) =>
-    scriptAt(index, text),
+  const scripts = withNewParts(
+    candidates.map(({ script }) => script),
+    new Set(),
   );
-  return /^#!.*sh\b/.test(whole) ? [scriptAt(0, whole), ...inUnits] : inUnits;
+  const continuesCommand = (node: ts.Node): boolean =>
+    ts.isBinaryExpression(node) && (commands.has(node.left) || quoting.has(node.left) || continuesCommand(node.left));
+  const joined = builders.filter(
+    (builder) => isJoined(builder) && (standsAsShell(builder) || continuesCommand(builder)) && !isSkipped(builder),
+  );
+  return {
+    scripts,
+    builders: [
+      ...new Set([
+        ...candidates.map(({ builder }) => builder),
+        ...joined,
+        ...builders.filter((builder) => quoting.has(builder)),
+      ]),
+    ],
+    guessed: new Set([...commands, ...quoting]),
+    sent,
+  };
 }

@@ -5,9 +5,12 @@
  */
 import ts from 'typescript';
 import { quote } from '../../agent/core/shell-word.ts';
+import { Choices } from './choices.ts';
+import { callOf, listOf, type Call } from './references.ts';
 import { declarationOf, type Declaration, type Sources } from './sources.ts';
 
 export const STAND_IN = 'value';
+export const NODE_SCRIPTS = 'electron/host/node-scripts';
 
 export interface Piece {
   readonly text: string;
@@ -15,6 +18,15 @@ export interface Piece {
   readonly node: ts.Node;
   /** `quoted` text is one word here, so it is not checked as a part of this script. */
   readonly kind: 'written' | 'quoted' | 'computed' | 'stand-in';
+  /** The path of the node script whose whole text this is. */
+  readonly file?: string;
+}
+
+/** With it a script is rendered as it is sent: with the node scripts that it includes, and with the parts that callers pass. */
+export interface Surroundings {
+  readonly files: ReadonlyMap<string, string>;
+  /** The expressions by which its function is called. Empty for a parameter that is to stay unknown. */
+  usesFor(parameter: ts.ParameterDeclaration): readonly ts.Node[];
 }
 
 type Lazy = () => Value;
@@ -66,9 +78,25 @@ function entriesOf(value: Value, node: ts.Node): Value {
   );
 }
 
+function recordOf(entries: Value): Value {
+  if (entries.is !== 'list') return UNKNOWN;
+  const fields = entries.items.map(
+    (entry) => [exactly(fieldOf(entry, '0'))?.value, () => fieldOf(entry, '1')] as const,
+  );
+  if (fields.some(([name]) => name === undefined)) return UNKNOWN;
+  return { is: 'record', fields: new Map(fields.map(([name, field]) => [String(name), field])) };
+}
+
 function once(compute: Lazy): Lazy {
   let value: Value | undefined;
   return () => (value ??= compute());
+}
+
+function argumentFor(parameter: ts.ParameterDeclaration, args: readonly Lazy[]): Lazy {
+  const at = parameter.parent.parameters.indexOf(parameter);
+  return parameter.dotDotDotToken
+    ? () => list(args.slice(at).map((one) => one()))
+    : (args[at] ?? (() => plain(undefined)));
 }
 
 const ARITHMETIC: Readonly<Record<string, (a: number, b: number) => number>> = {
@@ -79,32 +107,24 @@ const ARITHMETIC: Readonly<Record<string, (a: number, b: number) => number>> = {
 };
 
 /** All texts that the expression can build, until each branch has been taken. */
-export function renderings(sources: Sources, expression: ts.Expression): (readonly Piece[])[] {
-  const taken = new Map<string, number[]>();
-  const found: (readonly Piece[])[] = [];
-  // A branch inside a branch comes up only in some rounds, so one round without news does not end the search.
-  for (let idle = 0; idle < 4;) {
-    const rendering = new Rendering(sources, taken);
-    const value = rendering.evaluate(expression, new Map());
-    if (value.is === 'text') found.push(value.pieces);
-    if (taken.size === 0) break;
-    idle = rendering.tookNewBranch ? 0 : idle + 1;
-  }
-  return found;
+export function renderings(sources: Sources, expression: ts.Expression, around?: Surroundings): (readonly Piece[])[] {
+  return Choices.explore((choices) => {
+    const value = new Rendering(sources, choices, around).evaluate(expression, new Map());
+    return value.is === 'text' ? [value.pieces] : [];
+  }).flat();
 }
 
 class Rendering {
-  tookNewBranch = false;
   readonly #sources: Sources;
-  /** How often earlier renderings took each branch of each choice. */
-  readonly #taken: Map<string, number[]>;
-  readonly #chosen = new Map<string, number>();
+  readonly #choices: Choices;
+  readonly #around: Surroundings | undefined;
   /** The functions and constants that are being evaluated. A recursion gives an unknown value. */
   readonly #open = new Set<ts.Node>();
 
-  constructor(sources: Sources, taken: Map<string, number[]>) {
+  constructor(sources: Sources, choices: Choices, around: Surroundings | undefined) {
     this.#sources = sources;
-    this.#taken = taken;
+    this.#choices = choices;
+    this.#around = around;
   }
 
   evaluate(node: ts.Expression, bindings: Bindings): Value {
@@ -174,14 +194,16 @@ class Rendering {
     if (ts.isFunctionDeclaration(declaration)) return { is: 'function', node: declaration, bindings };
     const { initializer } = declaration;
     if (ts.isVariableDeclaration(declaration)) {
+      const loop = declaration.parent.parent;
+      if (ts.isForOfStatement(loop)) return this.#within(loop, () => this.#anyItem(loop.expression, bindings));
       const isConstant = (declaration.parent.flags & ts.NodeFlags.Const) !== 0;
       if (!isConstant || initializer === undefined) return UNKNOWN;
       const value = this.#within(declaration, () => this.evaluate(initializer, bindings));
       // An empty list is filled later, by push().
-      return value.is === 'list' && value.items.length === 0 ? UNKNOWN : value;
+      return ts.isArrayLiteralExpression(initializer) && initializer.elements.length === 0 ? UNKNOWN : value;
     }
     const given = ts.isParameter(declaration)
-      ? (bindings.get(declaration)?.() ?? UNKNOWN)
+      ? (bindings.get(declaration)?.() ?? this.#passed(declaration))
       : fieldOf(
           this.#declared(declaration.parent.parent, bindings),
           ts.isArrayBindingPattern(declaration.parent)
@@ -200,18 +222,37 @@ class Rendering {
     return value;
   }
 
-  /** Takes the branch that was taken least. Choices with the same text go the same way, so that an `if` keeps its `fi`. */
+  /** Choices with the same text go the same way, so that an `if` keeps its `fi`. */
   #choose(question: ts.Node, branches: number): number {
-    const key = `${question.getSourceFile().fileName} ${branches} ${question.getText()}`;
-    const former = this.#chosen.get(key);
-    if (former !== undefined) return former;
-    const counts = this.#taken.get(key) ?? Array.from({ length: branches }, () => 0);
-    const branch = counts.indexOf(Math.min(...counts));
-    this.tookNewBranch ||= counts[branch] === 0;
-    counts[branch] = (counts[branch] ?? 0) + 1;
-    this.#taken.set(key, counts);
-    this.#chosen.set(key, branch);
-    return branch;
+    return this.#choices.choose(`${question.getSourceFile().fileName} ${branches} ${question.getText()}`, branches);
+  }
+
+  /** What one of the callers passes. All parameters of a function take the same caller. */
+  #passed(parameter: ts.ParameterDeclaration): Value {
+    const uses = this.#around?.usesFor(parameter) ?? [];
+    const use = uses.length === 0 ? undefined : uses[this.#pick(parameter.parent, uses.length)];
+    if (use === undefined) return UNKNOWN;
+    const call = callOf(use);
+    const item = (): Value => this.#anyItem(listOf(use), new Map());
+    return this.#within(parameter, argumentFor(parameter, call === null ? [item] : this.#arguments(call, new Map())));
+  }
+
+  #pick(place: ts.Node, branches: number): number {
+    return this.#choices.choose(`${place.getSourceFile().fileName} ${place.pos} ${place.end} ${branches}`, branches);
+  }
+
+  #anyItem(whole: ts.Expression | null, bindings: Bindings): Value {
+    const value = whole === null ? UNKNOWN : this.evaluate(whole, bindings);
+    if (whole === null || value.is !== 'list') return UNKNOWN;
+    return value.items[this.#pick(whole, value.items.length)] ?? UNKNOWN;
+  }
+
+  #arguments(call: Call, bindings: Bindings): Lazy[] {
+    return (call.arguments ?? []).flatMap((one): Lazy[] =>
+      ts.isSpreadElement(one)
+        ? itemsOf(this.evaluate(one.expression, bindings)).map((item) => () => item)
+        : [once(() => this.evaluate(one, bindings))],
+    );
   }
 
   #holds(condition: ts.Expression, bindings: Bindings, value = this.evaluate(condition, bindings)): boolean {
@@ -239,14 +280,11 @@ class Rendering {
   }
 
   #call(node: ts.CallExpression, bindings: Bindings): Value {
-    const args = node.arguments.flatMap((one): Lazy[] =>
-      ts.isSpreadElement(one)
-        ? itemsOf(this.evaluate(one.expression, bindings)).map((item) => () => item)
-        : [once(() => this.evaluate(one, bindings))],
-    );
+    const args = this.#arguments(node, bindings);
     const callee = node.expression;
     if (!ts.isPropertyAccessExpression(callee)) return this.#apply(this.evaluate(callee, bindings), args, node);
     if (callee.getText() === 'Object.entries') return entriesOf(args[0]?.() ?? UNKNOWN, node);
+    if (callee.getText() === 'Object.fromEntries') return recordOf(args[0]?.() ?? UNKNOWN);
     const owner = this.evaluate(callee.expression, bindings);
     if (owner.is === 'record') return this.#apply(fieldOf(owner, callee.name.text), args, node);
     const first = args[0] ?? (() => UNKNOWN);
@@ -259,6 +297,11 @@ class Rendering {
         return list(mapped().flatMap((item) => (item.is === 'list' ? item.items : [item])));
       case 'filter':
         return owner.is === 'list' ? list(owner.items.filter((item) => exactly(item)?.value !== '')) : UNKNOWN;
+      case 'concat':
+        return owner.is === 'text' ? text([...owner.pieces, ...piecesOf(first(), node)]) : UNKNOWN;
+      case 'replace':
+        // A node script with a filled-in place still has its functions.
+        return owner.is === 'text' && owner.pieces.some(({ file }) => file !== undefined) ? owner : UNKNOWN;
       case 'join': {
         const separator = piecesOf(first(), node);
         return text(itemsOf(owner).flatMap((item, at) => [...(at === 0 ? [] : separator), ...piecesOf(item, node)]));
@@ -274,15 +317,19 @@ class Rendering {
     if (isQuote(node)) {
       const pieces = piecesOf(args[0]?.() ?? UNKNOWN, call);
       const kind = pieces.some((piece) => piece.kind === 'stand-in') ? 'stand-in' : 'quoted';
-      return text([{ text: quote(textOf(pieces)), node: call, kind }]);
+      // ShellCheck lets a variable go without quotes if it knows a value that needs none.
+      const word = pieces.map((piece) => (piece.kind === 'stand-in' ? `any ${STAND_IN}` : piece.text)).join('');
+      return text([{ text: quote(word), node: call, kind }]);
+    }
+    if (isScriptFile(node)) {
+      const file = `${NODE_SCRIPTS}/${exactly(args[0]?.() ?? UNKNOWN)?.value}`;
+      const whole = this.#around?.files.get(file);
+      return whole === undefined ? UNKNOWN : text([{ text: whole, node: call, kind: 'written', file }]);
     }
     const { body } = node;
     if (body === undefined || !isFollowed(node)) return UNKNOWN;
     const bindings = new Map(called.bindings);
-    for (const [at, parameter] of node.parameters.entries()) {
-      const rest = (): Value => list(args.slice(at).map((one) => one()));
-      bindings.set(parameter, parameter.dotDotDotToken ? rest : (args[at] ?? (() => plain(undefined))));
-    }
+    for (const parameter of node.parameters) bindings.set(parameter, argumentFor(parameter, args));
     return this.#within(call, () =>
       ts.isBlock(body) ? (this.#returned(body, bindings) ?? UNKNOWN) : this.evaluate(body, bindings),
     );
@@ -312,8 +359,12 @@ export const isFollowed = (node: ts.SignatureDeclaration): boolean =>
     ? (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Async) === 0
     : /^(?:readonly )?(?:string\b|Question\b|\{)/.test(node.type.getText());
 
-/** quote() needs a regular expression, so the real one is called. */
-const isQuote = (node: Callable): boolean =>
-  node.getSourceFile().fileName === 'agent/core/shell-word.ts' &&
+const isNamed = (node: ts.Node, file: string, name: string): boolean =>
+  node.getSourceFile().fileName === file &&
   ts.isVariableDeclaration(node.parent) &&
-  node.parent.name.getText() === 'quote';
+  node.parent.name.getText() === name;
+
+/** quote() needs a regular expression, so the real one is called. */
+export const isQuote = (node: ts.Node): boolean => isNamed(node, 'agent/core/shell-word.ts', 'quote');
+
+export const isScriptFile = (node: ts.Node): boolean => isNamed(node, `${NODE_SCRIPTS}/scripts.ts`, 'readScript');

@@ -114,6 +114,7 @@ function parseLine(args: readonly string[]): Line {
 }
 
 function checkNames(command: CommandName, names: readonly string[], rest: readonly string[] | null): void {
+  // shellcheck skip: These are messages.
   if (command === 'exec') {
     if (names.length !== 1) throw new UsageError('exec takes one node: exec NODE -- COMMAND');
     if (rest === null || rest.length === 0)

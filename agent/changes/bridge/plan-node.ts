@@ -116,6 +116,7 @@ async function byProgram(card: Card, bridge: string): Promise<CardPlan> {
   const hasNetworkd = await succeeds('systemctl', 'is-active', '--quiet', 'systemd-networkd.service');
   const state = hasNetworkd ? read(`/run/systemd/netif/links/${index}`) : '';
   const networkFile = /^NETWORK_FILE=(.+)$/m.exec(state)?.[1];
+  // shellcheck skip: This is a message.
   if (networkFile?.includes('/10-netplan-') === true) return no('netplan', `netplan configures ${name}`);
   if (/^managed=true$/m.test(read(`/run/NetworkManager/devices/${index}`)))
     return no('NetworkManager', `NetworkManager configures ${name}`);

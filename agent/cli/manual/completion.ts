@@ -18,6 +18,8 @@ const GUEST_FOLDERS: Readonly<Record<string, string>> = { qm: 'qemu-server', qmr
 // shellcheck allow SC2221: The same reason.
 // shellcheck allow SC2222: The same reason.
 // shellcheck allow SC2207: The bash of macOS has no mapfile.
+// shellcheck allow unquoted name place places option options: They are the names of our own commands and options.
+// shellcheck allow undefined COMP_WORDS: bash sets it.
 export function completionScript(program: Command, shell: Shell): string {
   const name = program.name();
   const commands = commandsOf(program, name);
@@ -111,13 +113,14 @@ function commandsOf(command: Command, place: string): PlacedCommand[] {
   return [{ command, place }, ...command.commands.flatMap((below) => commandsOf(below, `${place} ${below.name()}`))];
 }
 
+// shellcheck allow unquoted values: They are the names of our own commands and options.
 function argumentsOf(program: string, command: Command): string {
   const below = new Help().visibleCommands(command).map((one) => one.name());
   const values = command.registeredArguments.map((one) => valuesOf(program, one.name(), one.argChoices));
   return [...below, ...values].filter((word) => word !== '').join(' ');
 }
 
-// shellcheck allow SC2091: Each stands between double quotes in the script.
+// shellcheck allow unquoted program choices: They are the names of our own commands and options.
 function valuesOf(program: string, name: string, choices: readonly string[] | undefined): string {
   if (choices !== undefined) return choices.join(' ');
   if (name === 'file') return FILES;

@@ -108,8 +108,8 @@ async function ticketFor(
   if (engine === null && (await ports.packages.installedCorosync()) === null) {
     const output = await onMember(
       words,
-      (add) =>
-        `case $(pvecm status --json 2>/dev/null) in *'"engine":"corosync"'*) echo ${NEEDS_COROSYNC} ;; *) ${add} ;; esac`,
+      (addCommand) =>
+        `case $(pvecm status --json 2>/dev/null) in *'"engine":"corosync"'*) echo ${NEEDS_COROSYNC} ;; *) ${addCommand} ;; esac`,
     );
     if (output.trim() !== NEEDS_COROSYNC) return parseTicket(output);
     await installProcedure(ports, watcher);

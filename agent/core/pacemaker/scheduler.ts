@@ -65,7 +65,6 @@ const FAILED_PROBES = String.raw`function get(name) {
 const BUSY_NODES = String.raw`/ id_as_resource=/d; / online="true"/s/.*<node name="\([^"]*\)".* resources_running="[1-9][0-9]*".* type="\([a-z]*\)".*/\2 \1/p`;
 
 /** --node-fail has no effect on a remote node, so its connection fails instead. */
-// shellcheck allow SC2154 CIB_file: withCibCopy sets it.
 export const ASK_SCHEDULER = `{ command -v crm_simulate && pidof pacemakerd; } >/dev/null || exit ${NO_FILE}
 ${withCibCopy(`end=$(($(date +%s) + ${BUDGET_S}))
 simulate() {

@@ -16,7 +16,6 @@ import {
   type Workload,
 } from '../health/pacemaker/workloads.ts';
 
-// shellcheck allow SC2154 CIB_file: withCibCopy sets it.
 export function failureScript({ isQuorate, isShutdown, lost }: NodeLoss): string {
   const ids = lost.map(({ nodeId }) => nodeId).join('|') || '0';
   return simulationScript([

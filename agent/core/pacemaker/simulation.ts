@@ -9,7 +9,6 @@ import { readPacemakerStatus } from './status.ts';
  * for the nodes than corosync.conf, so the other functions take their ids.
  * The attribute set of `standby` has the highest score, so it overrules the others. Deleting it leaves an administrator's standby.
  */
-// shellcheck allow SC2154 CIB_file: withCibCopy sets it.
 const STEPS = String.raw`simulate() { timeout -k 1 30 crm_simulate --xml-file "$CIB_file" "$@"; }
 report() { status=$(${CRM_MON}) && printf '%s\n\f' "$status"; }
 advance() { simulate --simulate --save-output "$CIB_file.next" && mv "$CIB_file.next" "$CIB_file" && printf '\f'; }

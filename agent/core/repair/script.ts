@@ -23,7 +23,7 @@ function formatStep(step: RepairStep, index: number): string {
 }
 
 /** The parentheses keep a failure from closing the terminal that the script was pasted into. */
-// shellcheck skip: Its case items exist only at run time. repair-plan.test.ts runs the script.
+// shellcheck allow SC2034 quoted: Only a script without any login does not read it.
 export function formatScript(
   clusterName: string,
   { confirmations, notes, steps, warnings }: Pick<RepairPlan, 'confirmations' | 'notes' | 'steps' | 'warnings'>,

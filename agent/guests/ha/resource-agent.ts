@@ -9,7 +9,7 @@ import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 
 const FILE = '/usr/lib/ocf/resource.d/ringmaster/guest';
 
-// shellcheck allow SC2154 OCF_RESKEY_guest: Pacemaker sets it.
+// shellcheck allow undefined OCF_RESKEY_guest: Pacemaker sets it.
 const SCRIPT = `#!/bin/sh
 # Installed by Ringmaster. Pacemaker calls it to start, stop, watch and move a guest: OCF_RESKEY_guest is vm:100 or ct:101.
 OCF_SUCCESS=0 OCF_ERR_GENERIC=1 OCF_ERR_UNIMPLEMENTED=3 OCF_ERR_CONFIGURED=6 OCF_NOT_RUNNING=7

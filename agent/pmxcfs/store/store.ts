@@ -55,6 +55,7 @@ export const DATABASE_FORMAT = 1;
  */
 const LOG_BYTES = 1000 * (4096 + 24) + 32;
 
+// shellcheck skip: This is SQL.
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS entry (
     inode INTEGER PRIMARY KEY,

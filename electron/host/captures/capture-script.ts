@@ -101,7 +101,6 @@ const INTRODUCTION = `#!/bin/sh
 # It has no keys and no passwords: see hide_secrets. Do not edit it, because Ringmaster offers no repair for a changed capture.`;
 
 /** The order is that of the live app, where a question that hangs in /etc/pve must not disturb the observation. */
-// shellcheck skip: It is assembled from scripts that are checked on their own. capture-script.test.ts runs it.
 export function formatCaptureScript(): string {
   const machine = { name: 'facts', command: `${machineScript([NAME])}\n${STORAGE_SCRIPT}` };
   const again = [...CLOCK_QUESTIONS, ...pickQuestions('now', 'guests', 'monitor')];

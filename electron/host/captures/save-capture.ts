@@ -13,7 +13,7 @@ import { formatCaptureScript } from './capture-script.ts';
 /** On a node where everything hangs, each question takes its whole time limit. */
 const SCRIPT_MS = 300_000;
 
-async function runScript({ connection, entry, ssh }: RemoteHost): Promise<string> {
+async function runCapture({ connection, entry, ssh }: RemoteHost): Promise<string> {
   if (ssh === null) throw new Error('reason' in connection ? connection.reason : 'The app is not connected to it.');
   const running = ssh.exec('sh -s', Buffer.from(formatCaptureScript()));
   const { stderr, stdout } = await within(running, SCRIPT_MS, 'The capture script did not finish.');
@@ -47,7 +47,7 @@ export async function saveCapture(fleet: Fleet, clusterId: string): Promise<{ fi
   let failures = 0;
   const parts = await Promise.all(
     hosts.map((host) =>
-      runScript(host).catch((error: unknown) => {
+      runCapture(host).catch((error: unknown) => {
         failures += 1;
         return describeFailure(host, messageOf(error));
       }),

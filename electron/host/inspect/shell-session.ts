@@ -67,6 +67,7 @@ class Lane {
   }
 }
 
+// shellcheck allow undefined ask limit run_job follow_quorum: The session has begun with the preamble and session.sh.
 export class ShellSession {
   readonly #mark = `=${randomBytes(12).toString('hex')}=`;
   readonly #shell: OpenedCommand;
@@ -100,7 +101,6 @@ export class ShellSession {
     shell.stderr.setEncoding('utf8').on('data', (chunk: string) => this.#jobs.add(chunk));
     shell.stdin.on('error', () => this.close());
     void shell.closed.then(() => this.close());
-    // shellcheck allow SC2034 mark: The functions of session.sh read it.
     shell.stdin.write(`mark=${this.#mark}\n${askPreamble(this.#mark, QUESTION_S)}${SESSION_SHELL}`);
   }
 

@@ -1,7 +1,6 @@
 #!/bin/sh
 # Replaces address-links.sh on nodes with our agent. The agent moves the link itself, and the nodes agree through /etc/pve: the file
 # "open" is renamed to "confirmed" or to "reverted", and only one rename can succeed. Part of address-change.sh.
-# shellcheck disable=SC2154 # The settings of the change set the variables.
 
 ballot=/etc/pve/ringmaster-address-change.$id
 

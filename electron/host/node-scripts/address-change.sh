@@ -8,7 +8,7 @@
 #   obstacle, commands     why the change does not end, and the commands that save the address; the app's findings show both
 #   lost-nodes             the ids of the nodes that the administrator has given up
 #   NAME.new, NAME.old     a file that the change replaces, and what it was
-# shellcheck disable=SC2154,SC2034 # The settings and the included scripts share their variables with this one.
+# shellcheck disable=SC2034 # The included scripts read the variables of this one.
 for part in address-facts.sh address-network.sh address-links.sh address-agent.sh; do . "$dir/$part"; done
 
 # The app's steps and the timer's rounds exclude each other, so no step runs into a rollback.

@@ -10,7 +10,6 @@
 # Each file has its own config_version, which Corosync announces to the other nodes. That is how they agree without the app: a node
 # that has voted never rolls back on its own, a node that rolls back never votes, and a change is kept only when all have voted.
 # The administrator can give up a node that stays away. The others then roll back, unless one of them has already kept the change.
-# shellcheck disable=SC2154 # The settings of the change set the variables.
 
 position() { cat "$dir/position" 2>/dev/null || echo 0; }
 reload_corosync() { limited 10 corosync-cfgtool -R >/dev/null 2>&1; }

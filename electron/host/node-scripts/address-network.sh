@@ -2,7 +2,6 @@
 # A node's own part in a change of addresses: its interface, its default route, and the files that name an address.
 # The network configuration on disk stays untouched until the change is kept, so a reboot always brings the old address back.
 # Part of address-change.sh. Every function may run twice.
-# shellcheck disable=SC2154 # The settings of the change set the variables.
 
 known_hosts=/var/lib/pcsd/known-hosts
 

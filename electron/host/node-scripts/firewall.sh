@@ -4,7 +4,7 @@
 # Files in the trial's directory: "files" (a line for each: number, old SHA-256 or "none", new one, path), and by that number
 # before.N, undo.N (the script that restores it) and mtime.N (of the new file, as this node saw it). "peers" has the
 # addresses of the cluster's nodes.
-# shellcheck disable=SC2154,SC2034 # rollback-timer.sh sets dir and linger, and reads keep.
+# shellcheck disable=SC2034 # rollback-timer.sh reads keep.
 
 # Prints the SHA-256 of a file, or "none". Fails when /etc/pve does not answer.
 state_of() {

@@ -6,7 +6,6 @@
 #
 # The caller sets ha (proxmox, proxmox-services, pacemaker or nothing) and ha_before (the former maintenance-mode). A change also
 # sets its id and its dir. Without them the administrator has asked for it, and nothing arms HA automatically.
-# shellcheck disable=SC2154 # See above.
 
 # Prints what a Pacemaker tool answers, which is nothing for a value that is not set. Fails when it gives no answer: the tools
 # exit with 102 without a connection (crm_exit_t in include/crm/common/results.h), and timeout(1) with 124 or 137.

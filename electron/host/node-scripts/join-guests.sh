@@ -10,7 +10,6 @@
 #   reserve.sh, release.sh   run on the member
 #   saved/, database.tar.gz  the copies of these files, and the host's database with its guests
 #   attempted/               a file for each path that the import has begun to write
-# shellcheck disable=SC2154,SC2317 # The settings and job.sh set the variables. run and wait_until call the functions.
 begin_job
 . "$dir/settings"
 

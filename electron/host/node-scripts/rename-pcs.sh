@@ -8,7 +8,6 @@
 #   active                 the nodes that were not in standby
 #   edits.done, .undone    for apply_edits on this node, whose /etc/hosts has both names at the start
 #   agreeing, differing    the peers that have this node's corosync.conf, and those that have another one
-# shellcheck disable=SC2154,SC2317 # The settings and job.sh set the variables. run calls the functions.
 begin_job
 . "$dir/settings"
 conf=/etc/corosync/corosync.conf

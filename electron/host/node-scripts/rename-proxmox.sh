@@ -10,7 +10,6 @@
 #   shared-edits, own-edits  for apply_edits: in /etc/pve, and elsewhere on this node
 #   ran.UNIT                 the unit was running before the job reloaded it
 #   peers, peer-NAME.sh      the other nodes with their addresses, and the script for each
-# shellcheck disable=SC2154,SC2317 # The settings and job.sh set the variables. run and wait_until call the functions.
 begin_job
 . "$dir/settings"
 nodes=/etc/pve/nodes

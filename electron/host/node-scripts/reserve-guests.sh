@@ -5,7 +5,6 @@
 #   entry         its node ID and addresses, as arguments of has_node
 #   known_keys    its public SSH keys, and the host key that a former node of that name has left in /etc/pve
 #   placeholder   the text of a locked guest configuration
-# shellcheck disable=SC2154 # See above.
 
 is_placeholder() { [ "$(cat "$1" 2>/dev/null)" = "$placeholder" ]; }
 

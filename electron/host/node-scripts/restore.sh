@@ -2,7 +2,6 @@
 # The rollback of corosync.conf: restores the file, puts it into effect by the method of the apply, and starts the services
 # that ran before. The nodes cannot talk to each other here, so they coordinate by what Corosync reports of them.
 # Part of rollback-timer.sh.
-# shellcheck disable=SC2154 # rollback-timer.sh and the settings set the variables.
 
 # The timers of two nodes decide at most this many seconds apart.
 skew=3

@@ -24,7 +24,7 @@
 #   decided, why           "confirmed" or "reverted", and the reason
 #   outcome, incomplete    the report on the rollback; what is left to do by hand
 #   read                   an app has read the report
-# shellcheck disable=SC2154,SC2034 # The settings and the included scripts share their variables with this one.
+# shellcheck disable=SC2034 # The included scripts read the variables of this one.
 dir=$1
 for part in node.sh stack.sh health.sh ha.sh timers.sh firewall.sh restore.sh timer-service.sh settings; do
   [ -e "$dir/$part" ] || exit 0

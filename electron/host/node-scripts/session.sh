@@ -1,6 +1,5 @@
 #!/bin/sh
 # The functions of the one shell through which the app watches a host. The caller sets mark. POSIX sh.
-# shellcheck disable=SC2154,SC2016 # See above. The inner shell expands its own process id.
 follower=''
 
 # Prints "MARK wake" at each change of the membership, and when Corosync stops. Does nothing while it is already following.

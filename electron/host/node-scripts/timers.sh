@@ -2,7 +2,6 @@
 # Raises the timers of sbd and Pacemaker that depend on the token timeout, and restores them in a rollback. Needs node.sh, stack.sh
 # and ha.sh, and the dir and settings of a trial: new_start_timeout, new_start_delay, timeout_name, old_timeout and new_timeout. Each
 # is empty where nothing changes. A value that somebody else has changed meanwhile is left alone.
-# shellcheck disable=SC2154 # See above.
 
 # crmsh keeps the start timeout in the same file.
 sbd_drop_in=/etc/systemd/system/sbd.service.d/sbd_delay_start.conf

@@ -89,6 +89,7 @@ export async function openTerminal(
 ): Promise<Terminal> {
   const { env, inCommand } = await chooseLocale(client, connectionClosed, localeOf(process.env));
   const language = inCommand === null ? '' : `export LANG=${inCommand}; `;
+  // shellcheck allow unquoted program: It is a command of the driver, with its arguments.
   const shell = program !== null ? `exec ${asRoot ? 'sudo ' : ''}${program}` : asRoot ? ROOT_SHELL : 'exec "$SHELL" -l';
   const command = asRoot || program !== null || inCommand !== null ? forAnyShell(`${language}${shell}`) : null;
   const pty = { term: 'xterm-256color', cols: size.columns, rows: size.rows };

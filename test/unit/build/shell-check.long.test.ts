@@ -7,9 +7,11 @@ import ts from 'typescript';
 import { lastLinesScript, startScript } from '../../../agent/core/updates/upgrade.ts';
 import { ensurePackages } from '../../../build/fresh-machine.ts';
 import { project } from '../../../build/project.ts';
-import { checkScripts, SHELLCHECK } from '../../../build/shell-check/check-scripts.ts';
-import { scriptsIn, type Script } from '../../../build/shell-check/find-scripts.ts';
+import { checkScripts } from '../../../build/shell-check/check-scripts.ts';
+import { findScripts } from '../../../build/shell-check/find-scripts.ts';
 import { renderings, textOf } from '../../../build/shell-check/render.ts';
+import { SHELLCHECK } from '../../../build/shell-check/run-shellcheck.ts';
+import type { Script } from '../../../build/shell-check/script.ts';
 import { parseSources, productFiles } from '../../../build/shell-check/sources.ts';
 
 const product = productFiles();
@@ -19,14 +21,14 @@ const skip = (await ensurePackages('the tests', [SHELLCHECK])).length > 0 && 'Sh
 async function findingsIn(files: Record<string, string>): Promise<string[]> {
   const quoting = 'agent/core/shell-word.ts';
   const { findings } = await checkScripts(new Map([[quoting, product.get(quoting) ?? ''], ...Object.entries(files)]));
-  return findings.map((finding) => finding.replace(/: (SC\d+)[^]*/, ' $1'));
+  return findings.map((finding) => finding.replace(/: (SC\d+|undefined|unquoted)[^]*/, ' $1'));
 }
 
 describe('a mistake is found, at its line', { skip }, () => {
   const cases: Record<string, [source: string, ...found: string[]]> = {
     'in a constant that nothing exports': ['const a = `cd /tmp || exit\nrm $1`;', '2 SC2086'],
     'after the escape \\n': ["const a = `true\\ntrue\\n${'true'}\nrm $1\n`;", '2 SC2086'],
-    'in a method': ['class A {\n  async b(c: C) {\n    await c.run(`rm $1 ${c.d}`);\n  }\n}', '3 SC2086'],
+    'in a method': ['class A {\n  async b(c: C) {\n    await c.run(`rm $1 ${1}`);\n  }\n}', '3 SC2086'],
     'in a list of lines': ["const a = [\n  'if true; then',\n  'rm $1',\n  'fi',\n].join('\\n');", '3 SC2086'],
     'in a line that is pushed': ["const a = [];\na.push('rm $1');", '2 SC2086'],
     'in each branch': [
@@ -56,7 +58,7 @@ describe('a mistake is found, at its line', { skip }, () => {
       'agent/part.ts': 'export const part = (flag: string) => `\nrm ${flag} "$folder/a"\nrm "$fodler/b"`;',
       'agent/a.ts': "import { part } from './part.ts';\nconst a = `folder=$1${part('-f')}`;",
     });
-    assert.deepEqual(found, ['agent/part.ts:3 SC2154']);
+    assert.deepEqual(found, ['agent/part.ts:3 undefined']);
   });
 
   test('in a file of shell, and in a unit', async () => {
@@ -68,16 +70,87 @@ describe('a mistake is found, at its line', { skip }, () => {
   });
 });
 
+/** Each case is a file of its own, and all are checked in one run. `LINE CODE` are its findings. */
+function testCases(extension: string, head: string, cases: Record<string, [source: string, ...found: string[]]>): void {
+  const pathOf = (index: number): string => `agent/case-${index}.${extension}`;
+  const entries = Object.entries(cases);
+  let findings: string[] = [];
+  before(async () => {
+    findings = await findingsIn(
+      Object.fromEntries(entries.map(([, [source]], index) => [pathOf(index), head + source])),
+    );
+  });
+  for (const [index, [name, [, ...found]]] of entries.entries())
+    test(name, () =>
+      assert.deepEqual(
+        findings.filter((finding) => finding.startsWith(`${pathOf(index)}:`)),
+        found.map((one) => `${pathOf(index)}:${one}`),
+      ),
+    );
+}
+
+describe('a name that nothing defines', { skip }, () => {
+  const wrappers = 'run() { shift; "$@"; }; retry() { run "$@" || run "$@"; }; stop() { :; }\n';
+  testCases('sh', `#!/bin/sh\n${wrappers}`, {
+    'is no finding when all is defined': ['read -r a; for b in "$a" "$HOME"; do retry "$b" stop; done; trap stop EXIT'],
+    'in upper case': ['rm "$FOLDER/a"', '3 undefined'],
+    'with a default': ['rm "${folder:-/tmp}/a"', '3 undefined'],
+    'in arithmetic': ['echo $((count + 1))', '3 undefined'],
+    'in a here-document': ['cat <<END\n$text\nEND', '4 undefined'],
+    'that only a function sets which is never called': ['a() { b=1; }\necho "$b"', '4 undefined'],
+    'in a function that is never called': ['a() { sotp; }', '3 undefined'],
+    'in a substitution': ['rm "$(sotp)"', '3 undefined'],
+    'in a trap': ["trap 'stop; sotp' EXIT\ntrap sotp2 INT", '3 undefined', '4 undefined'],
+    'behind two wrappers': ['retry stop stop\nretry stop sotp', '4 undefined'],
+    'in a variable that is called': ['a() { step=$1; "$step"; }\na stop\na sotp', '5 undefined'],
+    'in a loop over functions': ['for step in stop \\\nsotp; do "$step"; done', '4 undefined'],
+    'before its definition': ['a\na() { :; }', '3 SC2218', '3 undefined'],
+    'for a program that is to run a function': ['timeout -k 1 5 stop', '3 undefined'],
+    'in another shell': [
+      'a=1; export b=1; echo "$a"\nsh -c \'echo "$b"\necho "$a"\nstop\'',
+      '5 undefined',
+      '6 undefined',
+    ],
+    'or has no quotes in a trap': ["a=$1\ntrap 'rm -rf $a' EXIT", '4 SC2086'],
+  });
+});
+
+describe('a value of TypeScript', { skip }, () => {
+  const remove = 'const remove = (name: string): string => `rm -rf /a/${name}`;\n';
+  testCases('ts', "import { quote } from './core/shell-word.ts'; declare const text: string;\n", {
+    'may be quoted, a number, or one of some words': [
+      "export const a = (b: string, c: number[], d: 'x' | 'y') => `rm -rf ${quote(b)} ${c.join(' ')} ${d}`;",
+    ],
+    'may be a parameter that gets only safe values': [`${remove}remove('b');\nremove(quote(text));`],
+    'needs quotes when one caller passes any text': [`${remove}remove('b');\nremove(text);`, '2 unquoted'],
+    'needs quotes when nobody is known to call': [remove, '2 unquoted'],
+    'needs quotes in a path that was built before': ['const a = `/a/${text}`;\nconst b = `rm -rf ${a}`;', '3 unquoted'],
+    'needs quotes in a list that is filled later': [
+      "const a = ['b'];\na.push(text);\nconst c = `rm -rf ${a.join(' ')}`;",
+      '4 unquoted',
+    ],
+    'needs quotes after a sum': ["const a = 'rm -rf ' + text;", '2 unquoted'],
+    'needs quotes after a subcommand': ['const a = `pcs node standby ${text}`;', '2 unquoted'],
+    'is not safe between double quotes': ['const a = `rm -rf "${text}"`;', '2 unquoted'],
+    'is not safe when quote() stands inside quotes': ['const a = `rm -rf "/a/${quote(text)}"`;', '2 unquoted'],
+    'needs double quotes when it has become a variable': ['const a = `b=${quote(text)}\nrm -rf $b`;', '3 SC2086'],
+    'has no exception without its name': [
+      '// shellcheck allow unquoted b: It is a script.\nconst a = (b: string) => `rm -rf ${b}\nrm -rf ${text}`;',
+      '4 unquoted',
+    ],
+  });
+});
+
 describe('an exception', { skip }, () => {
   test('holds for its statement, its code and its variables only', async () => {
     const source = [
-      '// shellcheck allow SC2154 one: The caller sets it.',
+      '// shellcheck allow undefined one: The caller sets it.',
       'const a = `echo "$one"',
       'echo "$two" $1`;',
       'const b = `echo "$one"`;',
     ];
     const found = await findingsIn({ 'agent/a.ts': source.join('\n') });
-    assert.deepEqual(found, ['agent/a.ts:3 SC2086', 'agent/a.ts:3 SC2154', 'agent/a.ts:4 SC2154']);
+    assert.deepEqual(found, ['agent/a.ts:3 SC2086', 'agent/a.ts:3 undefined', 'agent/a.ts:4 undefined']);
   });
 
   test('needs a reason, and a finding', async () => {
@@ -90,6 +163,18 @@ describe('an exception', { skip }, () => {
     assert.match(found.join('\n'), /a.ts:1: Write.*\n.*a.ts:2 SC2086\n.*b.ts:1: .*Remove.*\n.*c.sh:2: Add the reason/);
   });
 
+  test('cannot turn off the checks of names or quotes for a file or a function', async () => {
+    const found = await findingsIn({
+      'build/a.sh': '#!/bin/sh\n# shellcheck disable=SC2154 # The caller sets it.\necho "$a"\n',
+      'build/b.sh': '#!/bin/sh\n# shellcheck disable=SC2086 # They are lists.\nrm $1\n',
+      'build/c.sh': '#!/bin/sh\ntrue\n# shellcheck disable=SC2086 # They are lists.\na() {\n  rm $1\n}\na b\n',
+    });
+    assert.match(
+      found.join('\n'),
+      /^.*a.sh:2: Remove SC2154.*\n.*a.sh:3 undefined\n.*b.sh:2: Move.*\n.*c.sh:3: Move.*$/,
+    );
+  });
+
   test('is not needed for a message that quotes a command, and skips another language', async () => {
     const source = [
       'const a = "Run \\"a && b\\" when it\'s back.";',
@@ -100,6 +185,77 @@ describe('an exception', { skip }, () => {
   });
 });
 
+describe('a mistake that is planted in a copy of a real script', { skip }, () => {
+  const scripts = 'electron/host/node-scripts';
+  const drivers = 'electron/host/drivers';
+  /** The first match in the file is replaced. */
+  const planted: Record<string, [file: string, right: RegExp, wrong: string, message: RegExp]> = {
+    '$dri for $dir in a job': [`${scripts}/rename-pcs.sh`, /< "\$dir\//, '< "$dri/', /variable dri /],
+    '$dri for $dir in a library': [`${scripts}/restore.sh`, /"\$dir\//, '"$dri/', /variable dri /],
+    'a misspelled function': [
+      `${scripts}/rollback-timer.sh`,
+      /else roll_back;/,
+      'else rol_back;',
+      /function rol_back /,
+    ],
+    'a misspelled function behind a wrapper': [
+      `${scripts}/separate.sh`,
+      / is_mounted /,
+      ' is_muonted ',
+      /function is_muonted /,
+    ],
+    'a misspelled function that TypeScript names': [
+      `${drivers}/addresses/address-steps.ts`,
+      /'drop_old_address'/,
+      "'drop_old_adress'",
+      /function drop_old_adress /,
+    ],
+    'an unquoted ${name} in rm -rf of a string': [
+      `${drivers}/proxmox/leftovers.ts`,
+      /rm -r \$\{quote\(.*?\)\} 2>&1/,
+      'rm -rf /etc/pve/nodes/${name} 2>&1',
+      /unquoted: name needs quote/,
+    ],
+    'an unquoted ${name} in rm -rf of a file': [
+      `${scripts}/timer-service.sh`,
+      /rm -rf "/,
+      'rm -rf ${name} "',
+      /SC2086/,
+    ],
+    'a setting that is no longer written': [
+      `${drivers}/proxmox/join-import.ts`,
+      / member_address=/,
+      ' address=',
+      /variable member_address /,
+    ],
+    'a library that is no longer sent': [
+      `${drivers}/pacemaker/pcs/collect.ts`,
+      /\$\{PCS_SHELL\}/,
+      '',
+      /function print_pcs_facts /,
+    ],
+  };
+  let findings: readonly string[] = [];
+  before(async () => {
+    const files = new Map(product);
+    for (const [file, right, wrong] of Object.values(planted)) {
+      const text = files.get(file) ?? '';
+      assert.match(text, right, file);
+      files.set(
+        file,
+        text.replace(right, () => wrong),
+      );
+    }
+    ({ findings } = await checkScripts(files));
+  });
+  for (const [name, [file, , , message]] of Object.entries(planted))
+    test(`fails: ${name}`, () =>
+      assert.ok(
+        findings.some((finding) => finding.includes(`${file}:`) && message.test(finding)),
+        findings.join('\n'),
+      ));
+});
+
 describe('the check sees the text that the running program has', () => {
   const calls = [
     "import { lastLinesScript, startScript } from './core/updates/upgrade.ts';",
@@ -108,14 +264,16 @@ describe('the check sees the text that the running program has', () => {
   ];
   const texts = [...product].filter(([path]) => path.endsWith('.ts'));
   const sources = parseSources(new Map([...texts, ['agent/calls.ts', calls.join('\n')]]));
-  let scripts: Script[] = [];
-  before(() => void (scripts = scriptsIn(sources)));
+  let scripts: readonly Script[] = [];
+  before(() => void ({ scripts } = findScripts(sources, product)));
 
   test('of each exported script that has no stand-in', async () => {
     const compared: string[] = [];
     // A script that a longer one embeds is checked only there, so it is found by its lines.
     const nodes = scripts.flatMap(({ placeOf, text }) =>
-      [...text.matchAll(/^./gm)].flatMap(({ index }) => placeOf(index).node ?? []),
+      [...text.matchAll(/^./gm)]
+        .map(({ index }) => placeOf(index))
+        .flatMap(({ kind, node }) => (kind === 'stand-in' ? [] : (node ?? []))),
     );
     for (const declared of new Set(nodes.map((node) => ts.findAncestor(node, ts.isVariableDeclaration)))) {
       if (declared?.initializer === undefined) continue;

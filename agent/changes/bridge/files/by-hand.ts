@@ -3,6 +3,7 @@
  * Without such files they are made from what the card has now. Pure.
  */
 import { configures } from '../../../core/changes/addresses/interfaces-syntax.ts';
+import { quote } from '../../../core/shell-word.ts';
 import type { Card, CardRoute } from '../card.ts';
 import { bridgeOptions, ifupdownByHand, INTERFACES } from './ifupdown.ts';
 import { howToApply, netplanByHand } from './netplan.ts';
@@ -200,7 +201,7 @@ const networkManager: Writer = (card, bridge, families, source) => {
   const isChanged = profile?.path.startsWith('/etc/') === true;
   const byCommand = profile === undefined && isMade(card);
   const port = isChanged || byCommand ? (source.id ?? name) : `${bridge}-port`;
-  const modify = byCommand ? `nmcli connection modify ${port} master ${bridge} slave-type bridge; ` : '';
+  const modify = byCommand ? `nmcli connection modify ${quote(port)} master ${quote(bridge)} slave-type bridge; ` : '';
   const own = fileOf(`${stem}.nmconnection`, [
     [
       ...when(profile === undefined, `# ${NO_FILE}`, ...keepLink(card)),

@@ -63,10 +63,10 @@ function listMoveCommands(
 ): Result<string[], string> {
   const { device, from, gateway, to } = move;
   if (program === 'NetworkManager') {
-    const addresses = `-ipv4.addresses ${formatCidr(from)} +ipv4.addresses ${formatCidr(to)}`;
+    const addresses = `-ipv4.addresses ${quote(formatCidr(from))} +ipv4.addresses ${quote(formatCidr(to))}`;
     const profile = quote(network.managedProfiles.get(device) ?? '');
     return ok([
-      `nmcli connection modify ${profile} ${addresses}${gateway === null ? '' : ` ipv4.gateway ${gateway.to}`}`,
+      `nmcli connection modify ${profile} ${addresses}${gateway === null ? '' : ` ipv4.gateway ${quote(gateway.to)}`}`,
       `nmcli device reapply ${quote(device)}`,
     ]);
   }
@@ -82,7 +82,7 @@ function listMoveCommands(
 }
 
 function listNmcliCommands(network: NodeNetwork, { device, to }: Target, kind: string): Result<string[], string> {
-  const addressing = `ipv4.method manual ipv4.addresses ${formatCidr(to)}`;
+  const addressing = `ipv4.method manual ipv4.addresses ${quote(formatCidr(to))}`;
   if (kind === 'ethernet') {
     const name = quote(`cluster-${device}`);
     return ok([

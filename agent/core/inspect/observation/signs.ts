@@ -76,7 +76,6 @@ for file in /sys/fs/fuse/connections/*/waiting; do read -r line 2>/dev/null < "$
 true`,
 };
 
-// shellcheck allow SC2154 limit: The preamble of the session sets it.
 export const PMXCFS_SIGNS: Question = {
   name: 'pmxcfs-signs',
   isInline: true,
@@ -104,7 +103,6 @@ const OLD_COUNTER = /^runtime\.totem\.pg\.mrp\.(srp\.(operational_entered|mcast_
 const listOldCounters = (last: Observation): string[] =>
   [...runningKeysOf(last).keys()].filter((key) => OLD_COUNTER.test(key));
 
-// shellcheck allow SC2154 limit: The preamble of the session sets it.
 function ringSigns(last: Observation): Question {
   const connected = listKnetLinks(last).map(({ link, peer }) => `stats.knet.node${peer}.link${link}.connected`);
   const old = listOldCounters(last);

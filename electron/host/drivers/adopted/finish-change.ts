@@ -80,7 +80,7 @@ async function checkReturn(fleet: Fleet, clusterId: string, { name, nodeId }: Cl
 /** `cp -p` gives the new file the owner and mode of the old one, which matters with an inline key. */
 const INSTALL = `${STACK_SHELL}
 new=${CONF}.ringmaster-new
-trap 'rm -f $new' EXIT
+trap 'rm -f "$new"' EXIT
 cp -p ${CONF} $new && cat > $new || exit 1
 cmp -s $new ${CONF} && exit 0
 check_file $new && sync $new && cp -p ${CONF} ${CONF}.bak && mv $new ${CONF} && sync /etc/corosync`;

@@ -4,7 +4,6 @@ import { noMemberReachable } from '../../fleet/clusters.ts';
 import { formatSshCommand } from '../../fleet/ssh-command.ts';
 import type { Answers } from '../driver.ts';
 
-// shellcheck skip: The ssh command exists only at run time.
 export const planApplyCommands: Answers<'planApplyCommands'> = async ({ fleet }, clusterId, request) => {
   const [host] = fleet.reachableMembers(clusterId);
   if (host === undefined) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));

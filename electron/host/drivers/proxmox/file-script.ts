@@ -30,6 +30,7 @@ echo "The previous file is saved as $copy on $(uname -n)."`;
  * Its last line is one of: `done`, `changed` (the file is not the one that was seen), `unmounted`, `cut` (the contents did not
  * arrive whole), `refused ERRNO`.
  */
+// shellcheck allow undefined only_mtime: node-scripts/firewall.sh exports it.
 const COMMON = `${NODE_SHELL}
 end() { echo "$*"; exit 0; }
 # With what a tool said: strerror(3), and dash's own words for the first one.
@@ -127,7 +128,6 @@ move "$path" "$to"`,
 };
 
 /** The script. For `write` it reads the contents from its standard input. `unique` is part of the name of a temporary file. */
-// shellcheck allow SC2034 to wanted copying unique: Each kind of change reads only some of the settings.
 export function fileScript(change: FileChange, unique: string): string {
   const lock = lockOf(change.path);
   const given = {

@@ -31,7 +31,6 @@ interface Reservation {
 /** A failed reservation is released like any other. */
 export function formatMemberScripts({ before, entry, hasFolder, knownKeys, name, paths, texts }: Reservation) {
   const addresses = entry.addresses.map(({ address, link }) => `ring${link}_addr=${address}`);
-  // shellcheck allow SC2034 entry known_keys placeholder: reserve-guests.sh reads them.
   const variables = Object.entries({
     node: name,
     entry: [`nodeid=${entry.nodeId}`, ...addresses].join(' '),

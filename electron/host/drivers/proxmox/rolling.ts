@@ -26,8 +26,8 @@ const SHUTDOWN_S = 180;
  * HA ignores the machine meanwhile. The manager then drops it from its file, and the node's own daemon reads that every ten seconds.
  * After a failure HA has the machine again, and starts it if it ends late.
  */
-const shutdownBesideHa = (sid: string, shutdown: string): string => `state=started
-trap 'ha-manager set ${quote(sid)} --state $state || exit 1' EXIT
+const shutdownBesideHa = (sid: string, shutdown: string): string => `sid=${quote(sid)} state=started
+trap 'ha-manager set "$sid" --state "$state" || exit 1' EXIT
 trap 'exit 1' INT TERM
 ha-manager set ${quote(sid)} --state ignored || exit
 tries=60

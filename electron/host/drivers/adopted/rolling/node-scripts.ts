@@ -101,6 +101,7 @@ interface Reboot {
 }
 
 /** The leader saw the node empty some seconds ago, so the node checks its guests, its packages and the ring again. It needs NODE_SHELL. */
+// shellcheck allow unquoted listsGuests: It is a script of the driver.
 export const rebootScript = ({ boot, listsGuests, node, nodeIds }: Reboot, run: Run): string => `
 [ "$(${BOOT_ID_SCRIPT})" = ${quote(boot)} ] && [ ! -e ${FOLDER}/reboot-ordered ] || exit 0
 [ -z "$(${listsGuests}

@@ -75,7 +75,7 @@ export function describeHaCall(call: string): NativeChange | null {
     case 'start_maintenance':
       return { purpose: 'Put Pacemaker into maintenance mode', commands: [DISARM_COMMANDS.pacemaker.disarm] };
     case 'stop_ha_service':
-      return { purpose: `Disarm HA: stop ${service}`, commands: [`systemctl stop ${service}`] };
+      return { purpose: `Disarm HA: stop ${service}`, commands: [`systemctl stop ${quote(service)}`] };
     case 'arm_ha':
       return { purpose: 'Arm HA again', commands: [] };
     default:

@@ -94,6 +94,7 @@ class Texts {
   }
 }
 
+// shellcheck allow unquoted text: It is a here-document, whose end is not in the text.
 function formatPrint(text: string): string {
   if (!text.endsWith('\n')) return `printf %s ${quote(text)}`;
   let end = 'END';
@@ -101,6 +102,7 @@ function formatPrint(text: string): string {
   return `cat <<'${end}'\n${text}${end}`;
 }
 
+// shellcheck allow unquoted parts: The same holds for them as in formatRounds().
 function formatRound({ commands, isWait }: Round, texts: Texts): string {
   const formatInput = ({ files }: RehearsedCommand): string =>
     Object.entries(trimFiles(files, texts))
@@ -116,7 +118,6 @@ function formatRound({ commands, isWait }: Round, texts: Texts): string {
           return library === undefined ? formatPrint(`${part.trimEnd()}\n`) : texts.add(part.slice(2), library);
         });
       const how = isWait ? 'wait_for' : 'run';
-      // shellcheck allow SC2034 files: The function run() of the script reads it.
       const starts = [...Map.groupBy(same, formatInput)].flatMap(([input, group]) => [
         ...(input === '' ? [] : [`files=${quote(input)}`]),
         `start ${how} ${group.map(({ node }) => quote(node)).join(' ')}`,
@@ -127,6 +128,7 @@ function formatRound({ commands, isWait }: Round, texts: Texts): string {
     .concat('\nfinish');
 }
 
+// shellcheck allow unquoted formatRound: It has only names that Texts has made, and texts from formatPrint().
 function formatRounds(rounds: readonly Round[], texts: Texts, isAnnounced = true): string {
   return rounds
     .map((round, index) => {
@@ -136,7 +138,8 @@ function formatRounds(rounds: readonly Round[], texts: Texts, isAnnounced = true
     .join('\n\n');
 }
 
-// shellcheck skip: Its functions and case items exist only at run time. test/hosts/security runs the script.
+// shellcheck allow SC2116: zsh splits only the output of a command into words.
+// shellcheck allow unquoted texts: The same holds for them as in formatRounds().
 function formatScript(cluster: string, version: number, rehearsal: Rehearsal): string {
   const { apply, countdown, keep, nodes, renew, rollBack } = rehearsal;
   const texts = new Texts(rehearsal);
@@ -182,7 +185,7 @@ start() { how=$1; shift; for target; do "$how" "$target" & started="$started $!"
 finish() { failed=0; for job in $(echo "$started"); do wait "$job" || failed=1; done; started=; return "$failed"; }
 
 ${texts.format()}
-files= started= renewer= kept=
+files='' started='' renewer='' kept=''
 end() {
   [ -z "$renewer" ] || kill "$renewer"
   [ -z "$kept" ] || return 0

@@ -163,7 +163,6 @@ ${NOTE_RING}`;
     const stdin = Object.entries(files)
       .map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`)
       .join('');
-    // shellcheck allow SC2154 timer_pid: timer-service.sh sets it.
     const script = `${NODE_SHELL}${STACK_SHELL}${TIMER_SERVICE_SHELL}
 umask 077
 give_up() { leave_no_trace; echo "$2"; exit "$1"; }
