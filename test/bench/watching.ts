@@ -4,6 +4,7 @@
  * Corosync's own log. Proxmox VE has HA armed and a guest on each node.
  *
  *   --only pcs,proxmox,agent-bundled,agent-corosync    --seconds 120    --rounds 2    --pages (the pages Guests and High availability are open)
+ *   --alone (with pcs and proxmox: Corosync is stopped on the other nodes, so the app also watches for a forced quorum)
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -63,7 +64,8 @@ async function openAgents(engine: 'bundled' | 'corosync'): Promise<Cluster> {
 
 const CLUSTERS = {
   pcs: async () => prepare(await toPcsTarget(await PcsCluster.up()), 'plain'),
-  proxmox: async () => prepare(await openProxmoxTarget(), 'ha-armed'),
+  // HA would reset a node that is alone.
+  proxmox: async (isAlone: boolean) => prepare(await openProxmoxTarget(), isAlone ? 'plain' : 'ha-armed'),
   'agent-bundled': () => openAgents('bundled'),
   'agent-corosync': () => openAgents('corosync'),
 } as const;
@@ -158,13 +160,16 @@ async function benchCluster(
   seconds: number,
   rounds: number,
   hasPages: boolean,
+  isAlone: boolean,
 ): Promise<void> {
-  const target = await CLUSTERS[name]();
+  const target = await CLUSTERS[name](isAlone);
   // The pages ask the first node.
   const node = target.nodes[hasPages ? 0 : 1];
   const print = (text: string): void => console.log(`${name.padEnd(16)}${text}`);
   try {
     await Promise.all(target.nodes.map(addUser));
+    for (const other of isAlone ? target.nodes.filter((own) => own !== node) : [])
+      await run(other, `systemctl stop ${name === 'pcs' ? 'pacemaker' : ''} corosync`);
     const watched: Cost[] = [];
     const unwatched: Cost[] = [];
     for (let round = 0; round < rounds; round += 1) {
@@ -188,7 +193,7 @@ async function benchCluster(
       print(`${(own - without).toFixed(2)} ${unit} (${own.toFixed(2)} with the app, ${without.toFixed(2)} without)`);
     }
     // The bundled engine has no log line to compare with.
-    if (name === 'agent-bundled') return;
+    if (name === 'agent-bundled' || isAlone) return;
     const delays = await withApp(target, async (app) => {
       const times: number[] = [];
       for (let round = 0; round < rounds; round += 1) {
@@ -216,6 +221,7 @@ export async function benchWatching(args: readonly string[]): Promise<void> {
       seconds: { type: 'string', default: '120' },
       rounds: { type: 'string', default: '2' },
       pages: { type: 'boolean', default: false },
+      alone: { type: 'boolean', default: false },
     },
   });
   const names = values.only.split(',');
@@ -226,5 +232,5 @@ export async function benchWatching(args: readonly string[]): Promise<void> {
   const why = whyNoHosts();
   if (why !== false) throw new Error(why);
   console.log('The limits are 1 % of a core, 5 processes a second, 10 journal lines an hour, and 1000 ms.');
-  for (const name of clusters) await benchCluster(name, Number(values.seconds), Number(values.rounds), values.pages);
+  for (const name of clusters) await benchCluster(name, Number(values.seconds), Number(values.rounds), values.pages, values.alone);
 }

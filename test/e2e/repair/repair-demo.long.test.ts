@@ -1,6 +1,7 @@
-/** The failure that the demo offers to repair, from the Lab menu to the tick in Things to try. */
+/** Repairs on the demo: the failure that it offers, from the Lab menu to the tick in Things to try, and a forced quorum. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { assertProtectsFirst } from '../../fixes/forced-quorum.ts';
 import { openPage } from '../app.ts';
 import { inAllLooks } from '../looks.ts';
 import { DemoApp } from '../serve-demo.ts';
@@ -23,5 +24,23 @@ test('a node of the demo gets a wrong authkey, and is repaired from the alarm', 
   await page.getByTestId('things-to-try').click();
   await page.locator('[data-testid="try-repair"][data-done="true"]').waitFor();
   await inAllLooks(view, 'repair-things-to-try');
+  assert.deepEqual(view.complaints, []);
+});
+
+test('after Repair has forced quorum, the page asks to protect the data before the other nodes are started', async (context) => {
+  const demo = await DemoApp.start();
+  context.after(() => demo.close());
+  const view = await openPage(await demo.address());
+  context.after(() => view.close());
+  const { page } = view;
+  for (const name of ['demo1', 'demo2']) await demo.api.labKill(name);
+  await demo.waitFor('quorum is lost', () => !demo.cluster().quorum.quorate);
+  await repairByClicks(view, ['no-majority'], { missingNodes: 'temporary' });
+  const absence = page.getByTestId('finding-node-absent');
+  await absence.getByText('Do not start or reconnect demo1 and demo2 yet.').waitFor();
+  await absence.getByRole('button', { name: 'Repair…' }).waitFor();
+  await page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }).waitFor();
+  assertProtectsFirst(demo.cluster());
+  await inAllLooks(view, 'forced-quorum');
   assert.deepEqual(view.complaints, []);
 });
