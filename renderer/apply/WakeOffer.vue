@@ -4,7 +4,7 @@ import { useFleet } from '../stores/fleet.ts';
 import WakeNode from './WakeNode.vue';
 import { watchReturns } from './watch-returns.ts';
 
-/** Offers to wake the nodes that are off on purpose before a change. `except`: the ID of a node that the change removes. */
+/** Offers to wake the nodes that are off on purpose before a change, unless quorum is forced. `except`: the ID of a node that the change removes. */
 const { clusterId, except = null } = defineProps<{ clusterId: string; except?: number | null }>();
 const emit = defineEmits<{ returned: [] }>();
 
@@ -26,5 +26,7 @@ watchReturns(
 </script>
 
 <template>
-  <WakeNode v-for="member in marked" :key="member.nodeId" :cluster-id="clusterId" :member="member" />
+  <template v-if="cluster?.facts.contest === undefined">
+    <WakeNode v-for="member in marked" :key="member.nodeId" :cluster-id="clusterId" :member="member" />
+  </template>
 </template>

@@ -1,10 +1,12 @@
 <script setup lang="ts">
 import { CircleAlert, History, Info, Logs, TriangleAlert } from '@lucide/vue';
 import { computed, ref } from 'vue';
+import { adviseOnIncident } from '../../agent/core/health/faults/return-advice.ts';
 import { gapTitle, sidesOf } from '../../agent/core/incidents/incident.ts';
 import { visibleText } from '../../agent/core/visible-text.ts';
 import type { Incident } from '../../electron/host/api.ts';
 import { goTo } from '../routing/route.ts';
+import { useFleet } from '../stores/fleet.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import FoldMark from '../ui/FoldMark.vue';
@@ -23,6 +25,10 @@ const beginMs = computed(() => Date.parse(incident.begin));
 /** The unusual lines are folded with the evidence when the cause is known. */
 const isFolded = computed(() => incident.decide === null && incident.unusual.length > 0);
 const isNow = computed(() => incident.ongoing && clusterId !== null);
+const fleet = useFleet();
+const remedy = computed(() =>
+  adviseOnIncident(incident, fleet.clusters.find(({ id }) => id === clusterId)?.facts.contest),
+);
 
 function showLines(): void {
   const from = new Date(beginMs.value - AROUND_MS).toISOString();
@@ -47,7 +53,7 @@ function showLines(): void {
           {{ visibleText(incident.summary) }}
         </button>
       </p>
-      <p v-if="incident.remedy !== null" class="prose muted"><b>Fix:</b> {{ incident.remedy }}</p>
+      <p v-if="remedy !== null" class="prose muted"><b>Fix:</b> {{ remedy }}</p>
       <p v-if="incident.decide !== null" class="prose muted"><b>To narrow it down:</b> {{ incident.decide }}</p>
       <div class="more row-1 wraps">
         <Button size="s" variant="ghost" :aria-expanded="open" @click="open = !open">

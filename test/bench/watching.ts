@@ -232,5 +232,6 @@ export async function benchWatching(args: readonly string[]): Promise<void> {
   const why = whyNoHosts();
   if (why !== false) throw new Error(why);
   console.log('The limits are 1 % of a core, 5 processes a second, 10 journal lines an hour, and 1000 ms.');
-  for (const name of clusters) await benchCluster(name, Number(values.seconds), Number(values.rounds), values.pages, values.alone);
+  for (const name of clusters)
+    await benchCluster(name, Number(values.seconds), Number(values.rounds), values.pages, values.alone);
 }

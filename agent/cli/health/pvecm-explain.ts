@@ -2,6 +2,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { Command } from 'commander';
+import { adviseOnIncident } from '../../core/health/faults/return-advice.ts';
 import { explainFiles, type SavedFile } from '../../core/incidents/explain-files.ts';
 import {
   gapTitle,
@@ -127,7 +128,16 @@ async function ofCluster(context: PvecmContext, sinceMs: number): Promise<Explan
   const { readClusterLogs } = await import('./cluster-logs.ts');
   const { logs, nodelist } = await readClusterLogs(context.node, sinceMs, signal);
   signal.throwIfAborted();
-  return explainNodes(logs, Date.now(), { nodelist, sinceMs });
+  const explanation = await explainNodes(logs, Date.now(), { nodelist, sinceMs });
+  if (!explanation.incidents.some(({ ongoing }) => ongoing)) return explanation;
+  // Saved logs are explained without the rules of the health check, which take time to load.
+  const [{ ownFacts }, state] = await Promise.all([import('./own-facts.ts'), context.look().catch(() => null)]);
+  const contest = state === null ? undefined : ownFacts(context.node, state).cluster.contest;
+  const incidents = explanation.incidents.map((incident) => ({
+    ...incident,
+    remedy: adviseOnIncident(incident, contest),
+  }));
+  return { ...explanation, incidents };
 }
 
 function isPiped(): boolean {

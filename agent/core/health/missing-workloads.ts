@@ -5,6 +5,7 @@ import type { CheckResult } from './checks/check.ts';
 import type { Assessment } from './cluster/assess.ts';
 import { findPacemaker } from './cluster/pacemaker.ts';
 import { findPacemakerStatus } from './cluster/workloads.ts';
+import { adviseOnReturn } from './faults/return-advice.ts';
 import { findingKey, isRepairable, remedyText, withEffects, worstFirst, type Finding } from './finding.ts';
 import { runsDaemon } from './observation/host-state.ts';
 import { valueOf } from './observation/observation.ts';
@@ -164,6 +165,8 @@ function findStoppedGuests({ before, guests, now, restores }: WorkloadScene): Mi
     [...ran].flatMap(([id, nodeId]) =>
       now.nodes.flatMap((node) => (node.nodeId === nodeId ? { id, node: node.name } : [])),
     );
+  const { contest } = now.facts.cluster;
+  const safeReturn = contest && adviseOnReturn(contest);
   return configured.flatMap(({ bootStart, failure, id, node: name }: ConfiguredGuest): MissingWorkloads | [] => {
     // A guest has left the cluster together with its node.
     const node = now.nodes.find((candidate) => candidate.name === name);
@@ -174,12 +177,19 @@ function findStoppedGuests({ before, guests, now, restores }: WorkloadScene): Mi
       // A member that the app has never seen tells nothing about this operation.
       if (isMember && !ran.has(id)) return [];
       const reason = `${name} ${isMember ? 'has not reported its guests' : 'is offline'}.`;
-      const nextStep = isMember ? `Check the connection to ${name}.` : `Bring ${name} back into the cluster.`;
+      const nextStep = isMember
+        ? `Check the connection to ${name}.`
+        : (safeReturn ?? `Bring ${name} back into the cluster.`);
       return { ids, isUnknown: true, reason, nextStep, isPending: isMember };
     }
     const hasQuorum = now.partitions.some(({ nodeIds, quorate }) => quorate && nodeIds.includes(node.nodeId));
     if (!hasQuorum)
-      return { ids, reason: `${name} has no quorum.`, nextStep: `Restore quorum on ${name} first.`, isPending: false };
+      return {
+        ids,
+        reason: `${name} has no quorum.`,
+        nextStep: safeReturn ?? `Restore quorum on ${name} first.`,
+        isPending: false,
+      };
     if (bootStart === 'starting')
       return { ids, reason: `${name} is still starting its guests.`, nextStep: WATCH_HEALTH, isPending: true };
     const reason = ran.has(id) ? `${id} was running before the operation.` : `${id} is set to start at boot.`;

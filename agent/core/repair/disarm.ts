@@ -1,8 +1,9 @@
 /** Decides whether HA of Proxmox VE is disarmed for a repair, and says what happens where it cannot be. */
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
+import { quote } from '../shell-word.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import { bootOf, isActive, isWatchdogArmed, isQuorate } from './host.ts';
+import { bootOf, isActive, isWatchdogArmed, isQuorate, UNITS } from './host.ts';
 import { nodeNames, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
@@ -25,14 +26,21 @@ const isArmed = ({ node }: Member): boolean => isWatchdogArmed(node);
 const describeResets = (names: readonly string[]): string =>
   `The HA watchdog is armed on ${listed(names)}, which ${isOrAre(names)} without quorum, so HA cannot be disarmed there. The watchdog resets a node about 60 s after it lost quorum, unless quorum returns first. A reset stops the guests on that node and interrupts the repair: regenerate the plan after the boot.`;
 
-/** The fix of pmxcfs-local-ha has stopped them. They start last, when every node is back in the cluster. */
-function listManagerStarts(members: readonly Member[]): Step[] {
-  if (!members.some(({ node }) => node.isLocalMode)) return [];
-  return members
-    .filter(({ node }) => isActive(node, 'ha-crm') === false && bootOf(node, 'ha-crm') === 'enabled')
-    .map((member) =>
-      stepOn(member, { kind: 'start', service: 'ha-crm' }, 'Start pve-ha-crm', 'systemctl start pve-ha-crm'),
-    );
+/** The fix of pmxcfs-local-ha has stopped these services. They start last, when every node is back in the cluster. */
+function listHaStarts(members: readonly Member[]): Step[] {
+  const local = members.filter(({ node }) => node.isLocalMode);
+  const start = (service: 'ha-crm' | 'ha-lrm', some: readonly Member[]): Step[] =>
+    some
+      .filter(({ node }) => isActive(node, service) === false && bootOf(node, service) === 'enabled')
+      .map((member) =>
+        stepOn(
+          member,
+          { kind: 'start', service },
+          `Start ${UNITS[service]}`,
+          `systemctl start ${quote(UNITS[service])}`,
+        ),
+      );
+  return local.length === 0 ? [] : [...start('ha-crm', members), ...start('ha-lrm', local)];
 }
 
 export function planDisarming(
@@ -40,16 +48,15 @@ export function planDisarming(
   { starting }: Restarts,
   { disarming }: ClusterEvidence,
 ): Disarming {
-  // In local mode HA keeps the watchdog alive without quorum.
+  // In local mode, the lock of HA does not depend on the quorum.
   const doomed = nodeNames(
     members.filter(({ node }) => isWatchdogArmed(node) && !isQuorate(node) && !node.isLocalMode),
   );
   const warnings = doomed.length === 0 ? [] : [describeResets(doomed)];
   const held = starting.filter(({ node }) => isQuorate(node));
   const [first] = held;
-  const managers = listManagerStarts(members);
-  if (disarming === null || first === undefined || !held.some(isArmed))
-    return { before: [], after: managers, warnings };
+  const starts = listHaStarts(members);
+  if (disarming === null || first === undefined || !held.some(isArmed)) return { before: [], after: starts, warnings };
   const runners = disarming.isPerNode ? held : [first];
   const on = (some: readonly Member[], command: string) =>
     some.map(({ name, node }) => ({ where: name, hostId: node.id, command }));
@@ -69,7 +76,7 @@ export function planDisarming(
       },
     ],
     after: [
-      ...managers,
+      ...starts,
       {
         ...step,
         title: 'Arm HA again',

@@ -1,6 +1,6 @@
 /** The calls that change the addresses of the nodes' interfaces. */
 import * as z from 'zod';
-import { byFeature, gated, starts, type Calls } from './call.ts';
+import { byFeature, gated, needingAllNodes, starts, type Calls } from './call.ts';
 import { answers } from './membership.ts';
 import { id, nodeId } from './schemas.ts';
 
@@ -28,7 +28,7 @@ export const addressCalls = {
   planAddressChange: {
     input: z.tuple([id, request]),
     permission: 'always',
-    run: byFeature('addressChange', (feature) => gated('plan', feature.planAddressChange)),
+    run: byFeature('addressChange', (feature) => gated('plan', needingAllNodes(feature.planAddressChange))),
   },
   changeAddresses: {
     input: z.tuple([id, request, answers]),

@@ -1,6 +1,7 @@
 /** Defines a call of the page. Even a compromised page can do no more than its calls allow (guarded-api.ts). */
 import type { z } from 'zod';
 import type { ChangeStage } from '../../../agent/core/health/change-gate.ts';
+import { adviseOnReturn } from '../../../agent/core/health/faults/return-advice.ts';
 import type { BackendApi, HostEvent, ProcedureId, Snapshot } from '../api.ts';
 import type { OpenCaptures } from '../captures/open-captures.ts';
 import type { Consoles } from '../consoles.ts';
@@ -86,6 +87,16 @@ export const gated =
     // A running operation passes through such states. The method refuses a second start, and names that operation.
     if (stage === 'keep' || context.operations.whyLocked(clusterId) === null)
       await checkGate(context.fleet, clusterId, stage, leaving?.(args[0]));
+    return method(context, clusterId, ...args);
+  };
+
+/** The plan of a change that needs every node. Its own refusal would ask for the offline nodes, also while quorum is forced. */
+export const needingAllNodes =
+  <Args extends readonly unknown[], Value>(method: Method<Args, Value>): Method<Args, Value> =>
+  (context, clusterId, ...args) => {
+    const { contest } = context.fleet.cluster(clusterId).facts;
+    if (contest?.kind === 'forced-quorum')
+      throw new Error(`This change needs all nodes, and quorum is forced. ${adviseOnReturn(contest)}`);
     return method(context, clusterId, ...args);
   };
 

@@ -7,7 +7,7 @@ import type { DriverContext, Features, Method } from '../drivers/driver.ts';
 import { withWork } from '../drivers/stop-work.ts';
 import { driverOf, driverOfHost } from '../drivers/pick-driver.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
-import { byDriver, byFeature, gated, starts, type Calls } from './call.ts';
+import { byDriver, byFeature, gated, needingAllNodes, starts, type Calls } from './call.ts';
 import { address, clusterName, engine, id, link, nodeId, priority } from './schemas.ts';
 
 const hostIds = z.array(id).min(1).max(400);
@@ -143,7 +143,7 @@ export const membershipCalls = {
   planWitness: {
     input: z.tuple([id, id]),
     permission: 'always',
-    run: unmixed(byFeature('qdevice', (feature) => gated('plan', feature.planWitness))),
+    run: unmixed(byFeature('qdevice', (feature) => gated('plan', needingAllNodes(feature.planWitness)))),
   },
   addWitness: {
     input: z.tuple([id, id, answers]),

@@ -31,7 +31,7 @@ export function expiringWatchdogOf(host: Host): ArmedWatchdog | null {
   const { observation, report } = host;
   if (report !== null) return report.watchdog ?? null;
   const lacksQuorum = statusOf(observation)?.quorum.quorate === false && observation.engine.state !== 'unreadable';
-  // In local mode HA renews its lock without quorum, and so keeps the watchdog alive.
+  // In local mode, the lock of HA does not depend on the quorum.
   return lacksQuorum && !hasLocalPmxcfs(observation) ? armedWatchdogOf(host) : null;
 }
 

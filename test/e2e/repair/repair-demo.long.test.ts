@@ -41,6 +41,11 @@ test('after Repair has forced quorum, the page asks to protect the data before t
   await absence.getByRole('button', { name: 'Repair…' }).waitFor();
   await page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }).waitFor();
   assertProtectsFirst(demo.cluster());
+  assert.doesNotMatch(JSON.stringify(demo.app.snapshot().operations), /Bring demo\d back/);
   await inAllLooks(view, 'forced-quorum');
+  await assert.rejects(demo.api.planWitness(demo.cluster().id, demo.hostId('spare2')), /Do not start or reconnect/);
+  await page.getByRole('link', { name: 'Timeline' }).click();
+  await page.getByTestId('incident').getByText('Do not start or reconnect demo1 and demo2 yet.').first().waitFor();
+  await inAllLooks(view, 'forced-quorum-timeline');
   assert.deepEqual(view.complaints, []);
 });

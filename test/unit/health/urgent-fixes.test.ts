@@ -93,7 +93,11 @@ describe('a watchdog that is running out', () => {
 });
 
 describe('pmxcfs in local mode', () => {
-  const local = { running: 'corosync\npmxcfs\npmxcfs-local', 'tree-members': '{"nodename": "db1", "version": 0}' };
+  const local = {
+    running: 'corosync\npmxcfs\npmxcfs-local',
+    'tree-members': '{"nodename": "db1", "version": 0}',
+    'ha-node': 'watchdog closed\nlrm running',
+  };
   const withoutCrm = { units: unit('pve-ha-crm', 'inactive', 'enabled') };
   const listStops = (...names: string[]): string[] => names.map((name) => `${name}: systemctl stop pve-ha-crm`);
 
@@ -103,6 +107,25 @@ describe('pmxcfs in local mode', () => {
       listUrgent(see(on('db2', { ...local, guests: 'vm:100' }, { guests: '' }))),
       listStops('db2', 'db3', 'db1'),
     );
+  });
+
+  test('stops an LRM that would start the guests of an old status', () => {
+    assert.deepEqual(listUrgent(see(on('db1', { ...local, guests: '' }))), [
+      'db1: systemctl stop pve-ha-lrm',
+      ...listStops('db1'),
+    ]);
+  });
+
+  test('counts down where HA has lost its lock, and returns the node without its database', () => {
+    const lost = { ...local, 'ha-node': 'watchdog armed\nlrm running', 'ha-files': haFiles({ db1: 15 }) };
+    const view = see(on('db1', lost));
+    assert.equal(view.members[0]?.resetsAtMs, 45_000);
+    assert.match(
+      listUrgent(view).join('\n'),
+      /^db1: pkill -x pmxcfs.*\ndb1: .*local-XXXXXX.*\ndb1: systemctl restart pve-cluster$/,
+    );
+    assert.deepEqual(listUrgent(see(on('db1', { ...lost, conf: `${conf}# edited\n` }))), []);
+    assert.equal(see(on('db1', { ...lost, 'ha-files': haFiles() })).health.reset, null, 'it has taken a new lock');
   });
 
   test('is an alarm at its first reading, also without Corosync, and announces no reset', () => {
@@ -117,13 +140,13 @@ describe('pmxcfs in local mode', () => {
 
   test('stops a guest only after the cluster has begun to fence its node', () => {
     const fenced = { ...withoutCrm, 'ha-manager': manager({ state: 'fence' }) };
-    const view = see((name) => (name === 'db1' ? { ...withoutCrm, ...local } : fenced));
+    const view = see((name) => (name === 'db1' ? { ...withoutCrm, ...local, 'ha-node': 'watchdog closed' } : fenced));
     assert.match(listUrgent(view).join('\n'), /^db1: .*start-stop-daemon --stop[^\n]*$/);
     assert.equal(listCauses(view)[0]?.remedy?.confirmation, 'Stop vm:100 on db1 without a shutdown.');
   });
 
   test('keeps the managers stopped until Repair has ended it', () => {
-    const view = see(on('db1', local, withoutCrm));
+    const view = see(on('db1', { ...local, 'ha-node': 'watchdog closed' }, withoutCrm));
     assert.deepEqual(listUrgent(view), []);
     assert.match(listCauses(view).find(({ fault }) => fault === 'no-ha-manager')?.remedy?.text ?? '', /^Do not start/);
 

@@ -1,5 +1,5 @@
 /** Says from the observation of one Proxmox VE node whether its pmxcfs and its HA services do their jobs. Pure. */
-import { clockOf, isQuorateHost } from '../observation/host-state.ts';
+import { clockOf, hasLocalPmxcfs, isQuorateHost } from '../observation/host-state.ts';
 import { valueOf, type Observation } from '../observation/observation.ts';
 import { hasSettled, settledValueOf } from '../observation/settled.ts';
 
@@ -67,6 +67,24 @@ interface Stall {
 /** Writes also wait while a membership forms. A hang is noticed about as long after its beginning. */
 const HANG_MS = 10_000;
 
+/** An LRM with its lock reports at least this often, and one that has lost it does not report. */
+const ROUND_S = 12;
+
+/**
+ * Only its owner can renew a lock, and in local mode pmxcfs writes as node 0 (memdb_mtime in src/pmxcfs/memdb.c). An LRM that was idle
+ * takes a new lock there, and keeps its watchdog alive.
+ */
+function findLostLock(host: Observation): Stall | null {
+  const { pmxcfsView, proxmoxHa } = host;
+  const ha = valueOf(proxmoxHa);
+  const report = ha?.runsLrm === true ? ha.lrms[valueOf(pmxcfsView)?.nodeName ?? '']?.timestamp : undefined;
+  if (!report || pmxcfsView?.state !== 'known') return null;
+  const silentS = ageOf(host, report);
+  const sinceMs = Math.round(proxmoxHa.atMs - silentS * 1000);
+  const isFromBefore = pmxcfsView.isChange === true && sinceMs < pmxcfsView.sinceMs;
+  return isFromBefore || silentS > ROUND_S ? { reason: 'cannot renew its HA lock in local mode', sinceMs } : null;
+}
+
 /** HA updates the watchdog only after it has renewed its lock in /etc/pve (get_protected_ha_agent_lock in src/PVE/HA/LRM.pm). */
 export function findWatchdogStall(host: Observation): Stall | null {
   const { atMs, engine, givenUp, pmxcfs, processes, proxmoxHa, sharedConf, units } = host;
@@ -78,6 +96,7 @@ export function findWatchdogStall(host: Observation): Stall | null {
       ? null
       : { reason: 'has no /etc/pve', sinceMs: processes.sinceMs };
   }
+  if (hasLocalPmxcfs(host)) return findLostLock(host);
   // No read waits for a membership, so one that has timed out leaves no doubt.
   const hasFailedRead = sharedConf.state === 'unreadable';
   if (pmxcfs.state === 'known' && pmxcfs.value.hangs && (hasFailedRead || atMs - pmxcfs.sinceMs >= HANG_MS))

@@ -6,12 +6,15 @@ import { deviceOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { hasInvalidCopy } from '../cluster/conf-faults.ts';
 import type { Facts } from '../cluster/facts.ts';
+import { listReplicating } from '../cluster/guest-owners.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { haOf } from '../cluster/proxmox-ha.ts';
+import { findWatchdogStall } from '../cluster/proxmox-node.ts';
 import { withEffects, type Finding, type Remedy } from '../finding.ts';
 import { hasLocalPmxcfs, runsDaemon } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
+import { formatSetAside, listRestartSteps } from './pmxcfs-fixes.ts';
 import { WATCHDOG_STALLED } from './pmxcfs.ts';
 
 const describeUrgency = (names: readonly string[]): string => `Act now to avert the reset of ${listed(names)}.`;
@@ -19,7 +22,7 @@ const describeUrgency = (names: readonly string[]): string => `Act now to avert 
 /** Marks the fix of a fault that keeps a quorate node from renewing its HA lock. */
 export function markAverting(found: Finding, { cluster, nodes }: Facts): Finding {
   const { remedy } = found;
-  if (remedy?.steps === undefined || !cluster.quorum.quorate) return found;
+  if (remedy?.steps === undefined || remedy.averts !== undefined || !cluster.quorum.quorate) return found;
   const stalled = withEffects(found).flatMap((effect) => (effect.fault === WATCHDOG_STALLED.id ? effect.nodes : []));
   const names = namesOf(nodes.filter(({ name, state }) => stalled.includes(name) && state === 'member'));
   if (names.length === 0) return found;
@@ -52,6 +55,40 @@ function needsOnlyStart(node: LiveNode, peers: readonly LiveNode[]): boolean {
     peers.length > 0 &&
     peers.every(agreesWith)
   );
+}
+
+const WAIT_FOR_QUORUM = `timeout 20 sh -c 'until corosync-quorumtool -s | grep -q "^Quorate: *Yes"; do sleep 0.5; done'`;
+const STOP_LOCAL_PMXCFS = `pkill -x pmxcfs; timeout 15 sh -c 'while pidof pmxcfs >/dev/null; do sleep 0.2; done'`;
+
+/**
+ * Ends the local mode of nodes that have lost their HA lock in it. Without a database they cannot overwrite the cluster's, but root's
+ * keys are in that database too. So it is set aside only once Corosync has quorum. Null unless all of them can simply return.
+ */
+export function rejoinInTime(facts: Facts, local: readonly LiveNode[]): Remedy | null {
+  const [source] = listReplicating(facts);
+  const conf = valueOf(source?.observation.sharedConf);
+  const canRejoin = ({ observation: host, state }: LiveNode): boolean =>
+    findWatchdogStall(host) !== null &&
+    (state === 'member' || runsDaemon(host, 'corosync') === false) &&
+    [host.diskConf, host.sharedConf].every((copy) => valueOf(copy) === conf) &&
+    valueOf(host.keyDigest) === valueOf(source?.observation.keyDigest);
+  if (conf === null || facts.cluster.contest !== undefined || !local.every(canRejoin)) return null;
+  const restarts = local.map(({ name }) => listRestartSteps(facts, name));
+  const steps = local.flatMap(({ name: node, state }, index) => [
+    ...(state === 'member'
+      ? []
+      : [{ node, title: 'Start Corosync', command: `systemctl start corosync && ${WAIT_FOR_QUORUM}` }]),
+    { node, title: 'Stop pmxcfs in local mode', command: STOP_LOCAL_PMXCFS },
+    { node, title: 'Set the local database aside', command: formatSetAside('local') },
+    ...(restarts[index] ?? []),
+  ]);
+  if (restarts.includes(null)) return null;
+  return {
+    text: `${describeUrgency(namesOf(local))} End the local mode, and fetch /etc/pve from the cluster. Guests keep running.`,
+    steps,
+    confirmation: `Discard the changes that were made in local mode on ${listed(namesOf(local))}. The database is kept below /var/lib/pve-cluster.`,
+    averts: 'reset',
+  };
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The faults of a Proxmox VE node whose pmxcfs was started with -l. That pmxcfs claims quorum and lists no other node as online. So the
- * node's LRM keeps its watchdog alive, while the HA managers on both sides fence the other side and recover its guests. Pure.
+ * The faults of a Proxmox VE node whose pmxcfs was started with -l. That pmxcfs claims quorum and lists no other node as online. A node
+ * with an open watchdog loses its HA lock, and is reset. On any other, HA takes the expired locks after two minutes and starts guests. Pure.
  */
 import { listed } from '../../conf/named-node.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
@@ -8,11 +8,13 @@ import type { Facts } from '../cluster/facts.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { findManager, haOf, isCrmStopped } from '../cluster/proxmox-ha.ts';
+import { findWatchdogStall } from '../cluster/proxmox-node.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import { hasLocalPmxcfs } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import { settledValueOf } from '../observation/settled.ts';
 import { formatGuestStop } from '../readers/proxmox-guests.ts';
+import { rejoinInTime } from './avert-reset.ts';
 import { onNodes, type Fault } from './fault.ts';
 import { PMXCFS_EFFECTS } from './pmxcfs.ts';
 
@@ -66,20 +68,29 @@ function listManagersToStop(facts: Facts, local: readonly LiveNode[]): string[] 
   return namesOf([...own, ...others.toSorted((a, b) => Number(a.name === master) - Number(b.name === master))]);
 }
 
+/** Its copy of the manager's status may be from before a recovery. An LRM with its watchdog open would not stop without a manager. */
+function hasWaitingLrm(node: LiveNode): boolean {
+  const { isWatchdogArmed, manager, runsLrm } = haOf(node) ?? {};
+  return runsLrm === true && !isWatchdogArmed && manager?.services.some((own) => own.node === node.name) === true;
+}
+
 /** Null when no guest can start twice. */
 function avertDoubleStart(facts: Facts, local: readonly LiveNode[]): Remedy | null {
   const managers = listManagersToStop(facts, local);
   const guests = listGuestsBeingRecovered(facts, local);
+  const lrms = namesOf(local.filter(hasWaitingLrm));
   const steps: FixStep[] = [
+    ...lrms.map((node) => ({ node, title: 'Stop pve-ha-lrm', command: 'systemctl stop pve-ha-lrm' })),
     ...managers.map((node) => ({ node, title: 'Stop pve-ha-crm', command: 'systemctl stop pve-ha-crm' })),
     ...guests.map(({ id, node }) => ({ node, title: `Stop ${id}`, command: formatGuestStop(id) })),
   ];
   if (steps.length === 0) return null;
   const copies = listed(guests.map(({ id, node }) => `${id} on ${node}`));
+  const services = [...new Set([...lrms, ...managers])];
   const text = [
-    managers.length > 0 && `Stop the HA manager on ${listed(managers)} now. That stops no guest.`,
+    services.length > 0 && `Stop these HA services on ${listed(services)} now. That stops no guest.`,
     guests.length > 0 && `The cluster has begun to recover ${copies}, which must stop there first.`,
-    'Then use Repair to end the local mode, which starts the HA manager again.',
+    'Then use Repair to end the local mode, which starts HA again.',
   ];
   return {
     text: text.filter((sentence) => sentence !== false).join(' '),
@@ -104,9 +115,10 @@ export const LOCAL_MODE_FAULTS: readonly Fault[] = [
     impact: 'data',
     precedesRepair: true,
     explanation:
-      'pmxcfs runs in local mode while HA is active. Within about two minutes, each side starts the HA guests of the other side.',
+      'pmxcfs runs in local mode while HA is active. After two to three minutes, that node starts the HA guests of the whole cluster.',
     find(_hosts, facts) {
-      const local = listLocalNodes(facts);
+      // A reset ends the local mode before any lock has expired.
+      const local = listLocalNodes(facts).filter(({ observation }) => findWatchdogStall(observation) === null);
       const remedy = avertDoubleStart(facts, local);
       return onNodes(remedy === null ? [] : local, (names) => ({
         message: `HA is about to start guests a second time: pmxcfs is running in local mode on ${names}.`,
@@ -119,6 +131,7 @@ export const LOCAL_MODE_FAULTS: readonly Fault[] = [
     ...OUTAGE,
     id: 'pmxcfs-local',
     impact: 'redundancy',
+    precedesRepair: true,
     explains: [...PMXCFS_EFFECTS, 'tree-stale', 'stopped'],
     explanation: 'pmxcfs runs in local mode on a node, so its changes are not replicated.',
     fix: 'repair',
@@ -127,7 +140,9 @@ export const LOCAL_MODE_FAULTS: readonly Fault[] = [
       return onNodes(local, (names) => ({
         message: `pmxcfs is running in local mode on ${names}, so /etc/pve is separate from that of the cluster.`,
         evidence: local.map(describeEvidence),
-        remedy: `When the copies meet, the one with more writes wins, so do not restart pmxcfs by hand on ${names}. ${USE_REPAIR}`,
+        remedy:
+          rejoinInTime(facts, local) ??
+          `When the copies meet, the one with more writes wins, so do not restart pmxcfs by hand on ${names}. ${USE_REPAIR}`,
       }));
     },
   },

@@ -4,12 +4,14 @@
  */
 import { plainAddress, specialOf } from '../../conf/address.ts';
 import { USE_REPAIR } from '../../conf/repair-advice.ts';
+import { quote } from '../../shell-word.ts';
 import type { Facts } from '../cluster/facts.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import type { FixStep, Remedy } from '../finding.ts';
 import { shortName } from '../observation/configured-cluster.ts';
 import { addressesOf, hasHungMount, runsDaemon } from '../observation/host-state.ts';
 import { hostnameOf, valueOf } from '../observation/observation.ts';
+import { PVE_DATABASE } from '../readers/pve-database.ts';
 import { findOwnAddress, listHostsSteps, setHostNameStep } from './name-fixes.ts';
 
 type Nodes = Pick<Facts, 'nodes'>;
@@ -96,6 +98,10 @@ export function startPveCluster(facts: Nodes, node: Pick<LiveNode, 'name' | 'obs
     text: `${USE_REPAIR} By hand: check "journalctl -b -u pve-cluster" on ${name}, and then run "systemctl start pve-cluster".`,
   };
 }
+
+/** Moves config.db into a new folder whose name begins with `reason`. */
+export const formatSetAside = (reason: 'damaged' | 'local'): string =>
+  `! pidof pmxcfs && aside=$(mktemp -d ${quote(PVE_DATABASE.replace('config.db', `${reason}-XXXXXX`))}) && mv ${PVE_DATABASE}* "$aside" && echo "Saved in $aside"`;
 
 /** A write also finds a disk that has become read-only, which "df" does not show. */
 export const checkSpaceStep = (node: string): FixStep => ({

@@ -39,7 +39,7 @@ const listStartSteps = (node: LiveNode): FixStep[] => [
 const confirmEnd = (names: readonly string[]): string =>
   `No maintenance is in progress on ${listed(names)}. Once HA is running, the watchdog resets a node that loses quorum.`;
 
-/** Null unless a manager would fence a node in local mode, whose watchdog does not reset it. */
+/** Null unless HA could start guests twice, because a node is in local mode. */
 function waitForLocalNodes(facts: Facts): Remedy | null {
   const names = listLocalNodes(facts).map(({ name }) => name);
   const text = `Do not start the HA services while pmxcfs is running in local mode on ${listed(names)}. Repair starts the HA manager when it ends the local mode.`;

@@ -11,7 +11,7 @@ import type { Remedy } from '../finding.ts';
 import { isQuorateHost } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
 import type { Fault } from './fault.ts';
-import { listRestartSteps, listUnmaskSteps } from './pmxcfs-fixes.ts';
+import { formatSetAside, listRestartSteps, listUnmaskSteps } from './pmxcfs-fixes.ts';
 import { PMXCFS_EFFECTS } from './pmxcfs.ts';
 
 /** The words of SQLite, and of bdb_backend_load_index in src/pmxcfs/database.c. A full or read-only disk has others. */
@@ -21,8 +21,6 @@ const hasDamagedDatabase = ({ observation: { pmxcfs, unitLogs, units } }: LiveNo
   pmxcfs.state === 'absent' &&
   valueOf(units)?.['pve-cluster']?.state !== 'inactive' &&
   valueOf(unitLogs)?.['pve-cluster']?.some((line) => DAMAGE.test(line)) === true;
-
-const SET_DATABASE_ASIDE = `! pidof pmxcfs && aside=$(mktemp -d ${PVE_DATABASE.replace('config.db', 'damaged-XXXXXX')}) && mv ${PVE_DATABASE}* "$aside" && echo "Saved in $aside"`;
 
 /** A new database imports /etc/corosync/corosync.conf. It has the fewest changes, so the cluster's copy replaces it (main in pmxcfs.c). */
 function replaceDatabase(facts: Facts, { name: node, observation }: LiveNode): Remedy {
@@ -38,7 +36,7 @@ function replaceDatabase(facts: Facts, { name: node, observation }: LiveNode): R
     text: `The node fetches /etc/pve from the other nodes again, and the damaged database is kept. Check the disk of ${node} for errors.`,
     steps: [
       { node, title: 'Stop the attempts to start pve-cluster', command: 'systemctl stop pve-cluster' },
-      { node, title: 'Set the damaged database aside', command: SET_DATABASE_ASIDE },
+      { node, title: 'Set the damaged database aside', command: formatSetAside('damaged') },
       { node, title: 'Allow another start', command: 'systemctl reset-failed pve-cluster' },
       ...restart,
     ],

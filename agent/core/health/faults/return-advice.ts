@@ -21,3 +21,9 @@ export function adviseOnReturn(contest: Contest): string {
   const prefer = manager === 'agent' ? `, or run "pmxcfs prefer" on ${quorate[0]}` : '';
   return `${wait}. First protect the data of ${listed(quorate)}: ${CHOOSE_SIDE}${prefer}. Then ${describeSafeOrder(contest)}.`;
 }
+
+/** The fix of an incident follows from its log alone. It waits too, unless the incident is over. */
+export const adviseOnIncident = (
+  { ongoing, remedy }: { readonly ongoing: boolean; readonly remedy: string | null },
+  contest: Contest | undefined,
+): string | null => (ongoing && contest !== undefined ? adviseOnReturn(contest) : remedy);
