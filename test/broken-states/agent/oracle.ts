@@ -46,8 +46,10 @@ export function parseReading(name: string, output: string): NodeReading {
 
 const when = (condition: boolean, problem: string): string[] => (condition ? [problem] : []);
 
-const findNodeProblems = ({ hasLinkDown, isWritable, name, online }: NodeReading): string[] =>
+const findNodeProblems = ({ files, hasLinkDown, isWritable, name, online }: NodeReading): string[] =>
   [
+    // Even a node without a cluster prints a checksum. This tells a host that has not booted from a cluster that has not formed.
+    ...when(files === '', 'the host does not answer'),
     ...when(!isWritable, 'a write fails'),
     ...when(online.length !== NODES.length, `online: ${online.join(' ') || 'none'}`),
     ...when(hasLinkDown, 'a link is down'),
