@@ -1,4 +1,5 @@
 /** When the system should tell the user about a cluster while the window is not in front, the mark on the app's icon, and the tray. Pure. */
+import { nameVersionFirst } from '../agent/core/conf/version-words.ts';
 import { counted } from '../agent/core/counted.ts';
 import { isWorse } from '../agent/core/health/checks/membership.ts';
 import { hasUrgentFault, isExplainedByTrial, type ShownCluster } from '../agent/core/health/trial-scope.ts';
@@ -96,7 +97,7 @@ export function trayView(now: {
     const age = asOfMs === null ? '' : `, as of ${new Date(asOfMs).toTimeString().slice(0, 5)}`;
     const state =
       isExplainedByTrial(cluster) && asOfMs === null
-        ? `Version ${trial?.version} is not confirmed yet.`
+        ? `${nameVersionFirst(trial?.version ?? 0)} is not confirmed yet.`
         : health.headline;
     return { text: shortened(visibleLine(`${name}${age}: ${state}`)), link: linkToCluster(id) };
   });

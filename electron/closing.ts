@@ -1,4 +1,5 @@
 /** The questions before the window closes. Operations stop with this program, and an unconfirmed change is rolled back. */
+import { nameConfVersion } from '../agent/core/conf/version-words.ts';
 import { isUnderWay } from '../agent/core/rolling/run.ts';
 import type { ClusterView, ConfTrial, OperationView } from './host/api.ts';
 
@@ -33,7 +34,7 @@ export function closingQuestion(
 function listUnconfirmedChanges({ firewallChange = null, name, trial }: ClosingCluster): string[] {
   const changes: string[] = [];
   if (trial !== undefined && trial.phase !== 'revert' && trial.phase !== 'stalled')
-    changes.push(`Version ${trial.version} of corosync.conf on ${name} is not confirmed yet.`);
+    changes.push(`${nameConfVersion(trial.version)} on ${name} is not confirmed yet.`);
   if (firewallChange !== null && firewallChange.phase !== 'undo')
     changes.push(`The firewall change on ${name} is not confirmed yet.`);
   return changes;

@@ -326,6 +326,8 @@ export interface OpenedConf {
   readonly nodes: readonly NodeConf[];
   /** The config_version that the next apply gets. A version that was rolled back is not used again. */
   readonly nextVersion: number;
+  /** The cluster has no config_version. An apply adds `nextVersion` only to a text that has the key. */
+  readonly staysUnversioned?: true;
   /** An apply was running or on trial while the file was read, so the file may still change. */
   readonly isApplying: boolean;
 }

@@ -1,9 +1,10 @@
 <script setup lang="ts">
 import { computed, ref, shallowRef, watch } from 'vue';
 import type { ProposedChange } from '../../agent/core/conf/change-report/change-report.ts';
-import type { Machine } from '../../agent/core/conf/index.ts';
+import { setConfigVersion, type Machine } from '../../agent/core/conf/index.ts';
 import { checkProfile, type ProfileId } from '../../agent/core/conf/profiles.ts';
 import { buildTimeline } from '../../agent/core/conf/watchdogs/failure-timeline.ts';
+import { nameVersion } from '../../agent/core/conf/version-words.ts';
 import type { ApplyConfRequest, ClusterView, ConfPlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
@@ -17,6 +18,7 @@ import ExportPlanMenu from './ExportPlanMenu.vue';
 import { knownFactsOf } from './known-facts.ts';
 import PlanView from './PlanView.vue';
 import TrialTime from './TrialTime.vue';
+import VersionOffer from './VersionOffer.vue';
 import WakeOffer from './WakeOffer.vue';
 
 /** Shows the plan and starts the apply. Its steps are then in the drawer, and every page asks for a confirmation. */
@@ -37,12 +39,18 @@ const planning = useCall();
 const starting = useCall();
 const disarmHa = ref(false);
 const raiseTimers = ref(true);
+/** The config_version that can be added to a file without one. */
+const offeredVersion = ref<number | null>(null);
+const addsVersion = ref(false);
 const within = ref<'30' | '60' | '120' | '300'>('60');
 
 function look(): void {
   void planning.runLatest(async () => {
     plan.value = null;
-    const planned = await backend.planConf(cluster.id, text, digest);
+    const wanted =
+      addsVersion.value && offeredVersion.value !== null ? setConfigVersion(text, offeredVersion.value) : text;
+    const planned = await backend.planConf(cluster.id, wanted, digest);
+    if (wanted === text) offeredVersion.value = planned.offeredVersion ?? null;
     // Only this window knows the platform that the user has selected.
     const ofProfile = profile === undefined ? [] : checkProfile(planned.text, profile, cluster);
     const warnings = [...planned.warnings, ...ofProfile.map(({ line, message }) => `Line ${line}: ${message}`)];
@@ -54,7 +62,7 @@ function look(): void {
   });
 }
 // Another apply may take the version while this dialog is open.
-watch([() => text, () => digest], () => starting.busy.value || look(), { immediate: true });
+watch([() => text, () => digest, addsVersion], () => starting.busy.value || look(), { immediate: true });
 
 const request = computed((): ApplyConfRequest | null => {
   if (plan.value === null) return null;
@@ -96,7 +104,7 @@ const describeChange = ({ ha, method, nodes, text: after, timers, warnings }: Co
 });
 
 const title = computed(() =>
-  plan.value === null ? `Apply to ${cluster.name}` : `Apply version ${plan.value.version} to ${cluster.name}`,
+  plan.value === null ? `Apply to ${cluster.name}` : `Apply ${nameVersion(plan.value.version)} to ${cluster.name}`,
 );
 </script>
 
@@ -128,6 +136,7 @@ const title = computed(() =>
           ><ExportPlanMenu :describe="() => describeChange(shown)"
         /></template>
       </PlanView>
+      <VersionOffer v-if="offeredVersion !== null" v-model="addsVersion" :version="offeredVersion" />
       <ApplyCommands v-if="request !== null && refusal === null" :cluster-id="cluster.id" :request="request" />
       <Banner v-if="starting.error.value !== null" tone="bad" data-testid="operation-failed">
         Nothing was changed. {{ starting.error.value }}

@@ -60,8 +60,11 @@ const entries = computed(() => {
       <Badge tone="quiet">no effect</Badge>
     </li>
     <li v-if="toVersion !== null" class="change muted">
-      <span class="sentence">config_version changes from {{ fromVersion }} to {{ toVersion }}.</span>
-      <Badge tone="accent">automatic</Badge>
+      <span v-if="fromVersion === 0" class="sentence">config_version {{ toVersion }} is added.</span>
+      <template v-else>
+        <span class="sentence">config_version changes from {{ fromVersion }} to {{ toVersion }}.</span>
+        <Badge tone="accent">automatic</Badge>
+      </template>
     </li>
   </ul>
 </template>

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { History } from '@lucide/vue';
 import { ref, shallowRef } from 'vue';
+import { nameFormerVersion, nameVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import type { EndedApply } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
@@ -82,7 +83,7 @@ const outcomeOf = ({ incomplete, outcome }: EndedApply) => (incomplete === undef
           @click="chosen = chosen === entry.id ? null : entry.id"
         >
           <FoldMark :open="chosen === entry.id" />
-          <span class="version">{{ entry.fromVersion }} → {{ entry.version }}</span>
+          <span v-if="entry.version !== 0" class="version">{{ entry.fromVersion }} → {{ entry.version }}</span>
           <span class="stack-0 fills breaks">
             {{ entry.changes[0] ?? 'Only comments, order or whitespace changed.' }}
             <template v-if="entry.changes.length > 1">And {{ entry.changes.length - 1 }} more.</template>
@@ -93,7 +94,8 @@ const outcomeOf = ({ incomplete, outcome }: EndedApply) => (incomplete === undef
         </button>
         <div v-if="chosen === entry.id" class="more">
           <p v-if="entry.outcome !== 'confirmed'">
-            Version {{ entry.version }} was {{ outcomeOf(entry).words }}: {{ entry.reason.replace(/\.$/, '') }}.
+            {{ nameVersionFirst(entry.version) }} was {{ outcomeOf(entry).words }}:
+            {{ entry.reason.replace(/\.$/, '') }}.
           </p>
           <p v-if="entry.incomplete !== undefined">{{ entry.incomplete }}</p>
           <ul v-if="entry.changes.length > 1">
@@ -103,14 +105,17 @@ const outcomeOf = ({ incomplete, outcome }: EndedApply) => (incomplete === undef
             <DiffPane
               :before="entry.before"
               :after="entry.after"
-              :names="[`Version ${entry.fromVersion}`, `Version ${entry.version}`]"
+              :names="[
+                entry.fromVersion === 0 ? 'The previous file' : `Version ${entry.fromVersion}`,
+                nameVersionFirst(entry.version),
+              ]"
             />
           </div>
           <div class="tools">
             <Button size="s" data-testid="history-take" @click="emit('take', entry.before)">
-              Restore version {{ entry.fromVersion }}…
+              Restore {{ nameFormerVersion(entry.fromVersion) }}…
             </Button>
-            <Button size="s" @click="emit('take', entry.after)">Restore version {{ entry.version }}…</Button>
+            <Button size="s" @click="emit('take', entry.after)">Restore {{ nameVersion(entry.version) }}…</Button>
           </div>
         </div>
       </li>

@@ -98,7 +98,11 @@ const METHODS = {
     </Banner>
     <section>
       <h3>Changes</h3>
-      <ChangeList :differences="plan.changes" :from-version="plan.fromVersion" :to-version="plan.version" />
+      <ChangeList
+        :differences="plan.changes"
+        :from-version="plan.fromVersion"
+        :to-version="plan.version === 0 ? null : plan.version"
+      />
     </section>
     <section v-if="plan.timers !== undefined" data-testid="plan-timers">
       <h3>Dependent timers</h3>

@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed, shallowRef, watch } from 'vue';
+import { nameFormerVersion, nameVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import type { Loss } from '../../agent/core/health/baseline/compare.ts';
 import type { ClusterView, ConfTrial } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
@@ -8,7 +9,7 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import { count } from '../words/time.ts';
-import { formerVersion, trialDecision, trialStory, type TrialDecision } from '../words/trial-words.ts';
+import { trialDecision, trialStory, type TrialDecision } from '../words/trial-words.ts';
 import TrialHealth from './TrialHealth.vue';
 import TrialOverrideDialog from './TrialOverrideDialog.vue';
 import TrialQuestion from './TrialQuestion.vue';
@@ -62,22 +63,24 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
     :keeping="decision.keeping"
     @override="overridden = decision.losses"
   >
-    <template v-if="isSplit" #question>Version {{ trial.version }} cannot be kept during a split brain.</template>
+    <template v-if="isSplit" #question
+      >{{ nameVersionFirst(trial.version) }} cannot be kept during a split brain.</template
+    >
     <template v-else-if="decision.losses.length > 0" #question>
-      With version {{ trial.version }}, {{ cluster.name }} has unexpected problems.
+      With {{ nameVersion(trial.version) }}, {{ cluster.name }} has unexpected problems.
       {{ decision.keeping === 'never' ? 'This version cannot be kept.' : 'It will be rolled back unless you keep it.' }}
     </template>
     <template v-else #question>
       <template v-if="trial.lost.length === 0"
-        >All {{ isComplete ? '' : 'online ' }}nodes of {{ cluster.name }} are running version
-        {{ trial.version }}.</template
+        >All {{ isComplete ? '' : 'online ' }}nodes of {{ cluster.name }} are running
+        {{ nameVersion(trial.version) }}.</template
       >
       <template v-else>{{ story.headline }}</template>
       Can you still reach everything you need?
     </template>
     <template v-if="decision.losses.length === 0" #otherwise>
-      {{ isSplit ? 'The' : 'Otherwise all' }} nodes roll back to {{ formerVersion(trial.fromVersion) }} automatically,
-      even if this computer is offline.
+      {{ isSplit ? 'The' : 'Otherwise all' }} nodes roll back to
+      {{ nameFormerVersion(trial.fromVersion) }} automatically, even if this computer is offline.
     </template>
     <template #warnings>
       <p v-if="decision.harm !== ''" role="alert" data-testid="trial-harm">{{ decision.harm }}</p>

@@ -1,4 +1,5 @@
 <script setup lang="ts">
+import { nameVersion } from '../../agent/core/conf/version-words.ts';
 import type { Loss } from '../../agent/core/health/baseline/compare.ts';
 import { backend } from '../connection/backend.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
@@ -21,7 +22,7 @@ async function keep(): Promise<void> {
 
 <template>
   <ActionDialog
-    :title="`Keep version ${version} anyway?`"
+    :title="`Keep ${nameVersion(version)} anyway?`"
     :action="losses.length === 1 ? 'Accept the problem and keep' : `Accept ${losses.length} problems and keep`"
     action-test-id="trial-accept"
     variant="danger"

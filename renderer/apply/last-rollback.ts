@@ -2,6 +2,7 @@
 import { changesBetween, sentenceOf, type Change } from '../../agent/core/conf/difference.ts';
 import { parse, type Diagnostic } from '../../agent/core/conf/index.ts';
 import { listed } from '../../agent/core/conf/named-node.ts';
+import { nameVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import type { EndedApply } from '../../electron/host/api.ts';
 
 type Ended = Pick<EndedApply, 'after' | 'before' | 'incomplete' | 'outcome' | 'reason' | 'version'>;
@@ -38,7 +39,7 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
   if (kept.length === 0) return null;
 
   const undone = isRestored && last.incomplete === undefined ? 'rolled back' : 'not kept';
-  const ended = `Version ${version} was ${outcome === 'refused' ? 'refused' : undone}`;
+  const ended = `${nameVersionFirst(version)} was ${outcome === 'refused' ? 'refused' : undone}`;
   const said = `${ended}: ${reason.replace(/\.$/, '')}.`;
   if (BY_PERSON.test(reason)) return { version, sentence: isRestored ? said : `${ended}.`, diagnostics: [] };
   if (UNCONFIRMED.test(reason))
@@ -58,8 +59,8 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
   // A suspect is chosen among all changes that were tried: mending the likely one does not make another likely.
   const suspects = new Set(suspectsAmong(changesOf(last.before, last.after), reason).map(wordsOf));
   const message = isRing
-    ? `This change, applied in version ${version}, may have broken cluster communication.`
-    : `This change may have prevented version ${version} from taking effect.`;
+    ? `This change, applied in ${nameVersion(version)}, may have broken cluster communication.`
+    : `This change may have prevented ${nameVersion(version)} from taking effect.`;
   return {
     version,
     sentence: isRing ? `${ended} after cluster communication was interrupted.` : said,

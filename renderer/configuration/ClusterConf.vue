@@ -110,7 +110,7 @@ const editor = useTemplateRef('editor');
 
 const version = computed(() => opened.value?.file.configVersion ?? null);
 const versionStep = steady(() => {
-  if (!differs.value || opened.value === null) return null;
+  if (!differs.value || opened.value === null || raised.value.version === 0) return null;
   const why = changed.value ? whyVersionSkips(history.value, version.value ?? 0, opened.value.nextVersion) : null;
   return { from: version.value, to: raised.value.version, why };
 });
@@ -207,7 +207,7 @@ watch(
       <span class="version" data-testid="conf-version">
         config_version
         <Badge>{{ version ?? 'none' }}</Badge>
-        <template v-if="differs">→ <Badge tone="accent">{{ raised.version }}</Badge></template>
+        <template v-if="versionStep !== null">→ <Badge tone="accent">{{ raised.version }}</Badge></template>
       </span>
       <OpenMenu is-cluster @import-text="importText" @import-file="importFile" />
       <Button

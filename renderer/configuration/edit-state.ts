@@ -8,12 +8,12 @@ import {
   configVersionOf,
   mergeConf,
   raiseConfigVersion,
-  setConfigVersion,
   withoutVersion,
   type Conflict,
   type Side,
 } from '../../agent/core/conf/index.ts';
 import { mergeDraft } from '../../agent/core/conf/membership-edits.ts';
+import { withVersionOf } from '../../agent/core/conf/edits.ts';
 import type { EndedApply, OpenedConf } from '../../electron/host/api.ts';
 import type { DraftText } from '../drafts/drafts.ts';
 
@@ -116,9 +116,10 @@ export function viewOf(state: EditState): EditView | null {
   return { ...plain, text: edit.text, origin: base, isChanged: true, isOvertaken: true };
 }
 
-/** The text with the config_version that it has, or will get, in the cluster. */
+/** The text with the config_version that it has, or will get, in the cluster. The version is 0 if it gets none. */
 export function announced({ isChanged, isSent, opened, origin, text }: EditView): { text: string; version: number } {
   if (isSent && !isChanged) return { text, version: versionOf(text) };
+  if (opened.staysUnversioned === true && configVersionOf(text) === null) return { text, version: 0 };
   return raiseConfigVersion(text, Math.max(opened.nextVersion - 1, isSent ? versionOf(origin) : 0));
 }
 
@@ -200,7 +201,7 @@ function byUser(state: EditState, view: EditView, event: UserEvent, savedMs: num
       const ground = groundOf(state);
       const merged = view.isOvertaken ? mergeDraft(view.origin, view.text, ground, event.winner) : null;
       if (merged?.ok !== true) return state;
-      const text = haveSameSettings(merged.value, ground) ? ground : setConfigVersion(merged.value, versionOf(ground));
+      const text = haveSameSettings(merged.value, ground) ? ground : withVersionOf(merged.value, ground);
       return { ...kept, edit: editOf(text, ground) };
     }
     case 'apply-started':
@@ -245,16 +246,17 @@ function settle(
     return { ...state, edit: isSpent(edit) ? null : edit, earlier: earlier.filter((one) => !isSpent(one)) };
   if (isNewer(applied)) return state;
   const base = baseOf(applied, opened);
-  const isKept = ended.some(
-    ({ after, outcome, version }) =>
-      outcome === 'confirmed' && version >= versionOf(applied.text) && haveSameSettings(after, applied.text),
+  const own = ended.filter(
+    ({ after, version }) => version >= versionOf(applied.text) && haveSameSettings(after, applied.text),
   );
+  // Without a config_version an earlier apply may have had the same text, so only the newest one counts.
+  const isKept = (versionOf(applied.text) === 0 ? own.slice(0, 1) : own).some(({ outcome }) => outcome === 'confirmed');
   const done = { ...state, applied: null };
   if (isKept) return { ...done, edit: isSpent(edit) ? null : edit };
   // No history tells how it ended, so a rollback may still come.
   if (contains(file.text, base, applied.text))
     return isInEffect && nowMs - applied.savedMs > MAX_TRIAL_MS ? done : state;
-  const back = { ...applied, text: setConfigVersion(applied.text, versionOf(base)) };
+  const back = { ...applied, text: withVersionOf(applied.text, base) };
   // An edit that was begun during the trial has the applied changes too, so it gets their base.
   const rebased = (one: Edit): Edit =>
     haveSameSettings(baseOf(one, opened), applied.text)
@@ -280,7 +282,7 @@ function contains(text: string, base: string, edited: string): boolean {
 
 /** Gives an edit the config_version of its new base, unless the user has typed another. */
 const renumbered = (text: string, from: string, to: string): string =>
-  versionOf(text) === versionOf(from) ? setConfigVersion(text, versionOf(to)) : text;
+  versionOf(text) === versionOf(from) ? withVersionOf(text, to) : text;
 
 const versionOf = (text: string): number => configVersionOf(text) ?? 0;
 

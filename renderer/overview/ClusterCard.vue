@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
+import { nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { isExplainedByTrial } from '../../agent/core/health/trial-scope.ts';
 import { useNow } from '../design/environment.ts';
@@ -56,7 +57,7 @@ const about = computed(() =>
       </span>
       <span class="votes">{{ cluster.reportedBy === null ? 'Last known: ' : '' }}{{ votesWords(cluster) }}</span>
       <span v-if="isExplainedByTrial(cluster)" class="headline"
-        >Version {{ cluster.trial?.version }} is not confirmed yet.</span
+        >{{ nameVersionFirst(cluster.trial?.version ?? 0) }} is not confirmed yet.</span
       >
       <span v-else-if="!cluster.health.isSound" class="headline">{{ alarm }}</span>
     </a>

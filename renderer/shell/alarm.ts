@@ -1,5 +1,6 @@
 /** Tells outside of the page's contents how the clusters are: toasts, notifications, the window's title and its icon. */
 import { computed, watch, watchEffect } from 'vue';
+import { nameVersion } from '../../agent/core/conf/version-words.ts';
 import { isWorse } from '../../agent/core/health/checks/membership.ts';
 import { isUnderWay } from '../../agent/core/rolling/run.ts';
 import { restWords } from '../../agent/core/rolling/words.ts';
@@ -58,7 +59,7 @@ export function useAlarm(): void {
         : `${worst.value.name}: ${worst.value.health.label.replace(/^[A-Z](?=[a-z]| )/, (letter) => letter.toLowerCase())}`;
     const page = labelScreen(screen, fleet).text;
     const tried = fleet.clusters.find(isOnTrial);
-    const trial = tried?.trial === undefined ? null : `${tried.name}: version ${tried.trial.version} unconfirmed`;
+    const trial = tried?.trial === undefined ? null : `${tried.name}: ${nameVersion(tried.trial.version)} unconfirmed`;
     const alert = silentSince.value !== null ? 'No response' : (trouble ?? trial);
     // An unsaved file stays in the title on other screens, but not in the cluster's editor, where Ctrl+S does not save it.
     const name =

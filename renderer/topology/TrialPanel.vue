@@ -17,14 +17,14 @@ const versions = computed(() =>
 
 <template>
   <section class="stack-2 side-section" aria-labelledby="trial-title" data-testid="trial-panel">
-    <h2 id="trial-title">Unconfirmed version {{ trial.version }}</h2>
+    <h2 id="trial-title">Unconfirmed {{ trial.version === 0 ? 'change' : `version ${trial.version}` }}</h2>
     <ul class="stack-1 breaks">
       <li v-for="change in trial.changes.slice(0, MAX_CHANGES)" :key="change">{{ change }}</li>
       <li v-if="trial.changes.length > MAX_CHANGES" class="muted">
         And {{ trial.changes.length - MAX_CHANGES }} more.
       </li>
     </ul>
-    <dl class="small-text">
+    <dl v-if="trial.version !== 0" class="small-text">
       <template v-for="[version, members] in versions" :key="version ?? 'none'">
         <dt class="muted">{{ version === null ? 'Unknown version' : `Version ${version}` }}</dt>
         <dd class="breaks">{{ nameList(members) }}</dd>

@@ -1,4 +1,5 @@
 /** Tells the course of a trial of corosync.conf in words. Pure. */
+import { nameFormerVersion, nameVersionFirst } from '../../agent/core/conf/version-words.ts';
 import { describeLosses, type Loss } from '../../agent/core/health/baseline/compare.ts';
 import { counted } from '../../agent/core/counted.ts';
 import type { ApplyCheck, ClusterView, ConfTrial } from '../../electron/host/api.ts';
@@ -29,17 +30,14 @@ const LOADING: Readonly<Record<ConfTrial['method'], string>> = {
   'whole-restart': 'all nodes are restarting the cluster engine',
 };
 
-/** pcs and crmsh write no config_version, which counts as 0. */
-export const formerVersion = (version: number): string => (version === 0 ? 'the previous file' : `version ${version}`);
-
 /** `name`: of the cluster, where the page shows several. */
 export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name: string | null = null): TrialStory {
   const { brokenFromMs, fromVersion, method, phase, rollsBackAtMs } = trial;
-  const version = `Version ${trial.version}${name === null ? '' : ` of ${name}`}`;
+  const version = `${nameVersionFirst(trial.version)}${name === null ? '' : ` of ${name}`}`;
   const leftS = rollsBackAtMs === null ? null : Math.max(0, Math.ceil((rollsBackAtMs - nowMs) / 1000));
   const isBack = phase === 'revert' || leftS === 0;
   const rollback = isBack
-    ? `Rolling back to ${formerVersion(fromVersion)} now`
+    ? `Rolling back to ${nameFormerVersion(fromVersion)} now`
     : leftS === null
       ? null
       : `Rolling back in ${leftS} s`;
@@ -64,7 +62,7 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
   if (brokenFromMs !== null && brokenFromMs <= nowMs) {
     // The cause is unknown: a node may have been rebooted.
     const seen = trial.lost.length > 0 || isBack ? 'Cluster communication was interrupted' : 'Quorum was lost';
-    const headline = `${seen} after ${version.replace('V', 'v')} was applied.`;
+    const headline = `${seen} after ${version.replace(/^./, (letter) => letter.toLowerCase())} was applied.`;
     return { ...story('bad', headline, rollback, harm), offers: canEnd ? 'roll-back' : 'nothing' };
   }
   if (isBack) return story('warn', `${version} will not be kept.`, rollback, harm);
@@ -118,17 +116,18 @@ export function trialEndWords(
   }: Pick<ClusterView, 'applyCheck' | 'configVersion' | 'quorum' | 'reportedBy'>,
   { brokenFromMs, phase, version }: ConfTrial,
 ): string | null {
-  if (reportedBy === null || configVersion === version || phase === 'prepare') return null;
+  const isKept = version === 0 ? phase !== 'revert' && phase !== 'stalled' : configVersion === version;
+  if (reportedBy === null || isKept || phase === 'prepare') return null;
   if (!quorum.quorate)
-    return `Version ${version} was not confirmed. The reachable nodes are running version ${configVersion}.`;
+    return `${nameVersionFirst(version)} was not confirmed.${configVersion === 0 ? '' : ` The reachable nodes are running version ${configVersion}.`}`;
   if (applyCheck !== undefined) {
     const { comparison } = applyCheck;
     const state =
       comparison === null ? 'has not been verified yet.' : `is incomplete: ${summarizeLosses(comparison.losses)}`;
-    return `Version ${version} was not confirmed, and its rollback ${state}`;
+    return `${nameVersionFirst(version)} was not confirmed, and its rollback ${state}`;
   }
   return phase === 'revert' && brokenFromMs !== null
-    ? `Version ${version} was rolled back after cluster communication was interrupted.`
+    ? `${nameVersionFirst(version)} was rolled back after cluster communication was interrupted.`
     : null;
 }
 
@@ -151,6 +150,7 @@ function harmWords(cluster: Told, { linksLost, lost }: Pick<ConfTrial, 'linksLos
 
 function stalledWords({ members }: Told): string {
   const running = [...new Set(members.flatMap(({ runningVersion }) => runningVersion ?? []))];
-  const runs = running.length === 1 ? `The reachable nodes are running version ${running.join()}. ` : '';
+  const runs =
+    running.length === 1 && running[0] !== 0 ? `The reachable nodes are running version ${running.join()}. ` : '';
   return `${runs}The rollback will be completed when the cluster regains quorum`;
 }

@@ -25,7 +25,7 @@ export const compareFacts = ({ facts, name }: NodeState, expected: Facts): strin
     .filter(([fact, value]) => (facts[fact] ?? '') !== value)
     .map(([fact, value]) => `${name}: ${fact} is "${facts[fact] ?? ''}", expected "${value}"`);
 
-/** A rollback may raise config_version, or add one. */
+/** A rollback may raise config_version. */
 const stripVersion = (text: string): string => text.replace(/^\s*config_version:.*\n/m, '');
 
 function checkFiles(node: NodeState, before: NodeState, outcome: Outcome): string[] {
@@ -35,6 +35,8 @@ function checkFiles(node: NodeState, before: NodeState, outcome: Outcome): strin
     if (outcome === 'refused' && text === old?.text) return [];
     if (text.trim() === '') return [`${file} is empty or unreadable`];
     if (!isValid) return [`${file} is rejected by corosync -t`];
+    if (old?.text.includes('config_version') === false && text.includes('config_version'))
+      return [`${file} has got a config_version`];
     if (outcome === 'kept') return text.includes(MARKER) ? [] : [`${file} is not the kept file`];
     if (text.includes(MARKER)) return [`${file} is still the new file`];
     return old?.isValid === true && stripVersion(text) !== stripVersion(old.text)

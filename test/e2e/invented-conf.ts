@@ -1,7 +1,7 @@
 /** The corosync.conf of invented clusters: it can be opened and planned, and has a history. */
 import { createHash } from 'node:crypto';
 import { planApply, type Known } from '../../agent/core/changes/edit-conf/plan.ts';
-import { newConf, setConfigVersion, setValue } from '../../agent/core/conf/index.ts';
+import { configVersionOf, newConf, setConfigVersion, setValue } from '../../agent/core/conf/index.ts';
 import { nodeId } from '../../agent/core/totem/ids.ts';
 import type { BackendApi, ClusterView, ConfFile, EndedApply } from '../../electron/host/api.ts';
 
@@ -76,7 +76,17 @@ export function inventedConfCalls(
         const local = diskVersion === null ? null : fileOf(old, diskVersion);
         return { nodeName, hostId, tree: file, local, runningVersion };
       });
-      return { clusterId, file, nodes, nextVersion: cluster.configVersion + 1, isApplying: cluster.apply !== null };
+      const isApplying = cluster.apply !== null;
+      return configVersionOf(text) === null
+        ? {
+            clusterId,
+            file: { ...file, configVersion: null },
+            nodes,
+            nextVersion: 1,
+            isApplying,
+            staysUnversioned: true,
+          }
+        : { clusterId, file, nodes, nextVersion: cluster.configVersion + 1, isApplying };
     },
     planConf: async (clusterId, wanted, baseDigest) => {
       const { cluster, text } = opened(clusterId);
@@ -102,7 +112,8 @@ export function inventedConfCalls(
         ringId: null,
       };
       const known: Known = { status, present: text, facts: new Map(), history: [], digest: digestOf };
-      const plan = planApply(known, { text: wanted, baseDigest, editedMs: null });
+      const unversioned = configVersionOf(text) === null && { hasTree: false, status: { ...status, configVersion: 0 } };
+      const plan = planApply({ ...known, ...unversioned }, { text: wanted, baseDigest, editedMs: null });
       if (!plan.ok) throw new Error(plan.error);
       return { ...plan.value, ha: null };
     },

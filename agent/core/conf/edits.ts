@@ -91,6 +91,12 @@ export const configVersionOf = (text: string): number | null =>
 /** Two files that differ only in `config_version` give the same text. */
 export const withoutVersion = (text: string): string => text.replace(/^([ \t]*config_version[ \t]*:).*$/gm, '$1');
 
+/** Gives a text the `config_version` of another one, or none if that has none. */
+export function withVersionOf(text: string, other: string): string {
+  const version = configVersionOf(other);
+  return version === null ? removeKey(text, 'totem', 'config_version') : setConfigVersion(text, version);
+}
+
 /** Raises `config_version` above `atLeast`, unless it is higher already. */
 export function raiseConfigVersion(text: string, atLeast: number): { text: string; version: number } {
   const now = configVersionOf(text);

@@ -1,8 +1,9 @@
 /** Compares what an engine runs with what a corosync.conf asks for. */
 import { BUNDLED } from '../conf/engines.ts';
-import { cmapOf, effectiveTimers, parse } from '../conf/index.ts';
+import { cmapOf, configVersionOf, effectiveTimers, parse } from '../conf/index.ts';
 import { dscpOf } from '../conf/dscp.ts';
 import { keyFact } from '../conf/keys.ts';
+import { findDrift } from '../conf/running-conf.ts';
 import type { EngineStatus } from './engine.ts';
 import { engineSettings, listedNodes } from './settings.ts';
 
@@ -43,6 +44,27 @@ export function readBackCorosync(text: string, status: EngineStatus, cmap: (key:
     found.push(...compare('runtime.config.totem.consensus', String(consensus), cmap));
   }
   return found;
+}
+
+/** The settings that a change adds, changes or removes (null), as far as cmap shows a reload of them. */
+export function listChangedKeys(before: string, after: string): [key: string, value: string | null][] {
+  const keys = cmapOf(after);
+  return findDrift(before, keys)
+    .filter((key) => !OVERWRITTEN.test(key) && !isIdle(key) && !isOfRing(key, keys))
+    .map((key) => [key, keys.get(key) ?? null]);
+}
+
+/** Like `readBackCorosync`. Without a config_version, only the absence of a removed key shows that such a change was loaded. */
+export function findUnloaded(
+  { after, before }: { readonly before: string; readonly after: string },
+  status: EngineStatus,
+  cmap: ReadonlyMap<string, string>,
+): string[] {
+  const found = readBackCorosync(after, status, (key) => cmap.get(key) ?? null);
+  if (configVersionOf(after) !== null) return found;
+  const drift = findDrift(after, cmap);
+  const left = listChangedKeys(before, after).filter(([key, value]) => value === null && drift.includes(key));
+  return [...found, ...left.map(([key]) => `${key} is still set`)];
 }
 
 /** Compares the keys of a file with those of the running Corosync. */

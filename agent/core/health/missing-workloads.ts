@@ -78,7 +78,7 @@ const listRunning = (assessment: Assessment): string[] => [
 /** The guests that the HA of Proxmox VE is asked to run. A node without quorum may have an old list. */
 function listRequested({ partitions }: Assessment): string[] {
   const lists = (partitions[0]?.reporters ?? []).map(({ observation }) => valueOf(observation.proxmoxHa)?.requested);
-  const requested = lists.find((list) => list != null) ?? {};
+  const requested = lists.find(Boolean) ?? {};
   return Object.keys(requested).filter((id) => requested[id] === 'started');
 }
 

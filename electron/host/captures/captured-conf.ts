@@ -24,7 +24,14 @@ export function openCapturedConf(fleet: Fleet, clusterId: string): OpenedConf {
     tree: read(hostId, 'sharedConf'),
     local: read(hostId, 'diskConf'),
   }));
-  return { clusterId, file, nodes, nextVersion: (file.configVersion ?? 0) + 1, isApplying: false };
+  return {
+    clusterId,
+    file,
+    nodes,
+    nextVersion: (file.configVersion ?? 0) + 1,
+    isApplying: false,
+    ...(file.configVersion === null && { staysUnversioned: true }),
+  };
 }
 
 export const isPartialCapture = (fleet: Fleet, clusterId: string): boolean =>

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrAre } from '../../../agent/core/counted.ts';
 import { listed } from '../../../agent/core/conf/named-node.ts';
+import { nameVersionFirst } from '../../../agent/core/conf/version-words.ts';
 import { describeLosses } from '../../../agent/core/health/baseline/compare.ts';
 import type { ApplyCheck, ClusterMember, EndedApply } from '../api.ts';
 import type { ApplyChecks } from '../fleet/apply-checks.ts';
@@ -60,7 +61,7 @@ export async function followTrial(
         kept
           ? {
               state: 'done',
-              result: `Version ${last.version} is kept on ${describeReach(fleet, clusterId)}. Confirmed by ${last.by}.`,
+              result: `${nameVersionFirst(last.version)} is kept on ${describeReach(fleet, clusterId)}. Confirmed by ${last.by}.`,
             }
           : { state: 'cancelled', error: describeRollback(last, await applyChecks.verifyRollback(clusterId, last)) },
       );
@@ -76,11 +77,11 @@ function describeRollback(
   check: ApplyCheck | null,
 ): string {
   const why = reason.replace(/\.?$/, '.');
-  if (check === null) return `Version ${version} was rolled back: ${why}`;
+  if (check === null) return `${nameVersionFirst(version)} was rolled back: ${why}`;
   const losses = check.comparison?.losses ?? [];
   return losses.length === 0
-    ? `Version ${version} was not confirmed, and its rollback could not be verified.`
-    : `Version ${version} was not confirmed, and its rollback is incomplete: ${describeLosses(losses)}`;
+    ? `${nameVersionFirst(version)} was not confirmed, and its rollback could not be verified.`
+    : `${nameVersionFirst(version)} was not confirmed, and its rollback is incomplete: ${describeLosses(losses)}`;
 }
 
 export const FIREWALL_ON_TRIAL = 'The new rules are installed on all nodes. They are rolled back unless you keep them.';

@@ -1,4 +1,5 @@
 /** Polls the comparison of a cluster with its baseline, during a trial and after a rollback. All times are milliseconds. */
+import { nameVersion, nameVersionFirst } from '../../../agent/core/conf/version-words.ts';
 import { describeLosses, type ApplyHealth } from '../../../agent/core/health/baseline/compare.ts';
 import { compareChecks } from '../../../agent/core/health/baseline/new-failures.ts';
 import { finding, worstFirst, type Finding } from '../../../agent/core/health/finding.ts';
@@ -259,13 +260,13 @@ function heldTrial(cluster: ClusterState, { endedMs, subject, trial }: Entry): C
 
 function findingsOf({ comparison, error, stage, version }: ApplyCheck): Finding[] {
   if (comparison === null) {
-    const message = `The rollback of version ${version} is not verified yet. ${error ?? ''}`.trim();
+    const message = `The rollback of ${nameVersion(version)} is not verified yet. ${error ?? ''}`.trim();
     return stage === 'rollback' ? [finding('rollback-unverified', 'warning', message)] : [];
   }
   if (comparison.losses.length === 0) return [];
   const losses = describeLosses(comparison.losses);
   if (stage === 'trial')
-    return [finding('trial-losses', 'error', `Version ${version} caused unexpected problems: ${losses}`)];
-  const message = `The rollback of version ${version} is incomplete: ${losses}`;
+    return [finding('trial-losses', 'error', `${nameVersionFirst(version)} caused unexpected problems: ${losses}`)];
+  const message = `The rollback of ${nameVersion(version)} is incomplete: ${losses}`;
   return [finding('rollback-incomplete', 'error', message)];
 }

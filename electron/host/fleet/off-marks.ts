@@ -38,12 +38,23 @@ type Cluster = Pick<ClusterState, 'adopted' | 'configVersion' | 'members' | 'nam
 export const newestVersionOf = ({ configVersion, members }: Cluster): number =>
   Math.max(configVersion, ...members.map(({ runningVersion }) => runningVersion ?? 0));
 
+/** Tells whether a node has missed an apply that left the file without a config_version. */
+type LacksChange = (known: OffRecord) => boolean;
+
 /** Returns the record as it is after this view of its node, or null when it is no longer needed. */
-function followRecord(known: OffRecord, cluster: Cluster, member: ClusterMember, nowMs: number): OffRecord | null {
+function followRecord(
+  known: OffRecord,
+  cluster: Cluster,
+  member: ClusterMember,
+  nowMs: number,
+  lacksChange: LacksChange,
+): OffRecord | null {
   if (cluster.reportedBy === null) return known;
   const newest = newestVersionOf(cluster);
   // Our agent fetches a missed change by itself.
-  const isCurrent = cluster.adopted === null || known.version >= newest || member.runningVersion === newest;
+  const isCurrent =
+    cluster.adopted === null ||
+    (newest === 0 ? !lacksChange(known) : known.version >= newest || member.runningVersion === newest);
   if (known.state === 'ended') return isCurrent ? null : known;
   if (member.state === 'absent')
     return known.state === 'leaving' && member.offMark?.isOff === true ? { ...known, state: 'off' } : known;
@@ -92,10 +103,10 @@ export class OffMarks {
   }
 
   /** Ends the marks of the nodes that have returned or were removed. Returns whether anything has changed. */
-  follow(clusters: readonly Cluster[], nowMs: number): boolean {
+  follow(clusters: readonly Cluster[], nowMs: number, lacksChange: LacksChange = () => false): boolean {
     const before = this.#records;
     for (const known of before) {
-      const next = followIn(known, clusters, nowMs);
+      const next = followIn(known, clusters, nowMs, lacksChange);
       if (next === known) continue;
       try {
         this.replace(known, next);
@@ -133,11 +144,16 @@ function readRecords(text: string): readonly OffRecord[] | null {
   }
 }
 
-function followIn(known: OffRecord, clusters: readonly Cluster[], nowMs: number): OffRecord | null {
+function followIn(
+  known: OffRecord,
+  clusters: readonly Cluster[],
+  nowMs: number,
+  lacksChange: LacksChange,
+): OffRecord | null {
   const named = clusters.filter(({ name }) => name === known.cluster);
   for (const cluster of named) {
     const member = cluster.members.find((candidate) => isMarkOf(known, cluster.name, candidate));
-    if (member !== undefined) return followRecord(known, cluster, member, nowMs);
+    if (member !== undefined) return followRecord(known, cluster, member, nowMs, lacksChange);
   }
   // A cluster of the same name may be another one, whose hosts have connected first. So the record of a removed node stays: it
   // matches no node, and ends when a new one with the same ID and address joins.

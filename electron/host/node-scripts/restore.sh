@@ -12,7 +12,7 @@ roll_back() {
   if ! can_restore; then leave_incomplete 'The new file was kept, because Corosync would not work with the old one.'
   elif restore_file; then
     # After a reboot Corosync starts with the old file.
-    if [ -e "$dir/restarted" ] && ! runs_version "$version"; then :
+    if [ -e "$dir/restarted" ] && ! runs_new_file; then :
     elif [ "$method" = reload ]; then reload_old_file; restart_qdevice
     elif [ "$method" = rolling-restart ]; then reload_old_file; restart_in_turn # only: rolling-restart
     elif [ -e "$dir/loaded" ]; then restart_together # only: whole-restart
@@ -21,6 +21,9 @@ roll_back() {
   restore_timers # only: timers
   restore_stack
 }
+
+# Without a config_version, Corosync does not tell which file it runs. It has read the one that was installed at the boot.
+runs_new_file() { runs_version "$version" && { [ "$version" != 0 ] || [ ! -e "$dir/booted-old" ]; }; }
 
 leave_incomplete() { result=${1%.}; echo "$1" > "$dir/incomplete"; }
 
@@ -58,6 +61,7 @@ restore_at_boot() {
     "$after") can_restore && install_local_file "$dir/back.conf" ;;
     "$original") [ -e "$dir/installed" ] && can_restore && install_local_file "$dir/back.conf" ;;
   esac
+  [ "$(digest "$local")" = "$after" ] || touch "$dir/booted-old" # only: local-file
   hide_version # only: local-file
 }
 
@@ -109,8 +113,8 @@ reload_old_file() {
   end=$(( $(now) + membership ))
   while :; do
     has_process corosync || return 0
-    limited 10 corosync-cfgtool -R >/dev/null 2>&1
-    ! runs_version "$back_version" || return 0
+    # Without a config_version, only the exit status shows that the reload has happened.
+    if limited 10 corosync-cfgtool -R >/dev/null 2>&1 || [ "$version" != 0 ]; then ! runs_version "$back_version" || return 0; fi
     [ "$(now)" -lt "$end" ] || break
     sleep 1
   done
@@ -234,7 +238,8 @@ start_missing() {
   is_missing pacemaker || return # only: pacemaker
   if [ $(( $(now) - started )) -lt $(( grace * 2 )) ]; then # only: pacemaker
     [ -z "$(ring_lacks "$before" "$(ring)" "$quorum_later")" ] || return
-    [ -e "$dir/incomplete" ] || ! member_versions | grep -q " $version\$" || return
+    # Without a config_version every member may still run the new file, which matters only if it has yet to restart.
+    [ -e "$dir/incomplete" ] || [ "$version:$method" = 0:reload ] || ! member_versions | grep -q " $version\$" || return
   fi
   start_service pacemaker # only: pacemaker
   pacemaker_starts=$(( pacemaker_starts + 1 )) # only: pacemaker

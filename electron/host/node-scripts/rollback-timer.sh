@@ -19,7 +19,7 @@
 #   installed, loaded      the app has replaced the file; it has begun to restart services
 #   disarmed, stopped.*    this node has yet to arm HA; the HA services that the app has stopped for that
 #   sbd.*, drop-in.*, timeout-raised   the timers that were raised with the file (timers.sh)
-#   restarted              this node has rebooted during the trial
+#   restarted, booted-old  this node has rebooted during the trial; it did not have the new file when Corosync started
 #   revert                 the app asks for a rollback, with the reason
 #   decided, why           "confirmed" or "reverted", and the reason
 #   outcome, incomplete    the report on the rollback; what is left to do by hand
@@ -78,6 +78,14 @@ rollback_reason() {
   verdict "$(now)" "$deadline" "$lacks" "${since:-0}" "$grace" | grep . && return
   [ "$subject" != firewall ] && is_confirm_phase || return
   member_versions | awk -v version="$version" '$2 != version { print "Node " $1 " no longer runs the new file."; exit }'
+  # A node that reboots rolls back, and may return within the grace time. Without a config_version only its join shows that.
+  [ -z "$first_joins" ] || count_member_joins | grep -vxF -e "$first_joins" | sed -n '1s/\([0-9]*\) .*/Node \1 has left and rejoined the cluster./p' # only: local-file
+}
+
+# Prints how often each node that was a member before the change has joined.
+count_member_joins() {
+  limited 5 corosync-cmapctl runtime.members. 2>/dev/null |
+    awk -v ids=" $before " '{ split($1, key, ".") } key[4] == "join_count" && index(ids, " " key[3] " ") { print key[3], $NF }'
 }
 
 echo $$ > "$timer_pid.new" && mv "$timer_pid.new" "$timer_pid"
@@ -85,7 +93,7 @@ echo $$ > "$timer_pid.new" && mv "$timer_pid.new" "$timer_pid"
 [ "$subject" != corosync.conf ] || [ -e "$dir/decided" ] || log "Version $version of corosync.conf is on trial ($method)."
 before=$(cat "$dir/ring" 2>/dev/null)
 last=$(( $(now) + 600 ))
-since='' lacks=''
+since='' lacks='' first_joins=''
 while [ ! -e "$dir/decided" ]; do
   is_current || exit 0
   deadline=$(cat "$dir/deadline" 2>/dev/null)
@@ -94,6 +102,7 @@ while [ ! -e "$dir/decided" ]; do
   if [ -z "$lacks" ]; then since=''; [ ! -e "$dir/due" ] || rm -f "$dir/due"
   elif [ -z "$since" ]; then since=$(now); echo $(( since + grace )) > "$dir/due"; fi
   [ "$subject" = firewall ] || ! is_confirm_phase || note_joins # only: rolling-restart
+  [ "$subject" != corosync.conf ] || [ "$version" != 0 ] || ! is_confirm_phase || first_joins=${first_joins:-$(count_member_joins)} # only: local-file
   why=$(rollback_reason)
   if [ -n "$why" ]; then echo "$why" > "$dir/why"; decide "$dir" reverted; else sleep 1; fi
 done

@@ -110,7 +110,7 @@ function taskOfApply({
     format: TASK_FORMAT,
     id,
     kind: 'apply-conf',
-    title: `Apply corosync.conf version ${version}`,
+    title: `Apply corosync.conf${version === 0 ? '' : ` version ${version}`}`,
     by: author,
     from: null,
     node: leader,

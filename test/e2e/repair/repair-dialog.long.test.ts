@@ -305,6 +305,13 @@ test('a running repair hides the button, and a failed one offers to plan again',
   await at('repair-again').waitFor();
   await at('operations-open').click();
   await inAllLooks(view, 'repair-failed');
+  const result = 'All steps are done, but the repair of prod is not complete. vm:102 should be running, but is not.';
+  served.show({
+    ...noQuorum,
+    operations: [{ ...running, state: 'done', endedMs: Date.now(), result, isIncomplete: true }],
+  });
+  await view.page.getByRole('alert').getByText(result).waitFor();
+  await inAllLooks(view, 'repair-incomplete');
   await at('repair-again').click();
   await planned();
 });

@@ -208,8 +208,7 @@ crm_attribute --type crm_config --name stonith-action --update off`);
     assert.match(plan.checks.find((check) => check.id === 'crm')?.detail ?? '', /only a node that is online/);
     assert.match(plan.losses.join('\n'), /pcmk_host_list/);
     await succeed(app.api.removeNodes(id, [3], false));
-    // The app's own edit of the file raises config_version.
-    assert.equal((await readClusterState()).replace(/^config_version: .*\n/m, ''), byApp.removed);
+    assert.equal(await readClusterState(), byApp.removed);
     await assertCrmWorks([hp1, hp2]);
   });
 

@@ -167,7 +167,8 @@ describe('an operation', () => {
 });
 
 test('the check of a fix ends when HA has retried a guest and it is in the error state again', () => {
-  const [error, starting] = [withoutHaGuest({ state: 'error' }), withoutHaGuest({ state: 'started' })];
+  const error = withoutHaGuest({ state: 'error' });
+  const starting = withoutHaGuest({ state: 'started' });
   const follow = (...readings: Assessment[]): boolean[] => {
     const watch = new RelapseWatch(error.allFindings);
     return readings.map((reading) => watch.hasRelapsed(reading));

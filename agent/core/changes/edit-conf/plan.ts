@@ -53,7 +53,10 @@ export interface PlanRequest {
 /** The effects of an apply, described before anything is changed. */
 export interface ApplyPlan extends WithDependents {
   readonly fromVersion: number;
+  /** 0 where the file has no config_version and gets none. */
   readonly version: number;
+  /** Only then: the config_version that the administrator can add to `text`. */
+  readonly offeredVersion?: number;
   /** Digest of the tree's file it was planned against: the apply refuses when that has changed since. */
   readonly baseDigest: string;
   /** The file as it would be written: merged, and with its config_version raised. */
@@ -121,7 +124,10 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   const merged = mergeWith(known, wanted);
   if (!merged.ok) return merged;
   const version = Math.max(highestVersion(known), versionOf(merged.value.text) ?? 0);
-  const raised = raiseConfigVersion(merged.value.text, highestVersion(known));
+  const addsNone = isUnversioned(known) && versionOf(merged.value.text) === null;
+  const raised = addsNone
+    ? { text: merged.value.text, version: 0 }
+    : raiseConfigVersion(merged.value.text, highestVersion(known));
   const cluster = confFactsOf(known);
   const errors = diagnose(raised.text, cluster).filter(({ severity }) => severity === 'error');
   if (errors.length > 0) return err(errorWords(errors));
@@ -156,6 +162,7 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   return ok({
     fromVersion: versionOf(present) ?? 0,
     version: raised.version,
+    ...(addsNone && { offeredVersion: highestVersion(known) + 1 }),
     baseDigest: digest(present),
     text: raised.text,
     method,
@@ -220,11 +227,23 @@ export function highestVersion({
   return Math.max(versionOf(present) ?? 0, status.configVersion, ...seen, ...history.map((past) => past.version));
 }
 
+/**
+ * No node has a config_version, as pcs and crmsh leave a cluster, and no /etc/pve needs one. An apply then adds none unasked: with
+ * one, Corosync exits on each node that has missed a change.
+ */
+export const isUnversioned = ({
+  facts,
+  hasTree,
+  present,
+  status,
+}: Pick<Known, 'facts' | 'hasTree' | 'present' | 'status'>): boolean =>
+  hasTree === false && versionOf(present) === null && highestVersion({ facts, present, status, history: [] }) === 0;
+
 /** Another apply may have begun and ended between a plan and its start. */
 export const whyNotAnnounced = ({ version }: ApplyPlan, announced: number | undefined): string | null =>
   announced === undefined || announced === version
     ? null
-    : `another change has used version ${announced} since this plan was made. Review the plan again.`;
+    : `another change has used version ${announced === 0 ? version - 1 : announced} since this plan was made. Review the plan again.`;
 
 /** Merges a change of an older file with the changes since, or refuses it. */
 function mergeWith(known: Known, wanted: Wanted): Result<{ text: string; merged: boolean }, string> {

@@ -1,4 +1,5 @@
 /** Finds a trial that no rollback timer will end, and raises the alarm for it. Pure. */
+import { nameConfVersion } from '../../conf/version-words.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { Fault, Occurrence } from '../faults/fault.ts';
 import { statusOf, valueOf, type Observation } from '../observation/observation.ts';
@@ -62,7 +63,7 @@ const UNDONE: Readonly<Record<TrialState['decided'], (subject: string) => readon
   };
 
 export function describeStoppedTrial({ decided, nodes, version }: StoppedTrial): Occurrence {
-  const subject = version === null ? 'The firewall change' : `Version ${version} of corosync.conf`;
+  const subject = version === null ? 'The firewall change' : nameConfVersion(version);
   const [effect, remedy] = UNDONE[decided](subject);
   return {
     message: `The rollback timer has stopped on ${listed(nodes)}. ${effect}`,

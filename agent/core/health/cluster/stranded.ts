@@ -1,11 +1,11 @@
 /**
- * Finds nodes of Proxmox VE that missed a change of corosync.conf. Corosync ends where its config_version is lower than that of
- * the ring (cmap_sync_activate in exec/cmap.c), and pmxcfs gets the new file only through that ring.
+ * Finds nodes that missed a change of corosync.conf. Corosync exits where its config_version is lower than that of the ring
+ * (cmap_sync_activate in exec/cmap.c). pmxcfs gets the new file only through that ring, and on Pacemaker nothing fetches it.
  */
 import { model, parse } from '../../conf/index.ts';
 import { proxmoxName } from '../../conf/named-node.ts';
 import { versionOf } from '../../conf/read-model.ts';
-import { isProxmox, isQuorateHost, listMemberIds } from '../observation/host-state.ts';
+import { hasAgent, isProxmox, isQuorateHost, listMemberIds } from '../observation/host-state.ts';
 import { valueOf, hostnameOf } from '../observation/observation.ts';
 import { listInvalidCopies } from './conf-faults.ts';
 import type { HostFacts } from './facts.ts';
@@ -21,7 +21,36 @@ interface Stranded {
 }
 
 /** `nodes` are those that answer now. */
-export function strandedOf(nodes: readonly HostFacts[]): Stranded[] {
+export const strandedOf = (nodes: readonly HostFacts[]): Stranded[] => [
+  ...findOnProxmox(nodes),
+  ...findOnPacemaker(nodes),
+];
+
+/** systemd may start Corosync again and again for Pacemaker, so a running process proves nothing. */
+function findOnPacemaker(all: readonly HostFacts[]): Stranded[] {
+  const nodes = all.filter(({ observation }) => !isProxmox(observation) && !hasAgent(observation));
+  const runningVersionOf = ({ observation }: HostFacts): number => valueOf(observation.engine)?.configVersion ?? 0;
+  const [source] = nodes
+    .filter(({ observation }) => isQuorateHost(observation))
+    .sort((a, b) => runningVersionOf(b) - runningVersionOf(a));
+  if (source === undefined || nodes.some(isInConfTrial) || listInvalidCopies(source.observation).length > 0) return [];
+  const clusterVersion = runningVersionOf(source);
+  const { clusterName } = model(parse(valueOf(source.observation.diskConf) ?? '')).totem;
+  // The file of the source is the remedy, so it must be the one that runs.
+  if (versionOf(valueOf(source.observation.diskConf)) !== clusterVersion) return [];
+  return nodes.flatMap((node) => {
+    const { nodeId, observation } = node;
+    const { totem } = model(parse(valueOf(observation.diskConf) ?? ''));
+    const version = totem.configVersion ?? 0;
+    const isOutside =
+      nodeId !== null && !listMemberIds(source.observation).includes(nodeId) && !isQuorateHost(observation);
+    // Corosync does not check a file without a version.
+    const isOlder = version !== 0 && version < clusterVersion && totem.clusterName === clusterName;
+    return isOutside && isOlder ? { node, version, hasMoved: false, source, clusterVersion } : [];
+  });
+}
+
+function findOnProxmox(nodes: readonly HostFacts[]): Stranded[] {
   const versionIn = ({ observation }: HostFacts): number => versionOf(valueOf(observation.sharedConf)) ?? 0;
   const [source] = nodes
     .filter(({ observation }) => isProxmox(observation) && isQuorateHost(observation))

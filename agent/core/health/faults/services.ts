@@ -80,13 +80,13 @@ export const SERVICE_FAULTS: readonly Fault[] = [
     check: 'quorum',
     needs: ['diskConf'],
     explains: ['stopped', 'node-absent'],
-    explanation:
-      'A node of Proxmox VE has missed a change of corosync.conf, and its Corosync exits when it meets the others.',
+    explanation: 'A node has missed a change of corosync.conf, and its Corosync exits when it meets the others.',
     find: (hosts) =>
       strandedOf(hosts).map(({ node: { name }, source, version, hasMoved, clusterVersion }) => {
         const loaded = runningKeysOf(source.observation).get('totem.config_version');
         // A reload fails where an address has changed. A restart of this node alone then does not bring it back.
         const canRejoin = !hasMoved || loaded === undefined || Number(loaded) >= clusterVersion;
+        const isShared = isProxmox(source.observation);
         return {
           message: `${name} cannot rejoin the cluster: it has version ${version} of corosync.conf, and the cluster has version ${clusterVersion}.`,
           nodes: [name],
@@ -94,11 +94,13 @@ export const SERVICE_FAULTS: readonly Fault[] = [
             { node: name, text: `/etc/corosync/corosync.conf has config_version ${version}.` },
             {
               node: source.name,
-              text: `The node has quorum, and /etc/pve/corosync.conf has config_version ${clusterVersion}.`,
+              text: `The node has quorum, and /etc/${isShared ? 'pve' : 'corosync'}/corosync.conf has config_version ${clusterVersion}.`,
             },
           ],
           // Proxmox VE keeps the config.db with the most changes, which may be that of this node. The repair compares them first.
-          remedy: `${canRejoin ? '' : `Corosync on ${source.name} still uses the old address of ${name}. `}Do not just copy the file: the node's /etc/pve could then replace the cluster's. ${USE_REPAIR}`,
+          remedy: !isShared
+            ? `Corosync exits on ${name} whenever it meets the other nodes. ${USE_REPAIR} By hand: copy /etc/corosync/corosync.conf from ${source.name} to ${name}, and then start or restart the cluster services there.`
+            : `${canRejoin ? '' : `Corosync on ${source.name} still uses the old address of ${name}. `}Do not just copy the file: the node's /etc/pve could then replace the cluster's. ${USE_REPAIR}`,
         };
       }),
   },

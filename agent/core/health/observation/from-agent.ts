@@ -1,4 +1,5 @@
 /** Turns the state of a node with our agent into an observation. The app adds it to what a shell has read there. */
+import { nameConfVersion } from '../../conf/version-words.ts';
 import { findingsIn, type ReportedState } from '../node/reported.ts';
 import type { InterfaceAddress, MachineLoad } from '../readers/machine-questions.ts';
 import type { EngineStatus } from './engine-status.ts';
@@ -24,7 +25,7 @@ export interface AgentReport extends Omit<ReportedState, 'engine'> {
 }
 
 export const describeApply = ({ author, version }: NonNullable<AgentReport['apply']>): string =>
-  `Version ${version} of corosync.conf, applied by ${author}, is waiting for confirmation. Wait until it is confirmed or rolled back.`;
+  `${nameConfVersion(version)}, applied by ${author}, is waiting for confirmation. Wait until it is confirmed or rolled back.`;
 
 export const describeFirewallChange = ({ author, leader }: NonNullable<AgentReport['firewallChange']>): string =>
   `${author} is changing the firewall on ${leader}. Wait until that change is finished.`;

@@ -205,7 +205,7 @@ export const ROLLBACK_TIMER: readonly Pattern[] = [
     (version, method) => ({
       kind: 'change',
       change: 'conf',
-      name: `tried version ${version} of corosync.conf`,
+      name: version === '0' ? 'tried a new corosync.conf' : `tried version ${version} of corosync.conf`,
       isReload: method === 'reload',
     }),
   ],

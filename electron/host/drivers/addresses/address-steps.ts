@@ -13,6 +13,7 @@ import { LEASE_S } from '../adopted/trial/lease.ts';
 import type { AddressCluster, CompareHealth } from './address-cluster.ts';
 import { recordOutcomes, type TestOutcomes } from './address-outcomes.ts';
 import type { AddressTrial, TrialNode } from './address-trial.ts';
+import { listVersionSteps } from './drop-version.ts';
 
 /** Corosync needs up to 5 s until a new link is up. pve-firewall and a switch port that has just come up need longer. */
 const LINK_S = 40;
@@ -224,6 +225,7 @@ export function listAddressSteps(
           .trim() || null,
       outcome: () => [...notes, ...listFollowUps(plan)].join(' ') || null,
     },
+    ...listVersionSteps(cluster, plan.files.final, () => trial.reach()),
     ...listStoreSteps(trial, signal),
   ];
 }

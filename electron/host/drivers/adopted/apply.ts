@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { whyNotAnnounced } from '../../../../agent/core/changes/edit-conf/plan.ts';
 import { model, namesToResolve, parse } from '../../../../agent/core/conf/index.ts';
 import { versionOf } from '../../../../agent/core/conf/read-model.ts';
+import { nameVersionFirst } from '../../../../agent/core/conf/version-words.ts';
 import { runsCorosync, isProxmox } from '../../../../agent/core/health/observation/host-state.ts';
 import { Procedure } from '../../../../agent/core/procedure.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
@@ -20,7 +21,7 @@ import { isApplyingConf } from '../follow-trial.ts';
 import { listOffMembers } from '../off-nodes/check-change.ts';
 import type { Fencing } from './active-ha.ts';
 import { askFencing, withSbd } from './fencing.ts';
-import { nextVersionOf, planAdopted } from './plan.ts';
+import { nextVersionOf, planAdopted, staysUnversioned } from './plan.ts';
 import { holdAgainstFirewall } from '../proxmox/firewall-flows.ts';
 import { askSbd, checkTimers, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { digestOf, surveyCluster, whyNotChanged, type Survey } from './survey.ts';
@@ -73,7 +74,14 @@ export async function openAdopted(context: DriverContext, clusterId: string): Pr
   });
   const nextVersion = nextVersionOf(survey, context.history.of(survey.view.name), digestOf);
   const isApplying = wasApplying || isApplyingConf(context, clusterId);
-  return { clusterId, file: fileOf(survey.present), nodes, nextVersion, isApplying };
+  return {
+    clusterId,
+    file: fileOf(survey.present),
+    nodes,
+    nextVersion,
+    isApplying,
+    ...(staysUnversioned(survey, digestOf) && { staysUnversioned: true }),
+  };
 }
 
 /** Plans an apply of this text. Changes nothing; rejects with why it cannot be done. */
@@ -88,7 +96,7 @@ export async function planAdoptedConf(
   const open = survey.view.apply;
   if (open !== null)
     throw new Error(
-      `Version ${open.version} by ${open.author} is waiting for confirmation. Confirm it or roll it back first.`,
+      `${nameVersionFirst(open.version)} by ${open.author} is waiting for confirmation. Confirm it or roll it back first.`,
     );
   if (survey.view.firewallChange) throw new Error(ANOTHER_TRIAL_IS_OPEN);
   const why = whyNotChanged(survey);

@@ -3,14 +3,14 @@ import { model, parse } from '../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../agent/core/conf/named-node.ts';
 import { versionOf } from '../../../../agent/core/conf/read-model.ts';
 import { USE_REPAIR } from '../../../../agent/core/conf/repair-advice.ts';
-import { findDrift } from '../../../../agent/core/conf/running-conf.ts';
+import { findDrift, isRunningConf } from '../../../../agent/core/conf/running-conf.ts';
+import { nameVersion } from '../../../../agent/core/conf/version-words.ts';
 import { isQuorateHost, listMemberIds, runsCorosync } from '../../../../agent/core/health/observation/host-state.ts';
 import { statusOf, valueOf } from '../../../../agent/core/health/observation/observation.ts';
 import { COUNTER_QUERY, OPEN_DATABASE_COPY } from '../../../../agent/core/health/readers/pve-database.ts';
 import { Procedure, type Say } from '../../../../agent/core/procedure.ts';
 import type { ClusterMember } from '../../api.ts';
 import { runReading } from '../../command-scope.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
 import { clusterTextOf, diskTextOf, runningKeysWithSecret, type HostReading } from '../../inspect/host-reading.ts';
 import { STACK_SHELL } from '../../node-scripts/scripts.ts';
 import type { DriverContext } from '../driver.ts';
@@ -46,12 +46,26 @@ async function checkDatabase({ node, source, text }: Return): Promise<void> {
     throw new Error(`/etc/pve on ${node.name} has changed on its own, and could replace that of the cluster.`);
 }
 
-async function checkReturn(fleet: Fleet, clusterId: string, { name, nodeId }: ClusterMember): Promise<Return> {
+type Context = Pick<DriverContext, 'fleet' | 'history' | 'operations'>;
+
+async function checkReturn(
+  { fleet, history }: Context,
+  clusterId: string,
+  { name, nodeId }: ClusterMember,
+): Promise<Return> {
   const survey = await surveyCluster(fleet, clusterId);
   const node = survey.nodes.find((candidate) => candidate.nodeId === nodeId && candidate.name === name);
   if (node === undefined) throw new Error(`${name} is not responding, or is no longer configured as this node.`);
   const others = survey.nodes.filter((other) => other !== node && isQuorateHost(other.observation));
-  const [source] = others.toSorted((a, b) => runningVersionOf(b.facts) - runningVersionOf(a.facts));
+  // Without a config_version, only the history tells which file is the newer one.
+  const kept = history.of(survey.view.name).filter(({ outcome }) => outcome === 'confirmed');
+  const isReplaced = (conf: string | null): boolean =>
+    conf !== kept[0]?.after && kept.some(({ before }) => before === conf);
+  const [source] = others.toSorted(
+    (a, b) =>
+      runningVersionOf(b.facts) - runningVersionOf(a.facts) ||
+      Number(isReplaced(diskTextOf(a.facts))) - Number(isReplaced(diskTextOf(b.facts))),
+  );
   const text = source && clusterTextOf(source.facts);
   if (source === undefined || !text) throw new Error('No other node has quorum.');
   const isMember = listMemberIds(source.observation).includes(nodeId);
@@ -67,7 +81,9 @@ async function checkReturn(fleet: Fleet, clusterId: string, { name, nodeId }: Cl
     throw new Error(`corosync.conf on ${listed(edited.map((other) => other.name))} has an edit that is not loaded.`);
   const own = diskTextOf(node.facts) ?? '';
   const clusterNames = new Set([own, text].map((conf) => model(parse(conf)).totem.clusterName));
-  if (own !== text && (clusterNames.size > 1 || (versionOf(own) ?? 0) >= (versionOf(text) ?? 0)))
+  const isOlder =
+    versionOf(text) === null ? isReplaced(own) && !isReplaced(text) : (versionOf(own) ?? 0) < (versionOf(text) ?? 0);
+  if (own !== text && (clusterNames.size > 1 || !isOlder))
     throw new Error(`corosync.conf on ${name} is not an older version of the cluster's file.`);
   const unconnected = unconnectedOf({ nodes: survey.nodes, status: statusOf(source.observation) ?? survey.status });
   if (survey.manager !== 'proxmox' && unconnected.length > 0)
@@ -78,7 +94,7 @@ async function checkReturn(fleet: Fleet, clusterId: string, { name, nodeId }: Cl
 }
 
 /** `cp -p` gives the new file the owner and mode of the old one, which matters with an inline key. */
-const INSTALL = `${STACK_SHELL}
+export const INSTALL_CONF = `${STACK_SHELL}
 new=${CONF}.ringmaster-new
 trap 'rm -f "$new"' EXIT
 cp -p ${CONF} $new && cat > $new || exit 1
@@ -102,6 +118,8 @@ function listBootUnits({ node, survey }: Return): string[] {
 async function rejoin(found: Return, log: Say): Promise<boolean> {
   const { node, source, text } = found;
   const version = versionOf(text) ?? 0;
+  const runsFile = (facts: HostReading): boolean =>
+    runningVersionOf(facts) === version && (version !== 0 || isRunningConf(text, runningKeysWithSecret(facts)));
   const units = listBootUnits(found).join(' ');
   const done = { starts: 0, reloads: 0, isStopped: false };
   await until(JOIN_MS, async () => {
@@ -118,12 +136,12 @@ async function rejoin(found: Return, log: Say): Promise<boolean> {
       );
       return `Corosync is starting on ${node.name}`;
     }
-    if (facts.observation.engine.state === 'known' && runningVersionOf(facts) !== version && ++done.reloads <= 3) {
+    if (facts.observation.engine.state === 'known' && !runsFile(facts) && ++done.reloads <= 3) {
       log('corosync-cfgtool -R');
       // Corosync up to 3.1.10 derives its ping timers from the token timeout before the reload.
       await node.host.shell('corosync-cfgtool -R && sleep 2 && corosync-cfgtool -R', COMMAND_MS);
     }
-    if (runningVersionOf(facts) !== version) return `${node.name} does not run version ${version}`;
+    if (!runsFile(facts)) return `${node.name} does not run ${nameVersion(version)}`;
     const seen = await source.link.inspect();
     const isBack = seen !== null && listMemberIds(seen.observation).includes(node.nodeId);
     return isBack && isQuorateHost(facts.observation) ? null : `${node.name} has not joined the other nodes`;
@@ -143,13 +161,13 @@ const STEPS = [
 
 /** Starts updating the corosync.conf of a node that has returned. `onInstalled` receives the config_version of the installed file. */
 export function finishChange(
-  { fleet, operations }: Pick<DriverContext, 'fleet' | 'operations'>,
+  context: Context,
   clusterId: string,
   member: ClusterMember & { readonly hostId: string },
   onInstalled: (version: number) => void,
 ): string {
   const { hostId, name } = member;
-  return operations.start(
+  return context.operations.start(
     {
       kind: 'finish-change',
       title: `Update corosync.conf on ${name}`,
@@ -158,17 +176,17 @@ export function finishChange(
       locks: [clusterId],
       clusterId,
       hostIds: [hostId],
-      again: () => finishChange({ fleet, operations }, clusterId, member, onInstalled),
+      again: () => finishChange(context, clusterId, member, onInstalled),
     },
     async ({ addToResult, signal, step }) => {
       const procedure = new Procedure(STEPS, { signal, onStep: (state) => step({ ...state, where: name, hostId }) });
       const found = await procedure.step('check', () =>
-        runReading(() => checkReturn(fleet, clusterId, member)).catch((error: unknown) => {
+        runReading(() => checkReturn(context, clusterId, member)).catch((error: unknown) => {
           const reason = error instanceof Error ? error.message.replace(/\.?$/, '.') : '';
           throw new Error(`${reason} Nothing was changed. ${USE_REPAIR}`, { cause: error });
         }),
       );
-      await procedure.step('install', () => found.node.host.shell(INSTALL, COMMAND_MS, found.text));
+      await procedure.step('install', () => found.node.host.shell(INSTALL_CONF, COMMAND_MS, found.text));
       const isBack = await procedure.step('rejoin', (log) => rejoin(found, log));
       onInstalled(versionOf(found.text) ?? 0);
       addToResult(

@@ -2,6 +2,7 @@
 import {
   heldAgainstMachines,
   highestVersion,
+  isUnversioned,
   planApply,
   type PastApply,
   type Wanted,
@@ -183,6 +184,12 @@ export const nextVersionOf = (
   digest: (text: string) => string,
 ): number =>
   highestVersion({ present, status, history, facts: factsOf(nodes, digest), proxmox: manager === 'proxmox' }) + 1;
+
+/** `planAdopted` gives a file no config_version unless the text has one. */
+export const staysUnversioned = (
+  { manager, nodes, present, status }: PlanSurvey,
+  digest: (text: string) => string,
+): boolean => isUnversioned({ present, status, facts: factsOf(nodes, digest), hasTree: manager === 'proxmox' });
 
 const factsOf = (nodes: PlanSurvey['nodes'], digest: (text: string) => string): Map<number, NodeFacts> =>
   new Map(nodes.map((node) => [node.nodeId, nodeFacts(node, digest)]));

@@ -1,5 +1,5 @@
 /** Puts the installed file of a trial into effect, by a reload or by restarts, and checks what the nodes then run. */
-import { readBackCorosync } from '../../../../../agent/core/engine/read-back.ts';
+import { findUnloaded } from '../../../../../agent/core/engine/read-back.ts';
 import { changesQDevice } from '../../../../../agent/core/health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../../../../agent/core/health/baseline/timeouts.ts';
 import { valueOf } from '../../../../../agent/core/health/observation/observation.ts';
@@ -7,6 +7,7 @@ import { runsPacemaker } from '../../../../../agent/core/health/observation/host
 import type { Say } from '../../../../../agent/core/procedure.ts';
 import { effectiveTimers, model, parse } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
+import { nameVersion } from '../../../../../agent/core/conf/version-words.ts';
 import { runReading } from '../../../command-scope.ts';
 import { runningKeysWithSecret, type HostReading } from '../../../inspect/host-reading.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
@@ -118,7 +119,7 @@ async function restartInTurn(trial: RunningTrial, say: Say, signal: AbortSignal)
 /** Every node runs what the file asks for, and all of them are members. */
 export async function readBackTrial(trial: RunningTrial, say: Say): Promise<void> {
   await until(effectMs(trial), () => findMissingMember(trial, true));
-  say(`${trial.nodes.map(({ name }) => name).join(', ')}: running version ${trial.meta.version}`);
+  say(`${trial.nodes.map(({ name }) => name).join(', ')}: running ${nameVersion(trial.meta.version)}`);
 }
 
 export function throwIfRolledBack({ meta }: RunningTrial, name: string, { observation }: HostReading): void {
@@ -133,11 +134,7 @@ const checkSettings =
   (trial: RunningTrial): Check =>
   ({ name }, facts, status) => {
     throwIfRolledBack(trial, name, facts);
-    const found = readBackCorosync(
-      trial.baseline.after,
-      status,
-      (key) => runningKeysWithSecret(facts).get(key) ?? null,
-    );
+    const found = findUnloaded(trial.baseline, status, runningKeysWithSecret(facts));
     return found.length === 0 ? null : `${name}: ${found.slice(0, 3).join('; ')}`;
   };
 

@@ -1,7 +1,7 @@
 /** Collects the health snapshot of an adopted cluster over SSH. agent/core/health/baseline has the rules. */
 import { effectiveTimers, parse } from '../../../../../agent/core/conf/index.ts';
 import { findDrift } from '../../../../../agent/core/conf/running-conf.ts';
-import { readBackCorosync } from '../../../../../agent/core/engine/read-back.ts';
+import { findUnloaded } from '../../../../../agent/core/engine/read-back.ts';
 import {
   listServices,
   observeGuests,
@@ -119,7 +119,7 @@ function findUnapplied(facts: HostReading, { after, before, expected }: HealthRe
   const trial = valueOf(facts.observation.trial);
   const onDisk = clusterTextOf(facts) ?? '';
   if (expected === 'after') {
-    const unread = isRunning ? readBackCorosync(after, status, (key) => cmap.get(key) ?? null) : [];
+    const unread = isRunning ? findUnloaded({ before, after }, status, cmap) : [];
     return [
       ...(onDisk === after ? [] : ['corosync.conf has been replaced since this change was applied']),
       ...unread.slice(0, 3),

@@ -3,6 +3,8 @@
  * connection that could send them.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { quote } from '../../../../../agent/core/shell-word.ts';
+import { listChangedKeys } from '../../../../../agent/core/engine/read-back.ts';
 import { hasSystemd, runsCorosync, runsDaemon } from '../../../../../agent/core/health/observation/host-state.ts';
 import { Procedure, type Say } from '../../../../../agent/core/procedure.ts';
 import { currentChange, runChange } from '../../../command-scope.ts';
@@ -115,6 +117,21 @@ class RehearsedProcedure extends Procedure {
   }
 }
 
+/** cmap has such a value exactly as it is written. */
+const PLAIN_VALUE = /^(?:0|[1-9]\d*|[a-z][\w.-]*|\d+(?:\.\d+){3})$/i;
+
+/** Succeeds when Corosync runs the new file. Without a config_version, the changed settings themselves show that. */
+function formatLoadedCheck(running: string, { text, version }: TrialRequest['plan']): string {
+  const changed = listChangedKeys(running, text).filter(
+    ([key, value]) => key !== 'totem.ip_dscp' && PLAIN_VALUE.test(value ?? ''),
+  );
+  const expected = version === 0 ? changed : [['totem.config_version', `${version}`] as const];
+  const checks = expected.map(
+    ([key, value]) => `[ "$(limited 5 corosync-cmapctl -g ${quote(key)} | sed 's/.* //')" = ${quote(value ?? '')} ]`,
+  );
+  return `${NODE_SHELL}\n${checks.join(' &&\n') || 'limited 5 corosync-cmapctl totem. >/dev/null'}`;
+}
+
 /** Reads the health of the real nodes, because the rollback timers get it. Changes nothing. */
 export async function rehearseTrial(survey: Survey, request: TrialRequest): Promise<Rehearsal> {
   const { disarm = null, plan, without = [] } = request;
@@ -134,7 +151,7 @@ export async function rehearseTrial(survey: Survey, request: TrialRequest): Prom
   const { id } = trial.meta;
   const onEach = (work: (host: TrialHost) => Promise<unknown>) => () =>
     Promise.all(trial.nodes.map(({ host }) => work(host)));
-  const loaded = `${NODE_SHELL}\n[ "$(limited 5 corosync-cmapctl -g totem.config_version | sed 's/.* //')" = ${plan.version} ]`;
+  const loaded = formatLoadedCheck(survey.running, plan);
   const readBack = {
     step: apply.at(-1)?.step ?? '',
     isWait: true,

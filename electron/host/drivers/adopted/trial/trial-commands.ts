@@ -1,4 +1,5 @@
 /** Turns the rehearsal of an apply into the list of its commands, and into a script that runs them. Pure. */
+import { nameVersion } from '../../../../../agent/core/conf/version-words.ts';
 import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { PlannedCommand, PlannedCommands } from '../../../api.ts';
 import { formatSshCommand } from '../../../fleet/ssh-command.ts';
@@ -161,7 +162,7 @@ keep() {\n${formatRounds(keep, texts, false)}\n}
 roll_back() {\n${formatRounds(rollBack, texts, false)}\n}
 
 renew() {\n${formatRounds(renew, texts, false)}\n}`;
-  return `${comment(`Applies corosync.conf version ${version} to the cluster ${cluster}. Run it once, on a machine that can log in to the nodes.`)}
+  return `${comment(`Applies ${version === 0 ? 'a new corosync.conf' : `corosync.conf version ${version}`} to the cluster ${cluster}. Run it once, on a machine that can log in to the nodes.`)}
 # It starts the same rollback timers as the app, without comments and without the parts that this change does not need.
 # It refuses a file that has changed since the plan.
 # It checks membership and quorum, but does not compare links and resources. Check those before you keep the change.
@@ -197,7 +198,7 @@ trap end EXIT
 trap 'exit 1' INT TERM
 set -e
 apply
-printf 'All nodes run version ${version}. Type yes to keep it: '
+printf 'All nodes run ${nameVersion(version)}. Type yes to keep it: '
 read -r answer
 [ "$answer" = yes ] || exit 1
 keep

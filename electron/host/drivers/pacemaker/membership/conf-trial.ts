@@ -1,5 +1,6 @@
 /** Installs the corosync.conf of a join or a removal on the members, under their rollback timers, as steps of a procedure. */
 import { hostname } from 'node:os';
+import { nameVersion } from '../../../../../agent/core/conf/version-words.ts';
 import { Procedure, UNWATCHED, type Step } from '../../../../../agent/core/procedure.ts';
 import type { Result } from '../../../../../agent/core/result.ts';
 import type { ApplyPlan, Check } from '../../../api.ts';
@@ -91,6 +92,6 @@ export async function checkConfChange(
   }
   const preflight = await preflightTrial(survey, planned.value, without);
   if (!preflight.ok) return [{ ...check, state: 'fail', detail: preflight.error }];
-  const detail = [`The members load version ${version}; nothing restarts.`, ...preflight.value].join(' ');
+  const detail = [`The members load ${nameVersion(version)}; nothing restarts.`, ...preflight.value].join(' ');
   return [{ ...check, state: preflight.value.length === 0 ? 'pass' : 'warn', detail }];
 }
