@@ -23,7 +23,7 @@ export interface WorkloadReader {
   listGuests(): Promise<readonly ConfiguredGuest[] | null>;
 }
 
-export const WAITS = {
+const WAITS = {
   /** Pacemaker elects a DC, fences the missing nodes, and then starts its resources. */
   pacemakerMs: 120_000,
   /** The lock of a former HA manager takes 120 s to expire, and the new one waits 60 s before it fences. */
@@ -40,6 +40,7 @@ export function checkWorkloads(reader: WorkloadReader, restores: boolean, waits 
     // The guests come first, so that one which starts in between is seen running.
     const guests = await reader.listGuests().catch((error: unknown) => ({ error }));
     const now = await reader.assess();
+    if (!now.primary.isLive) throw new Error('No node is responding.');
     if (guests === null || !('error' in guests)) return findMissingWorkloads({ before, now, guests, restores });
     const missing = findMissingWorkloads({ before, now, guests: null, restores });
     if (restores && missing.length === 0) throw guests.error;
@@ -50,7 +51,7 @@ export function checkWorkloads(reader: WorkloadReader, restores: boolean, waits 
     async wait(signal, onWaiting) {
       const startedMs = performance.now();
       // The nodes are read at different times, so one reading may miss a workload that is moving.
-      for (let wasFinal = false; ; await sleep(waits.pollMs)) {
+      for (let wasFinal = false; ; await sleep(waits.pollMs, undefined, { ref: false })) {
         const waitedMs = performance.now() - startedMs;
         try {
           const missing = await read();

@@ -152,6 +152,13 @@ describe('an operation', () => {
     assert.deepEqual([state, isIncomplete], ['done', true]);
   });
 
+  test('is not complete while no node responds', async () => {
+    const hosts = read(() => ({})).map(({ observation }, index) => ({ id: `${index}`, isLive: false, observation }));
+    const { isIncomplete, result } = await start('repair', assessCluster({ hosts }) ?? assert.fail()).ends();
+    assert.equal(isIncomplete, true);
+    assert.match(result, /unknown whether the workloads are running\. No node is responding\./);
+  });
+
   test('that fails names what has stopped meanwhile', async () => {
     const { error } = await start('live-change', failed(), () => Promise.reject(new Error('It broke'))).ends();
     assert.match(error ?? '', /^It broke\. vm:100 should be running/);

@@ -10,7 +10,7 @@ const ANSWER_MS = 20_000;
  * Prints the time of the boot, whether pve-guests.service is still starting guests, the tasks that have started or stopped a guest,
  * and each guest's file with its `onboot` and `template`. The first bracket of a file begins its snapshots.
  */
-export const BOOT_GUESTS_SHELL = `grep '^btime ' /proc/stat
+const BOOT_GUESTS_SHELL = `grep '^btime ' /proc/stat
 [ ! -d /run/systemd/system ] || systemctl list-jobs --no-legend pve-guests.service | sed 's/^/job /'
 grep -shE '^UPID:([^:]*:){4}(qm|vz)(start|stop|shutdown|suspend):' /var/log/pve/tasks/index.1 /var/log/pve/tasks/index
 cd /etc/pve/nodes || exit 1
