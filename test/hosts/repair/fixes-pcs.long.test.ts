@@ -9,7 +9,7 @@ import { until } from '../../../agent/os/wait.ts';
 import type { RepairRequest, ReviewedRepair } from '../../../electron/host/api.ts';
 import { waitFor } from '../../broken-states/fault.ts';
 import { waitForMembers } from '../../fixes/corosync-rig.ts';
-import { INSTALL_AGENT, run, runOnAll, runsOn, waitUntil, type PcsRig } from '../../fixes/pcs-rig.ts';
+import { check, INSTALL_AGENT, run, runOnAll, runsOn, waitUntil, type PcsRig } from '../../fixes/pcs-rig.ts';
 import { PROOFS as NODE_PROOFS } from '../../fixes/proofs/pacemaker-nodes.ts';
 import { PROOFS as RESOURCE_PROOFS } from '../../fixes/proofs/pacemaker-resources.ts';
 import { testProofs } from '../../fixes/prove.ts';
@@ -97,10 +97,9 @@ describe('the fixes on a pcs cluster', { skip: whyNoHosts() }, () => {
     };
     assert.ok(await until(hasBooted, 120_000, 2000), 'the app does not see hp1 and hp2 alone');
     const started = await repair.run(...(await planStep(/systemctl start.* pacemaker/)));
-    console.log(started.result);
     assert.equal(started.isIncomplete, true, started.result);
     assert.match(started.result, /not complete\. address, app and db should be running.*power off hp3 by hand/);
-    await run(rig, `! ${runsOn('app')}`);
+    await check(rig, `! ${runsOn('app')}`);
 
     // The attempt that is running while the administrator reads the plan fails before the click.
     await onBoth('touch /run/fence-hangs');
@@ -113,8 +112,7 @@ describe('the fixes on a pcs cluster', { skip: whyNoHosts() }, () => {
     await onBoth('rm /run/fence-hangs');
     await waitUntil(rig, `crm_mon -1 | grep -q 'Failed Fencing'`);
     const confirmed = await repair.run(...approved);
-    console.log(confirmed.result, (confirmed.endedMs ?? 0) - confirmed.startedMs);
     assert.equal(confirmed.isIncomplete, undefined, confirmed.result);
-    await run(rig, `${runsOn('address')} && ${runsOn('app')} && crm_mon -1 | grep -q 'Promoted: '`);
+    await check(rig, `${runsOn('address')} && ${runsOn('app')} && crm_mon -1 | grep -q 'Promoted: '`);
   });
 });
