@@ -1,4 +1,6 @@
 /** Looks at this machine, and asks the other nodes, why this one does not take part in its cluster. */
+import { HELD } from '../core/health/observation/hold.ts';
+import { findHold } from '../os/hold-file.ts';
 import { BUNDLED } from '../core/conf/engines.ts';
 import type { EngineStatus } from '../core/engine/engine.ts';
 import { STANDS_STILL } from '../engine/corosync/corosync-engine.ts';
@@ -56,6 +58,8 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
     const machine = { files: node.files, paths: node.paths, hostname: layout.hostname };
     const unlisted = status.state.kind === 'down' ? notListed(machine) : null;
     if (unlisted !== null) return unlisted;
+    if (status.state.kind === 'down' && findHold(layout) !== null)
+      return fault('engine', 'held', HELD, 'use Repair in the app to let it rejoin');
     const isBundled = status.engine === BUNDLED;
     const engine = services.find(({ name }) => name === 'engine') ?? null;
     const pmxcfs = services.find(({ name }) => name === 'pmxcfs') ?? null;

@@ -2,6 +2,7 @@
  * The calls between the desktop and an agent. They travel as birpc messages over the standard input and output of
  * `ringmaster-agent rpc`, which runs through SSH. Types only: the desktop imports no other file of this folder.
  */
+import type { Hold } from '../core/health/observation/hold.ts';
 import type { JoinTicket } from '../core/changes/join/ticket.ts';
 import type { ApplyHealth } from '../core/health/baseline/compare.ts';
 import type { EngineKind } from '../core/conf/engines.ts';
@@ -121,6 +122,8 @@ export interface NodeReport {
   readonly localConfigVersion: number | null;
   /** That file comes from a repair, and is not in /etc/pve yet. Missing from agents without "pvecm conf install". */
   readonly hasRepairedConf?: boolean;
+  /** Keeps the engine from starting. Missing from agents up to 0.4.0, which do not honor it. */
+  readonly hold?: Hold | null;
   /** Set while the node leaves its cluster, or was removed from it while it was away. */
   readonly leftCluster: LeftCluster | null;
   /** A newer corosync.conf that this node does not run, or null. */

@@ -8,6 +8,7 @@ import { readOpenSummaries } from '../changes/set-aside/record.ts';
 import type { FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
 import { messageOf } from '../core/result.ts';
+import { findHold } from '../os/hold-file.ts';
 import { hasRepairedConf } from '../node/repaired-conf.ts';
 import { readStandby } from '../node/standby.ts';
 import { nodeLayout } from '../os/layout.ts';
@@ -95,6 +96,7 @@ export async function composeReport(
     engine: status === null ? null : presentEngine(status, trouble, fileSystem),
     localConfigVersion: diskVersionOf(node),
     hasRepairedConf: hasRepairedConf(nodeLayout()),
+    hold: findHold(nodeLayout()),
     leftCluster: node.leftCluster(),
     rejectedConf: rejectedConf(node),
     apply: apply === 'late' ? null : apply,

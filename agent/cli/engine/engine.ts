@@ -20,7 +20,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const signal = new Promise<string>((resolve) => {
     for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => resolve(name));
   });
-  let engine: BundledEngine | null;
+  let engine: BundledEngine | string;
   try {
     engine = await startRing(layout, log);
   } catch (error) {
@@ -28,7 +28,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     if (error instanceof ConfRefused) return 8;
     return error instanceof AddressNotLocal ? 15 : 1;
   }
-  if (engine === null) return 0;
+  if (typeof engine === 'string') return 0;
   await signal;
   await engine.stop();
   log('notice', 'this node has left the membership');

@@ -21,6 +21,8 @@ import { connectSocket } from '../../os/socket-client.ts';
 import type { ServiceName, SupervisorControl } from '../../os/supervisor-control.ts';
 import { preferredEngine } from '../../os/engine-preference.ts';
 import { eventLog } from '../../os/event-log.ts';
+import { HELD } from '../../core/health/observation/hold.ts';
+import { findHold } from '../../os/hold-file.ts';
 import { jsonLines } from '../../os/json-lines.ts';
 import { localConf } from '../../os/local-conf.ts';
 import { readGuestsNote } from '../../os/guests-note.ts';
@@ -97,6 +99,7 @@ function serviceCommands(
         return { kind: 'idle', reason: `this node is not in a cluster: ${layout.corosyncConf} does not exist` };
       }
       if (readLeftCluster(layout) !== null) return { kind: 'idle', reason: 'this node has left its cluster' };
+      if (findHold(layout) !== null) return { kind: 'idle', reason: HELD };
       if (preferredEngine(layout) !== 'corosync')
         return { kind: 'idle', reason: 'the cluster engine runs inside pmxcfs' };
       if (lastExit === 0) joinWithoutVersion(layout, log);

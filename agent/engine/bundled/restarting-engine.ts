@@ -42,8 +42,8 @@ export interface RestartingEngineState {
 
 export interface RestartingEnginePorts {
   readonly layout: NodeLayout;
-  /** Resolves to null when this node must not be in a ring any more. */
-  open(): Promise<BundledEngine | null>;
+  /** Resolves to the reason if this node must not be in a ring. */
+  open(): Promise<BundledEngine | string>;
   log(severity: EventSeverity, message: string): void;
 }
 
@@ -105,9 +105,9 @@ export class RestartingEngine implements GroupEngine {
     if (!this.#wanted || this.#running !== null) return;
     try {
       const engine = await this.#ports.open();
-      if (engine === null) {
+      if (typeof engine === 'string') {
         this.#wanted = false;
-        return this.#isDown('this node has left its cluster');
+        return this.#isDown(engine);
       }
       this.#running = engine;
       this.#hasFailed = false;

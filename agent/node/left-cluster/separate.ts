@@ -8,6 +8,7 @@ import { basename, join } from 'node:path';
 import { listedNodes } from '../../core/engine/settings.ts';
 import { moveFile, syncDirectory } from '../../os/durable-file.ts';
 import { qdeviceKeyFile } from '../../engine/qdevice/wire.ts';
+import { holdFile } from '../../os/hold-file.ts';
 import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layout.ts';
 import { DATABASE } from '../../pmxcfs/store/backups.ts';
 import { asideName, removeOldestAside } from '../../pmxcfs/store/replaced-databases.ts';
@@ -40,6 +41,8 @@ export function setClusterFilesAside(layout: NodeLayout): void {
     if (/^(ringmaster-(ring|votes)-|ringid_)/.test(name)) rmSync(join(ringState, name), { force: true });
   // The cluster's QDevice must not hear of this node again.
   rmSync(qdeviceKeyFile(layout), { force: true });
+  // A hold is about the former cluster, and would keep the node out of the next one.
+  rmSync(holdFile(layout), { force: true });
   forgetCertificates();
   forgetConfRecord(layout);
   forgetTookPart(layout.home);

@@ -3,6 +3,8 @@ import { BUNDLED } from '../../core/conf/engines.ts';
 import { configVersionOf } from '../../core/conf/index.ts';
 import { BundledEngine } from '../../engine/bundled/bundled-engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
+import { HELD } from '../../core/health/observation/hold.ts';
+import { findHold } from '../../os/hold-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { prioritizeSession } from '../../os/session-priority.ts';
 import { openTrial } from '../trial-disk.ts';
@@ -13,14 +15,16 @@ import { startFault } from './start-check.ts';
 import { instantOn } from '../../os/boot-id.ts';
 import { localConf } from '../../os/local-conf.ts';
 
-/** Null when this node has left its cluster. Rejects with ConfRefused, AddressNotLocal or a sentence. */
+/** Resolves to the reason if this node must not be in a ring. Rejects with ConfRefused, AddressNotLocal or a sentence. */
 export async function startRing(
   layout: NodeLayout,
   log: (severity: EventSeverity, message: string) => void,
-): Promise<BundledEngine | null> {
-  if (!(await prepareEngine(layout, log))) {
-    log('notice', 'this node has left its cluster, so the cluster engine is not started');
-    return null;
+): Promise<BundledEngine | string> {
+  const isHeld = findHold(layout) !== null;
+  if (isHeld || !(await prepareEngine(layout, log))) {
+    const reason = isHeld ? HELD : 'this node has left its cluster';
+    log('notice', `${reason}, so the cluster engine is not started`);
+    return reason;
   }
   prioritizeSession();
   return BundledEngine.start(layout, log, {

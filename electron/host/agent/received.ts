@@ -208,6 +208,10 @@ const report = z
     engine: engine.nullable(),
     fileSystem: z.looseObject({ mode: z.enum(['local', 'cluster']), writability }).nullable(),
     localConfigVersion: z.number().nullable(),
+    hold: z
+      .looseObject({ keptNodes: z.array(name).max(64) })
+      .nullable()
+      .optional(),
     leftCluster: z.looseObject({ state: name, clusterName: name, by: name, atMs: time }).nullable().optional(),
     rejectedConf: z
       .looseObject({

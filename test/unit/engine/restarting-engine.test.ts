@@ -6,7 +6,7 @@ import { nodeLayout } from '../../../agent/os/layout.ts';
 
 test('an engine that does not start keeps its reason during the next attempt', async () => {
   const retried = Promise.withResolvers<void>();
-  const attempt = Promise.withResolvers<null>();
+  const attempt = Promise.withResolvers<string>();
   let attempts = 0;
   const engine = new RestartingEngine({
     layout: nodeLayout({ RINGMASTER_ROOT: '/nonexistent' }),
@@ -20,7 +20,7 @@ test('an engine that does not start keeps its reason during the next attempt', a
   await engine.start();
   await retried.promise;
   assert.deepEqual(engine.state(), { state: 'failed', restarts: 1, reason: 'the port is taken' });
-  attempt.resolve(null);
+  attempt.resolve('this node has left its cluster');
   await engine.stop();
   assert.equal(engine.state().state, 'stopped');
 });

@@ -11,6 +11,7 @@ import type { Finding } from '../finding.ts';
 import { ADDRESS_CHANGE_STUCK } from './address-change.ts';
 import { AGENT_FAULTS } from './agent.ts';
 import { NODE_DELETED } from './deleted-node.ts';
+import { NODE_HELD } from './held-nodes.ts';
 import { PACEMAKER_FAULTS } from './pacemaker.ts';
 import { NODE_FAULTS } from './reported-by-nodes.ts';
 import { MISSING_FACT_FAULTS } from './missing-facts.ts';
@@ -45,6 +46,7 @@ import { annotate, reportFault, type Fault } from './fault.ts';
 /** Findings of the same severity are shown in this order. */
 export const CATALOGUE: readonly Fault[] = [
   ...PARTITION_FAULTS,
+  NODE_HELD,
   NODE_DELETED,
   TREE_EMPTIED,
   ...NAME_FAULTS,

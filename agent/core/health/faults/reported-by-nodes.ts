@@ -69,6 +69,7 @@ export const NODE_FAULTS: readonly Fault[] = [
  */
 export const SAME_FAULTS: Readonly<Record<string, readonly [fault: string, check: CheckId, fix?: Fault['fix']]>> = {
   stopped: ['node-failed', 'quorum', 'repair'],
+  held: ['node-held', 'quorum', 'repair'],
   'port-closed': ['node-port-taken', 'quorum'],
   'bad-key': ['key-invalid', 'quorum', 'repair'],
   'wrong-key': ['keys-differ', 'quorum', 'repair'],

@@ -3,6 +3,7 @@ import { nameConfVersion } from '../../conf/version-words.ts';
 import { findingsIn, type ReportedState } from '../node/reported.ts';
 import type { InterfaceAddress, MachineLoad } from '../readers/machine-questions.ts';
 import type { EngineStatus } from './engine-status.ts';
+import type { Hold } from './hold.ts';
 import { absent, known, knownOrAbsent, NOT_COLLECTED, unreadable } from './observation.ts';
 import type { AgentFacts, Fact, NodeStandby, Observation } from './observation.ts';
 
@@ -15,6 +16,7 @@ export interface AgentReport extends Omit<ReportedState, 'engine'> {
   readonly engine: EngineStatus | null;
   readonly fileSystem: AgentFacts['fileSystem'];
   readonly localConfigVersion: number | null;
+  readonly hold?: Hold | null;
   readonly underWay?: string | null;
   readonly apply?: { readonly version: number; readonly author: string; readonly phase?: string } | null;
   readonly firewallChange?: { readonly author: string; readonly leader: string } | null;
@@ -53,6 +55,7 @@ export function observeAgent(report: AgentReport, atMs: number): Observation {
     // The agent also has a status for an engine that is down, with the reason.
     engine: knownOrAbsent(engine, atMs),
     standby: ifReported(report.standby),
+    ...(report.hold !== undefined && { hold: knownOrAbsent(report.hold, atMs) }),
     agent: known(agent, atMs),
   };
 }
@@ -84,6 +87,7 @@ export function withAgentFacts(shell: Observation, own: Observation, isCurrent: 
     // The agent does not list the addresses of an interface without a carrier.
     addresses: isCurrent && shell.addresses.state === 'known' ? shell.addresses : own.addresses,
     load: own.load.state === 'known' ? own.load : shell.load,
+    ...(own.hold !== undefined && { hold: own.hold }),
     atMs: Math.max(atMs, shell.atMs),
     source,
     system,

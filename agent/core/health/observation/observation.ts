@@ -14,6 +14,7 @@ import type { KnetLink, Pause, RingStatistics } from '../readers/read-cmap.ts';
 import type { Cabling } from '../topology/cabling.ts';
 import type { AddressChange } from './address-change.ts';
 import type { EngineStatus } from './engine-status.ts';
+import type { Hold } from './hold.ts';
 import type { Constraints, ResourceDetails, SchedulerForecast, StatusDetails } from './pacemaker-facts.ts';
 import type { CibSettings, PcsdStates } from './pacemaker-settings.ts';
 import type { OnDemandValues } from './on-demand.ts';
@@ -263,6 +264,8 @@ export interface Observation extends OnDemandFacts, OutcomeFacts {
   readonly trial: Fact<TrialState>;
   /** An address change that has not ended on this host. Only a shell collects it. */
   readonly addressChange?: Fact<AddressChange>;
+  /** Missing in the reports of older agents, and in older recordings. */
+  readonly hold?: Fact<Hold>;
   /** The state of our agent's installation, read through a shell. Missing in older recordings. */
   readonly installation?: Fact<Installation>;
   /** Only a partial capture has this. Most of its other facts were not collected. */

@@ -1,5 +1,6 @@
 /** The shell commands that collect the observation of a host. They change nothing. Pure. */
 import { ADDRESS_CHANGE_SHELL } from '../../health/observation/address-change.ts';
+import { HOLD_FILE } from '../../health/observation/hold.ts';
 import { hasAgent } from '../../health/observation/host-state.ts';
 import type { Observation } from '../../health/observation/observation.ts';
 import { TRIAL_DIRECTORY } from '../../health/observation/trial-state.ts';
@@ -137,6 +138,7 @@ export const QUESTIONS: readonly ObservationQuestion[] = [
   { name: 'installation', command: AGENT_TRACES, after: ['software', 'files', 'services'], isExpensive: true },
   { name: 'conf', command: readFile(LOCAL_CONF), after: ['files'] },
   { name: 'key', command: KEY_DIGEST, after: ['files'] },
+  { name: 'hold', command: readFile(HOLD_FILE), after: ['files'] },
   { name: 'trial', command: TRIAL, after: ['files'] },
   // A new corosync.conf may come with new addresses, and without a new ring.
   { name: 'addresses', command: 'ip -o addr show up scope global', after: ['ring', 'files'], everyS: 30 },

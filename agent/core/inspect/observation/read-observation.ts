@@ -2,6 +2,7 @@
 import { hideInlineKey } from '../../conf/inline-key.ts';
 import { readAddressChange } from '../../health/observation/address-change.ts';
 import { readConfiguredCluster } from '../../health/observation/configured-cluster.ts';
+import { readHold } from '../../health/observation/hold.ts';
 import { hasLostProvider } from '../../health/observation/host-state.ts';
 import {
   absent,
@@ -120,6 +121,7 @@ export function readObservation(
     keyBytes: read.fact('key', readKeyBytes, 'key-bytes'),
     sbdDetails: read.fact('sbd-details', readSbdDetails),
     hostSettings: read.fact('host-settings', readHostSettings),
+    hold: read.fact('hold', readHold),
     cabling: read.fact('cabling', readCabling),
     addressChange: withTimerState(read, read.fact('trial', readAddressChange, 'address-change')),
     scheduler: read.fact('scheduler', readSchedulerForecast),
