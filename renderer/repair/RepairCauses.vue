@@ -52,7 +52,7 @@ function select({ finding: found, isSelected }: RepairCause): void {
     <div v-else-if="cause.commands?.length" class="stack-2">
       <CommandList :commands="cause.commands" />
       <CheckAgain
-        v-if="captureOf(clusterId) === null"
+        v-if="captureOf(clusterId) === null && cause.kind !== 'split-brain'"
         :check="() => planAgain(cause)"
         :subject="`${cause.title}.`"
         @gone="emit('choose', {})"

@@ -1,10 +1,12 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import { listed } from '../../agent/core/conf/named-node.ts';
-import type { RepairPlan, RepairRequest } from '../../electron/host/api.ts';
+import type { RepairCause, RepairPlan, RepairRequest } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
+import Button from '../ui/Button.vue';
 import RepairCauses from './RepairCauses.vue';
 import RepairChoice from './RepairChoice.vue';
+import RepairSides from './RepairSides.vue';
 import RepairStepList from './RepairStepList.vue';
 
 /** The causes of a failure, the decisions that the repair needs, and its steps. */
@@ -33,14 +35,22 @@ const MISSING_CHOICES = [
   { value: 'permanent', text: 'Remove from the cluster', hint: 'Use this if the missing nodes will never return.' },
 ] as const;
 
+const SPLIT_HINTS = {
+  forced: 'Quorum is forced. Before the other nodes return, decide whose data is kept.',
+  unseen: 'If the unreachable nodes are running with a quorum of their own, this is a split brain.',
+} as const;
+
 const unseen = computed(() => plan.nodes.flatMap(({ hostId, name }) => (hostId === null ? name : [])));
 const isWaiting = computed(
   () =>
     plan.steps.length === 0 &&
     plan.causes.some(({ commands, isSelected }) => commands?.length && isSelected === undefined),
 );
-/** The choice of the data follows the forecast that it changes, so that the command for it appears next to it. */
-const beforeChoice = computed(() => plan.causes.findIndex(({ isMergeForecast }) => isMergeForecast) + 1 || Infinity);
+/** Commands that depend on the choice of the data follow that choice. */
+const isAfterChoice = (cause: RepairCause, index: number): boolean =>
+  plan.protection === undefined
+    ? plan.causes.slice(0, index).some(({ isMergeForecast }) => isMergeForecast)
+    : cause.kind === 'split-brain' && cause.commands !== undefined;
 const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.startsWith('powered-off:')));
 </script>
 
@@ -53,7 +63,7 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       problems.
     </Banner>
     <RepairCauses
-      :causes="plan.causes.slice(0, beforeChoice)"
+      :causes="plan.causes.filter((cause, index) => !isAfterChoice(cause, index))"
       :cluster-id="clusterId"
       :is-current="isCurrent"
       @choose="emit('choose', $event)"
@@ -83,8 +93,13 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       :selected="plan.missingNodes.selected"
       @choose="emit('choose', { missingNodes: $event })"
     />
+    <RepairSides
+      v-if="plan.protection !== undefined && plan.keepData !== null"
+      :choice="plan.keepData"
+      @choose="emit('choose', { keepDataOf: $event })"
+    />
     <RepairChoice
-      v-if="plan.keepData !== null"
+      v-else-if="plan.keepData !== null"
       name="keep"
       legend="Data to keep when the partitions merge"
       :options="plan.keepData.options.map(({ node, label }) => ({ value: node, text: label }))"
@@ -92,11 +107,20 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
       @choose="emit('choose', { keepDataOf: $event })"
     />
     <RepairCauses
-      :causes="plan.causes.slice(beforeChoice)"
+      :causes="plan.causes.filter(isAfterChoice)"
       :cluster-id="clusterId"
       :is-current="isCurrent"
       @choose="emit('choose', $event)"
     />
+
+    <Banner v-if="plan.possibleSplit !== undefined" :tone="plan.possibleSplit === 'forced' ? 'warn' : 'quiet'">
+      {{ SPLIT_HINTS[plan.possibleSplit] }}
+      <template #action>
+        <Button size="s" :disabled="!isCurrent" data-testid="repair-split" @click="emit('choose', { isSplit: true })">
+          Choose the side to keep
+        </Button>
+      </template>
+    </Banner>
 
     <Banner v-for="blocker in plan.blockers" :key="blocker" tone="bad" data-testid="repair-blocker">{{
       blocker

@@ -8,7 +8,7 @@ import type { RepairCause, RepairPlan } from './plan-types.ts';
 import { listSecondCopyStops } from './second-copies.ts';
 
 /** The planner sees only the symptoms of these. */
-const ROOT_CAUSES = new Set(['split-brain', 'forked-nodelist', 'running-twice', 'no-quorum-provider']);
+const ROOT_CAUSES = new Set(['split-brain', 'forked-nodelist', 'running-twice', 'no-quorum-provider', 'node-held']);
 
 /** The planner has no step for a process that hangs or a disk that fails. */
 const isOutage = (found: Finding): boolean =>

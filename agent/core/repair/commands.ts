@@ -8,14 +8,15 @@ import { hasSystemd } from '../health/observation/host-state.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { findKeyFile, hasHiddenKey } from './authkey.ts';
 import { splitAtHiddenKey, UNLISTED_NOTE } from './conf-files.ts';
-import type { RepairHost } from './evidence.ts';
+import type { RepairHost, ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
-import { UNITS } from './host.ts';
+import { isRunning, UNITS } from './host.ts';
 import { listNodes, withoutNodes } from './roster.ts';
 import { formatPrefer } from './merge-copies.ts';
 import type { RepairAction } from './plan-types.ts';
 import { COPY_DATABASE, PVE_DATABASE } from '../health/readers/pve-database.ts';
 import type { CommandContext } from './command-context.ts';
+import { formatRejoin } from './split-brain/hold-commands.ts';
 import { withGuard } from './undo.ts';
 
 export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
@@ -57,12 +58,30 @@ printf '%s\\n' "$key" | sha256sum | grep -q ^${quote(digest)} || { echo 'The key
 rm -f ${staged} && printf %s ${splitAtHiddenKey(text).map(quote).join('"$key"')} > ${staged} || exit`;
 }
 
-function formatBackup({ root }: RepairHost, { backupDirectory, evidence: { kind }, text }: CommandContext): string {
+/** Saves config.db of Proxmox VE in the working directory. */
+export const formatDatabaseBackup = (): string => `${COPY_DATABASE}copy_database copy.db || exit
+[ "$(sqlite3 copy.db 'PRAGMA quick_check')" = ok ] || { echo 'config.db could not be copied intact.'; exit 1; }
+sync copy.db && mv copy.db config.db || exit`;
+
+/**
+ * Raises the write counter of config.db. It is one command, because root's authorized_keys is in /etc/pve: nobody can log in by
+ * key while pve-cluster is stopped.
+ */
+export const formatOfflineRaise = (target: number | '$target', usesSystemd: boolean): string => `trap '' HUP PIPE
+${controlUnit('stop', 'pve-cluster', usesSystemd)}
+for _ in $(seq 30); do pidof pmxcfs >/dev/null || break; sleep 1; done
+! pidof pmxcfs >/dev/null && sqlite3 ${PVE_DATABASE} "UPDATE tree SET version = max(version, ${target}) WHERE inode = 0"
+result=$?
+${controlUnit('start', 'pve-cluster', usesSystemd)}
+exit "$result"`;
+
+function formatBackup(node: RepairHost, { backupDirectory, evidence: { kind }, text }: CommandContext): string {
+  const { root } = node;
   const files = [
     ['corosync.conf', DISK_FILE],
     ['authkey', findKeyFile(text)],
     ...(kind === 'proxmox' || kind === 'agent' ? [['pve-corosync.conf', SHARED_FILE]] : []),
-    ...(kind === 'pacemaker' ? [['cib.xml', CIB_FILE]] : []),
+    ...(kind === 'pacemaker' || isRunning(node, 'pacemaker') ? [['cib.xml', CIB_FILE]] : []),
     ...(kind === 'agent'
       ? [
           ['config.db', AGENT_DATABASE],
@@ -70,10 +89,8 @@ function formatBackup({ root }: RepairHost, { backupDirectory, evidence: { kind 
         ]
       : []),
   ];
-  const database = `${COPY_DATABASE}if [ ! -e config.db ] && [ -e ${PVE_DATABASE} ]; then
-  copy_database copy.db || exit
-  [ "$(sqlite3 copy.db 'PRAGMA quick_check')" = ok ] || { echo 'config.db could not be copied intact.'; exit 1; }
-  sync copy.db && mv copy.db config.db || exit
+  const database = `if [ ! -e config.db ] && [ -e ${PVE_DATABASE} ]; then
+${formatDatabaseBackup()}
 fi
 `;
   const directory = quote(root + backupDirectory);
@@ -106,7 +123,18 @@ echo ${quote(failure)}; exit 1`;
   const install = (source: string, options: string): string =>
     `${agent} pvecm conf install --force${options} ${source}`;
   const under = (version: number | null): string => (version === null ? '' : ` --cluster-version ${version}`);
-  const editCib = (command: string): string => `pidof pacemakerd >/dev/null || export CIB_file=${CIB_FILE}\n${command}`;
+  const editCib = (command: string): string =>
+    `if pidof pacemakerd >/dev/null; then ${command}\nelse CIB_file=${CIB_FILE} ${command}; fi`;
+  // Our agent would also disable Pacemaker at boot, and an interrupted repair could then not tell that it is needed.
+  const control = (verb: 'start' | 'stop', service: ServiceName): string =>
+    isAgent && service !== 'pacemaker'
+      ? `${agent} service ${verb} ${service === 'corosync' ? 'engine' : service}`
+      : controlUnit(verb, UNITS[service], hasSystemd(node.observation));
+  const waitForMembers = (count: number): string =>
+    waitUntil(
+      `count=$(${status} 2>/dev/null | sed -n 's/^Nodes: *//p')\n  [ "\${count:-0}" -ge ${count} ]`,
+      `Fewer than ${count} nodes are online. Check the network and the firewall.`,
+    );
 
   switch (action.kind) {
     case 'back-up':
@@ -174,24 +202,24 @@ mkdir -p ${quote(`${context.backupDirectory}/mount-point`)} &&
       return `SYSTEMCTL_SKIP_SYSV=1 systemctl enable ${UNITS[action.service]}`;
     case 'start':
     case 'stop':
-      // Our agent would also disable Pacemaker at boot, and an interrupted repair could then not tell that it is needed.
-      return isAgent && action.service !== 'pacemaker'
-        ? `${agent} service ${action.kind} ${action.service === 'corosync' ? 'engine' : action.service}`
-        : controlUnit(action.kind, UNITS[action.service], hasSystemd(node.observation));
+      return control(action.kind, action.service);
     case 'start-qnetd':
       return formatQnetdCommand(hasSystemd(node.observation));
     case 'prefer-data':
       if (isAgent) return formatPrefer(node, evidence, action.count);
       if (evidence.kind !== 'proxmox')
         return editCib(`cibadmin --modify --xml-text '<cib admin_epoch="${action.count}"/>'`);
-      // One command, because root's authorized_keys is in /etc/pve: nobody can log in by key while pve-cluster is stopped.
-      return `trap '' HUP PIPE
-${controlUnit('stop', 'pve-cluster', hasSystemd(node.observation))}
-for _ in $(seq 30); do pidof pmxcfs >/dev/null || break; sleep 1; done
-! pidof pmxcfs >/dev/null && sqlite3 ${PVE_DATABASE} 'UPDATE tree SET version = max(version, ${action.count}) WHERE inode = 0'
-result=$?
-${controlUnit('start', 'pve-cluster', hasSystemd(node.observation))}
-exit "$result"`;
+      return formatOfflineRaise(action.count, hasSystemd(node.observation));
+    case 'lift-hold':
+      return formatRejoin(
+        node,
+        {
+          start: control('start', 'corosync'),
+          stop: control('stop', 'corosync'),
+          hasJoined: waitForMembers(action.count),
+        },
+        context,
+      );
     case 'restore-votes':
     case 'expect-votes':
       return isAgent ? `${agent} pvecm expected ${action.count}` : `corosync-quorumtool -e ${action.count}`;
@@ -203,10 +231,7 @@ exit "$result"`;
   fi || exit
 done`;
     case 'wait-for-members':
-      return waitUntil(
-        `count=$(${status} 2>/dev/null | sed -n 's/^Nodes: *//p')\n  [ "\${count:-0}" -ge ${action.count} ]`,
-        `Fewer than ${action.count} nodes are online. Check the network and the firewall.`,
-      );
+      return waitForMembers(action.count);
     case 'wait-for-nodelist':
       return waitUntil(
         `[ "$(corosync-cmapctl nodelist.node | grep -c '[.]nodeid ')" = ${action.count} ]`,

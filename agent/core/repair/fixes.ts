@@ -67,6 +67,8 @@ export function withFixes(
   request: RepairRequest,
   evidence: ClusterEvidence,
 ): RepairPlan {
+  // No fix may delay the protection, or start a service on a side that it stops.
+  if (planned.protection !== undefined) return planned;
   const silent = findings
     .flatMap(withEffects)
     .flatMap(({ id, nodes }) => (id === 'silent' && evidence.kind === 'agent' ? nodes : []));

@@ -4,6 +4,7 @@ import type { ObservedHost } from '../health/cluster/identify.ts';
 import type { RankedPartition } from '../health/cluster/partitions.ts';
 import { shortName } from '../health/observation/configured-cluster.ts';
 import type { EngineStatus } from '../health/observation/engine-status.ts';
+import type { Hold } from '../health/observation/hold.ts';
 import { hasSystemd, listGaps, listMemberIds, runningKeysOf, runsDaemon } from '../health/observation/host-state.ts';
 import { hostnameOf, valueOf, statusOf } from '../health/observation/observation.ts';
 import { BUNDLED } from '../quorum/engine-kind.ts';
@@ -31,6 +32,8 @@ export const isUnread = (host: RepairHost, file: 'diskConf' | 'sharedConf'): boo
   host.observation[file].state === 'unreadable' && (file === 'diskConf' || host.storedConf === null);
 export const guestsOf = ({ observation }: ObservedHost): readonly string[] =>
   valueOf(observation.guests)?.running ?? [];
+
+export const holdOf = ({ observation }: ObservedHost): Hold | null => valueOf(observation.hold);
 
 /** Null while Corosync is not running. */
 export function engineOf({ observation }: ObservedHost): EngineStatus | null {

@@ -6,7 +6,7 @@ import { listed } from '../conf/named-node.ts';
 import type { RankedPartition } from '../health/cluster/partitions.ts';
 import type { ClusterEvidence, StoreEvidence } from './evidence.ts';
 import { GUEST_FILE } from './guests.ts';
-import { isRunning, isIn } from './host.ts';
+import { holdOf, isRunning, isIn } from './host.ts';
 import { nodeNames, type Member } from './roster.ts';
 import { abbreviate, planCopyMerge } from './merge-copies.ts';
 import type { Merge } from './merge-plan.ts';
@@ -28,7 +28,7 @@ const COUNTER_STEP = 100_000;
 const VOLATILE =
   /^(corosync\.conf|ha\/(manager_status|crm_commands)(\.tmp.*)?$|nodes\/[^/]+\/lrm_status|priv\/lock\/|(priv\/)?authkey\.)/;
 
-const compareStores = (a: StoreEvidence, b: StoreEvidence): number =>
+export const compareStores = (a: StoreEvidence, b: StoreEvidence): number =>
   a.generation - b.generation || a.counter - b.counter;
 
 export const describeVersion = ({ counter, generation }: StoreEvidence, { kind }: ClusterEvidence): string =>
@@ -66,7 +66,9 @@ export function planMerge(
   const inUse = partitions.flatMap((partition) =>
     copies.filter((copy) => copy.partition === partition && partition.quorate && !partition.isFork),
   );
-  const kept = chosen ?? inUse[0] ?? copies.find(({ partition }) => partition?.isFork !== true) ?? highest;
+  const isEligible = ({ holder, partition }: Copy): boolean =>
+    partition?.isFork !== true && holdOf(holder.node) === null;
+  const kept = chosen ?? [...inUse, ...copies].find(isEligible) ?? highest;
   const others = copies.filter((copy) => copy !== kept);
   const isContested = (copy: Copy): boolean =>
     compareStores(copy.store, kept.store) >= 0 || copy.partition?.quorate === true;

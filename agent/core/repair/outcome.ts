@@ -9,6 +9,7 @@ import { haveSameSettings } from './conf-files.ts';
 import type { ServiceName } from './evidence.ts';
 import { diskConfOf } from './host.ts';
 import type { RepairPlan } from './plan-types.ts';
+import { findUnprotected } from './split-brain/outcome.ts';
 
 const resultsOf = ({ verdict }: Assessment): CheckResult[] => verdict.checks.flatMap(({ results }) => results);
 
@@ -18,7 +19,11 @@ const listSubjects = (assessment: Assessment, check: CheckId, ...answers: readon
   );
 
 const listStarted = ({ steps }: RepairPlan, service: ServiceName): string[] =>
-  steps.flatMap(({ action, where }) => (action.kind === 'start' && action.service === service ? where : []));
+  steps.flatMap(({ action, where }) =>
+    (action.kind === 'start' ? action.service === service : action.kind === 'lift-hold' && service === 'corosync')
+      ? where
+      : [],
+  );
 
 /** The plan has said that these nodes stay outside the cluster. */
 const listAbandoned = ({ causes, strayNodes }: RepairPlan): string[] =>
@@ -64,6 +69,7 @@ function isReverted({ conf, steps }: RepairPlan, { primary }: Assessment): boole
 
 /** Returns a sentence for each fault that keeps the repair from being complete. A check without an answer has not passed. */
 export function findRemainingFaults(plan: RepairPlan, before: Assessment, now: Assessment): string[] {
+  if (plan.protection?.rejoins === false) return findUnprotected(plan.protection, now);
   const faults = resultsOf(now).flatMap(({ answer, cause, finding }) =>
     finding !== undefined && answer !== 'off' && isOwed(finding, plan, before) ? (cause ?? finding.message) : [],
   );

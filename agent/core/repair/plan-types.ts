@@ -22,6 +22,8 @@ export interface RepairRequest {
   readonly missingNodes?: MissingNodesChoice | undefined;
   /** The name of the node whose config.db or CIB is kept. */
   readonly keepDataOf?: string | undefined;
+  /** The administrator says that nodes which the app cannot reach may have data or quorum of their own. */
+  readonly isSplit?: boolean | undefined;
   /** Whether to bring back or remove a reinstalled node. The default is `rejoin`. */
   readonly strayNodes?: StrayChoice | undefined;
   /** Whether to undo or complete an edit that Corosync has not loaded. The default is `undo`. */
@@ -37,6 +39,7 @@ export type CauseKind =
   | 'address-changed'
   | 'name-resolution'
   | 'network'
+  | 'split-brain'
   | 'not-a-member'
   | 'authkey'
   | 'service-stopped'
@@ -117,7 +120,13 @@ export type RepairAction =
   | { readonly kind: 'copy-key' | 'check-file'; readonly digest: string | null }
   | { readonly kind: 'unmask' | 'enable' | 'stop' | 'start'; readonly service: ServiceName }
   | {
-      readonly kind: 'wait-for-members' | 'wait-for-nodelist' | 'expect-votes' | 'restore-votes' | 'prefer-data';
+      readonly kind:
+        | 'wait-for-members'
+        | 'wait-for-nodelist'
+        | 'expect-votes'
+        | 'restore-votes'
+        | 'prefer-data'
+        | 'lift-hold';
       readonly count: number;
     }
   | { readonly kind: 'unlist-nodes'; readonly names: readonly string[]; readonly digest: string | null }
@@ -139,6 +148,12 @@ type SubjectAction =
   | { readonly kind: 'request-certificate' | 'sign-certificate' | 'import-certificate' | 'copy-certificates' }
   | { readonly kind: 'restore-files' | 'reset-database' | 'rejoin' | 'separate-clone' }
   | { readonly kind: 'remove-qdevice-client' };
+
+/** The steps of split-brain/protection.ts. `raiseTo`: the write counter, admin_epoch or choice that the node's data gets. */
+type ProtectionAction =
+  | { readonly kind: 'hold'; readonly keptNodes: readonly string[] }
+  | { readonly kind: 'keep-side'; readonly raiseTo: number | null }
+  | { readonly kind: 'raise-counter' };
 
 /** The app runs these with a timer on each node, which arms HA again if the app dies. `hostIds`: the quorate nodes. */
 type HaAction = { readonly kind: 'disarm-ha'; readonly hostIds: readonly string[] } | { readonly kind: 'arm-ha' };
@@ -166,7 +181,7 @@ export interface RepairStep {
   readonly undo?: string;
   /** Once this step is done, the cluster runs the new file. */
   readonly commits?: true;
-  readonly action: RepairAction | SubjectAction | HaAction | FixAction;
+  readonly action: RepairAction | SubjectAction | ProtectionAction | HaAction | FixAction;
 }
 
 interface ProposedConf {
@@ -183,10 +198,29 @@ interface RepairConfirmation {
   readonly text: string;
 }
 
+export interface SideSummary {
+  /** `fork`: it has quorum because its corosync.conf lacks the other nodes. */
+  readonly state: 'majority' | 'forced' | 'fork' | 'no-quorum' | 'held' | 'unreachable';
+  /** The guests and resources that run there; null when unknown. */
+  readonly workloads: readonly string[] | null;
+  /** The files or CIB entries that are lost unless this side is kept; null when unknown. */
+  readonly changes: readonly string[] | null;
+}
+
+/** The names of the nodes in a split brain that the repair makes safe. */
+export interface Protection {
+  readonly kept: readonly string[];
+  readonly held: readonly string[];
+  /** The administrator has to run commands on these. */
+  readonly byHand: readonly string[];
+  /** The later steps of this plan let the held nodes rejoin. */
+  readonly rejoins: boolean;
+}
+
 export interface DataChoice {
   readonly selected: string;
-  /** One for each copy that differs. `label` names its nodes and its version. */
-  readonly options: readonly { readonly node: string; readonly label: string }[];
+  /** One for each copy that differs. `label` names its nodes and its version. In a split brain each has a `side`. */
+  readonly options: readonly { readonly node: string; readonly label: string; readonly side?: SideSummary }[];
 }
 
 export interface RepairPlan {
@@ -202,6 +236,10 @@ export interface RepairPlan {
   readonly fileEdit: { readonly names: readonly string[]; readonly selected: FileEditChoice } | null;
   /** Null unless copies of config.db or the CIB with different contents are about to merge. */
   readonly keepData: DataChoice | null;
+  /** Set if the first steps make a split brain safe. */
+  readonly protection?: Protection;
+  /** Set if unreachable nodes may be another side, so that `isSplit` applies. `forced`: the reachable ones have a forced quorum. */
+  readonly possibleSplit?: 'forced' | 'unseen';
   /** The reasons why the repair is refused. There are no steps while there are any. */
   readonly blockers: readonly string[];
   readonly warnings: readonly string[];

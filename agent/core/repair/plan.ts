@@ -39,6 +39,9 @@ import { planQDevice } from './qdevice.ts';
 import { planRestarts } from './restarts.ts';
 import { formatScript } from './script.ts';
 import { checkServices, listNeededServices } from './services.ts';
+import { predictEvidence } from './split-brain/protected-evidence.ts';
+import { planProtection, type ProtectionPlan } from './split-brain/protection.ts';
+import { findAbsentKeptNodes, findPossibleSplit, withProtection } from './split-brain/with-protection.ts';
 import type { Draft } from './step.ts';
 import { listSteps } from './steps.ts';
 import { describeStrays } from './strays.ts';
@@ -47,11 +50,25 @@ import { describeEdits } from './unloaded-edit.ts';
 
 const NOTHING_TO_DO = { steps: [], confirmations: [] } as const;
 
-export function planRepair(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan {
-  const draft = [withDamagedDatabases, withEmptiedTree, withAgentStrays, withClones, withoutForkedStart].reduce(
-    (planned, extend) => extend(planned, all),
-    planCluster(all, request, backupDirectory),
+type Planned = Draft & { readonly protectionPlan?: ProtectionPlan };
+
+const extend = (draft: Draft, all: ClusterEvidence): Draft =>
+  [withDamagedDatabases, withEmptiedTree, withAgentStrays, withClones, withoutForkedStart].reduce(
+    (planned, add) => add(planned, all),
+    draft,
   );
+
+export function planRepair(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan {
+  const { protectionPlan, ...unprotected } = planCluster(all, request, backupDirectory);
+  const draft =
+    protectionPlan === undefined
+      ? extend(unprotected, all)
+      : withProtection(extend(unprotected, all), protectionPlan, () => {
+          const predicted = predictEvidence(all, protectionPlan);
+          const next = { ...request, keepDataOf: undefined, isSplit: undefined };
+          const { protectionPlan: again, ...rejoin } = planCluster(predicted, next, backupDirectory);
+          return again === undefined ? extend(rejoin, predicted) : { ...rejoin, ...NOTHING_TO_DO };
+        });
   const plan = { ...draft, causes: withFindingsAsCauses(draft.causes, all.assessment.allFindings) };
   const steps = plan.steps.map((step, index) => ({ id: `${index + 1}-${step.action.kind}`, ...step }));
   return { ...plan, steps, script: formatScript(all.name, { ...plan, steps }, [all.hosts, all.qnetd ?? []].flat()) };
@@ -71,7 +88,7 @@ function withoutForkedStart(plan: Draft, { assessment, hosts }: ClusterEvidence)
   return { ...plan, ...NOTHING_TO_DO, blockers: [...plan.blockers, blocker] };
 }
 
-function planCluster(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): Draft {
+function planCluster(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): Planned {
   const survey = surveyCluster(all, request.strayNodes ?? 'rejoin');
   const proposed = planWith(survey, { ...request, text: undefined }, backupDirectory);
   if (request.text === undefined)
@@ -112,7 +129,7 @@ function decideFile(survey: Survey, request: RepairRequest, draft: string, isEdi
   return { original, before, moved, lost, needsChoice, choice, removed, hosts, text };
 }
 
-function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: string, dropsQDevice = false): Draft {
+function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: string, dropsQDevice = false): Planned {
   const { all, base, edits, strays } = surveyed;
   const { fileEdit = 'undo', strayNodes = 'rejoin' } = request;
   const wanted = request.text ?? (fileEdit === 'complete' ? edits[0]?.text : undefined);
@@ -156,8 +173,20 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
   const disarming = planDisarming(members, restarts, evidence);
   const decisions = { evidence, text, backupDirectory, members, services, key, restarts, qdevice, majority, merge };
   const steps = listSteps({ ...decisions, survey, disarming, nameSteps: names.steps, removed: nodeNames(removed) });
-  const split = describeSplit(diagnoseNetwork(text, members), restarts, merge, text, evidence);
+  const split = describeSplit(diagnoseNetwork(text, members), restarts, merge, text);
   const hung = findHungServices(all);
+  const unseen = [...roster.remote, ...roster.missing].filter(({ name }) => !nodeNames(strays).includes(name));
+  const absentKept = findAbsentKeptNodes(members, unseen);
+  // The command for a single link can also bring two nodes together.
+  const isDisconnected = split.isSplit || (split.causes ?? []).length > 0;
+  const protectionPlan = evidence.hasOpenTrial
+    ? null
+    : planProtection({ ...decisions, members: intact, unseen, partitions, request, isDisconnected });
+  const possibleSplit = findPossibleSplit(
+    all,
+    roster.missing.some((node) => unseen.includes(node)),
+    split.isSplit,
+  );
 
   const wakesHa =
     majority.willBeQuorate &&
@@ -169,7 +198,7 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
   const isSilent = all.hosts.some(isCorosyncSilent);
   const lacksQuorum = restarts.starting.length === 0 && restarts.anchor?.quorate === false && majority.willBeQuorate;
   const found = combine([
-    { causes: hung },
+    { causes: [...hung, ...absentKept] },
     ...describeStrays(strays, strayNodes, members, evidence),
     describeEdits(edits, base, text, request.text === undefined ? fileEdit : 'undo', evidence),
     { causes: [...describeRefusals(refused), ...known], confirmations: names.confirmations ?? [] },
@@ -219,8 +248,11 @@ function planWith(surveyed: Survey, request: RepairRequest, backupDirectory: str
     missingNodes: file.needsChoice && !isDecidedByEdit ? { names: nodeNames(file.lost), selected: choice } : null,
     keepData: merge.choice,
     steps,
+    ...(protectionPlan !== null && { protectionPlan }),
+    ...(protectionPlan === null && !evidence.hasOpenTrial && possibleSplit !== null && { possibleSplit }),
   };
-  const mustWait = split.isBlocking || hung.length > 0 || found.causes.some(({ kind }) => kind === 'unknown');
+  const mustWait =
+    split.isBlocking || hung.length + absentKept.length > 0 || found.causes.some(({ kind }) => kind === 'unknown');
   return found.blockers.length > 0 || steps.length === 0 || mustWait ? { ...plan, ...NOTHING_TO_DO } : plan;
 }
 

@@ -66,6 +66,7 @@ export function listSecondCopyStops(
   evidence: ClusterEvidence,
   plan: RepairPlan,
 ): ManualCommand[] | null {
+  if (plan.protection !== undefined && evidence.kind !== 'agent') return null;
   const keeper = findKeeper(evidence, plan);
   if (keeper === undefined || evidence.kind === 'agent') return [];
   if (evidence.kind === 'proxmox') {

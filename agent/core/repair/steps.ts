@@ -12,7 +12,7 @@ import { isCopyOf } from './conf-files.ts';
 import type { Disarming } from './disarm.ts';
 import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
-import { isRunning, diskConfOf, bootOf, isInstalled, sharedConfOf } from './host.ts';
+import { holdOf, isRunning, diskConfOf, bootOf, isInstalled, sharedConfOf } from './host.ts';
 import { findUnforcedVotes, type Majority } from './majority.ts';
 import { listNodes, nodeNames, type Member } from './roster.ts';
 import type { Merge } from './merge.ts';
@@ -43,6 +43,8 @@ interface Decisions extends CommandContext {
 
 const on = (members: readonly Member[], action: RepairAction): Task[] => members.map((member) => ({ member, action }));
 const when = (condition: boolean, tasks: readonly Task[]): readonly Task[] => (condition ? tasks : []);
+
+const isHeld = ({ node }: Member): boolean => holdOf(node) !== null;
 
 const listOutdated = ({ evidence, key, members, restarts, text }: Decisions): Member[] =>
   members.filter(
@@ -117,6 +119,7 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
   const starting = restarts.starting.toSorted(
     (a, b) =>
       Number(b === merge.keeper) - Number(a === merge.keeper) ||
+      Number(isHeld(a)) - Number(isHeld(b)) ||
       Number(a.node.cleared !== undefined) - Number(b.node.cleared !== undefined),
   );
   const leader = [...staying, ...starting].slice(0, 1);
@@ -165,12 +168,14 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
       : [...startPmxcfs([member]), ...on([member], { kind: 'start', service: 'corosync' })];
   // Pacemaker starts later, so without a running partition the order of the nodes protects nothing.
   const startTasks =
-    anchor === null && !hasSharedConf(evidence)
+    anchor === null && !hasSharedConf(evidence) && !starting.some(isHeld)
       ? [...starting.flatMap(startNode), ...on(starting, { kind: 'wait-for-members', count: starting.length })]
-      : starting.flatMap((member, index) => [
-          ...startNode(member),
-          ...on([member], { kind: 'wait-for-members', count: online + index + 1 }),
-        ]);
+      : starting.flatMap((member, index) => {
+          const count = online + index + 1;
+          return isHeld(member) && !needsNewDatabase(member, evidence)
+            ? [...startPmxcfs([member]), ...on([member], { kind: 'lift-hold', count })]
+            : [...startNode(member), ...on([member], { kind: 'wait-for-members', count })];
+        });
   const stopTasks = (['qdevice', 'corosync'] as const).flatMap((service) =>
     on(stops(service), { kind: 'stop', service }),
   );
@@ -224,6 +229,8 @@ function listChangeTasks(decisions: Decisions, strays: StraySteps): Task[] {
       ? []
       : on([merge.keeper], { kind: 'prefer-data', count: merge.raiseTo })),
     ...when(!publishesFirst, startPmxcfs(staying)),
+    // Somebody has started these in spite of their hold.
+    ...on(staying.filter(isHeld), { kind: 'lift-hold', count: 1 }),
     ...startTasks,
     ...on(starts('qdevice'), { kind: 'start', service: 'qdevice' }),
     ...when(qdevice.willVote && services.includes('qdevice'), on(voters, { kind: 'wait-for-qdevice' })),
@@ -359,6 +366,8 @@ function describeAction(action: RepairAction, { backupDirectory, evidence, key }
       return evidence.kind === 'proxmox'
         ? 'Increase the version counter of config.db, so that this copy takes precedence'
         : 'Raise the admin_epoch of the CIB, so that it takes precedence';
+    case 'lift-hold':
+      return `Start ${describeService('corosync', evidence)}, and lift the hold when the node has joined`;
     case 'restore-votes':
       return `End the forced quorum: set the expected votes to ${action.count}`;
     case 'expect-votes':

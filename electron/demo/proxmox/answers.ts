@@ -128,6 +128,7 @@ function answerForHost(cluster: SimulatedCluster, server: Server): Record<string
     conf: diskConf,
     digest: digest(diskConf),
     staged: server.stagedConf,
+    hold: server.hold,
     key: key === null ? NO_KEY : `${digest(key)}256\n`,
     'key-file': key && `256 ${Math.floor((bootMs ?? 0) / 1000)}\n${digest(key)}`,
     trial: formatTrial(server),

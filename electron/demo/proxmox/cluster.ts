@@ -57,9 +57,10 @@ export class SimulatedCluster {
     this.startCorosync(server);
   }
 
-  /** Corosync exits on a node that its file does not list. */
+  /** Corosync exits on a node that its file does not list, and does not start on one that is held. */
   startCorosync(server: Server): void {
-    if (findEntry(server.diskConf, server) !== undefined) server.runningConf ??= server.diskConf;
+    if (server.hold === null && findEntry(server.diskConf, server) !== undefined)
+      server.runningConf ??= server.diskConf;
   }
 
   /** Writes /etc/pve/corosync.conf. */

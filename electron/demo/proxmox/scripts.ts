@@ -164,7 +164,25 @@ function join({ cluster, server }: Call, address = '', nodeId = ''): Executed | 
   return `successfully added node '${server.name}' to cluster.`;
 }
 
+function liftHold(call: Call, count = ''): Executed | void {
+  const { cluster, server } = call;
+  const { hold } = server;
+  server.hold = null;
+  cluster.startCorosync(server);
+  cluster.advance(cluster.nowMs);
+  if (listMembers(call).length >= Number(count)) return;
+  Object.assign(server, { hold, runningConf: null });
+  return fail(`Fewer than ${count} nodes are online. The node has not joined, so it is stopped again and stays held.`);
+}
+
 const CHANGES: readonly Rule[] = [
+  [
+    /^echo (.*) > \S+ringmaster-hold /m,
+    ({ server }, kept = '') => void Object.assign(server, { hold: kept, isWatchdogArmed: false }),
+  ],
+  [/ringmaster-hold\.lifted[^]*-ge (\d+) \] && exit 0/, liftHold],
+  [/^\(rm -f \S+ringmaster-hold /m, ({ server }) => void (server.hold = null)],
+  [/^read -r other$|^sqlite3 db 'SELECT version/m, () => ''],
   [/^request_disarm$/m, ({ cluster }) => void (cluster.isDisarmed = true)],
   [/^arm_ha$/m, ({ cluster }) => void (cluster.isDisarmed = false)],
   [
@@ -174,7 +192,7 @@ const CHANGES: readonly Rule[] = [
   [/^pvecm add (\S+) --nodeid (\d+)/m, join],
   [/^(?:limited \d+ )?corosync-cfgtool -R/m, ({ cluster, server }) => cluster.reload(server)],
   [
-    /(?:stop_service|^systemctl stop) corosync(?: |$)/m,
+    /(?:stop_service|^\(?systemctl stop) corosync(?:[ )]|$)/m,
     ({ server }) => void Object.assign(server, { runningConf: null, expectedVotes: null }),
   ],
   [/(?:start_service|^systemctl start) corosync(?: |$)/m, ({ cluster, server }) => cluster.startCorosync(server)],

@@ -36,6 +36,8 @@ export interface Server {
   /** A file that a repair has uploaded. */
   stagedConf: string | null;
   expectedVotes: number | null;
+  /** The contents of the hold file. */
+  hold: string | null;
   lastQuorateMs: number;
   isWatchdogArmed: boolean;
   isInMaintenance: boolean;
@@ -80,6 +82,7 @@ export function createServers(nowMs: number): Server[] {
       runningConf: own,
       stagedConf: null,
       expectedVotes: null,
+      hold: null,
       lastQuorateMs: nowMs,
       isWatchdogArmed: false,
       isInMaintenance: false,

@@ -10,6 +10,7 @@ const request = z.object({
   text: confText.optional(),
   missingNodes: z.enum(['wait', 'temporary', 'permanent']).optional(),
   keepDataOf: z.string().max(255).optional(),
+  isSplit: z.boolean().optional(),
   strayNodes: z.enum(['rejoin', 'remove']).optional(),
   fileEdit: z.enum(['undo', 'complete']).optional(),
   fixes: z.record(z.string().max(100_000), z.boolean()).optional(),

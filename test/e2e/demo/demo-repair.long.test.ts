@@ -28,7 +28,7 @@ test('the demo regains quorum without two lost nodes, and is healthy when they a
   assert.match(conf.text, /quorum_votes: 3$/m);
 });
 
-test('the demo checks a failed link again, and the repair forecasts the merge after a split brain', async (context) => {
+test('the demo checks a failed link again', async (context) => {
   const demo = await DemoApp.start();
   context.after(() => demo.close());
   const { api } = demo;
@@ -42,23 +42,4 @@ test('the demo checks a failed link again, and the repair forecasts the merge af
   assert.equal(await checkAgain(), 'remains');
   await api.labHeal();
   await demo.waitFor('the fixed link', async () => (await checkAgain()) === 'fixed');
-
-  const write = (node: string, path: string): Promise<void> =>
-    demo.waitFor(`a write on ${node}`, async () => {
-      await api.writeFile(demo.hostId(node), path, btoa('text'), null).catch(() => null);
-      return (await demo.read(node, path).catch(() => '')) === 'text';
-    });
-  await api.labCut(['demo1']);
-  await demo.waitFor('two partitions', () => demo.cluster().islands.length === 2);
-  await api.expectVotes(demo.hostId('demo1'), 1);
-  await write('demo1', 'alone');
-  await write('demo2', 'majority');
-  const { causes, keepData } = await api.planRepair(demo.cluster().id, {});
-  assert.equal(keepData?.selected, 'demo2');
-  assert.match(JSON.stringify(causes), /Only on demo1: alone\. Only on demo2 and demo3: majority\./);
-  await api.labHeal();
-  await demo.waitFor(
-    "the majority's file",
-    async () => (await demo.read('demo1', 'majority').catch(() => '')) === 'text',
-  );
 });

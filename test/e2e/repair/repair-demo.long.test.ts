@@ -49,3 +49,47 @@ test('after Repair has forced quorum, the page asks to protect the data before t
   await inAllLooks(view, 'forced-quorum-timeline');
   assert.deepEqual(view.complaints, []);
 });
+
+test('a split brain of the demo: the forced node is kept, and the others are held until the network works', async (context) => {
+  const demo = await DemoApp.start();
+  context.after(() => demo.close());
+  const { api } = demo;
+  const read = (node: string, path: string): Promise<string> => demo.read(node, path).catch(() => '');
+  const write = (node: string, path: string): Promise<void> =>
+    demo.waitFor(`a write on ${node}`, async () => {
+      await api.writeFile(demo.hostId(node), path, btoa('text'), null).catch(() => null);
+      return (await read(node, path)) === 'text';
+    });
+  await api.labCut(['demo1']);
+  await demo.waitFor('two partitions', () => demo.cluster().islands.length === 2);
+  await api.expectVotes(demo.hostId('demo1'), 1);
+  await write('demo1', 'alone');
+  await write('demo2', 'majority');
+
+  const view = await openPage(await demo.address());
+  context.after(() => view.close());
+  const { page } = view;
+  await page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }).click();
+  await page.getByTestId('keep-demo2').waitFor();
+  const cards = (await page.getByTestId('repair-side').allInnerTexts()).map((text) => text.replace(/\s+/g, ' '));
+  assert.match(
+    cards.join('\n'),
+    /^demo2 and demo3 Majority .*vm:101.* here majority\ndemo1 Forced quorum .*vm:100 .* here alone$/,
+  );
+  await inAllLooks(view, 'repair-split-brain');
+  await page.getByRole('button', { name: 'Cancel' }).click();
+  await repairByClicks(view, ['finding'], { keepDataOf: 'demo1' });
+
+  const listHeld = (): readonly string[] => demo.cluster().findings.find(({ id }) => id === 'node-held')?.nodes ?? [];
+  await api.labHeal();
+  await api.labKill('demo2');
+  await api.labStart('demo2');
+  await demo.waitFor('the hold after a boot', () => listHeld().join() === 'demo2,demo3');
+  assert.equal(demo.cluster().members.filter(({ state }) => state === 'member').length, 1);
+  await inAllLooks(view, 'repair-held');
+  await page.reload();
+  await repairByClicks(view, ['finding']);
+  await demo.waitFor('the kept file', async () => (await read('demo3', 'alone')) === 'text');
+  assert.deepEqual([await read('demo3', 'majority'), listHeld()], ['', []]);
+  assert.deepEqual(view.complaints, []);
+});

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { removeNode } from '../../../agent/core/conf/index.ts';
+import { HOLD_FILE } from '../../../agent/core/health/observation/hold.ts';
+import { WRITE_DROP_IN } from '../../../agent/core/repair/split-brain/hold-commands.ts';
 import { waitFor, writeFile } from '../../broken-states/fault.ts';
 import { ALARM_MS, assertProtectsFirst, expectAlarm } from '../forced-quorum.ts';
 import type { Host } from '../../hosts/lab/host.ts';
@@ -98,6 +100,19 @@ async function standAlone(rig: CorosyncRig): Promise<void> {
 }
 
 export const TWO_QUORUMS: CorosyncProof = { faults: ['split-brain'], provoke: standAlone, verify: expectHealthy };
+
+/** The hold is set with the commands that Repair prints for a node that it cannot reach. */
+export const HELD: CorosyncProof = {
+  faults: ['node-held'],
+  async provoke(rig) {
+    const { last } = rig;
+    await last.runOnConsole(
+      `echo hp1 hp2 > ${HOLD_FILE} && ${WRITE_DROP_IN} && systemctl daemon-reload && ${stopStack(rig)}`,
+    );
+    assert.match((await last.attemptOnConsole('systemctl start corosync')).stderr, /Assertion failed/);
+  },
+  verify: expectHealthy,
+};
 
 export const SHORTENED_NODELIST: CorosyncProof = {
   faults: ['forked-nodelist'],

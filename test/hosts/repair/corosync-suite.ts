@@ -54,6 +54,7 @@ const ROUNDS: readonly (readonly [readonly ClusterType[], readonly ClusterType[]
   [PCS, TRIOS, members.MAJORITY_STOPPED],
   [PROXMOX, TRIOS, members.FORCED_QUORUM],
   [PCS, PCS, members.TWO_QUORUMS],
+  [PCS, PCS, members.HELD],
   [PCS, PCS, members.SHORTENED_NODELIST],
   [PCS, PCS, versions.WITHOUT_PACEMAKER],
   [PROXMOX, TRIOS, links.NEW_ADDRESS],

@@ -160,6 +160,23 @@ test('Repair finds and replaces a wrong authkey', async () => {
   assert.equal(listOnline().length, 4);
 });
 
+test('Repair holds a node with a forced quorum, and lets it rejoin when the network works', async () => {
+  const { id, members } = cluster();
+  const repair = async (): Promise<string | null> => {
+    const { confirmations, id: planId } = await api.planRepair(id, {});
+    return finish(api.repair(id, {}, { planId, confirmed: confirmations.map((confirmation) => confirmation.id) }));
+  };
+  await api.labCut(['pve3']);
+  await api.expectVotes(members[2]?.hostId ?? '', 1);
+  await waitFor('the split brain', () => cluster().health.level === 'split-brain');
+  assert.equal(await repair(), null);
+  await api.labHeal();
+  await waitFor('the hold', () => cluster().findings.some((found) => found.id === 'node-held'));
+  assert.equal(listOnline().length, 3);
+  assert.equal(await repair(), null);
+  assert.deepEqual([listOnline().length, listFindings()], [4, []]);
+});
+
 test('the tour is complete, and nothing is left on the disk', () => {
   assert.deepEqual(app.snapshot().lab?.demo?.tried.toSorted(), [
     'break',

@@ -81,16 +81,21 @@ test('a forced node without changes offers no choice', () => {
   assert.ok(steps.length > 0 && steps.every(({ action }) => action.kind !== 'prefer-data'));
 });
 
-test('while the network is down, the plan names the winner and the files, and prints the command for the other choice', () => {
+test('while the network is down, the cards name the files, and the first step records the choice', () => {
   const group = split(['a', 'same name'], ['b', 'same name']);
-  const { causes, steps, warnings } = plan(group, 'network');
-  assert.deepEqual([steps, warnings], [[], []]);
-  assert.equal(causes[0]?.title, '/etc/pve of n1 and n2 replaces that of n3 when the network works again');
-  assert.equal(causes[0].details[1], 'Only on n3: b. Only on n1 and n2: a. Different: same name.');
-  assert.equal(causes[0].commands, undefined);
-  assert.deepEqual(plan(group, 'network', { keepDataOf: 'n3' }).causes[0]?.commands, [
-    { where: 'n3', command: '/opt/agent pmxcfs prefer --choice 1' },
-  ]);
+  assert.deepEqual(
+    plan(group, 'network').keepData?.options.map(({ label, side }) => [label, side?.changes]),
+    [
+      ['n1 and n2', ['a', 'its version of same name']],
+      ['n3', ['b', 'its version of same name']],
+    ],
+  );
+  const preferOn = (request: RepairRequest, older?: string): string[] =>
+    plan(group, 'network', request, older).steps.flatMap(({ command, where }) =>
+      command.includes('pmxcfs prefer --choice 1') ? where : [],
+    );
+  assert.deepEqual([preferOn({}), preferOn({ keepDataOf: 'n3' }), preferOn({}, 'n2')], [['n1'], ['n3'], []]);
+  assert.deepEqual(plan(group, 'network', { keepDataOf: 'n1' }, 'n2').protection?.kept, ['n3']);
 });
 
 test('with an older agent the forced side wins, and another choice is refused', () => {

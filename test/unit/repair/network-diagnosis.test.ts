@@ -295,9 +295,10 @@ test('a clone with other addresses is not taken for a node whose address has cha
   );
 });
 
-test('a node with changes of its own is stopped before the network is fixed', () => {
+test('a node with changes of its own is held before the network is fixed', () => {
   const store = { generation: 0, counter: 99, entries: new Map([['resource own', { stamp: '', changedAt: null }]]) };
-  assert.equal(summarize(planWith({ iptables: DROP_ALL }, {}, { store }))[1], 'n3: systemctl stop pacemaker corosync');
+  const { causes, protection } = planWith({ iptables: DROP_ALL }, {}, { store });
+  assert.deepEqual([protection?.held, causes.flatMap(({ commands = [] }) => commands)], [['n3'], []]);
 });
 
 const PACKET: Packet = {

@@ -225,11 +225,11 @@ for (const kind of ['proxmox', 'pacemaker'] as const)
         store.counter += nodeId === 3 ? 8 : 1;
       }
       const plan = cluster.plan({ keepDataOf });
-      assert.match(plan.confirmations.map(({ text }) => text).join(), new RegExp(`^Discard [^,]*: ${lost}\\. `));
-      assert.deepEqual(
-        plan.keepData?.options.map(({ node }) => node),
-        ['n3', 'n1'],
-      );
+      const options = plan.keepData?.options ?? [];
+      assert.deepEqual(options.map(({ node }) => node).sort(), ['n1', 'n3']);
+      // Discarding a partition that is in production begins with its protection.
+      if (keepDataOf === undefined) assert.match(plan.confirmations[0]?.text ?? '', /^Discard [^,]*: theirs\. /);
+      else assert.deepEqual([plan.protection?.held, options[0]?.side?.changes], [['n1', 'n2'], [lost]]);
       for (const step of plan.steps) assert.ok(cluster.apply(step, plan));
       for (const { store } of cluster.nodes) assert.deepEqual([...store.files.keys()], ['resource web', kept]);
     }

@@ -70,6 +70,7 @@ test('a node with a new address comes back whichever step is interrupted, and an
 
 test('forced quorum ends before Pacemaker stops, because Pacemaker would first fence the other nodes', () => {
   const cluster = new SimulatedCluster('pacemaker', 3);
+  for (const index of [0, 1]) cluster.stop(cluster.node(index));
   FAULTS['other key'](cluster, cluster.node(2));
   Object.assign(cluster.node(2).loaded ?? {}, { expected: 1 });
   assert.deepEqual(changesOf(cluster.plan()).slice(1, 3), ['n3 restore-votes', 'n3 stop pacemaker']);

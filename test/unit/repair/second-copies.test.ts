@@ -47,11 +47,15 @@ function statusWith(resource: Partial<PacemakerResource>, isPaused = false): Pac
   };
 }
 
-/** n3 has quorum of its own. */
+/** n3 is cut off. */
 const splitOff =
   (change: HostChange): HostChange =>
   (node) => ({
-    ring: node.ring && { ...node.ring, members: node.hostname === 'n3' ? [3] : [1, 2] },
+    ring: node.ring && {
+      ...node.ring,
+      members: node.hostname === 'n3' ? [3] : [1, 2],
+      isQuorate: node.hostname !== 'n3',
+    },
     ...change(node),
   });
 
@@ -75,10 +79,12 @@ test('in a split brain the copy stays whose config.db the administrator keeps', 
     ring: node.ring && { ...node.ring, isQuorate: true },
     store: node.hostname === 'n3' ? storeOf('n3', 900) : storeOf('n1'),
   });
-  assert.deepEqual(listCommands(cluster, 'vm:100', change), [`n3: ${STOP}`]);
-  assert.deepEqual(listCommands(cluster, 'vm:100', change, { keepDataOf: 'n3' }), [`n1: ${STOP}`]);
-  const { steps } = cluster.plan({}, cluster.evidence(change));
-  assert.equal(steps.find(({ action }) => action.kind === 'prefer-data')?.where, 'n1', 'n3 has more writes');
+  const findHold = (request: RepairRequest, name: string): string =>
+    cluster.plan(request, cluster.evidence(change)).steps.find(({ where }) => where === name)?.command ?? '';
+  assert.deepEqual(listCommands(cluster, 'vm:100', change), [], 'the steps stop the copy');
+  assert.match(findHold({}, 'n3'), /grep -vxF -e ''\n/, 'the kept data has no guest on n3');
+  assert.match(findHold({ keepDataOf: 'n3' }, 'n1'), /grep -vxF -e ''\n/);
+  assert.doesNotMatch(findHold({}, 'n1'), /list_guests/);
 });
 
 test('without a readable config.db no copy is chosen, and Proxmox VE gets no Pacemaker command', () => {
@@ -130,22 +136,17 @@ function compareCommands(cluster: SimulatedCluster, change: HostChange, request:
   ];
 }
 
-test('in a split Pacemaker cluster the finding has the commands of Repair, also when the partitions are equal', () => {
-  for (const size of [2, 3]) {
-    const cluster = new SimulatedCluster('pacemaker', size);
-    const last = `n${size}`;
-    cluster.node(size - 1).network = 1;
-    cluster.node(size - 1).store.counter = 900;
-    const change: HostChange = ({ hostname, ring }) => ({
-      ring: ring && { ...ring, isQuorate: true },
-      pacemaker: statusWith({ nodes: [hostname === last ? last : 'n1'] }, true),
-    });
-    const stops = [`${last}: crm_resource --resource web --force-stop`, `${last}: systemctl stop pacemaker`];
-    assert.deepEqual(compareCommands(cluster, change), [stops, stops]);
-  }
+test('beside a node without quorum, the finding has the commands of Repair', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  cluster.node(2).network = 1;
+  const change: HostChange = ({ hostname }) => ({
+    pacemaker: statusWith({ nodes: [hostname === 'n3' ? 'n3' : 'n1'] }, true),
+  });
+  const stops = ['n3: crm_resource --resource web --force-stop', 'n3: systemctl stop pacemaker'];
+  assert.deepEqual(compareCommands(cluster, change), [stops, stops]);
 });
 
-test('in a split Proxmox VE cluster the finding has the commands of Repair, until another config.db is chosen', () => {
+test('in a split brain neither the finding nor Repair has commands, because HA would undo them', () => {
   const cluster = new SimulatedCluster('proxmox', 3);
   cluster.node(2).network = 1;
   const change: HostChange = (node) => {
@@ -158,6 +159,5 @@ test('in a split Proxmox VE cluster the finding has the commands of Repair, unti
       observation: { guestOwners: known({ 'vm:100': owner }, 0), pmxcfsView },
     };
   };
-  assert.deepEqual(compareCommands(cluster, change), [[`n3: ${STOP}`], [`n3: ${STOP}`]]);
-  assert.deepEqual(compareCommands(cluster, change, { keepDataOf: 'n3' }).slice(1), [[`n1: ${STOP}`]]);
+  assert.deepEqual(compareCommands(cluster, change), [[], []]);
 });

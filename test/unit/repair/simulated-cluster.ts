@@ -40,6 +40,10 @@ interface SimulatedNode {
   readonly running: Set<ServiceName>;
   readonly masked: Set<ServiceName>;
   store: Store;
+  /** The kept nodes, while a repair holds this one. */
+  hold: readonly string[] | null;
+  /** Its packets to the kept nodes are dropped, until Corosync stops. */
+  isBlocked: boolean;
 }
 
 const hasValidSyntax = remembered((text) => syntaxErrorOf(diagnose(text)) === null, 64);
@@ -82,6 +86,8 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       loaded: { text: this.conf, key: 'first key', expected: null },
       running: new Set(this.#services),
       masked: new Set(),
+      hold: null,
+      isBlocked: false,
       store: { generation: 0, counter: 10, files: new Map([['resource web', 'a']]) },
     }));
   }
@@ -99,6 +105,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
     return (
       from === to ||
       (from.network === to.network &&
+        from.isBlocked === to.isBlocked &&
         from.loaded.key === to.loaded.key &&
         lists(from.loaded.text) &&
         lists(to.loaded.text))
@@ -128,6 +135,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
 
   stop(node: SimulatedNode): void {
     node.loaded = null;
+    node.isBlocked = false;
     node.running.delete('corosync');
     node.running.delete('pacemaker');
   }
@@ -135,7 +143,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
   start(node: SimulatedNode, service: ServiceName): void {
     if (!node.isOn || node.masked.has(service) || node.running.has(service)) return;
     if (service === 'corosync') {
-      if (!isParsable(node.disk) || node.key === null) return;
+      if (!isParsable(node.disk) || node.key === null || node.hold !== null) return;
       node.loaded = { text: node.disk, key: node.key, expected: null };
       if (this.membersOf(node).some(({ loaded }) => versionOf(loaded?.text ?? null) > versionOf(node.disk)))
         return this.stop(node);
@@ -234,6 +242,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       // A CIB has the names of the nodes, and no addresses.
       draftedConf: this.kind === 'pacemaker' && !hasLeft ? this.conf.replaceAll('192.0.2.', 'n') : null,
       stagedConf: node.staged,
+      hold: node.hold && { keptNodes: node.hold },
       hasRepairedConf: node.repaired !== null && !node.repaired.startsWith(UNLISTED_NOTE),
       startCheck: { isAccepted: isParsable(disk) && key !== null, message: 'parse error in config' },
       ring: loaded && {
@@ -291,6 +300,22 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
     return planRepair(evidence, request, '/backups');
   }
 
+  #liftHold(node: SimulatedNode, count: number): boolean {
+    const { hold } = node;
+    node.hold = null;
+    this.start(node, 'corosync');
+    if (this.membersOf(node).length >= count) return true;
+    this.stop(node);
+    node.hold = hold;
+    return false;
+  }
+
+  /** The nodes that can now reach each other merge their data. */
+  heal(): void {
+    for (const node of this.nodes) node.network = 0;
+    for (const node of this.nodes) this.#merge(node);
+  }
+
   /** Returns false when the step fails. */
   apply({ action, command, input, where }: RepairStep, { conf: { text } }: RepairPlan): boolean {
     const find = (name: string | undefined): SimulatedNode =>
@@ -324,6 +349,20 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
     if (kind === 'stop') node.running.delete(action.service);
     if (kind === 'prefer-data') node.store[this.kind === 'proxmox' ? 'counter' : 'generation'] = action.count;
     if (kind === 'prefer-data') this.#merge(node);
+    if (kind === 'hold') {
+      Object.assign(node, { hold: action.keptNodes, isBlocked: command.includes('blackhole') });
+      node.running.delete('pacemaker');
+      if (!node.isBlocked) this.stop(node);
+    }
+    if (kind === 'keep-side') {
+      node.hold = null;
+      const counter = this.kind === 'proxmox' ? 'counter' : 'generation';
+      node.store[counter] = Math.max(node.store[counter], action.raiseTo ?? 0);
+    }
+    if (kind === 'raise-counter')
+      node.store.counter = Math.max(node.store.counter, find(input?.where).store.counter + 1);
+    if (kind === 'keep-side' || kind === 'raise-counter') this.#merge(node);
+    if (kind === 'lift-hold') return this.#liftHold(node, action.count);
     if (kind === 'expect-votes')
       for (const { loaded } of this.membersOf(node)) if (loaded !== null) loaded.expected = action.count;
     if (kind === 'publish-file' && this.isQuorate(node)) this.#publish(node);

@@ -6,6 +6,7 @@ import { fault } from '../../../agent/core/health/node/fault.ts';
 import { readConfiguredCluster, toMembers } from '../../../agent/core/health/observation/configured-cluster.ts';
 import type { EngineStatus } from '../../../agent/core/health/observation/engine-status.ts';
 import { blankObservation } from '../../../agent/core/health/observation/from-agent.ts';
+import type { Hold } from '../../../agent/core/health/observation/hold.ts';
 import { absent, known, knownOrAbsent, statusOf } from '../../../agent/core/health/observation/observation.ts';
 import type { EmptiedTree, Observation, PacemakerStatus } from '../../../agent/core/health/observation/observation.ts';
 import type { InterfaceAddress } from '../../../agent/core/health/readers/machine-questions.ts';
@@ -49,6 +50,7 @@ export interface HostState extends Partial<Omit<RepairFacts, 'agent'>> {
   readonly ring: Ring | null;
   readonly services: Readonly<Partial<Record<ServiceName, Service>>>;
   readonly corosyncPackage?: string | null;
+  readonly hold?: Hold | null;
   readonly hasDlm?: boolean;
   readonly isWatchdogArmed?: boolean;
   readonly haManager?: HaManager;
@@ -155,6 +157,7 @@ function observe(host: HostState, kind: ClusterKind): Observation {
     ),
     guests: fact(kind === 'proxmox' ? { running: host.guests ?? [], leaving: [] } : null),
     pacemaker: fact(host.pacemaker),
+    hold: fact(host.hold),
   };
   if (kind !== 'agent') return { ...observation, ...host.observation };
   const { databaseDamage, emptied } = host;
@@ -205,7 +208,7 @@ export function toRepairHost(host: HostState, kind: ClusterKind): RepairHost {
     sshArguments: [`root@${host.addresses[0]?.address}`],
     needsSudo: false,
     observation: observe(host, kind),
-    agent: kind === 'agent' ? { services, hasRepairedConf, isOlder, copy } : null,
+    agent: kind === 'agent' ? { services, hasRepairedConf, isOlder, honorsHold: !isOlder, copy } : null,
   };
 }
 

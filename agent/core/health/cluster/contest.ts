@@ -2,6 +2,8 @@
 import { hasAgent, managerOfHost } from '../observation/host-state.ts';
 import type { EngineStatus } from '../observation/engine-status.ts';
 import type { AdoptedManager } from '../observation/versions.ts';
+import { valueOf } from '../observation/observation.ts';
+import type { ObservedHost } from './identify.ts';
 import { rankPartitions, type Partition } from './partitions.ts';
 
 export interface Contest {
@@ -10,6 +12,8 @@ export interface Contest {
   /** The names of the nodes with quorum. In a split brain, those of the partition that is closest to a majority. */
   readonly quorate: readonly string[];
   readonly others: readonly string[];
+  /** A repair holds all of `others`, and only one side has quorum. */
+  readonly isProtected?: true;
   readonly manager: AdoptedManager | 'agent';
 }
 
@@ -20,7 +24,7 @@ export const lowersVotesItself = ({ quorum }: EngineStatus): boolean =>
 /** Null while no partition has quorum, or only one with a real majority. */
 export function findContest(
   partitions: readonly Partition[],
-  nodes: readonly { readonly name: string; readonly nodeId: number }[],
+  nodes: readonly { readonly name: string; readonly nodeId: number; readonly host?: ObservedHost | undefined }[],
 ): Contest | null {
   const [first, second] = rankPartitions(partitions.flatMap(({ reporters }) => reporters)).filter(
     ({ quorate }) => quorate,
@@ -36,6 +40,8 @@ export function findContest(
     kind: second !== undefined ? 'split-brain' : first.isFork ? 'forked-nodelist' : 'forced-quorum',
     quorate: inside.map(({ name }) => name),
     others: outside.map(({ name }) => name),
+    ...(second === undefined &&
+      outside.every(({ host }) => valueOf(host?.observation.hold) !== null) && { isProtected: true }),
     manager: hasAgent(reporter.observation) ? 'agent' : managerOfHost(reporter.observation),
   };
 }

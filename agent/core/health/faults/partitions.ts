@@ -46,15 +46,13 @@ export const PARTITION_FAULTS: readonly Fault[] = [
       const quorate = facts.partitions.filter((partition) => partition.quorate);
       if (quorate.length < 2) return [];
       const sides = quorate.map((partition) => `(${namesIn(partition).join(', ')})`);
-      const prefer =
-        facts.cluster.hasFiles && !isProxmoxCluster(facts) ? ', run "pmxcfs prefer" on one of its nodes' : '';
       return {
         message: `Split brain: the partitions ${listed(sides)} each have quorum.`,
         evidence: quorate.map((partition) => ({
           node: reporterOf(partition),
           text: `Quorate with ${partition.votes.total} of ${partition.votes.expected} expected votes. Members: ${namesIn(partition).join(', ')}.`,
         })),
-        remedy: `Only one partition may keep running. ${USE_REPAIR} If the app cannot reach all nodes, decide which partition keeps its data${prefer}, and power off the nodes of the others.`,
+        remedy: `Do not reconnect or restart any node yet: the wrong side's data may win. The repair lets you choose the side to keep, and stops the other one safely. ${USE_REPAIR}`,
       };
     },
   },

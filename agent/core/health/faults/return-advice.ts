@@ -14,6 +14,8 @@ const CHOOSE_SIDE = 'open "Repair…" in the app and choose the side to keep';
 export function adviseOnReturn(contest: Contest): string {
   const { kind, manager, others, quorate } = contest;
   if (kind === 'split-brain') return `Do not reconnect or restart any node yet. First ${CHOOSE_SIDE}.`;
+  if (contest.isProtected)
+    return `The data of ${listed(quorate)} is protected. The repair lets the held nodes rejoin. ${USE_REPAIR}`;
   const wait = `Do not start or reconnect ${listed(others)} yet`;
   if (kind === 'forked-nodelist') return `${wait}: the nodelist must be restored first. ${USE_REPAIR}`;
   // Corosync alone has no data that a node could overwrite.

@@ -40,3 +40,26 @@ export function formatGuestStop(id: string): string {
   const killRest = `while file=$(grep -ls "populated 1" ${formatContainerEvents(`${vmid}`)}); [ "$file" ]; do echo 1 > "\${file%.*}.kill"; sleep 1; done`;
   return `timeout 10 lxc-stop --kill --name ${vmid}; timeout 30 sh -c ${quote(killRest)}`;
 }
+
+/** Stops all guests on this node but these, in the same way and all at once. A guest that HA has started since the plan is included. */
+export function formatOtherGuestsStop(spared: readonly string[]): string {
+  const pids = `${listCandidates('"$id"')} | xargs -r grep -salP -e ${matchPidFile(`'"$id"'`)} | cut -d/ -f3 | sort -u`;
+  return `list_guests() {
+  { ${VM_PROCESSES_SHELL} | sed 's/^/vm:/'
+    grep -ls 'populated 1' ${formatContainerEvents('*')} | sed 's|.*/lxc/\\([0-9]*\\)/.*|ct:\\1|'
+  } | sort -u | grep -vxF ${['', ...spared].map((id) => `-e ${quote(id)}`).join(' ')}
+}
+for guest in $(list_guests); do
+  echo "Stopping $guest"
+  id=\${guest#*:}
+  case $guest in
+    vm:*) ${pids} | xargs -rn1 start-stop-daemon --stop --oknodo --retry TERM/10/KILL/30 --pid ;;
+    *) timeout 10 lxc-stop --kill --name "$id"
+      for file in ${formatContainerEvents('"$id"')}; do [ ! -e "$file" ] || echo 1 > "\${file%.*}.kill"; done ;;
+  esac &
+done
+wait
+for _ in $(seq 30); do [ -z "$(list_guests)" ] || sleep 1; done
+left=$(list_guests | xargs)
+[ -z "$left" ] || { echo "Still running after SIGKILL: $left. Check its storage, or power off this node."; exit 1; }`;
+}

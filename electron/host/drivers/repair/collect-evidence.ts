@@ -83,6 +83,18 @@ async function addSharedConf(observation: Observation, { client }: RemoteHost): 
     : { ...observation, sharedConf: known(hideInlineKey(text), observation.atMs) };
 }
 
+/** No shell lists the guests of an unwatched host, so its agent does. */
+async function addGuests(observation: Observation, { client, watcher }: RemoteHost): Promise<Observation> {
+  if (watcher !== null || client?.can('guests') !== true) return observation;
+  const reading = client.guests([hostnameOf(observation)]).catch(() => null);
+  const guests = await withinOr(reading, PROBE_MS, null);
+  if (guests === null) return observation;
+  const running = guests.flatMap(({ kind, state, vmid }) =>
+    state === 'running' ? `${kind === 'vm' ? 'vm' : 'ct'}:${vmid}` : [],
+  );
+  return { ...observation, guests: known({ running, leaving: [] }, observation.atMs) };
+}
+
 const describeHost = ({ entry, id, ssh }: RemoteHost, observation: Observation): HostLogin & ObservedHost => ({
   id,
   isLive: true,
@@ -229,7 +241,7 @@ async function askState(host: RemoteHost, own: readonly Question[]): Promise<Hos
     return { ...told, observation: readObservation(lost, Date.now()) };
   }
   const whole = isUnwatched && report !== null ? completeObservation(observed, answers, report.clockMs) : observed;
-  return { ...told, observation: await addSharedConf(whole, host) };
+  return { ...told, observation: await addGuests(await addSharedConf(whole, host), host) };
 }
 
 /** The agent reads its services before its engine, so a report from the moment of a start or stop contradicts itself. */

@@ -50,6 +50,7 @@ function readAgent(report: NodeReport, answers: Answers, observation: Observatio
     },
     hasRepairedConf: hasRepairedConf === true,
     isOlder: hasRepairedConf === undefined,
+    honorsHold: report.hold !== undefined,
     copy: readCopy(answers.get('copy'), fileSystem?.version),
     // The command opens a duplicate, which may be inconsistent while pmxcfs writes to the original.
     damage: runs('pmxcfs') ? undefined : readDamage(answers.get('copy')),

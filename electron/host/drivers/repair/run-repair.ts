@@ -10,6 +10,7 @@ import { planRepair } from '../../../../agent/core/repair/plan.ts';
 import type { ClusterEvidence } from '../../../../agent/core/repair/evidence.ts';
 import { COMMAND_PREAMBLE } from '../../../../agent/core/repair/script.ts';
 import { planUrgentFixes } from '../../../../agent/core/repair/urgent-plan.ts';
+import { describeProtection } from '../../../../agent/core/repair/split-brain/outcome.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { RepairApproval, RepairRequest, RepairStep, ReviewedRepair } from '../../api.ts';
 import { author } from '../../author.ts';
@@ -137,6 +138,7 @@ export function startRepair(
         planned.length === 0 ? [] : [...toHostSteps(fleet, planned, before), check],
         listFixSteps(context, { clusterId, plan, before, signal, release, probeAgain, runStep: runFix }),
       ];
+      if (plan.protection?.rejoins === false) setResult(describeProtection(plan.protection));
       if (plan.isPartial) {
         setResult(`The repair of ${name} has fixed the selected faults.`);
         addToResult('Run Repair again for any faults that remain.');
@@ -163,7 +165,7 @@ export async function repairWithFile(context: DriverContext, clusterId: string, 
 
 /** The order of the nodes does not matter for these. Where Corosync must start on one node at a time, the plan has a wait in between. */
 const CONCURRENT =
-  /^(back-up|check-file|copy-key|install-file|unmask|enable|authenticate-pcs|stop|start|wait-for-(members|pacemaker|qdevice|nodelist))$/;
+  /^(back-up|hold|keep-side|check-file|copy-key|install-file|unmask|enable|authenticate-pcs|stop|start|wait-for-(members|pacemaker|qdevice|nodelist))$/;
 
 /** Groups consecutive steps with the same title, so that the nodes can run them in parallel. */
 function groupSteps(steps: readonly RepairStep[]): [RepairStep, ...RepairStep[]][] {
@@ -261,7 +263,7 @@ async function runStep(
     const source = input === null ? null : await execute(fleet, input.hostId, input.command, STEP_MS);
     // Its standard output is the key.
     if (source !== null && source.code !== 0) throw new Error(`${input?.where}: ${source.stderr.trim()}`);
-    const timeoutMs = action.kind === 'stop' || action.kind === 'start' ? UNIT_MS : STEP_MS;
+    const timeoutMs = ['stop', 'start', 'lift-hold'].includes(action.kind) ? UNIT_MS : STEP_MS;
     const { code, stderr, stdout } = await execute(fleet, hostId, command, timeoutMs, source?.stdout);
     const lines = `${stderr}\n${stdout}`.split('\n').filter((line) => line.trim() !== '');
     for (const line of lines) log(line);
