@@ -42,7 +42,7 @@ const listCases = (steps: readonly string[]): Case[] =>
       kept,
       step,
       event,
-      isAged: (index + side) % 4 === 0,
+      isAged: (index + 5 * side) % 7 === 0,
     })),
   );
 
