@@ -59,7 +59,8 @@ function retentionOf(job: Job | null, { pruneBackups }: Storage, { host }: Stora
 }
 
 function keepsAsMany(next: string, present: string): boolean {
-  const [after, before] = [readRetention(next), readRetention(present)];
+  const after = readRetention(next);
+  const before = readRetention(present);
   if (next === present || (after.ok && after.value === null)) return true;
   if (!after.ok || !before.ok || before.value === null) return false;
   return [...before.value].every(([rule, count]) => (after.value?.get(rule) ?? 0) >= count);
@@ -101,7 +102,8 @@ export function whyBackupsArePruned(backups: BackupFacts, own: Storage, other: S
   const { cluster, facts, host, node } = backups;
   const vmids = findBackedUp(own, backups.vmids, facts) ?? backups.vmids;
   if (vmids.length === 0) return [];
-  const [before, after] = [retentionOf(null, own, facts), retentionOf(null, other, facts)];
+  const before = retentionOf(null, own, facts);
+  const after = retentionOf(null, other, facts);
   if (!keepsAsMany(after, before))
     return [
       `The storage ${own.id} has the retention ${before} on ${node}, but ${after} in the cluster, so the next backup could delete older backups of ${describeGuests(vmids)}. To keep them, raise the cluster's retention for this storage to at least ${before}, under Datacenter > Storage. To give them up, run on ${node}: pvesm set ${own.id} --prune-backups ${quote(after)}`,

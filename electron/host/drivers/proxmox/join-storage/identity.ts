@@ -14,6 +14,7 @@ interface Side {
 }
 type ReadSide = Side & { readonly contents: StorageContents };
 
+// eslint-disable-next-line local/no-storage-kind -- These are the names of file systems, as findmnt prints them.
 const LOCAL_FILE_SYSTEM = /^(?:ext[234]|xfs|zfs|btrfs|f2fs|tmpfs|overlay)$/;
 
 /** Other machines may have its data, whatever the option `shared` says. */
@@ -37,7 +38,8 @@ const isUnmounted = ({ contents: { files, mount }, storage }: ReadSide): boolean
 function compareFolder(own: ReadSide, other: ReadSide, folder: Folder): Sameness | null {
   const filesOf = ({ contents }: ReadSide) =>
     new Map(contents.files.flatMap((file) => (file.folder === folder ? [[file.name, file] as const] : [])));
-  const [ours, theirs] = [filesOf(own), filesOf(other)];
+  const ours = filesOf(own);
+  const theirs = filesOf(other);
   if (ours.size + theirs.size === 0) return null;
   const hasSameNames = ours.size === theirs.size && [...ours.keys()].every((name) => theirs.has(name));
   const hasSameFile = [...ours].some(
@@ -52,7 +54,8 @@ function compareFolder(own: ReadSide, other: ReadSide, folder: Folder): Sameness
   );
   if (!hasSameNames) return hasSimilarFile ? 'unknown' : 'different';
   // Another protocol may show other inodes, and NFS caches times, so two empty folders must differ in both.
-  const [top, otherTop] = [ours.get(''), theirs.get('')];
+  const top = ours.get('');
+  const otherTop = theirs.get('');
   return ours.size === 1 && top?.inode !== otherTop?.inode && top?.modified !== otherTop?.modified
     ? 'different'
     : 'unknown';
