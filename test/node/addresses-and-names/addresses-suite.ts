@@ -60,6 +60,23 @@ export function addressSuite(engine: EngineKind, skip: string | false): void {
       }
     });
 
+    test('a node that cannot take its new name keeps the old one, and no rename touches the line of its BMC', async () => {
+      const bmc = '198.51.100.3 pve3.ipmi.example db3';
+      lab.run('pve3', `echo '${bmc}' >> /etc/hosts`);
+      assert.match((await pvecm('rename-node pve3 db3')).err, /maps pve3\.ipmi\.example, db3 to 198\.51\.100\.3/);
+      const hosts = lab.run('pve3', 'cat /etc/hosts');
+      // A mount point cannot be replaced, which only the attempt shows.
+      lab.run('pve3', 'mount --bind /etc/hostname /etc/hostname');
+      const { err } = await pvecm('rename-node pve3 app3');
+      lab.run('pve3', 'umount /etc/hostname');
+      assert.match(err, /the host name cannot be changed/);
+      assert.equal(lab.run('pve3', 'hostname; cat /etc/hosts'), `pve3\n${hosts}`);
+      await lab.shows('pve1', 'cd /etc/pve/nodes; ls */lxc/100.conf', 'pve3/lxc/100.conf\n');
+      await until('all nodes', 20_000, () => NODES.every((node) => lab.whole(node) && !conf(node).includes('app3')));
+      for (const names of ['pve3 app3', 'app3 pve3']) assert.equal((await pvecm(`rename-node ${names}`)).code, 0);
+      assert.equal(lab.run('pve3', 'grep ipmi /etc/hosts'), `${bmc}\n`);
+    });
+
     test('a link, a file and storages that three nodes ask for at once all arrive, each once in the log', async () => {
       NODES.forEach((node, index) => void lab.run(node, `ip address add 10.98.0.${index + 1}/24 dev eth0`));
       const link = `pvecm link add 1 ${NODES.map((node, index) => `${node}=10.98.0.${index + 1}`).join(' ')}`;
