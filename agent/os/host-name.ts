@@ -2,7 +2,7 @@
 import { accessSync, constants, existsSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { findRivalLines, renameAliases, type NodeNames } from '../core/changes/rename/host-name.ts';
+import { findRivalLines, renameAliases, type NodeNames } from '../core/conf/renamed-host.ts';
 import { editHostsFile, hasName, HOSTS_FILE, withNames } from '../core/conf/hosts-file.ts';
 import { readFileOrNull, replaceFile } from './durable-file.ts';
 import type { NodeLayout } from './layout.ts';

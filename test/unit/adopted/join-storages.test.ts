@@ -11,6 +11,7 @@ import {
   readNodeStorages,
 } from '../../../electron/host/drivers/proxmox/join-storage/contents.ts';
 import type { StorageFacts } from '../../../electron/host/drivers/proxmox/join-storage/contents.ts';
+import { describeOtherBackups } from '../../../electron/host/drivers/proxmox/join-storage/backups.ts';
 import { whyNotAddedAgain } from '../../../electron/host/drivers/proxmox/join-storage/ids.ts';
 import { whyHostDrops } from '../../../electron/host/drivers/proxmox/join-storage/settings.ts';
 import { mergeStorages } from '../../../electron/host/drivers/proxmox/join-storages.ts';
@@ -222,6 +223,18 @@ describe("the cluster's settings", () => {
     assert.equal(refusalOf(job('all 1', prune), job('all 1', 'prune-backups keep-daily=3')), '');
     const keepTwo = ['prune-backups keep-last=2'];
     assert.match(merge(nas(keepTwo, job('all 1', prune)), nas(keepTwo, job('all 1'))).refusal, /job all would also/);
+  });
+
+  test('get a warning if they would prune the backups of a guest that is restored after the join', () => {
+    const warn = (cluster: Side, vmids: number[], clusterVmids: number[]): string => {
+      const textsOf = ({ conf, files }: Side) => new Map(Object.entries({ 'storage.cfg': conf, ...files }));
+      const sides = { host: textsOf(nas([])), cluster: textsOf(cluster), facts: factsOf(nas([]), cluster) };
+      return describeOtherBackups({ node: 'pve4', vmids, ...sides }, clusterVmids).join();
+    };
+    const keepTwo = nas(['prune-backups keep-last=2']);
+    for (const cluster of [keepTwo, nas([], job('all 1', 'maxfiles 2'))])
+      assert.match(warn(cluster, [], []), /has backups of guest 200\. .* keep-last=2\./);
+    assert.deepEqual([warn(nas([]), [], []), warn(keepTwo, [200], []), warn(keepTwo, [], [200])], ['', '', '']);
   });
 
   test('must allow the backups, and find the snapshots', () => {

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { findRivalLines } from '../../../agent/core/changes/rename/host-name.ts';
+import { findRivalLines } from '../../../agent/core/conf/renamed-host.ts';
 import { formatEdits, sortUses } from '../../../agent/core/changes/rename/name-uses.ts';
 import { planRename } from '../../../agent/core/changes/rename/plan-rename.ts';
 import { nodeId } from '../../../agent/core/totem/ids.ts';

@@ -3,7 +3,7 @@
  * judged by itself, so an edit still applies when somebody has changed other lines of its file. Pure.
  */
 import { parseHostsLine, withNames } from '../../conf/hosts-file.ts';
-import { renameAliases, type Names, type NodeNames } from './host-name.ts';
+import { renameAliases, type Names, type NodeNames } from '../../conf/renamed-host.ts';
 
 export interface FoundLine {
   /** Absolute. */

@@ -6,7 +6,7 @@ import { checkNodeName, checkPlainName } from '../../conf/valid-names.ts';
 import { counted } from '../../counted.ts';
 import type { MemberStatus } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { renameHost, whyNotHostName, whyNotResolvable } from './host-name.ts';
+import { renameHost, whyNotHostName, whyNotResolvable } from '../../conf/renamed-host.ts';
 
 export interface RenameFacts {
   /** The cluster's corosync.conf. */

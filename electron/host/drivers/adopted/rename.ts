@@ -1,5 +1,5 @@
 /** The parts of a rename that Proxmox VE and Pacemaker share. Their planners add the checks and steps of their own tools. */
-import { findRivalLines, type NodeNames } from '../../../../agent/core/changes/rename/host-name.ts';
+import { findRivalLines, type NodeNames } from '../../../../agent/core/conf/renamed-host.ts';
 import { readFoundLines, type FoundLine } from '../../../../agent/core/changes/rename/name-uses.ts';
 import type { Rename } from '../../../../agent/core/changes/rename/plan-rename.ts';
 import { HOSTS_FILE } from '../../../../agent/core/conf/hosts-file.ts';

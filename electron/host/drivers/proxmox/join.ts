@@ -29,6 +29,7 @@ import { checkJoiningHost, checkVotes, whyLinksRefused } from './join-rules.ts';
 import { checkStaleHa, planStaleFiles } from './join-stale-files.ts';
 import { classifyGuests, type HostGuests } from './join-stale-guests.ts';
 import { planHostJoin } from './join-steps.ts';
+import { describeOtherBackups } from './join-storage/backups.ts';
 import { readStorageFacts, type StorageFacts } from './join-storage/contents.ts';
 import { whyHostDrops } from './join-storage/settings.ts';
 import { KEYS, KNOWN_HOSTS } from './leftovers.ts';
@@ -119,6 +120,15 @@ function checkAccess({ name, state }: JoiningNode, { contents }: Cluster): Check
   return [{ id: 'access', title: 'Its SSH keys stay authorized', state: 'warn', detail }];
 }
 
+function checkBackups({ guests, name, state, storageFacts }: JoiningNode, { contents }: Cluster): Check[] {
+  const backups = { node: name, vmids: guests.own, host: state.texts, cluster: contents.texts, facts: storageFacts };
+  const detail = describeOtherBackups(
+    backups,
+    listGuestPaths(contents).map(({ vmid }) => vmid),
+  ).join(' ');
+  return detail === '' ? [] : [{ id: 'backups', title: 'Backups of other guests', state: 'warn', detail }];
+}
+
 async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly JoiningNode[]) {
   const { contents, keys, member, survey } = cluster;
   const { addresses, facts, host, imported, link, name, nodeId, state } = node;
@@ -144,7 +154,7 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
         : `${name} reaches the SSH server of ${member.name} at ${found}.`,
   };
   return {
-    checks: [login, ...trust.checks, ...checkAccess(node, cluster), ...rejoin.checks],
+    checks: [login, ...trust.checks, ...checkAccess(node, cluster), ...checkBackups(node, cluster), ...rejoin.checks],
     confirmations: [...staleFiles.confirmations, ...(imported?.confirmations ?? [])],
     losses: [
       ...describeHostLosses(name, state, contents, imported?.handled, node.storageFacts),

@@ -1,5 +1,5 @@
 /** The checks before a Proxmox VE node is renamed, and the edits that its host needs. Pure. */
-import { whyNoCertificate } from '../../../../agent/core/changes/rename/host-name.ts';
+import { whyNoCertificate } from '../../../../agent/core/conf/renamed-host.ts';
 import { describeCeph, type LineEdit, type NameUses } from '../../../../agent/core/changes/rename/name-uses.ts';
 import type { Rename } from '../../../../agent/core/changes/rename/plan-rename.ts';
 import { hasAddress, hasName, HOSTS_FILE, parseHostsLine } from '../../../../agent/core/conf/hosts-file.ts';

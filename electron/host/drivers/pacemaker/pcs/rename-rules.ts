@@ -1,6 +1,6 @@
 /** The checks before pcs renames a node, and the edits that pcs leaves to the administrator. Pure. */
 import type { Element } from '@xmldom/xmldom';
-import type { Names } from '../../../../../agent/core/changes/rename/host-name.ts';
+import type { Names } from '../../../../../agent/core/conf/renamed-host.ts';
 import type { FoundLine, LineEdit } from '../../../../../agent/core/changes/rename/name-uses.ts';
 import { hasName, HOSTS_FILE, parseHostsLine, withNames } from '../../../../../agent/core/conf/hosts-file.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
@@ -10,7 +10,7 @@ import { quoteAll } from '../../../../../agent/core/shell-word.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 import { failOn } from '../../adopted/membership/procedure.ts';
 
-export { renameHost } from '../../../../../agent/core/changes/rename/host-name.ts';
+export { renameHost } from '../../../../../agent/core/conf/renamed-host.ts';
 
 const isSameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
 

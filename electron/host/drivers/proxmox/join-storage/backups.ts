@@ -3,7 +3,7 @@ import { describeGuests } from '../../../../../agent/core/changes/join/guest-imp
 import { isOn as isSet } from '../../../../../agent/core/guests/conf/properties.ts';
 import { readRetention } from '../../../../../agent/core/guests/conf/retention.ts';
 import { readSections } from '../../../../../agent/core/guests/conf/sections.ts';
-import type { Storage } from '../../../../../agent/core/guests/conf/storage-conf.ts';
+import { readStorages, type Storage } from '../../../../../agent/core/guests/conf/storage-conf.ts';
 import { quote } from '../../../../../agent/core/shell-word.ts';
 import type { StorageFacts } from './contents.ts';
 import { allows, mediumOf } from './definition.ts';
@@ -66,15 +66,19 @@ function keepsAsMany(next: string, present: string): boolean {
   return [...before.value].every(([rule, count]) => (after.value?.get(rule) ?? 0) >= count);
 }
 
-/** Those of the guests that have a backup on the host's storage. Null if it could not be read. */
-export function findBackedUp(storage: Storage, vmids: readonly number[], { host }: StorageFacts): number[] | null {
+/** The VMIDs that have a backup on the host's storage. Null if it could not be read. */
+function listOwners(storage: Storage, { host }: StorageFacts): number[] | null {
   if (!allows(storage, 'backup') || /^(?:volume-group|luns)$/.test(mediumOf(storage))) return [];
   const contents = host.contents.get(storage.id);
   if (contents === undefined) return null;
   const names = [...contents.volumes, ...contents.files.map(({ name }) => name)];
-  const owners = new Set(names.map((name) => /(?:vzdump-\w+-|^backup\/\w+\/)(\d+)[-/]/.exec(name)?.[1]).map(Number));
-  return vmids.filter((vmid) => owners.has(vmid));
+  const owners = names.flatMap((name) => /(?:vzdump-\w+-|^backup\/\w+\/)(\d+)[-/]/.exec(name)?.[1] ?? []);
+  return [...new Set(owners)].map(Number).sort((a, b) => a - b);
 }
+
+/** Those of the guests that have a backup on the host's storage. Null if it could not be read. */
+export const findBackedUp = (storage: Storage, vmids: readonly number[], facts: StorageFacts): number[] | null =>
+  listOwners(storage, facts)?.filter((vmid) => vmids.includes(vmid)) ?? null;
 
 export interface BackupFacts {
   readonly node: string;
@@ -122,5 +126,26 @@ export function whyBackupsArePruned(backups: BackupFacts, own: Storage, other: S
     return pruned.length === 0
       ? []
       : `The cluster's backup job${job.id === null ? '' : ` ${job.id}`} would also back up ${describeGuests(pruned)}, and prune the existing backups on ${own.id} to ${retention}. ${adviseJob(job, pruned)}`;
+  });
+}
+
+/** Backups of guests that are not imported, such as those that somebody has deleted in order to restore them after the join. */
+export function describeOtherBackups(
+  { cluster, facts, host, node, vmids }: BackupFacts,
+  clusterVmids: readonly number[],
+): string[] {
+  const others = readStorages(cluster.get('storage.cfg') ?? '');
+  return readStorages(host.get('storage.cfg') ?? '').flatMap((own) => {
+    const other = others.find(({ id }) => id === own.id);
+    if (other === undefined) return [];
+    const known = [...vmids, ...(other.isShared ? clusterVmids : [])];
+    const owners = listOwners(own, facts)?.filter((vmid) => !known.includes(vmid)) ?? [];
+    const jobs = readJobs(cluster).filter((job) => owners.some((vmid) => backsUp(job, node, vmid, other)));
+    const retention = [null, ...jobs]
+      .map((job) => retentionOf(job, other, facts))
+      .find((next) => !keepsAsMany(next, retentionOf(null, own, facts)));
+    return owners.length === 0 || retention === undefined
+      ? []
+      : `The storage ${own.id} on ${node} has backups of ${describeGuests(owners)}. When the cluster backs up a guest with such a VMID there, it prunes them to ${retention}. Mark the backups that you need as protected.`;
   });
 }

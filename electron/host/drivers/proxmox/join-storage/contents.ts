@@ -12,7 +12,7 @@ const ASK_MS = 300_000;
 export const FOLDERS = ['images', 'backup', 'iso'] as const;
 export type Folder = (typeof FOLDERS)[number];
 
-export interface StoredFile {
+interface StoredFile {
   readonly folder: string;
   /** Relative to the folder, and empty for the folder itself. */
   readonly name: string;

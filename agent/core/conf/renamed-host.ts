@@ -1,7 +1,7 @@
 /** The host name and the lines of /etc/hosts that follow a rename, and the limits of the programs that receive them. Pure. */
-import { readIpv4, specialOf } from '../../conf/address.ts';
-import { hasAddress, hasName, isNameOf, parseHostsLine, type HostsEntry } from '../../conf/hosts-file.ts';
-import { checkNodeName } from '../../conf/valid-names.ts';
+import { readIpv4, specialOf } from './address.ts';
+import { hasAddress, hasName, isNameOf, parseHostsLine, type HostsEntry } from './hosts-file.ts';
+import { checkNodeName } from './valid-names.ts';
 
 export interface Names {
   readonly from: string;
@@ -52,7 +52,7 @@ export function whyNoCertificate(name: string, searchDomain: string | null): str
 }
 
 /** Only its address tells whose line it is: a BMC or a host at another site may have the same name in another domain. */
-export const isLineOfNode = (entry: HostsEntry, { addresses, isOnPeer = false }: NodeNames): boolean =>
+const isLineOfNode = (entry: HostsEntry, { addresses, isOnPeer = false }: NodeNames): boolean =>
   specialOf(entry.address) === 'loopback' ? !isOnPeer : addresses.some((address) => hasAddress(entry, address));
 
 /** Returns the names of a line after the rename, each with its domain. */
