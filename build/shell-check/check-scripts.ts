@@ -52,7 +52,7 @@ export async function checkScripts(files: ReadonlyMap<string, string>): Promise<
   };
 }
 
-const QUOTING = /\b(?:SC20(?:46|68|86)|all)\b/;
+const QUOTING = /\b(?:SC20(?:46|68|86)|SC2248|all)\b/;
 
 function checkDirectives(script: Script): string[] {
   return [...script.text.matchAll(/# *shellcheck disable=(\S+)(.*)\n?(.*)/g)].flatMap((match) => {

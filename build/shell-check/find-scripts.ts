@@ -65,7 +65,7 @@ const readsScriptFile = ({ arguments: [name], expression }: ts.CallExpression): 
 
 function sendsShell({ expression: callee }: ts.CallExpression): boolean {
   if (!ts.isPropertyAccessExpression(callee)) return SENDS_SHELL.test(callee.getText());
-  if (/shell\.stdin\.write$/.test(callee.getText())) return true;
+  if (callee.name.text === 'write') return callee.expression.getText().endsWith('shell.stdin');
   return SENDS_SHELL.test(callee.name.text) && !isRegularExpression(callee.expression);
 }
 

@@ -57,6 +57,14 @@ export function memberOfThis(node: ts.Node): ts.ClassElement | null {
   return members?.find(({ name }) => name?.getText() === node.name.text) ?? null;
 }
 
+/** Rules out most methods of the same name without the checker. */
+function mayCall(use: ts.Node, { parameters }: ts.MethodDeclaration): boolean {
+  const given = callOf(use)?.arguments;
+  if (given === undefined || parameters.some(({ dotDotDotToken }) => dotDotDotToken)) return true;
+  const needed = parameters.filter(({ initializer, questionToken }) => !initializer && !questionToken).length;
+  return given.some(ts.isSpreadElement) || given.length >= needed;
+}
+
 export const isRegularExpression = (node: ts.Node): boolean =>
   ts.isRegularExpressionLiteral(node) || /^(?:[A-Z_\d]+$|new RegExp\()/.test(node.getText());
 
@@ -115,6 +123,7 @@ export class References {
     const uses = (this.#byText.get(name.text) ?? []).filter(
       (use) =>
         ts.isPropertyAccessExpression(use) === isMember &&
+        (!ts.isMethodDeclaration(declaration) || mayCall(use, declaration)) &&
         (isShared || use.getSourceFile() === file) &&
         this.declarationsOf(use).some((found) => targets.includes(found)),
     );

@@ -283,8 +283,9 @@ class Rendering {
     const args = this.#arguments(node, bindings);
     const callee = node.expression;
     if (!ts.isPropertyAccessExpression(callee)) return this.#apply(this.evaluate(callee, bindings), args, node);
-    if (callee.getText() === 'Object.entries') return entriesOf(args[0]?.() ?? UNKNOWN, node);
-    if (callee.getText() === 'Object.fromEntries') return recordOf(args[0]?.() ?? UNKNOWN);
+    const ofObject = ts.isIdentifier(callee.expression) && callee.expression.text === 'Object' ? callee.name.text : '';
+    if (ofObject === 'entries') return entriesOf(args[0]?.() ?? UNKNOWN, node);
+    if (ofObject === 'fromEntries') return recordOf(args[0]?.() ?? UNKNOWN);
     const owner = this.evaluate(callee.expression, bindings);
     if (owner.is === 'record') return this.#apply(fieldOf(owner, callee.name.text), args, node);
     const first = args[0] ?? (() => UNKNOWN);

@@ -12,6 +12,7 @@ import { LEFT_OUT, type Script } from './script.ts';
 export const SHELLCHECK: Need = { command: 'shellcheck', debianPackage: 'shellcheck' };
 
 const UNUSED_VARIABLE = 2034;
+const UNQUOTED_CONSTANT = 2248;
 
 const report = z.object({
   comments: z.array(
@@ -48,6 +49,9 @@ export async function runShellCheck(scripts: readonly Script[]): Promise<Finding
     if ((place.kind === 'stand-in' || place.kind === 'quoted') && !stopsParser) return [];
     // The node script may be what reads the variable.
     if (code === UNUSED_VARIABLE && script.text.includes(LEFT_OUT)) return [];
+    // ShellCheck has proved this value harmless. It sees only one file of several, though, and with rm nothing is left to a proof.
+    const isRemoved = /\brm [^;&|]*$/.test(lines[line - 1]?.slice(0, column) ?? '');
+    if (code === UNQUOTED_CONSTANT && place.node !== null && !isRemoved) return [];
     // A message about a variable begins with its name.
     const names = message.split(' ', 1);
     return { place, built: script.built, code: `SC${code}`, names, message, line: lines[line - 1] ?? '' };
@@ -70,7 +74,13 @@ async function listComments(scripts: readonly Script[]): Promise<Comment[]> {
 }
 
 async function commentsOn(folder: string, names: readonly string[]): Promise<Comment[]> {
-  const args = ['--norc', '--format=json1', `--exclude=${Object.keys(EXCLUDED).join(',')}`, ...names];
+  const args = [
+    '--norc',
+    '--enable=quote-safe-variables',
+    '--format=json1',
+    `--exclude=${Object.keys(EXCLUDED).join(',')}`,
+    ...names,
+  ];
   const env = { ...process.env, SHELLCHECK_OPTS: '', LC_ALL: 'C.UTF-8' };
   const printed = await new Promise<string>((resolve, reject) =>
     // It exits with 1 when it has findings.

@@ -39,6 +39,12 @@ interface Argument {
   readonly values: readonly Mention[];
 }
 
+interface Definition {
+  readonly name: string;
+  readonly body: SyntaxNode;
+  readonly script: Script;
+}
+
 interface Frame {
   readonly script: Script;
   readonly within: string;
@@ -47,6 +53,8 @@ interface Frame {
   args: readonly Argument[];
 }
 
+/** A function may call itself with ever more words. */
+const DEEPEST = 30;
 const NAME = /^[A-Za-z_]\w*$/;
 const EXPANSION = /^"?\$\{?(\w+|@)\}?"?$/;
 const trees = new WeakMap<Script, ParsedScript>();
@@ -72,12 +80,14 @@ class ShellRun {
   readonly #variables: Set<string>;
   readonly #exported: Set<string>;
   readonly #globals: Frame['values'] = new Map();
-  readonly #functions = new Map<string, { readonly body: SyntaxNode; readonly script: Script }>();
+  readonly #functions = new Map<string, Definition>();
+  /** Also those that a later one has replaced. */
+  readonly #definitions = new Set<Definition>();
   readonly #called = new Map<SyntaxNode, Set<string>>();
-  readonly #open = new Set<SyntaxNode>();
   /** What can be decided only at the end: a trap runs then, and a variable may be set after the function that reads it. */
   readonly #later: (() => void)[] = [];
   #isReached = true;
+  #depth = 0;
 
   constructor(script: Script, readFile: ReadFile, outcome: Outcome, environment: ReadonlySet<string>) {
     this.#script = script;
@@ -99,15 +109,18 @@ class ShellRun {
     this.#walk(treeOf(this.#script), { script: this.#script, within: '', values: this.#globals, isInWord, args });
     finish();
     this.#isReached = false;
-    for (const [name, { body }] of this.#functions) if (!this.#called.has(body)) this.#call(name, []);
+    for (const definition of this.#definitions) if (!this.#called.has(definition.body)) this.#call(definition, []);
     finish();
   }
 
   #walk(node: SyntaxNode, frame: Frame): void {
     const children = (): void => forEachChild(node, (child) => this.#walk(child, frame));
     switch (node.type) {
-      case 'Function':
-        return void this.#functions.set(node.name.value, { body: node.body, script: frame.script });
+      case 'Function': {
+        const definition = { name: node.name.value, body: node.body, script: frame.script };
+        this.#functions.set(definition.name, definition);
+        return void this.#definitions.add(definition);
+      }
       case 'Command':
         children();
         return this.#command(node, frame);
@@ -189,13 +202,14 @@ class ShellRun {
     return [{ written, values: isKnown ? [mention] : [] }];
   }
 
-  #command({ args, name, prefix }: Command, frame: Frame): void {
+  #command({ args, name, prefix, redirects }: Command, frame: Frame): void {
     if (name === undefined) return;
+    const targets = redirects.flatMap((redirect) => (redirect.type === 'Redirect' ? (redirect.target ?? []) : []));
     const words = [name, ...args].flatMap((word) => (word.type === 'Word' ? word : []));
     const assigned = [...prefix, ...(name.value === 'export' ? args : [])];
     for (const word of assigned) if (word.type === 'Assignment') this.#exported.add(word.name);
     if (frame.isInWord)
-      for (const part of words.flatMap(({ parts }) => parts ?? []))
+      for (const part of [...words, ...targets].flatMap(({ parts }) => parts ?? []))
         if (/^(?:Simple|Parameter|Command)Expansion$/.test(part.type) && !/^\$[$?#!]$/.test(part.text))
           this.#outcome.unquoted.push({ name: part.text, script: frame.script, offset: part.pos });
     this.#execute(
@@ -211,26 +225,24 @@ class ShellRun {
     for (const value of first.values) {
       // A variable without quotes may hold a command with its options.
       const name = first.written.startsWith('$') ? (value.name.split(' ')[0] ?? '') : value.name;
-      const isFunction = runs === 'command' && this.#functions.has(name);
+      const definition = this.#functions.get(name);
+      const isFunction = runs === 'command' && definition !== undefined;
       const isDefined = isFunction || name === '' || name.includes('/') || BUILTINS.has(name) || PROGRAMS.has(name);
-      const kind = this.#functions.has(name) && !isFunction ? 'program' : 'command';
+      const kind = definition !== undefined && !isFunction ? 'program' : 'command';
       this.#outcome.uses.push({ ...value, name, kind, within: frame.within, isDefined, isNeeded: this.#isReached });
-      if (isFunction) this.#call(name, args);
+      if (isFunction) this.#call(definition, args);
       else this.#program(name.replace(/^(?:\/usr)?\/s?bin\//, ''), args, frame);
     }
   }
 
-  #call(name: string, args: readonly Argument[]): void {
-    const { body, script } = this.#functions.get(name) ?? {};
-    if (body === undefined || script === undefined) return;
+  #call({ body, name, script }: Definition, args: readonly Argument[]): void {
     const calls = this.#called.get(body) ?? new Set();
     const key = args.map(({ values }) => values.map((value) => `${value.offset} ${value.name}`).join()).join('\n');
-    // A wrapper may run itself as its command, with fewer words each time.
-    if (calls.has(key) || (this.#open.has(body) && key.length > 2000)) return;
+    if (calls.has(key) || this.#depth > DEEPEST) return;
     this.#called.set(body, calls.add(key));
-    this.#open.add(body);
+    this.#depth++;
     this.#walk(body, { script, within: name, values: new Map(), isInWord: false, args });
-    this.#open.delete(body);
+    this.#depth--;
   }
 
   /** The builtins and programs that set a variable or run something. */

@@ -1,4 +1,4 @@
-/** Parses the project's TypeScript, and finds the declaration of a name. A type checker would do that too, in ten times as long. */
+/** Parses the project's TypeScript, and finds the declaration of a name. The type checker would do that too, but much more slowly. */
 import { globSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import ts from 'typescript';
@@ -25,17 +25,29 @@ export const parseSources = (texts: ReadonlyMap<string, string>): Sources =>
 export const lineOf = (node: ts.Node, position = node.getStart()): number =>
   node.getSourceFile().getLineAndCharacterOfPosition(position).line + 1;
 
+const { Block, CaseClause, CatchClause, ForInStatement, ForOfStatement, ForStatement } = ts.SyntaxKind;
+const SCOPES = new Set([Block, CaseClause, CatchClause, ForInStatement, ForOfStatement, ForStatement]);
+
 /** Null for a global, a class, and a name of a package. */
 export function declarationOf(sources: Sources, name: ts.Identifier): Declaration | null {
   for (let scope: ts.Node | undefined = name.parent; scope !== undefined; scope = scope.parent) {
     if (ts.isSourceFile(scope)) return inFile(sources, scope, name.text);
-    const found = collectDeclarations(scope).get(name.text);
+    const found =
+      SCOPES.has(scope.kind) || ts.isFunctionLike(scope) ? collectDeclarations(scope).get(name.text) : undefined;
     if (found !== undefined) return found;
   }
   return null;
 }
 
+const resolved = new WeakMap<ts.SourceFile, Map<string, Declaration | null>>();
+
 function inFile(sources: Sources, file: ts.SourceFile, name: string): Declaration | null {
+  const names = resolved.get(file) ?? new Map<string, Declaration | null>();
+  if (!names.has(name)) resolved.set(file, names.set(name, searchFile(sources, file, name)));
+  return names.get(name) ?? null;
+}
+
+function searchFile(sources: Sources, file: ts.SourceFile, name: string): Declaration | null {
   const own = collectDeclarations(file).get(name);
   if (own !== undefined) return own;
   for (const statement of file.statements) {

@@ -20,6 +20,8 @@ const findingAt = ({ name, offset, script }: Mention, code: string, message: str
   line: script.text.slice(script.text.lastIndexOf('\n', offset) + 1).split('\n', 1)[0] ?? '',
 });
 
+const toFinding = (use: Use): Finding => findingAt(use, 'undefined', describe(use));
+
 /** Whether the character at this offset is inside quotes that began before it. */
 function isInQuotes(node: SyntaxNode, offset: number): boolean {
   let isInside = false;
@@ -36,9 +38,8 @@ function isInQuotes(node: SyntaxNode, offset: number): boolean {
 export class UndefinedNames {
   readonly #readFile: ReadFile;
   readonly #findings: Finding[] = [];
-  /** The uses that are findings unless another script defines them, by their function and name. */
-  readonly #doubtful = new Map<string, Finding>();
-  readonly #defined = new Set<string>();
+  /** By their function and name. A missing one is a finding unless another script has defined the name for the same file. */
+  readonly #others = new Map<string, { readonly defined: Use[]; readonly missing: Use[] }>();
 
   constructor(readFile: ReadFile) {
     this.#readFile = readFile;
@@ -48,13 +49,12 @@ export class UndefinedNames {
   check(script: Script, prelude: readonly Script[]): readonly Part[] {
     const { read, unquoted, uses } = runScript(script, prelude, this.#readFile);
     for (const use of uses) {
-      const key = `${use.within || use.script.placeOf(use.offset).file} ${use.kind} ${use.name}`;
-      if (use.isDefined || (use.kind === 'variable' && ENVIRONMENT.has(use.name))) this.#defined.add(key);
-      else if (use.isNeeded || !this.#doubtful.has(key)) {
-        const finding = findingAt(use, 'undefined', describe(use));
-        if (use.isNeeded) this.#findings.push(finding);
-        else this.#doubtful.set(key, finding);
-      }
+      const isDefined = use.isDefined || (use.kind === 'variable' && ENVIRONMENT.has(use.name));
+      const key = `${use.within} ${use.kind} ${use.name}`;
+      const same = this.#others.get(key) ?? { defined: [], missing: [] };
+      if (!isDefined && use.isNeeded) this.#findings.push(toFinding(use));
+      else (isDefined ? same.defined : same.missing).push(use);
+      this.#others.set(key, same);
     }
     for (const found of unquoted) this.#findings.push(findingAt(found, 'SC2086', `${found.name} needs double quotes.`));
     for (const offset of script.quoted.filter((start) => isInQuotes(treeOf(script), start))) {
@@ -65,6 +65,12 @@ export class UndefinedNames {
   }
 
   get findings(): Finding[] {
-    return [...this.#findings, ...[...this.#doubtful].flatMap(([key, found]) => (this.#defined.has(key) ? [] : found))];
+    const fileOf = ({ offset, script }: Use): string => script.placeOf(offset).file;
+    const nowhere = [...this.#others.values()].flatMap(({ defined, missing }) =>
+      [...Map.groupBy(missing, fileOf)].flatMap(([file, uses]) =>
+        defined.some((use) => fileOf(use) === file) ? [] : uses,
+      ),
+    );
+    return [...this.#findings, ...nowhere.map(toFinding)];
   }
 }

@@ -121,7 +121,10 @@ export class UnquotedValues {
       return this.#as(this.#isFragment && !isValue, () =>
         this.#each([...node.templateSpans.entries()], ([at, { expression }]) => {
           const before = texts.slice(0, at + 1).join('…');
-          if (IN_COMMENT.test(before) || this.#hasType(expression, [], NUMBERS)) return null;
+          if (IN_COMMENT.test(before)) return null;
+          // Types are slow, and most values are constants or calls of quote().
+          if (!/^(?:quote(?:All)?\(|[A-Z_]+$)/.test(expression.getText()) && this.#hasType(expression, [], NUMBERS))
+            return null;
           return this.#insert(expression, BEFORE_COMMAND.test(before), () => of(expression, []));
         }),
       );

@@ -24,6 +24,7 @@ function formatStep(step: RepairStep, index: number): string {
 
 /** The parentheses keep a failure from closing the terminal that the script was pasted into. */
 // shellcheck allow SC2034 quoted: Only a script without any login does not read it.
+// shellcheck allow undefined SSH: The administrator may set it.
 export function formatScript(
   clusterName: string,
   { confirmations, notes, steps, warnings }: Pick<RepairPlan, 'confirmations' | 'notes' | 'steps' | 'warnings'>,

@@ -21,14 +21,14 @@ rules_are_loaded() { limited 20 pve-firewall status 2>/dev/null | grep -qx 'Stat
 open_ring() {
   for tool in iptables ip6tables; do
     $tool -w 5 -N RINGMASTER-TRIAL
-    while read -r peer ports; do insert_once $tool RINGMASTER-TRIAL -p udp -s "$peer" --dport "$ports" -j ACCEPT; done < "$dir/peers"
-    for hook in INPUT OUTPUT; do insert_once $tool $hook -j RINGMASTER-TRIAL; done
+    while read -r peer ports; do insert_once "$tool" RINGMASTER-TRIAL -p udp -s "$peer" --dport "$ports" -j ACCEPT; done < "$dir/peers"
+    for hook in INPUT OUTPUT; do insert_once "$tool" "$hook" -j RINGMASTER-TRIAL; done
   done >/dev/null 2>&1
 }
 insert_once() { program=$1; shift; $program -w 5 -C "$@" || $program -w 5 -I "$@"; }
 close_ring() {
   for tool in iptables ip6tables; do
-    for hook in INPUT OUTPUT; do $tool -w 5 -D $hook -j RINGMASTER-TRIAL; done
+    for hook in INPUT OUTPUT; do "$tool" -w 5 -D "$hook" -j RINGMASTER-TRIAL; done
     $tool -w 5 -F RINGMASTER-TRIAL && $tool -w 5 -X RINGMASTER-TRIAL
   done >/dev/null 2>&1
 }

@@ -44,7 +44,7 @@ print_pcs_facts() {
     [ ! -e "/etc/corosync/$side/nssdb/cert9.db" ] && [ ! -e "/etc/corosync/$side/nssdb/cert8.db" ] || echo "certificates $side"
   done
   limited 10 corosync-qnetd-tool -l 2>/dev/null | sed -n 's/^Cluster "\(.*\)":$/serves \1/p'
-  for name in SBD_DEVICE SBD_WATCHDOG_DEV; do echo "$name $(last_setting $name /etc/default/sbd /etc/sysconfig/sbd)"; done
+  for name in SBD_DEVICE SBD_WATCHDOG_DEV; do echo "$name $(last_setting "$name" /etc/default/sbd /etc/sysconfig/sbd)"; done
 }
 
 # print_pcsd_status NAME...: prints "known NAME" for each host that pcs has a token for, and how its pcsd responds.
@@ -71,8 +71,8 @@ print_fence_agents() {
 # Writes standard input to corosync.conf, and prints "changed" unless the file has that content already.
 restore_corosync_conf() {
   conf=/etc/corosync/corosync.conf
-  { cp -p $conf $conf.restored && cat > $conf.restored; } || { rm -f $conf.restored; return 1; }
-  if cmp -s $conf $conf.restored; then rm -f $conf.restored; return; fi
-  durable $conf.restored
-  mv -f $conf.restored $conf && echo changed
+  { cp -p "$conf" "$conf.restored" && cat > "$conf.restored"; } || { rm -f "$conf.restored"; return 1; }
+  if cmp -s "$conf" "$conf.restored"; then rm -f "$conf.restored"; return; fi
+  durable "$conf.restored"
+  mv -f "$conf.restored" "$conf" && echo changed
 }

@@ -99,6 +99,8 @@ describe('a name that nothing defines', { skip }, () => {
     'in a here-document': ['cat <<END\n$text\nEND', '4 undefined'],
     'that only a function sets which is never called': ['a() { b=1; }\necho "$b"', '4 undefined'],
     'in a function that is never called': ['a() { sotp; }', '3 undefined'],
+    'in a function that a later one replaces': ['a() { sotp; }\na() { :; }\na', '3 undefined'],
+    'is no finding in a recursion': ['a() { [ $# = 3 ] || a b "$@"; }\na'],
     'in a substitution': ['rm "$(sotp)"', '3 undefined'],
     'in a trap': ["trap 'stop; sotp' EXIT\ntrap sotp2 INT", '3 undefined', '4 undefined'],
     'behind two wrappers': ['retry stop stop\nretry stop sotp', '4 undefined'],
@@ -111,6 +113,7 @@ describe('a name that nothing defines', { skip }, () => {
       '5 undefined',
       '6 undefined',
     ],
+    'or has no quotes, although this file gives it a plain value': ['a=/b\nls $a', '4 SC2248'],
     'or has no quotes in a trap': ["a=$1\ntrap 'rm -rf $a' EXIT", '4 SC2086'],
   });
 });
@@ -134,6 +137,7 @@ describe('a value of TypeScript', { skip }, () => {
     'is not safe between double quotes': ['const a = `rm -rf "${text}"`;', '2 unquoted'],
     'is not safe when quote() stands inside quotes': ['const a = `rm -rf "/a/${quote(text)}"`;', '2 unquoted'],
     'needs double quotes when it has become a variable': ['const a = `b=${quote(text)}\nrm -rf $b`;', '3 SC2086'],
+    'needs double quotes as a constant only for rm': ['const a = `b=/c\nls $b\nrm -rf $b`;', '4 SC2248'],
     'has no exception without its name': [
       '// shellcheck allow unquoted b: It is a script.\nconst a = (b: string) => `rm -rf ${b}\nrm -rf ${text}`;',
       '4 unquoted',
