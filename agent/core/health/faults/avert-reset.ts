@@ -49,6 +49,7 @@ function needsOnlyStart(node: LiveNode, peers: readonly LiveNode[]): boolean {
     !hasInvalidCopy(node.observation) &&
     keyDigest.state === 'known' &&
     trial.state === 'absent' &&
+    valueOf(node.observation.hold) === null &&
     valueOf(units)?.['corosync']?.boot === 'enabled' &&
     valueOf(pmxcfs)?.hangs === false &&
     !hasLocalPmxcfs(node.observation) &&

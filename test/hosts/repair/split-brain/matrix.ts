@@ -182,8 +182,10 @@ async function protect(target: SplitTarget, session: Session, { event, step }: C
 
 async function rejoin(target: SplitTarget, session: Session): Promise<void> {
   await session.open(target.nodes);
-  const held = await session.plan({}, ({ causes }) => causes.some(({ finding }) => finding?.id === 'node-held'));
-  assert.ok(held.steps.length > 0, JSON.stringify([held.blockers, held.causes]));
+  await session.plan(
+    {},
+    ({ causes, steps }) => steps.length > 0 && causes.some(({ finding }) => finding?.id === 'node-held'),
+  );
   let problem: string | null = null;
   // The kept side may fence a node that is rejoining, if it has been waiting to do so. The administrator then repairs again.
   for (let run = 1; run <= 4; run++) {
