@@ -106,7 +106,7 @@ describe('a rename with pcs', { skip }, () => {
   });
 
   test('the resources run again when the host name cannot be set, and a new start completes the rename', async () => {
-    const { failures, start } = await plan('db3');
+    const { failures, start } = await plan('mail3');
     assert.equal(failures, '');
     await hp3.run(`printf '#!/bin/sh\\n[ $# = 0 ] && exec uname -n\\n' > ${HOSTNAME_TOOL}`);
     await pauseJobAt(hp3, 'Stop the cluster');
@@ -115,10 +115,10 @@ describe('a rename with pcs', { skip }, () => {
     await hp3.run(`chmod +x ${HOSTNAME_TOOL}`);
     await resumeJob(hp3);
     assert.match(await waitForJob(hp3), /^stuck\n[^]*Failed: Set the host name/);
-    await waitForOutput(hp1, 'crm_resource --resource app --locate', /on: db3\s/);
+    await waitForOutput(hp1, 'crm_resource --resource app --locate', /on: mail3\s/);
     await hp3.run(`rm ${HOSTNAME_TOOL}; systemctl start ringmaster-job`);
     assert.match(await waitForJob(hp3), /^done/);
-    name = 'db3';
+    name = 'mail3';
     await assertNamed();
   });
 
