@@ -1,0 +1,45 @@
+/** The app's answer before a reboot in Pacemaker's maintenance mode, against what the reboot then does to the resources. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { appOn } from '../app-on-host.ts';
+import { whyNoHosts } from '../lab/host-lab.ts';
+import { PcsCluster } from '../pcs-cluster.ts';
+import { LOG_RESOURCES } from '../resource-log.ts';
+import { waitForStopAnswer, waitForWorkloads } from './app-answers.ts';
+
+test(
+  'a reboot in maintenance mode is not called safe, and skips the stop action',
+  { skip: whyNoHosts() },
+  async (t) => {
+    const cluster = await PcsCluster.up();
+    t.after(() => cluster.down());
+    const [hp1] = cluster.nodes;
+    await Promise.all(cluster.nodes.map((node) => node.run(LOG_RESOURCES)));
+    await hp1.run('pcs resource restart service');
+    const settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
+    const app = await appOn(cluster.lab, settings);
+    t.after(() => {
+      app.close();
+      rmSync(settings, { recursive: true, force: true });
+    });
+    const name = (await hp1.run('crm_resource --quiet --locate --resource app')).trim();
+    const node = cluster.nodes.find((candidate) => candidate.name === name) ?? assert.fail(name);
+    await waitForStopAnswer(app, node, /^Yes[^]*Pacemaker moves address and app/);
+
+    await hp1.run('pcs property set maintenance-mode=true');
+    const answer = await waitForStopAnswer(app, node, /^No: Pacemaker would not stop 3 resources first\./);
+    await node.run((/"(crm_resource .*?)"/.exec(answer)?.[1] ?? assert.fail(answer)).replace('ID', 'app'));
+    await node.reboot();
+    const runs = (await cluster.lab.readRuns()).filter(({ id }) => id !== 'db');
+    assert.deepEqual(runs.map(({ id, wasKilled }) => `${id} ${wasKilled}`).sort(), ['address true', 'app false']);
+
+    await node.run('pcs cluster start');
+    await waitForWorkloads(app, /^no\n.*address.* not running\. Pacemaker does not start .* in maintenance mode\./);
+    await hp1.run('pcs property set maintenance-mode=false');
+    await waitForWorkloads(app, /^yes/);
+    await waitForStopAnswer(app, node, /^Yes/);
+  },
+);
