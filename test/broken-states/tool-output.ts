@@ -30,7 +30,7 @@ ask members pmxcfs dd status=none bs=128K count=1 if=/etc/pve/.members
 ask manager pmxcfs dd status=none bs=128K count=1 if=/etc/pve/ha/manager_status
 ask lrm pmxcfs dd status=none bs=128K count=1 if=/etc/pve/local/lrm_status
 ask units - systemctl is-active pve-ha-crm pve-ha-lrm
-ask guests - pgrep -af '^/bin/sh (/usr)?/bin/kvm -id'
+ask guests - pgrep -af '^(/bin/sh )?(/usr)?/bin/kvm -(id|name) '
 ask paused - echo "$paused"
 ask clock - date +%s`,
 };
@@ -223,7 +223,7 @@ function parseReading(name: string, output: string): NodeReading {
     // The stand-in is a Python script.
     isLrmPaused: / (pve-ha-lrm|python3) /.test(textOf('paused')),
     running: [
-      ...new Set(findAll(textOf('guests'), / -id (\d+)/g).map((vmid) => `vm:${vmid}`)),
+      ...new Set(findAll(textOf('guests'), /(?: -id | -pidfile \S*\/)(\d+)/g).map((vmid) => `vm:${vmid}`)),
       ...findAll(textOf('dummies') + textOf('resources'), /^\/run\/\w+-([a-z]+)[^/\n]*\.state(?::\w*)?$/gm),
     ].sort(),
     promoted: findAll(textOf('resources'), /^\/run\/Stateful-([a-z]+).*:(?:Promoted|master)$/gim),
