@@ -43,7 +43,8 @@ export function withAssessedCauses(
     if (id === 'ha-not-running' && kinds.includes('unreachable')) return [];
     // While the nodes have different data, the copy that must stop depends on the data that the plan keeps.
     const commands = id === 'running-twice' ? listSecondCopyStops(subjects, evidence, plan) : [];
-    const cause = { ...toCause(finding), commands: commands ?? [] };
+    // The cards of a protection show the same evidence.
+    const cause = { ...toCause(finding), commands: commands ?? [], ...(plan.protection && { details: [] }) };
     if (id === 'running-twice' ? commands === null : hasOwnSteps && !isOutage(finding))
       return { ...cause, advice: null };
     if (isSplit)

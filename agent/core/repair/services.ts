@@ -3,7 +3,7 @@ import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { hasSystemd, usesPacemaker } from '../health/observation/host-state.ts';
 import { hasSharedConf, type ClusterEvidence, type ServiceName } from './evidence.ts';
-import { isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
+import { holdOf, isRunning, UNITS, isInstalled, bootOf, sharedConfOf } from './host.ts';
 import { nodeNames, causeOn, type Member } from './roster.ts';
 import type { Findings } from './plan-types.ts';
 
@@ -70,7 +70,7 @@ export function checkServices(
     if (service === 'pmxcfs' && (node.isLocalMode || hasFilesInMountPoint(member))) return true;
     if (isRunning(node, service) || bootOf(node, service) === 'masked' || isUnused(node, service) || node.cleared)
       return false;
-    if (service === 'corosync') return !isExplained(member);
+    if (service === 'corosync') return !isExplained(member) && holdOf(node) === null;
     return service === 'pmxcfs' || isRunning(node, 'corosync');
   };
   const { qdevice = [], others = [] } = Object.groupBy(needed, (service) =>

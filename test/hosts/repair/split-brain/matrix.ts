@@ -47,7 +47,7 @@ const listCases = (steps: readonly string[]): Case[] =>
   );
 
 /** The switch drops the packets, so the fault lasts across boots and no node can see its cause. */
-export async function cutOff({ lab }: SplitTarget, host: Host | null): Promise<void> {
+async function cutOff({ lab }: SplitTarget, host: Host | null): Promise<void> {
   const drops = ['saddr', 'daddr'].map((end) => `ip ${end} ${host?.address} udp dport 5405-5412 drop;`).join(' ');
   const table = `table bridge split { chain forward { type filter hook forward priority 0; ${drops} }; }`;
   const script = `table bridge split; delete table bridge split; ${host === null ? '' : table}`;
