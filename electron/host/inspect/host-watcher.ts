@@ -162,6 +162,11 @@ export class HostWatcher {
     );
     const blocked = due.filter((question) => isBlocked(question, signs, answers));
     for (const { name } of blocked) answers.set(name, { kind: 'late', atMs: Date.now() });
+    // A daemon that hangs may leave a minute until a reset, and several of the other questions wait for it too.
+    if (last !== null && !isReported && blocked.some(isNewlyLate) && !this.#isClosed) {
+      if (blocked.some(readsPmxcfs)) await ask(pickQuestions('tree-hangs'));
+      this.#events.observed(read());
+    }
     // pmxcfs may have begun to hang since its sign. One read finds that out, and the others would each wait in vain.
     const open = due.filter((question) => !blocked.includes(question));
     const [firstRead, ...otherReads] = open.filter(readsPmxcfs);

@@ -12,7 +12,6 @@ import {
   editConf,
   expectHealthy,
   runOn,
-  startStack,
   stopStack,
   waitForFinding,
   waitForMembers,

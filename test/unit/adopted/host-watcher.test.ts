@@ -11,7 +11,7 @@ import { hasLocalPmxcfs, runsPacemaker, isQuorateHost } from '../../../agent/cor
 import { valueOf } from '../../../agent/core/health/observation/observation.ts';
 import { NO_FILE } from '../../../agent/core/health/readers/sections.ts';
 import { until } from '../../../agent/os/wait.ts';
-import { diskTextOf } from '../../../electron/host/inspect/host-reading.ts';
+import { diskTextOf, type HostReading } from '../../../electron/host/inspect/host-reading.ts';
 import { HostWatcher } from '../../../electron/host/inspect/host-watcher.ts';
 import { ShellSession } from '../../../electron/host/inspect/shell-session.ts';
 import type { OpenedCommand } from '../../../electron/host/ssh/command.ts';
@@ -21,7 +21,14 @@ const TIMED_OUT = 124;
 
 /** A host whose shell gives these answers. A number is an exit code, and a list has one answer for each time. */
 function watchedHost(answers: Record<string, number | string | (number | string)[]>, isAgentReporting = () => false) {
-  const host = { answers, asked: [] as string[], script: '', sessions: 0, wake: (): void => undefined };
+  const host = {
+    answers,
+    asked: [] as string[],
+    shown: [] as (readonly [HostReading, string[]])[],
+    script: '',
+    sessions: 0,
+    wake: (): void => undefined,
+  };
   const open = (): Promise<OpenedCommand> => {
     host.sessions += 1;
     const stdin = new PassThrough();
@@ -45,7 +52,11 @@ function watchedHost(answers: Record<string, number | string | (number | string)
   };
   const watcher = new HostWatcher(
     { open },
-    { observed: () => undefined, softwareChanged: () => undefined, isAgentReporting },
+    {
+      observed: (reading) => void host.shown.push([reading, [...host.asked]]),
+      softwareChanged: () => undefined,
+      isAgentReporting,
+    },
   );
   return { host, watcher };
 }
@@ -150,6 +161,17 @@ test('a pmxcfs that begins to hang after its sign is found with one read', async
     [host.asked.filter((name) => reads.includes(name)), valueOf(pmxcfs)?.hangs, sharedConf.state],
     [['tree-conf', 'tree-conf'], true, 'unreadable'],
   );
+});
+
+test('a pmxcfs that begins to hang is shown before the questions that may wait for it', async (t) => {
+  const { host, watcher } = watchedHost({ ...member(), running: 'corosync pmxcfs', 'tree-mount': '/dev/fuse' });
+  t.after(() => watcher.close());
+  await watcher.poll();
+  Object.assign(host.answers, { 'pmxcfs-signs': TIMED_OUT, 'tree-hangs': 'yes' });
+  Object.assign(host, { asked: [], shown: [] });
+  await watcher.inspectAll();
+  const [reading, asked] = host.shown[0] ?? assert.fail();
+  assert.deepEqual([valueOf(reading.observation.pmxcfs)?.hangs, asked.includes('unit-log')], [true, false]);
 });
 
 test('a pmxcfs that is known to hang gets one short question in each contact', async (t) => {

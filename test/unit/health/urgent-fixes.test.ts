@@ -81,6 +81,12 @@ describe('a watchdog that is running out', () => {
     ]);
   });
 
+  test('is averted by resuming a Corosync that hangs', () => {
+    const silent = Object.fromEntries(['cmap', 'quorum', 'stats'].map((name) => [name, { kind: 'late' } as const]));
+    assert.deepEqual(listUrgent(see(withoutDb2(silent))), ['db2: systemctl kill --signal=CONT corosync']);
+    assert.deepEqual(listUrgent(see(withoutDb2({ ...silent, 'ha-files': haFiles({ db2: 1 }) }))), []);
+  });
+
   test('starts no Corosync whose node has other files, or has written under a quorum of its own', () => {
     for (const own of [
       { conf: `${conf}# edited\n` },

@@ -16,6 +16,7 @@ import {
 } from '../cluster/proxmox-node.ts';
 import { quoteLog } from '../cluster/tool-output.ts';
 import { findPacemakerStatus } from '../cluster/workloads.ts';
+import { resumeCorosyncInTime } from '../faults/avert-reset.ts';
 import { reportFault, type Fault } from '../faults/fault.ts';
 import { restartPveCluster } from '../faults/pmxcfs-fixes.ts';
 import { CIB_SILENT, TREE_STALE, WATCHDOG_STALLED, GUESTS_KEEP_RUNNING } from '../faults/pmxcfs.ts';
@@ -91,14 +92,15 @@ function checkPmxcfs(facts: Facts): Finding[] {
 const AVERT_RESET = 'The reset is averted if HA can renew its lock in /etc/pve within a minute of the fault.';
 
 const checkWatchdogs = (facts: Facts): Finding[] =>
-  listProxmoxNodes(facts).flatMap(({ entry, name, observation }) => {
+  listProxmoxNodes(facts).flatMap((node) => {
+    const { entry, name, observation } = node;
     const stall = entry?.resetsAtMs === undefined ? null : findWatchdogStall(observation);
     if (stall === null) return [];
     return reportFault(WATCHDOG_STALLED, {
       message: `${name} ${stall.reason}, so its watchdog will reset it.`,
       nodes: [name],
       evidence: [{ node: name, text: '/run/watchdog-mux.active exists.' }],
-      remedy: AVERT_RESET,
+      remedy: resumeCorosyncInTime(facts, node) ?? AVERT_RESET,
     });
   });
 

@@ -1,6 +1,6 @@
 /** Says from the observation of one Proxmox VE node whether its pmxcfs and its HA services do their jobs. Pure. */
 import { clockOf, hasLocalPmxcfs, isQuorateHost } from '../observation/host-state.ts';
-import { valueOf, type Observation } from '../observation/observation.ts';
+import { TIMED_OUT, valueOf, type Observation } from '../observation/observation.ts';
 import { hasSettled, settledValueOf } from '../observation/settled.ts';
 
 /** The CRM and each LRM write their status every 10 s or less. After this time "ha-manager status" prints "dead?". */
@@ -67,6 +67,10 @@ interface Stall {
 /** Writes also wait while a membership forms. A hang is noticed about as long after its beginning. */
 const HANG_MS = 10_000;
 
+/** Corosync answers this question even while a membership forms. */
+export const hasHungCorosync = ({ runningConf }: Observation): boolean =>
+  runningConf.state === 'unreadable' && runningConf.reason === TIMED_OUT;
+
 /** An LRM with its lock reports at least this often, and one that has lost it does not report. */
 const ROUND_S = 12;
 
@@ -97,6 +101,8 @@ export function findWatchdogStall(host: Observation): Stall | null {
       : { reason: 'has no /etc/pve', sinceMs: processes.sinceMs };
   }
   if (hasLocalPmxcfs(host)) return findLostLock(host);
+  if (hasHungCorosync(host))
+    return { reason: 'gets no answer from Corosync', sinceMs: host.runningConf.atMs - 2 * HANG_MS };
   // No read waits for a membership, so one that has timed out leaves no doubt.
   const hasFailedRead = sharedConf.state === 'unreadable';
   if (pmxcfs.state === 'known' && pmxcfs.value.hangs && (hasFailedRead || atMs - pmxcfs.sinceMs >= HANG_MS))

@@ -10,7 +10,7 @@ import { listReplicating } from '../cluster/guest-owners.ts';
 import { namesOf } from '../cluster/hosts.ts';
 import { listProxmoxNodes, type LiveNode } from '../cluster/live-nodes.ts';
 import { haOf } from '../cluster/proxmox-ha.ts';
-import { findWatchdogStall } from '../cluster/proxmox-node.ts';
+import { findWatchdogStall, hasHungCorosync } from '../cluster/proxmox-node.ts';
 import { withEffects, type Finding, type Remedy } from '../finding.ts';
 import { hasLocalPmxcfs, runsDaemon } from '../observation/host-state.ts';
 import { valueOf } from '../observation/observation.ts';
@@ -56,6 +56,17 @@ function needsOnlyStart(node: LiveNode, peers: readonly LiveNode[]): boolean {
     peers.length > 0 &&
     peers.every(agreesWith)
   );
+}
+
+/** Null unless the node's Corosync hangs, and the node can simply return. The signal does nothing to a process that is running. */
+export function resumeCorosyncInTime(facts: Facts, node: LiveNode): Remedy | null {
+  const peers = listProxmoxNodes(facts).filter(({ name }) => name !== node.name);
+  if (!hasHungCorosync(node.observation) || !peers.every((peer) => sharesHistory(node, peer))) return null;
+  return {
+    text: `${describeUrgency([node.name])} A Corosync that is suspended only needs to continue. Otherwise reduce the load of the node.`,
+    steps: [{ node: node.name, title: 'Resume Corosync', command: 'systemctl kill --signal=CONT corosync' }],
+    averts: 'reset',
+  };
 }
 
 const WAIT_FOR_QUORUM = `timeout 20 sh -c 'until corosync-quorumtool -s | grep -q "^Quorate: *Yes"; do sleep 0.5; done'`;

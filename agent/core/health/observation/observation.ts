@@ -37,6 +37,9 @@ export const knownOrAbsent = <T>(value: T | null, atMs: number): Fact<T> =>
 /** The reason for a fact that nobody has asked for. */
 export const NOT_COLLECTED = 'it was not collected';
 
+/** The reason for a fact whose command has not ended in time. */
+export const TIMED_OUT = 'timed out';
+
 export const valueOf = <T>(fact: Fact<T> | undefined): T | null => (fact?.state === 'known' ? fact.value : null);
 
 export interface Software {

@@ -14,6 +14,8 @@ export interface PeerLogin {
  * (node/peers/peers.ts). No option lets ssh write a file.
  */
 export const PEER_LOGINS_SHELL = String.raw`[ -z "$RINGMASTER_ROOT" ] && [ "$(id -u)" = 0 ] && command -v ssh >/dev/null || exit ${NO_FILE}
+# A reader of a hung /etc/pve may ignore all signals, and a command substitution would wait for it.
+timeout -k 1 2 cat /etc/pve/.members >/dev/null 2>&1 || exit ${NO_FILE}
 members=$(timeout -k 1 2 cat /etc/pve/.members 2>/dev/null) || exit ${NO_FILE}
 self=$(echo "$members" | awk -F '"' '$2 == "nodename" { print $4 }')
 log_in() {

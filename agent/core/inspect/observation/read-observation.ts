@@ -9,6 +9,7 @@ import {
   known,
   knownOrAbsent,
   NOT_COLLECTED,
+  TIMED_OUT,
   unreadable,
   valueOf,
 } from '../../health/observation/observation.ts';
@@ -49,7 +50,7 @@ export type TimedAnswers = ReadonlyMap<string, Answer & { readonly atMs?: number
 /** The reason why an answer is of no use, as a clause. */
 export function whyFailed(answer: Answer | undefined): string {
   if (answer === undefined) return NOT_COLLECTED;
-  if (answer.kind === 'late') return 'timed out';
+  if (answer.kind === 'late') return TIMED_OUT;
   if (answer.kind === 'cut') return 'the connection was lost';
   if (answer.kind === 'missing') return 'the command is not installed';
   return answer.text.trim().split('\n').at(-1)?.slice(0, 200) || `exit code ${answer.code}`;

@@ -121,6 +121,8 @@ const SIGNS_EVERY_S = 6;
 const SINGLE_LINK_SIGNS_EVERY_S = 12;
 /** The HA manager works in rounds of ten seconds. */
 const PMXCFS_SIGNS_EVERY_S = 9;
+/** With an armed watchdog, a hang of pmxcfs resets the node within a minute. */
+const ARMED_SIGNS_EVERY_S = 6;
 /** "corosync-quorumtool -m" waits for a new membership, so it does not report that somebody has forced quorum. */
 const INQUORATE_EVERY_S = 4;
 const DEFAULT_EVERY_S = 600;
@@ -149,9 +151,9 @@ export function listSignQuestions(contact: Contact, isThorough: boolean): Questi
   const hasHung = last.sharedConf.state === 'unreadable' || (runsCorosync(last) && last.engine.state === 'unreadable');
   if (contact.isReported === true && !isThorough && !hasHung) return [...CLOCK_QUESTIONS, FILE_SIGNS];
   const checksRing = isDue(RING_SIGNS, hasOneLink(last) ? SINGLE_LINK_SIGNS_EVERY_S : SIGNS_EVERY_S);
+  const pmxcfsEveryS = valueOf(last.proxmoxHa)?.isWatchdogArmed === true ? ARMED_SIGNS_EVERY_S : PMXCFS_SIGNS_EVERY_S;
   // A pmxcfs that starts in the foreground writes no pid file.
-  const checksPmxcfs =
-    isDue(PMXCFS_SIGNS.name, PMXCFS_SIGNS_EVERY_S) || (isProxmox(last) && last.pmxcfs.state === 'absent');
+  const checksPmxcfs = isDue(PMXCFS_SIGNS.name, pmxcfsEveryS) || (isProxmox(last) && last.pmxcfs.state === 'absent');
   const pmxcfs = contact.answers.get(PMXCFS_SIGNS.name)?.kind === 'late' ? SIGNS_OF_HUNG_PMXCFS : PMXCFS_SIGNS;
   return [
     ...CLOCK_QUESTIONS,

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { familyOf, specialOf } from '../../../../agent/core/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/core/conf/index.ts';
 import { hideInlineKey } from '../../../../agent/core/conf/inline-key.ts';
+import { listFindings } from '../../../../agent/core/health/checks/check.ts';
 import { isMembershipChanging } from '../../../../agent/core/health/cluster/partitions.ts';
 import { assessCluster, type Assessment } from '../../../../agent/core/health/cluster/assess.ts';
 import { listReporters, type ObservedHost } from '../../../../agent/core/health/cluster/identify.ts';
@@ -352,7 +353,8 @@ function describeDisarming(hosts: readonly RemoteHost[]): ClusterEvidence['disar
 /** The evidence that the watchers already have, without a question to any host. Null unless the view has a fix that cannot wait. */
 export function recallEvidence(fleet: Fleet, clusterId: string): ClusterEvidence | null {
   const view = fleet.cluster(clusterId);
-  if (view.adopted === null || view.findings.every(({ remedy }) => remedy?.averts === undefined)) return null;
+  const isUrgent = listFindings(view.health.checks, 'no').some(({ remedy }) => remedy?.averts !== undefined);
+  if (view.adopted === null || !isUrgent) return null;
   const hosts = findHosts(fleet, view).flatMap((host): RepairHost | [] => {
     const { adoptedLive, observation, ssh } = host;
     if (!adoptedLive || observation === null || ssh === null) return [];
