@@ -78,15 +78,12 @@ class Splits {
     }).catch(() => assert.fail(`the plan is not as expected: ${JSON.stringify([plan?.causes, plan?.blockers])}`));
   }
 
-  /** The plan has no steps while the network is cut, so only its forecast is of interest. */
-  async forecast(request: RepairRequest = {}): Promise<{ plan: ReviewedRepair; text: string }> {
-    const find = ({ causes }: ReviewedRepair) => causes.find(({ title }) => title.startsWith('/etc/pve of'));
-    const plan = await this.plan(
+  /** By default the repair keeps the side that would win by itself. */
+  forecast(request: RepairRequest = {}): Promise<ReviewedRepair> {
+    return this.plan(
       request,
-      (planned) => find(planned) !== undefined && planned.nodes.every(({ state }) => state === 'quorate'),
+      ({ nodes, protection }) => protection !== undefined && nodes.every(({ state }) => state === 'quorate'),
     );
-    const { details, title } = find(plan) ?? assert.fail();
-    return { plan, text: [title, ...details].join('\n') };
   }
 
   #listAsides(): string[] {
@@ -131,10 +128,11 @@ for (const engine of ['totem', 'corosync'] as const)
       test('both sides have changed files: the majority wins, as the repair forecasts', async () => {
         lab.good('cut', 'pve1');
         await splits.diverge('both');
-        const { plan, text } = await splits.forecast();
-        assert.match(text, /^\/etc\/pve of pve2 and pve3 replaces that of pve1 /);
-        assert.match(text, /Only on pve1: both-alone\. Only on pve2 and pve3: both-majority\./);
-        assert.equal(plan.keepData?.selected, 'pve2');
+        const { keepData } = await splits.forecast();
+        assert.deepEqual(
+          [keepData?.selected, keepData?.options.map(({ side }) => side?.changes)],
+          ['pve2', [['both-majority'], ['both-alone']]],
+        );
         await splits.expectMerge('both-majority', ['pve1']);
       });
 
@@ -148,17 +146,30 @@ for (const engine of ['totem', 'corosync'] as const)
         await splits.expectMerge('off-alone', [], () => lab.good('start', 'pve1'));
       });
 
-      test('the printed command lets the forced side win, also while its pmxcfs is stopped', async () => {
+      test('pmxcfs prefer lets the forced side win, also while its pmxcfs is stopped', async () => {
         lab.good('cut', 'pve1');
         await splits.diverge('chosen');
-        const { plan } = await splits.forecast({ keepDataOf: 'pve1' });
-        const { command = '', where } =
-          plan.causes.find(({ title }) => title.startsWith('/etc/pve of'))?.commands?.[0] ?? {};
-        assert.equal(where, 'pve1');
-        lab.run('pve1', `${AGENT_PROGRAM} service stop pmxcfs && ${command}`);
+        lab.run('pve1', `${AGENT_PROGRAM} service stop pmxcfs && pmxcfs prefer --choice 1`);
         assert.match(lab.run('pve1', 'pmxcfs describe'), /^Forced quorum: since .*, files changed\nLast choice: +1$/m);
         lab.run('pve1', `${AGENT_PROGRAM} service start pmxcfs`);
         await splits.expectMerge('chosen-alone', ['pve2', 'pve3']);
+      });
+
+      test('while the network is cut, the repair holds the majority, also across its reboot', async () => {
+        lab.good('cut', 'pve1');
+        await splits.diverge('held');
+        const request = { keepDataOf: 'pve1' };
+        await app.run(await splits.forecast(request), request);
+        lab.good('heal');
+        lab.good('kill', 'pve2');
+        lab.good('start', 'pve2');
+        const plan = await splits.plan(
+          {},
+          ({ steps }) => steps.filter(({ action }) => action.kind === 'lift-hold').length === 2,
+        );
+        assert.match(lab.on('pve2', 'pvecm status 2>&1').out, /held out of the cluster/);
+        assert.equal(lab.status('pve1')?.quorum.totalVotes, 1);
+        await splits.expectMerge('held-alone', ['pve2', 'pve3'], () => app.run(plan));
       });
 
       test('the repair carries out the choice', async () => {
@@ -186,9 +197,9 @@ describe('a merge with an older release in the ring', { skip: whyNoLab || whyNoR
   test('all nodes follow the older rule, and the repair says so', async () => {
     lab.good('cut', 'pve1');
     await splits.diverge('mixed');
-    const { plan, text } = await splits.forecast();
-    assert.match(text, /^\/etc\/pve of pve1 replaces that of pve2 and pve3 .*\nThe agent on pve3 is an older version/);
-    assert.equal(plan.keepData, null);
+    const { protection, warnings } = await splits.forecast({ keepDataOf: 'pve2' });
+    assert.deepEqual(protection?.kept, ['pve1']);
+    assert.match(warnings.join(), /older than 0\.4\.0, so a forced quorum wins/);
     await splits.expectMerge('mixed-alone', ['pve2', 'pve3']);
   });
 

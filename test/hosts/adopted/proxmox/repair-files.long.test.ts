@@ -67,7 +67,7 @@ describe('the repair of the files of a Proxmox VE cluster', { skip: whyNoHosts()
     await rig.hosts.writeSharedConf('hp1', `${raise(await rig.readConf())}}\n`);
     const plan = await rig.app.plan(['finding', 'authkey', 'invalid-file']);
     assert.match(plan.causes[0]?.title ?? '', /^Split brain/);
-    assert.match(plan.confirmations.map(({ text }) => text).join(), /only in the config\.db of hp3: only-on-hp3\./);
+    assert.deepEqual(plan.keepData?.options[1]?.side?.changes, ['only-on-hp3']);
     assert.match((await rig.app.attempt(plan, {}, [])).error ?? '', /^Confirm this first/);
     const { conf } = await rig.app.repairInPage(['finding', 'authkey', 'invalid-file']);
     await rig.checkAfterReboot(conf.text);
@@ -84,10 +84,7 @@ describe('the repair of the files of a Proxmox VE cluster', { skip: whyNoHosts()
     await rig.waitFor('hp1', 'echo > /etc/pve/discarded');
     await rig.run('hp1', 'for n in $(seq 50); do echo $n > /etc/pve/discarded; done');
     const plan = await rig.app.repairInPage(['finding', 'authkey'], { keepDataOf: 'hp3' });
-    assert.match(
-      plan.confirmations.map((found) => found.text).join(),
-      /only in the config\.db of hp1 and hp2: discarded\./,
-    );
+    assert.deepEqual(plan.keepData?.options[0]?.side?.changes, ['discarded']);
     assert.ok(!JSON.stringify([plan, rig.on.app.snapshot().operations]).includes(key.slice(0, 40)));
     await rig.checkAfterReboot(text);
     assert.equal(await rig.run('hp1', 'cat /etc/pve/of-the-minority; [ ! -e /etc/pve/discarded ]'), 'kept\n');
