@@ -418,6 +418,7 @@ export class AddressMatrix {
     await this.#waitForTimers();
     if (fault === 'node-given-up') assert.match(this.#printed.at(-1) ?? '', /reboot$/);
     const after = await this.#waitForFacts(expected);
+    if (isUndisturbed && before[0]?.configVersion === '') assert.equal(after[0]?.configVersion, '');
     const runs = await this.#waitForWorkloads(0);
     const hit = fault.startsWith('node-') ? [victim] : [];
     const others = this.#nodes.filter(({ name }) => !hit.includes(name));

@@ -94,7 +94,7 @@ async function checkReturn(
 }
 
 /** `cp -p` gives the new file the owner and mode of the old one, which matters with an inline key. */
-export const INSTALL_CONF = `${STACK_SHELL}
+const INSTALL = `${STACK_SHELL}
 new=${CONF}.ringmaster-new
 trap 'rm -f "$new"' EXIT
 cp -p ${CONF} $new && cat > $new || exit 1
@@ -186,7 +186,7 @@ export function finishChange(
           throw new Error(`${reason} Nothing was changed. ${USE_REPAIR}`, { cause: error });
         }),
       );
-      await procedure.step('install', () => found.node.host.shell(INSTALL_CONF, COMMAND_MS, found.text));
+      await procedure.step('install', () => found.node.host.shell(INSTALL, COMMAND_MS, found.text));
       const isBack = await procedure.step('rejoin', (log) => rejoin(found, log));
       onInstalled(versionOf(found.text) ?? 0);
       addToResult(
