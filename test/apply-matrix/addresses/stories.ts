@@ -17,11 +17,11 @@ type Story = (matrix: AddressMatrix, target: AddressTarget) => Promise<void>;
 const describeRefusals = ({ checks }: AddressProcedure): string =>
   checks.flatMap(({ detail, state }) => (state === 'fail' ? detail : [])).join('\n');
 
-/** Returns the ids of the confirmations, after checking that the plan is accepted and asks for just this one. */
-function confirmOnly(plan: AddressProcedure, expected: RegExp): string[] {
+/** Returns the ids of the confirmations, after checking that the plan is accepted and asks for just these. */
+function confirmOnly(plan: AddressProcedure, ...expected: RegExp[]): string[] {
   assert.equal(describeRefusals(plan), '');
-  assert.equal(plan.confirmations.length, 1, JSON.stringify(plan.confirmations));
-  assert.match(plan.confirmations[0]?.text ?? '', expected);
+  assert.equal(plan.confirmations.length, expected.length, JSON.stringify(plan.confirmations));
+  expected.forEach((pattern, index) => assert.match(plan.confirmations[index]?.text ?? '', pattern));
   return plan.confirmations.map(({ id }) => id);
 }
 
@@ -89,7 +89,8 @@ const leaveNas: Story = async (matrix, { hosts, lab }) => {
 
 const leaveFloatingAddress: Story = async (matrix, { hosts }) => {
   const first = hosts[0] ?? assert.fail();
-  const [from, to] = [PRIVATE_NETWORKS.net10, '10.10.30'];
+  const from = PRIVATE_NETWORKS.net10;
+  const to = '10.10.30';
   const listAddresses = async (): Promise<string[]> =>
     Promise.all(
       hosts.map(async (host) =>
@@ -137,7 +138,10 @@ const leaveFloatingAddress: Story = async (matrix, { hosts }) => {
   );
 
   await first.runOnConsole(`pcs resource update vip ${parameters.join(' ')} && crm_resource --wait`);
-  const kept = await matrix.change(request, confirmOnly(await matrix.plan(request), /the resource vip/));
+  const kept = await matrix.change(
+    request,
+    confirmOnly(await matrix.plan(request), /old subnet: the resource vip/, /interrupted .*the resource vip/),
+  );
   assert.equal(kept.error, null);
   assert.match(kept.result, /Move these to the new subnet: the resource vip/);
   const holder = await findHolder(`${from}.50`);

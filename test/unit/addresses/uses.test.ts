@@ -229,6 +229,18 @@ test('a floating address keeps a network, or blocks the change', () => {
   assert.equal(judge(narrower, vip({ cidr_netmask: '24' })), 'floating-stranded refuses');
 });
 
+test('the commands that reload the network can interrupt a floating address on that interface', () => {
+  const networkd = [
+    'networkd vmbr0 /etc/systemd/network/10.network',
+    'file 10.0.0.2/24 /etc/systemd/network/10.network',
+  ];
+  check(moveNode(), [
+    [[...networkd, vip({})], 'floating-reload: the resource vip\nmanual warns'],
+    [[...networkd, vip({ ip: '10.0.1.50' })], 'manual warns'],
+    [[...networkd, vip({}, 'Stopped')], 'manual warns'],
+  ]);
+});
+
 test('no node gets the address of a stopped resource', () => {
   for (const [ip, request] of [
     ['10.0.0.102', moveNode()],

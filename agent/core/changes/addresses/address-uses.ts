@@ -10,10 +10,12 @@ import type { LinkPlan } from './plan-links.ts';
 import type { KnownNode } from './plan-moves.ts';
 import type { MovingCluster } from './reach.ts';
 import { listServers, resolveServer } from './servers.ts';
+import type { Storing } from './store-address.ts';
 import {
   listFloatingUses,
   listLinkUses,
   listNameServerUses,
+  listReloadUses,
   listServerUses,
   listTransferUses,
 } from './uses/configured.ts';
@@ -52,7 +54,13 @@ function listUnknowns({ name: node, network }: KnownNode, losesAddresses: boolea
   ];
 }
 
-function listUses(cluster: MovingCluster & LinkPlan, editedOn: (node: KnownNode) => readonly string[]): Use[] {
+/** Undefined for a node whose interfaces stay as they are. */
+type StoringOn = (node: KnownNode) => Storing | undefined;
+
+const listEditedFiles = (storing: Storing | undefined): readonly string[] =>
+  storing?.kind === 'edit' ? [storing.before.path] : (storing?.oldPaths ?? []);
+
+function listUses(cluster: MovingCluster & LinkPlan, storingOn: StoringOn): Use[] {
   const losesAddresses = cluster.moves.some(({ from }) => from !== null);
   const nodes = cluster.nodes.map((node) => {
     const servers = listServers(cluster, node);
@@ -67,6 +75,7 @@ function listUses(cluster: MovingCluster & LinkPlan, editedOn: (node: KnownNode)
     ...listUnknowns(node, losesAddresses),
     ...listServerUses(cluster, node, servers),
     ...listFloatingUses(cluster, node),
+    ...listReloadUses(cluster, node, storingOn(node)),
     ...listTransferUses(cluster, node),
     ...listLinkUses(cluster, node),
     ...listConnectionUses(
@@ -75,7 +84,7 @@ function listUses(cluster: MovingCluster & LinkPlan, editedOn: (node: KnownNode)
       named.flatMap(({ address, isDisabled }) => (isDisabled ? [] : address)),
     ),
     ...listNameServerUses(cluster, node),
-    ...listFileUses(cluster, node, editedOn(node), namedAnywhere),
+    ...listFileUses(cluster, node, listEditedFiles(storingOn(node)), namedAnywhere),
   ]);
 }
 
@@ -101,12 +110,8 @@ const hashOf = (text: string): string =>
     .reduce((hash, byte) => Math.imul(hash ^ byte, 0x01_00_01_93) >>> 0, 0x81_1c_9d_c5)
     .toString(16);
 
-/** `editedOn`: the files of a node's network configuration that the change takes care of. */
-export function listForeignUses(
-  cluster: MovingCluster & LinkPlan,
-  editedOn: (node: KnownNode) => readonly string[],
-): ForeignUses {
-  const groups = [...Map.groupBy(listUses(cluster, editedOn), ({ rule }) => rule)];
+export function listForeignUses(cluster: MovingCluster & LinkPlan, storingOn: StoringOn): ForeignUses {
+  const groups = [...Map.groupBy(listUses(cluster, storingOn), ({ rule }) => rule)];
   const confirmed = groups.flatMap(([rule, uses]) =>
     rule.verdict === 'warns' ? { ...rule, subjects: listed(distinct(uses.map(({ subject }) => subject)).sort()) } : [],
   );

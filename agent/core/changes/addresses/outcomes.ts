@@ -1,6 +1,5 @@
 /** What must still work without the old addresses. The trial rolls back if one of these outcomes is lost. Pure. */
 import { isInNetwork, listNetworks, readTransfers } from '../../conf/datacenter.ts';
-import { listed } from '../../conf/named-node.ts';
 import type { DependentAnswer } from '../dependents/change.ts';
 import type { NodeNetwork } from './node-network.ts';
 import type { KnownCluster, KnownNode } from './plan-moves.ts';

@@ -197,12 +197,9 @@ export function planAddressChange(
   const errors = planned.flatMap((own) => (own.ok ? [] : own.error));
   if (errors.length > 0) return err(errors.join(' '));
   const nodes = planned.flatMap((own) => (own.ok ? own.value : []));
-  const editedOn = (node: KnownNode): readonly string[] => {
-    const storing = nodes.find((plan) => plan.node === node)?.move?.storing;
-    return storing?.kind === 'edit' ? [storing.before.path] : (storing?.oldPaths ?? []);
-  };
+  const storingOn = (node: KnownNode) => nodes.find((plan) => plan.node === node)?.move?.storing;
   const own = [...listOwnAnswers(nodes, links.value, cluster), ...remindOfDisabledLines(moves.value)];
-  const foreign = listForeignUses({ ...cluster, ...links.value, moves: moves.value }, editedOn);
+  const foreign = listForeignUses({ ...cluster, ...links.value, moves: moves.value }, storingOn);
   // The general warnings come after those that name something.
   const { follows = [], warns: warnings = [] } = Object.groupBy(own, ({ verdict }) => verdict);
   const reminders = warnings.flatMap(({ detail, id, title }) => (FOLLOW_UPS.includes(id) ? `${title}: ${detail}` : []));

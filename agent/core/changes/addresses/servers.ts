@@ -61,8 +61,8 @@ function listStorageServers(storage: Storage, node: string, knownNames: Readonly
   });
 }
 
-const portOfFileSystem = (type = ''): number | null =>
-  type.startsWith('nfs') ? 2049 : /^(cifs|smb)/.test(type) ? 445 : null;
+/** By the type of a file system, or by the resource agent that logs in to a target. */
+const PORTS: Readonly<Record<string, number>> = { nfs: 2049, nfs4: 2049, cifs: 445, smb3: 445, iscsi: 3260 };
 
 function listMountServers({ name, network: { mounts, storages } }: KnownNode): Server[] {
   return mounts.flatMap(({ address, source, target, type }) => {
@@ -71,15 +71,18 @@ function listMountServers({ name, network: { mounts, storages } }: KnownNode): S
     const written = /^(?:\w+:(?=\/\/))?(?:\/\/)?(?:[^/]*[@#])?([\w.-]+)/.exec(source)?.[1];
     const hosts = address === null ? [written ?? [], listAddresses(source)].flat() : listAddresses(address);
     const about = { kind: 'storage', user: `the mount ${target}`, id: null, isDisabled: false } as const;
-    return [...new Set(hosts)].map((host) => ({ ...about, host, port: portOfFileSystem(type) }));
+    return [...new Set(hosts)].map((host) => ({ ...about, host, port: PORTS[type] ?? null }));
   });
 }
 
+// eslint-disable-next-line local/no-storage-kind -- These are resource agents.
+const STORAGE_AGENTS = new Set(['Filesystem', 'iscsi']);
+
 function listResourceServers(resource: Resource, knownNames: ReadonlySet<string>): Server[] {
   const { floating, id, isDisabled, isFenceDevice, parameters, type } = resource;
-  const isStorage = /^(Filesystem|iscsi)$/.test(type);
+  const isStorage = STORAGE_AGENTS.has(type);
   const kind = isFenceDevice ? 'fence' : isStorage ? 'storage' : 'resource';
-  const port = type === 'iscsi' ? 3260 : isStorage ? portOfFileSystem(new Map(parameters).get('fstype')) : null;
+  const port = isStorage ? (PORTS[new Map(parameters).get('fstype') ?? type] ?? null) : null;
   const user = `the ${isFenceDevice ? 'fence device' : 'resource'} ${id}`;
   return listHosts(parameters, floating === null ? knownNames : new Set())
     .filter((host) => floating === null || !isPlainIpv4(host))

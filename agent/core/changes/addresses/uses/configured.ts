@@ -16,6 +16,7 @@ import {
   type Reach,
 } from '../reach.ts';
 import { resolveServer, type Server } from '../servers.ts';
+import type { Storing } from '../store-address.ts';
 import * as RULES from './rules.ts';
 import type { Rule, Use } from './rules.ts';
 
@@ -83,7 +84,8 @@ export function listFloatingUses(cluster: MovingCluster, node: KnownNode): Use[]
   const { name, network } = node;
   const { device, from = null, to } = findMove(cluster, node) ?? {};
   if (from === null || to === undefined) return [];
-  const [before, after] = [listOwnAddresses(network), listAddressesAfter(cluster, node)];
+  const before = listOwnAddresses(network);
+  const after = listAddressesAfter(cluster, node);
   const ofResources = network.resources.flatMap(({ floating, id, isDisabled }) =>
     (floating?.addresses ?? []).flatMap((address): Use[] => {
       const reach = findReach(cluster, node, address);
@@ -105,6 +107,23 @@ export function listFloatingUses(cluster: MovingCluster, node: KnownNode): Use[]
     .filter(({ address }) => address !== from.address && contains(from, address) && !contains(to, address))
     .map(({ address }) => ({ subject: `${address} on ${name}`, describe: () => `${name} also has ${address}` }));
   return [...ofResources, ...aliases.map((alias) => ({ ...alias, rule: RULES.FLOATING, node: name }))];
+}
+
+/** A program that applies a new network configuration deletes the addresses that it does not know. */
+export function listReloadUses(cluster: MovingCluster, node: KnownNode, storing: Storing | undefined): Use[] {
+  if (storing?.kind !== 'manual' || storing.program === 'the network scripts') return [];
+  const { program } = storing;
+  const { device } = findMove(cluster, node) ?? {};
+  // "netplan apply" configures all interfaces again.
+  const reloaded = listOwnAddresses(node.network).filter((own) => program === 'netplan' || own.device === device);
+  return node.network.resources.flatMap(({ floating, id, isDisabled }) => {
+    const isHit = reloaded.some((own) =>
+      floating?.nic ? floating.nic === own.device : floating?.addresses.some((address) => contains(own, address)),
+    );
+    const describe = (nodes: string): string =>
+      `the reload of ${program} in the last step can remove the address of ${id} on ${nodes}`;
+    return isHit && !isDisabled ? { rule: RULES.RELOAD, subject: `the resource ${id}`, node: node.name, describe } : [];
+  });
 }
 
 export function listTransferUses(cluster: MovingCluster, node: KnownNode): Use[] {

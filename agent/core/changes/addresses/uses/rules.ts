@@ -179,6 +179,13 @@ export const FLOATING = confirm(
   'These may stay in the old subnet',
   'Move these to the new subnet',
 );
+export const RELOAD = confirm(
+  'floating-reload',
+  'Floating addresses',
+  'Pacemaker then restarts the resource, and all that depends on it. To choose the moment, move it off each node before you run the commands there.',
+  'These may be interrupted by the commands of the last step',
+  null,
+);
 export const TWO_ADDRESSES = confirm(
   'migration',
   'Migration and replication',
