@@ -22,6 +22,8 @@ const WRITTEN_BY_OTHERS = [
   '/var/lib/pacemaker/cib',
   '/var/lib/pve-cluster/config.db*',
   '/var/lib/pve-cluster/.pmxcfs.lockfile',
+  // pvescheduler writes it every minute.
+  '/var/lib/pve-manager/pve-replication-state.json',
   '/var/lib/pmxcfs-stand-in*',
   '/var/lib/rrdcached',
   '/var/lib/systemd',
