@@ -21,6 +21,10 @@ done`;
 const EXPIRE_LOCKS = `[ "$(grep -c '"online": 1' /etc/pve/.members)" != 3 ] ||
   timeout 10 find /etc/pve/priv/lock -maxdepth 1 -name 'ha_*' ! -newermt '25 seconds ago' -exec rmdir {} +`;
 
+/** A side without the manager would wait two minutes for its lock, and so would the stop of its HA. */
+const TAKE_OVER = String.raw`master=$(grep -oP '"master_node": ?"\K[^"]+' /etc/pve/ha/manager_status)
+grep -q "\"$master\": {.*\"online\": 1" /etc/pve/.members || rmdir /etc/pve/priv/lock/ha_manager_lock || true`;
+
 async function open(): Promise<SplitTarget> {
   const cluster = await PveCluster.up({ hasShortHaRounds: true });
   const { lab, nodes } = cluster;
@@ -51,6 +55,7 @@ async function open(): Promise<SplitTarget> {
       await cluster.waitForHa();
     },
     setFencing: () => undefined,
+    hurry: TAKE_OVER,
     forceQuorum: 'pvecm expected 1',
     startTwice: async () => assert.ok(await until(async () => (await runs(100, 2)) && runs(103, 2), 330_000, 1000)),
     data: {

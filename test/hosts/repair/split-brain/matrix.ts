@@ -218,6 +218,7 @@ async function runCase(target: SplitTarget, session: Session, current: Case, num
   const first = `ack-kept-${number}`;
   assert.ok(await repeat(writer, data.write(first, 1)));
   assert.ok(await repeat(loser, data.write(discarded, 400)));
+  await loser.runOnConsole(target.hurry ?? 'true');
   if (current.isAged) await target.startTwice();
 
   const acknowledged = [first];

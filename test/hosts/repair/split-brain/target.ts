@@ -15,6 +15,8 @@ export interface SplitTarget {
   /** The fault of the network also takes the fence device away. */
   setFencing(works: boolean): void;
   readonly forceQuorum: string;
+  /** A script for the discarded side that saves waiting for its HA. */
+  readonly hurry?: string;
   /** Resolves when both sides run the HA workloads. */
   startTwice(): Promise<void>;
   /** Each is a script. `write` makes at least `count` changes, and `list` prints the names of all. */
