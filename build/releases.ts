@@ -8,4 +8,5 @@ export const RELEASES = [
   'd93dd647d713e82a45e819a422b4decedc57f39e',
   '50290cc0cf8d43c9f60799ccb6529fb838de9174',
   'ca6ff8d6a530e506c0d3cea56d52b93d9f280daf',
+  'abdae310275eacf5070dc76e189a24c744776db1',
 ] as const;

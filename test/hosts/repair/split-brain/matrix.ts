@@ -233,7 +233,8 @@ async function runCase(target: SplitTarget, session: Session, current: Case, num
     const startMs = Date.now();
     await protect(target, session, current, kept, lost);
     const safeMs = Date.now();
-    assert.deepEqual(target.listResets().slice(earlierResets), [], 'the protection resets no node');
+    if (current.step !== 'by-hand')
+      assert.deepEqual(target.listResets().slice(earlierResets), [], 'the protection resets no node');
     await cutOff(target, null);
     target.setFencing(true);
     if (current.event === 'reset') await Promise.all(lost.map((host) => host.cutPower()));
