@@ -30,7 +30,7 @@ async function dropVersion(reach: () => readonly ReachedMember[], final: string,
 
 /** Runs when every node has ended the change. A failure does not undo that, so it only adds to the result. */
 export function listVersionSteps(
-  cluster: AddressCluster,
+  cluster: Pick<AddressCluster, 'conf' | 'manager'> & { readonly members: readonly Pick<ReachedMember, 'name'>[] },
   final: string,
   reach: () => readonly ReachedMember[],
 ): HostStep[] {
