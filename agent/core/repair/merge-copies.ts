@@ -6,7 +6,7 @@ import type { CopyReport } from '../replica/copy-report.ts';
 import { quote } from '../shell-word.ts';
 import { visibleText } from '../visible-text.ts';
 import type { ClusterEvidence, RepairHost } from './evidence.ts';
-import { isRunning, isIn } from './host.ts';
+import { holdOf, isRunning, isIn } from './host.ts';
 import { nodeNames, type Member } from './roster.ts';
 import type { Merge } from './merge-plan.ts';
 import type { RepairCause } from './plan-types.ts';
@@ -177,9 +177,12 @@ export function planCopyMerge(
       kept === winner ? `${outcome} ${reason}` : outcome,
       ...harmless.map((side) => `Nothing of ${side.label} is lost. ${describeDifferences(side, kept)}`),
     ],
-    confirmations: losers.map((side) => ({
-      id: `discard:${side.members[0]?.name}`,
-      text: `Set aside the changes in /etc/pve of ${side.label}. ${describeDifferences(side, kept)} You can restore them under Files.`,
-    })),
+    // The hold has had its confirmation. This text would also change with each file that the kept side writes.
+    confirmations: losers
+      .filter(({ members: some }) => some.some(({ node }) => holdOf(node) === null))
+      .map((side) => ({
+        id: `discard:${side.members[0]?.name}`,
+        text: `Set aside the changes in /etc/pve of ${side.label}. ${describeDifferences(side, kept)} You can restore them under Files.`,
+      })),
   };
 }

@@ -83,6 +83,8 @@ export function planMerge(
   const losses = differing
     .map((copy) => ({ copy, lost: listLosses(copy.store, kept.store, isContested(copy)) }))
     .filter(({ lost }) => lost.length > 0);
+  // The hold has had its confirmation.
+  const unconfirmed = losses.filter(({ copy }) => holdOf(copy.holder.node) === null);
   const raised =
     evidence.kind === 'proxmox'
       ? (Math.floor(highest.store.counter / COUNTER_STEP) + 2) * COUNTER_STEP
@@ -110,7 +112,7 @@ export function planMerge(
       : losses.length === 0 && raiseTo === null
         ? { notes: [winner] }
         : { warnings: [`${winner}${raiseTo === null ? '' : raising}`] }),
-    confirmations: [...Map.groupBy(losses, ({ lost }) => lost.join('\n'))].map(([lost, same]) => {
+    confirmations: [...Map.groupBy(unconfirmed, ({ lost }) => lost.join('\n'))].map(([lost, same]) => {
       const names = same.flatMap(({ copy }) => nodeNames(copy.members));
       return {
         id: `discard:${names[0]}`,

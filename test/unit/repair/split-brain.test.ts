@@ -115,6 +115,7 @@ for (const kind of ['proxmox', 'pacemaker'] as const)
       assert.deepEqual(check(), ['Corosync is still running on n1.']);
       runAll(cluster, plan);
       assert.deepEqual(check(), []);
+      assert.deepEqual(cluster.plan().confirmations, [], 'the return of a held node needs no second confirmation');
     });
 
     test('a node that cannot join stays held, and the next one does not start', () => {
