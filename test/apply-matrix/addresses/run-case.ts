@@ -18,27 +18,11 @@ import { findOutdatedStarts, findQuorumLosses, readNodes, type Facts, type NodeS
 import type { AddressTarget } from './address-target.ts';
 import { AppProcess } from './app-process.ts';
 import type { AddressCase } from './cases.ts';
+import { expectFacts, NETWORK_FACTS, sortWords } from './network-facts.ts';
 import { HAS_ENDED, holdVote, shortenLease, waitForDecision } from './node-timers.ts';
 
 /** A lease, a boot, and the two minutes for which HA of Proxmox VE waits for the lock of a dead node. */
 const SETTLE_MS = 300_000;
-
-const NETWORK_FACTS = String.raw`
-ip -o -4 address show scope global | awk '{ all[$2] = all[$2] " " $4 } END { for (nic in all) print "address on " nic "=" substr(all[nic], 2) }'
-echo "gateway=$(ip route show default | awk '{ print $3 }' | xargs)"
-echo "stored=$(cat /etc/network/interfaces /etc/systemd/network/*.network 2>/dev/null | sed -n 's/^\s*[Aa]ddress[ =]\([0-9.]*\).*/\1/p' | sort | xargs)"
-echo "hosts=$(awk '/example.com/ { print $1 }' /etc/hosts | xargs)"
-echo "nodelist=$(sed -n 's/^\s*\(ring._addr\): */\1 /p' /etc/corosync/corosync.conf | sort | xargs)"
-echo "ballot=$(timeout 5 ls /etc/pve | grep ringmaster-address)"`;
-
-const sortWords = (text: string): string => text.split(' ').sort().join(' ');
-
-/** The facts of a node after these replacements of addresses. */
-function replaceAddresses(facts: Facts, replacements: ReadonlyMap<string, string>): Facts {
-  const replace = (value: string): string =>
-    value.replaceAll(/\d+(\.\d+){3}/g, (address) => replacements.get(address) ?? address);
-  return Object.fromEntries(Object.entries(facts).map(([name, value]) => [name, replace(value)]));
-}
 
 /** What a story adds to a case. */
 interface Variation {
@@ -315,26 +299,6 @@ export class AddressMatrix {
     this.#log('the timers have ended');
   }
 
-  #expectFacts(before: readonly NodeState[], request: AddressChangeRequest, isKept: boolean): Facts[] {
-    return before.map(({ facts }, index) => {
-      if (!isKept) return facts;
-      if (request.kind === 'change') {
-        const replacements = new Map(request.nodes.map(({ from, to }) => [from, to.replace(/\/.*/, '')]));
-        if (request.gateway !== null) replacements.set(facts['gateway'] ?? '', request.gateway);
-        return replaceAddresses(facts, replacements);
-      }
-      const own = `${PRIVATE_NETWORKS.net20}.${index + 1}`;
-      const added = request.nodes.map(({ to }) => `ring1_addr ${to.replace(/\/.*/, '')}`).join(' ');
-      return {
-        ...facts,
-        'address on net20': `${own}/24`,
-        stored: `${facts['stored']} ${own}`,
-        nodelist: `${facts['nodelist']} ${added}`,
-        ...(facts['link 0'] !== undefined && { 'link 1': facts['link 0'], ports: '5405 5406' }),
-      };
-    });
-  }
-
   async #waitForFacts(expected: readonly Facts[]): Promise<NodeState[]> {
     const sorted = (facts: Facts): Facts => ({
       ...facts,
@@ -414,7 +378,7 @@ export class AddressMatrix {
     if (fault === 'app-killed') await this.restartApp();
     // The fault follows "prove" so closely that the nodes may have voted, or not. Either way all must agree.
     const isKept = isUndisturbed || step === 'keep' || step === 'finish' || (step === 'prove' && wasKept);
-    const expected = this.#expectFacts(before, request, isKept);
+    const expected = expectFacts(before, request, isKept);
     await this.#waitForTimers();
     if (fault === 'node-given-up') assert.match(this.#printed.at(-1) ?? '', /reboot$/);
     const after = await this.#waitForFacts(expected);

@@ -24,10 +24,10 @@ const cluster: AddressCluster = {
 const feature = changeAddressesWith(async () => cluster);
 
 /** `uses`: what each node answers to the search. `jump`: the jump host of another listed host. */
-function contextOf(uses = '', jump = ''): DriverContext {
+function contextOf(uses = (): string => '', jump = ''): DriverContext {
   const host = (id: string): RemoteHost => {
     const exec: SshConnection['exec'] = async (script) => {
-      const stdout = /^print_uses /m.test(script) ? uses : factsOf(Number(id)).join('\n');
+      const stdout = /^print_uses /m.test(script) ? uses() : factsOf(Number(id)).join('\n');
       return { code: 0, stdout, stderr: '' };
     };
     return { ssh: { exec } } as RemoteHost;
@@ -52,7 +52,7 @@ test('the old address goes after the login and the health check, and before the 
 
 test('a use that blocks, and a host behind the old address, are failed checks', async () => {
   const { checks } = await feature.planAddressChange(
-    contextOf('file 10.0.0.2 /etc/pve/ceph.conf', 'root@10.0.0.2'),
+    contextOf(() => 'file 10.0.0.2 /etc/pve/ceph.conf', 'root@10.0.0.2'),
     'lab',
     moveNode(),
   );
@@ -60,6 +60,21 @@ test('a use that blocks, and a host behind the old address, are failed checks', 
     checks.map(({ id, state }) => `${id} ${state}`),
     ['ceph fail', 'hosts fail'],
   );
+});
+
+test('a login between the nodes needs a confirmation only if it outlasts a login test', async () => {
+  const countConfirmations = async (searches: number): Promise<number> => {
+    const login = 'socket tcp ESTAB 0 0 10.0.0.2:40000 10.0.0.1:22 users:(("ssh",pid=7,fd=3))';
+    const answers = Array.from({ length: searches * cluster.members.length }, () => login);
+    return (
+      await feature.planAddressChange(
+        contextOf(() => answers.pop() ?? ''),
+        'lab',
+        moveNode(),
+      )
+    ).confirmations.length;
+  };
+  assert.deepEqual(await Promise.all([1, 2].map(countConfirmations)), [0, 1]);
 });
 
 test('the dialog gets the link and the gateway of each address, and the free interfaces', async () => {

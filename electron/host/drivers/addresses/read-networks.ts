@@ -1,4 +1,5 @@
 /** Reads the network of every node, for the dialog and for a plan. Changes nothing. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { listOldTexts } from '../../../../agent/core/changes/addresses/address-uses.ts';
 import { contains, isPlainIpv4 } from '../../../../agent/core/changes/addresses/cidr.ts';
 import { readNodeNetwork } from '../../../../agent/core/changes/addresses/node-network.ts';
@@ -49,6 +50,16 @@ export async function listInterfaces(fleet: Fleet, cluster: AddressCluster): Pro
   });
 }
 
+/** Health tests the logins between the nodes, for this long at most. Only a session that outlasts such a test needs a confirmation. */
+const LOGIN_TEST_MS = 6000;
+
+function hasLoginBetween(nodes: readonly KnownNode[]): boolean {
+  const addresses = nodes.flatMap(({ network }) => network.addresses.map(({ address }) => address));
+  return nodes.some(({ network }) =>
+    network.sockets.some(({ peer, program }) => program === 'ssh' && addresses.includes(peer.address)),
+  );
+}
+
 /** Also searches every node for the old addresses, resolves the names of its servers, and asks whether a host has the new ones. */
 export async function readNetworks(
   fleet: Fleet,
@@ -69,19 +80,16 @@ export async function readNetworks(
   );
   const hosts = nodes.flatMap((node) => listServers({ conf: cluster.conf, nodes }, node).map(({ host }) => host));
   const names = [...new Set(hosts.filter((host) => !isPlainIpv4(host)))];
-  const uses = await Promise.all(
-    members.map((member) => {
-      const { device, to = '' } = wanted.find(({ nodeId }) => nodeId === member.nodeId) ?? {};
-      const address = to.trim().replace(/\/.*/, '');
-      const probe =
-        device !== undefined && isPlainIpv4(address)
-          ? `! is_taken ${quote(device)} ${quote(address)} || echo taken`
-          : '';
-      return ask(fleet, member, `print_resolved ${quoteAll(names)}\nprint_uses ${quoteAll(texts)}\n${probe}`);
-    }),
-  );
-  return toKnownNodes(
-    members,
-    basics.map((output, index) => `${output}\n${uses[index]}`),
-  );
+  const searchNode = async (member: AddressMember, index: number): Promise<string> => {
+    const { device, to = '' } = wanted.find(({ nodeId }) => nodeId === member.nodeId) ?? {};
+    const address = to.trim().replace(/\/.*/, '');
+    const probe =
+      device !== undefined && isPlainIpv4(address) ? `! is_taken ${quote(device)} ${quote(address)} || echo taken` : '';
+    return `${basics[index]}\n${await ask(fleet, member, `print_resolved ${quoteAll(names)}\nprint_uses ${quoteAll(texts)}\n${probe}`)}`;
+  };
+  const search = async (): Promise<KnownNode[]> => toKnownNodes(members, await Promise.all(members.map(searchNode)));
+  const found = await search();
+  if (!hasLoginBetween(found)) return found;
+  await sleep(LOGIN_TEST_MS);
+  return search();
 }
