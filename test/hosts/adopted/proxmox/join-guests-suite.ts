@@ -41,7 +41,7 @@ const NAS = `${SHARED_DIRECTORY.onHosts}/nas`;
 const mountNas = (path: string): string => `mkdir -p ${NAS} ${path} && mount --bind ${NAS} ${path}`;
 const formatNas = (id: string, path: string): string =>
   String.raw`\ndir: ${id}\n\tpath ${path}\n\tcontent images,backup\n`;
-const FILL_NAS = `cd ${NAS} && mkdir -p images/201 dump && echo > images/201/vm-201-disk-9.raw && echo > dump/vzdump-qemu-201-2026_01_01-02_00_00.vma`;
+const FILL_NAS = `cd ${NAS} && mkdir -p images/201 dump && echo > images/201/vm-201-disk-9.raw && echo > dump/vzdump-qemu-201-2026_01_01-02_00_00.vma && touch -d 2026-01-01 images/201`;
 
 /** A script that prints checksums of the guests' files. Its output does not depend on the node's name, so it also serves after a rename. */
 const listGuestFiles = (node: string): string => `set -e
