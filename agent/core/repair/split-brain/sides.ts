@@ -4,7 +4,7 @@ import type { RankedPartition } from '../../health/cluster/partitions.ts';
 import { valueOf } from '../../health/observation/observation.ts';
 import { chooseLeader, hasOwnChanges } from '../../replica/choose-leader.ts';
 import { visibleText } from '../../visible-text.ts';
-import { guestsOf, holdOf, isIn } from '../host.ts';
+import { guestsOf, holdOf, isIn, isRunning } from '../host.ts';
 import { compareStores, listLosses } from '../merge.ts';
 import type { DataChoice, SideSummary } from '../plan-types.ts';
 import { nodeNames, type ListedNode, type Member } from '../roster.ts';
@@ -70,11 +70,11 @@ export function findHolder(side: Side): Member | undefined {
 
 /** Null if that could not be read on one of its nodes. */
 function listWorkloads({ members, unseen }: Side): string[] | null {
-  const isUnread = members.some(
-    ({ node: { agent, observation } }) =>
-      (agent !== null && observation.guests.state !== 'known') ||
-      [observation.guests, observation.pacemaker].some(({ state }) => state === 'unreadable'),
-  );
+  const isUnread = members.some(({ node }) => {
+    const { guests, pacemaker } = node.observation;
+    const lacksGuests = node.agent === null ? guests.state === 'unreadable' : guests.state !== 'known';
+    return lacksGuests || (isRunning(node, 'pacemaker') && pacemaker.state !== 'known');
+  });
   if (unseen.length > 0 || isUnread) return null;
   const ids = members.flatMap(({ name, node }) => [
     ...guestsOf(node),
