@@ -118,7 +118,7 @@ function hasOneLink(last: Observation): boolean {
 
 /** Corosync reports a change of membership by itself, but not the failure of a redundant link. Seconds. */
 const SIGNS_EVERY_S = 6;
-const SINGLE_LINK_SIGNS_EVERY_S = 12;
+const RARE_SIGNS_EVERY_S = 12;
 /** The HA manager works in rounds of ten seconds. */
 const PMXCFS_SIGNS_EVERY_S = 9;
 /** With an armed watchdog, a hang of pmxcfs resets the node within a minute. */
@@ -150,7 +150,9 @@ export function listSignQuestions(contact: Contact, isThorough: boolean): Questi
   // Our agent reports the changes. A sign is still needed to spare the other questions a frozen program.
   const hasHung = last.sharedConf.state === 'unreadable' || (runsCorosync(last) && last.engine.state === 'unreadable');
   if (contact.isReported === true && !isThorough && !hasHung) return [...CLOCK_QUESTIONS, FILE_SIGNS];
-  const checksRing = isDue(RING_SIGNS, hasOneLink(last) ? SINGLE_LINK_SIGNS_EVERY_S : SIGNS_EVERY_S);
+  // Without quorum the votes are read more often, and a redundant link matters less.
+  const isLinkUrgent = !hasOneLink(last) && valueOf(last.engine)?.quorum.quorate !== false;
+  const checksRing = isDue(RING_SIGNS, isLinkUrgent ? SIGNS_EVERY_S : RARE_SIGNS_EVERY_S);
   const pmxcfsEveryS = valueOf(last.proxmoxHa)?.isWatchdogArmed === true ? ARMED_SIGNS_EVERY_S : PMXCFS_SIGNS_EVERY_S;
   // A pmxcfs that starts in the foreground writes no pid file.
   const checksPmxcfs = isDue(PMXCFS_SIGNS.name, pmxcfsEveryS) || (isProxmox(last) && last.pmxcfs.state === 'absent');
