@@ -123,6 +123,11 @@ export const localMode = onThirdNode('node-local-mode', '', {
     await rig.nodes[2].runOnConsole(`systemctl stop ${PMXCFS} && sleep 3 && pmxcfs -l <&- >/dev/null 2>&1`);
     await expectAlarm(() => clusterOf(rig), 'node-local-mode');
   },
+  // On Corosync, a node in local mode is a member and accepts writes too.
+  async verify({ nodes }) {
+    await nodes[2].runOnConsole('grep -q cluster /etc/pve/.members');
+    await checkMember(nodes[2]);
+  },
 });
 
 export const frozenPmxcfs = onThirdNode('node-silent', `systemctl kill --signal=STOP ${PMXCFS}`, {
