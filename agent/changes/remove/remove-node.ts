@@ -238,7 +238,7 @@ export async function planDissolution(self: Node): Promise<DependentAnswer[]> {
   const away = status.members.filter(({ state }) => state === 'absent').map(nameOrId);
   if (away.length > 0)
     throw new Error(
-      `${away.join(', ')} is offline and would keep trying to rejoin the cluster. Start it, or remove it first.`,
+      `${away.join(', ')} is offline and would keep trying to rejoin the cluster. Remove it first, or bring it back as "pvecm status" advises.`,
     );
   return consentOfDependents(self, status, [{ kind: 'dissolve' }]);
 }

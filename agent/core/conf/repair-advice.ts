@@ -1,6 +1,8 @@
 /** The manual procedures that findings and refusals name beside the app's repair, for clusters without our agent. */
 
 export const USE_REPAIR = 'Choose "Repair…" in the app.';
+/** For refusals, which cannot tell whether a node may simply be started. While quorum is forced, it may not. */
+export const SEE_HEALTH = 'The Health panel says how offline nodes can return.';
 export const USE_DIAGNOSIS = '"Diagnose…" in the app checks the interfaces, routes and firewalls.';
 
 /** Separates the manual procedure from the rest of a remedy. The advice to use the repair is left out, because the page has its button. */

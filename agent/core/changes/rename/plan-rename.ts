@@ -1,4 +1,5 @@
 /** Plans the new name of a node, for our agent, Proxmox VE and Pacemaker. Each of them adds its own checks and steps. Pure. */
+import { SEE_HEALTH } from '../../conf/repair-advice.ts';
 import { isNameOf } from '../../conf/hosts-file.ts';
 import { model, parse, setNodeKey } from '../../conf/index.ts';
 import { nodeNamed } from '../../conf/named-node.ts';
@@ -49,7 +50,7 @@ export function planRename(
   if (nodelist.some((other) => other !== node.value && other.name?.toLowerCase() === to.toLowerCase()))
     return err(`a node named ${to} already exists`);
   if (members.find((member) => member.nodeId === nodeId)?.state !== 'member')
-    return err(`${name} is offline, but its host name must be changed too. Start it first.`);
+    return err(`${name} is offline, but its host name must be changed too. ${SEE_HEALTH}`);
   const left = filesOf?.(to) ?? [];
   if (left.length > 0) {
     return err(

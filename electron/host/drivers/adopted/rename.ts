@@ -1,4 +1,5 @@
 /** The parts of a rename that Proxmox VE and Pacemaker share. Their planners add the checks and steps of their own tools. */
+import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
 import { findRivalLines, type NodeNames } from '../../../../agent/core/conf/renamed-host.ts';
 import { readFoundLines, type FoundLine } from '../../../../agent/core/changes/rename/name-uses.ts';
 import type { Rename } from '../../../../agent/core/changes/rename/plan-rename.ts';
@@ -110,7 +111,7 @@ export function renameWith(plan: PlanRename): Features['rename'] {
     throw new Error(
       member.state === 'member'
         ? `This app is not connected to ${member.name}. ${CONNECT_ADVICE}`
-        : `${member.name} is offline. Start it first.`,
+        : `${member.name} is offline. ${SEE_HEALTH}`,
     );
   };
   return {

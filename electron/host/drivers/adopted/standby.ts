@@ -1,4 +1,5 @@
 /** Puts one node into standby: high availability (HA) migrates what it runs there to other nodes, and lets it return afterwards. */
+import { SEE_HEALTH } from '../../../../agent/core/conf/repair-advice.ts';
 import { messageOf } from '../../../../agent/core/result.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { ClusterDriver, StandbyNode } from '../driver.ts';
@@ -78,7 +79,7 @@ export async function requestOnAnyNode({ nodes }: Survey, node: StandbyNode, scr
     const last = lines?.at(-1);
     if (last === ALONE)
       throw new Error(
-        `No other node can run the resources on ${node.name}, so Pacemaker would stop them. Bring another node back online first, or put ${node.name} in standby with Pacemaker's own tools.`,
+        `No other node can run the resources on ${node.name}, so Pacemaker would stop them. Wait for another node, or put ${node.name} in standby with Pacemaker's own tools. ${SEE_HEALTH}`,
       );
     if (last === SILENT) reasons.push(`Pacemaker is not responding on ${name}.`);
     else if (lines !== undefined && last !== ABSENT) return lines;

@@ -2,6 +2,7 @@
  * A file on trial on an adopted cluster, from the app's side: every node's rollback timer is armed before the first file is
  * changed, so whatever happens to this app or to the network, each node rolls back by its own clock.
  */
+import { SEE_HEALTH } from '../../../../../agent/core/conf/repair-advice.ts';
 import { randomUUID } from 'node:crypto';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { versionOf } from '../../../../../agent/core/conf/read-model.ts';
@@ -287,6 +288,6 @@ export async function runTrial(
 export const NOT_YET_ON_EVERY_NODE = 'Not every node is running the new file yet. Wait until the countdown begins.';
 
 export const wouldRollBackAlone = (names: readonly string[]): string =>
-  `${listed(names)} ${isOrAre(names)} unreachable and would roll back while the other nodes keep the change. Bring every node back online, or roll back.`;
+  `${listed(names)} ${isOrAre(names)} unreachable and would roll back while the other nodes keep the change. Wait until every node is online, or roll back. ${SEE_HEALTH}`;
 
 export const ANOTHER_TRIAL_IS_OPEN = 'Another change is waiting for confirmation. Keep it or roll it back first.';

@@ -1,4 +1,5 @@
 /** Checks what a join or a removal does to quorum. Pure. */
+import { SEE_HEALTH } from '../../../../../agent/core/conf/repair-advice.ts';
 import { model, parse, quorumWithout } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { fencingKind, readConfiguration } from '../../../../../agent/core/pacemaker/configuration.ts';
@@ -26,7 +27,9 @@ export function checkJoinQuorum(
   const pause = `The cluster will lose quorum for a few seconds, until ${listed(joining.map(({ name }) => name))} ${joining.length === 1 ? 'has' : 'have'} started: quorum requires ${needed} votes, and the current members have ${votes}.`;
   if (!runsPacemaker) return [{ ...QUORUM, state: 'warn', detail: pause }];
   const advice =
-    joining.length > 1 ? 'Join the hosts one at a time.' : 'Bring the offline nodes back, or remove them first.';
+    joining.length > 1
+      ? 'Join the hosts one at a time.'
+      : `The offline nodes must return or be removed first. ${SEE_HEALTH}`;
   return [{ ...QUORUM, state: 'fail', detail: `${pause} Pacemaker would stop all resources. ${advice}` }];
 }
 
@@ -68,7 +71,9 @@ export function checkRemovalQuorum(
   if (!final.quorate || (pauses && runsPacemaker)) {
     const needed = final.quorate ? quorum.quorum : final.needed;
     const advice =
-      leaving.length > 1 && final.quorate ? 'Remove the nodes one at a time.' : 'Bring other nodes back first.';
+      leaving.length > 1 && final.quorate
+        ? 'Remove the nodes one at a time.'
+        : `More nodes must be online first. ${SEE_HEALTH}`;
     return {
       ...QUORUM,
       state: 'fail',

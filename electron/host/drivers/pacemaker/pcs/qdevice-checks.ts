@@ -1,4 +1,5 @@
 /** Decides whether pcs can add, remove or use a QDevice on a running cluster. Pure. */
+import { SEE_HEALTH } from '../../../../../agent/core/conf/repair-advice.ts';
 import { model, parse, quorumWithout, setValue, withoutDevice } from '../../../../../agent/core/conf/index.ts';
 import { listed } from '../../../../../agent/core/conf/named-node.ts';
 import { entryAt } from '../../../../../agent/core/conf/syntax.ts';
@@ -38,8 +39,7 @@ export function checkAddition({ isMember, offline, present, server }: Addition):
   const failed = failOn(check.id, check.title, [
     isMember && `${name} is a node of this cluster. A QDevice must run on a host outside of it.`,
     nodelist.length < 2 && 'A single node does not benefit from a QDevice. Add a second node first.',
-    names.length > 0 &&
-      `${listed(names)} ${isOrAre(names)} offline, but every node needs a certificate. Bring all nodes online first.`,
+    names.length > 0 && `${listed(names)} ${isOrAre(names)} offline, but every node needs a certificate. ${SEE_HEALTH}`,
     nodelist.some(({ votes }) => votes !== 1) &&
       'A QDevice needs one vote per node, and pcs would drop "quorum_votes". Remove that key under Configuration first.',
     conflicts.length > 0 &&
