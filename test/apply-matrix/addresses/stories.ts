@@ -102,6 +102,8 @@ const leaveFloatingAddress: Story = async (matrix, { hosts }) => {
   const setRole = (role: string) =>
     first.runOnConsole(`${set(`--meta -p target-role -v ${role}`)} && crm_resource --wait`);
   const findHolder = async (address: string) => {
+    // A reload of systemd-networkd removes the address, and Pacemaker notices that only at its next monitor.
+    await until(async () => (await listAddresses()).join().includes(`${address}/`), 30_000, 1000);
     await first.runOnConsole('crm_resource --wait');
     return (
       hosts[(await listAddresses()).findIndex((own) => own.includes(`${address}/`))] ??
