@@ -28,8 +28,20 @@ export function formatHold(node: RepairHost, kept: readonly ListedNode[], contex
   return `${needsDropIn(node, context) ? dropIn : ''}${formatHoldFile(node.root, kept)} && sync ${files} || exit`;
 }
 
-/** The kernel forgets these rules at a reboot. */
-export const UNBLOCK = `for family in -4 -6; do while ip "$family" rule del priority 1 blackhole 2>/dev/null; do :; done; done`;
+/**
+ * Makes the fence agents of this node fail. Pacemaker retries a fence action that has begun, even when fencing is turned off, and would
+ * reset a kept node as soon as the fence device works again. fence_watchdog resets no other node.
+ */
+export const BLOCK_FENCING = String.raw`for name in fence_legacy $(sed -n 's/.* type="\(fence_[A-Za-z0-9_-]*\)".*/\1/p' /var/lib/pacemaker/cib/cib.xml); do
+  agent=/usr/sbin/$name
+  [ "$name" = fence_watchdog ] || [ ! -e "$agent" ] || [ "$agent" -ef /bin/false ] || mount --bind /bin/false "$agent" ||
+    echo "Could not block $name."
+done
+for fencer in $(pidof pacemaker-fenced); do pkill -KILL -P "$fencer"; done`;
+
+/** Undoes BLOCK_FENCING and formatBlock(). A reboot does that too. */
+export const UNBLOCK = `for family in -4 -6; do while ip "$family" rule del priority 1 blackhole 2>/dev/null; do :; done; done
+for agent in /usr/sbin/fence_*; do [ ! "$agent" -ef /bin/false ] || umount -l "$agent"; done`;
 
 export function formatLift(node: RepairHost, context: CommandContext): string {
   const dropIn = `\n${UNBLOCK}\nrm -f ${DROP_IN} && systemctl daemon-reload`;

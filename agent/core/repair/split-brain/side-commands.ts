@@ -12,7 +12,7 @@ import type { RepairHost } from '../evidence.ts';
 import { findGuestOwners } from '../guests.ts';
 import { isActive, isQuorate, isRunning } from '../host.ts';
 import type { ListedNode, Member } from '../roster.ts';
-import { formatBlock, formatHold, formatLift, UNBLOCK } from './hold-commands.ts';
+import { BLOCK_FENCING, formatBlock, formatHold, formatLift, needsDropIn, UNBLOCK } from './hold-commands.ts';
 
 /** A side without an HA manager waits 120 s for the lock of the other side's. */
 const HA_STOP_S = 200;
@@ -98,7 +98,18 @@ export function formatDiscard(member: Member, kept: KeptSide, onlyHolds: boolean
   }
   const stops = onlyHolds ? [] : isProxmox ? formatProxmoxStop(member, kept) : formatPacemakerStop(member, context);
   const block = formatBlock(node, kept.nodes, context);
-  return [...start, hold, block, 'sleep 1', formatMergeCheck(node, kept, context), stops].flat().join('\n');
+  const blocksFencing = isRunning(node, 'pacemaker') && needsDropIn(node, context);
+  return [
+    ...start,
+    blocksFencing ? BLOCK_FENCING : [],
+    hold,
+    block,
+    'sleep 1',
+    formatMergeCheck(node, kept, context),
+    stops,
+  ]
+    .flat()
+    .join('\n');
 }
 
 /** The side could still write to /etc/pve after its first backup. */

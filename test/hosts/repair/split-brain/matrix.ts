@@ -281,7 +281,7 @@ async function runCase(target: SplitTarget, session: Session, current: Case, num
       assert.ok(saved.includes(kept.includes(host) ? first : discarded), `the backup of ${host.name}`);
       assert.equal(
         await host.runOnConsole(
-          'ls /etc/corosync /etc/systemd/system/corosync.service.d 2>/dev/null | grep hold; ip rule | grep blackhole; true',
+          'ls /etc/corosync /etc/systemd/system/corosync.service.d 2>/dev/null | grep hold; ip rule | grep blackhole; grep /fence_ /proc/mounts; true',
         ),
         '',
       );
